@@ -12,7 +12,7 @@ package enum SessionDirective: Hashable, Sendable {
     /// Write one text frame.
     case write([UInt8])
     /// Write an `error` frame, and count it.
-    case refuse(RefusedFrame)
+    indirect case refuse(RefusedFrame)
     /// Carry out an operation, and return its result with this token.
     case perform(Operation, OperationToken)
     /// Carry out an operation and ignore its result.

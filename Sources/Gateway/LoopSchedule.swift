@@ -6,11 +6,17 @@ import Vocabulary
 ///
 /// Used only on its event loop, which makes it safe to send.
 final class LoopSchedule: @unchecked Sendable {
+    /// Has its own copy of the time, so that the timer touches only connections that are due.
+    private struct Appointment {
+        let due: Tick
+        let connection: ClientConnection
+    }
+
     let loop: any EventLoop
     private var connections: [ObjectIdentifier: ClientConnection] = [:]
     private var unflushed: [ClientConnection] = []
     /// Connections with a deadline within the next second.
-    private var soon: [ClientConnection] = []
+    private var soon: [Appointment] = []
     private var isSweepArmed = false
     private var isTimerArmed = false
     /// A buffer for unmasking frames, shared by all connections of the loop.
@@ -44,8 +50,8 @@ final class LoopSchedule: @unchecked Sendable {
     }
 
     /// The connection has a deadline soon, so the fine timer checks it.
-    func needsTick(_ connection: ClientConnection) {
-        soon.append(connection)
+    func needsTick(_ connection: ClientConnection, at due: Tick) {
+        soon.append(Appointment(due: due, connection: connection))
         armTimer()
     }
 
@@ -54,10 +60,12 @@ final class LoopSchedule: @unchecked Sendable {
         isTimerArmed = true
         loop.assumeIsolated().scheduleTask(in: .milliseconds(Self.timerMilliseconds)) { [self] in
             isTimerArmed = false
-            let due = soon
-            soon.removeAll(keepingCapacity: true)
             let now = GatewayClock.tick
-            for connection in due { connection.assumeIsolated { $0.timerFired(now: now) } }
+            let first = soon.partition { $0.due <= now }
+            let due = Array(soon[first...])
+            soon.removeLast(due.count)
+            for each in due { each.connection.assumeIsolated { $0.timerFired(due: each.due, now: now) } }
+            if !soon.isEmpty { armTimer() }
         }
     }
 

@@ -139,6 +139,7 @@ final class PeerAnsweringHandler: ChannelInboundHandler {
         let node = session.hello.node
         let isMember = session.hello.cluster != .none
         var plain: [PeerFrame] = []
+        plain.reserveCapacity(frames.count)
         for frame in session.isForAnybody ? questions(frames, session) : frames {
             switch frame {
             case .control(let id, let request):

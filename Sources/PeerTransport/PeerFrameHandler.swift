@@ -51,6 +51,7 @@ final class PeerFrameHandler: ChannelInboundHandler {
             guard pending.readableBytes >= 4 + Int(length) else { break }
             pending.moveReaderIndex(forwardBy: 4)
             guard let body = pending.readBytes(length: Int(length)) else { break }
+            if frames.isEmpty { frames.reserveCapacity(8) }
             frames.append(try PeerFrame(body: body[...]))
         }
         if pending.readableBytes > 0 {

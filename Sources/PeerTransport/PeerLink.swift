@@ -79,7 +79,7 @@ final class PeerLink: Sendable {
                 "a peer takes less than it is sent; long frames wait for a repetition", of: "\(node)")
         }
         guard !bytes.isEmpty, let channel else { return }
-        channel.writeAndFlush(ByteBuffer(bytes: bytes), promise: nil)
+        channel.pipeline.syncOperations.writeAndFlush(NIOAny(ByteBuffer(bytes: bytes)), promise: nil)
     }
 
     private func closeAfterLoss() {

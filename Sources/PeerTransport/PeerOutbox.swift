@@ -57,7 +57,7 @@ struct PeerOutbox {
     /// Takes all waiting bytes, and the number of frames that were shortened.
     mutating func take() -> (bytes: [UInt8], shortened: Int) {
         defer {
-            writer = ByteWriter(capacity: min(writer.count, 1 << 16))
+            writer = ByteWriter(capacity: min(max(writer.count, 960), 1 << 16))
             shortenedCount = 0
         }
         return (writer.bytes, shortenedCount)

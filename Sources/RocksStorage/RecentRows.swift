@@ -12,37 +12,28 @@ final class RecentRows: Sendable {
         /// Of the last write; `nil` when there was none since.
         private(set) var mark: StateMark?
         /// Roughly what the rows take in memory.
-        private(set) var bytes = 0
+        var bytes: Int { rows.byteCount }
         /// The first bytes of the keys: the tables that are not complete in the database.
         private var tables = ByteSet()
 
         mutating func add(_ changes: StateChanges, mark: StateMark) {
-            let count = rows.count
-            var (tables, bytes) = (tables, bytes)
-            rows.lay(changes.writes) { key, value, before in
-                precondition(!key.bytes.isEmpty, "the empty key is the store's own")
-                tables.insert(key.bytes[0])
-                bytes += (value?.count ?? 0) - (before??.count ?? 0)
+            rows.lay(changes.writes) { key in
+                precondition(!key.isEmpty, "the empty key is the store's own")
+                tables.insert(key[0])
             }
-            self.tables = tables
-            self.bytes = bytes + (rows.count - count) * Self.rowOverhead
             self.mark = mark
         }
 
         mutating func removeAll(keepingRoom: Bool) {
             rows.removeAll(keepingRoom: keepingRoom)
             mark = nil
-            bytes = 0
             tables = ByteSet()
         }
 
         /// Whether a key from `lower` to `upper` may be among the rows.
         func mayHold(from lower: [UInt8], to upper: [UInt8]) -> Bool {
-            !rows.isEmpty && tables.intersects((lower.first ?? 0)...(upper.first ?? 0))
+            mark != nil && tables.intersects((lower.first ?? 0)...(upper.first ?? 0))
         }
-
-        /// The key with its header, the value's header, and a place in the hash table.
-        private static let rowOverhead = 140
     }
 
     let content = Mutex(Content())

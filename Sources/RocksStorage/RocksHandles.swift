@@ -113,8 +113,9 @@ struct RocksBatch: ~Copyable {
         }
     }
 
-    func put(_ key: UnsafePointer<CChar>?, _ count: Int, _ value: [UInt8]) {
-        value.withChars { rocksdb_writebatch_put(handle, key, count, $0, $1) }
+    func put(_ key: UnsafePointer<CChar>?, _ count: Int, _ value: UnsafeRawBufferPointer) {
+        rocksdb_writebatch_put(
+            handle, key, count, value.assumingMemoryBound(to: CChar.self).baseAddress, value.count)
     }
 
     func delete(_ key: UnsafePointer<CChar>?, _ count: Int) { rocksdb_writebatch_delete(handle, key, count) }

@@ -178,8 +178,8 @@ package final class RocksStateStore: StateStore, @unchecked Sendable {
     func storedValue(of key: [UInt8], in keys: StateKeys, options: borrowing RocksReadOptions) -> [UInt8]? {
         database.use { database in
             var text: UnsafeMutablePointer<CChar>?
-            let pinned = keys.withStoredKey(key) {
-                rocksdb_get_pinned(database, options.handle, $0, $1, &text)
+            let pinned = key.withUnsafeBytes { key in
+                keys.withStoredKey(key) { rocksdb_get_pinned(database, options.handle, $0, $1, &text) }
             }
             if let text {
                 onFatal(StorageFailure(operation: "read", reason: String(cString: text)))
@@ -241,8 +241,8 @@ extension RocksStateStore {
         guard let mark = content.mark else { return content.removeAll(keepingRoom: isBusy) }
         let batch = RocksBatch()
         // In order, each row finds its place in the table next to the one before.
-        for (key, value) in content.rows.sorted {
-            keys.withStoredKey(key.bytes) { key, count in
+        content.rows.inOrder { key, value in
+            keys.withStoredKey(key) { key, count in
                 if let value { batch.put(key, count, value) } else { batch.delete(key, count) }
             }
         }

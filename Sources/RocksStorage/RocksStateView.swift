@@ -10,7 +10,7 @@ package struct RocksStateView: StateView, Sendable {
 
     package func value(of key: [UInt8]) -> [UInt8]? {
         if key.isEmpty { return nil }
-        if let value = recent.content.withLock({ $0.rows[StateKey(key)] }) { return value }
+        if let value = recent.content.withLock({ $0.rows[key] }) { return value }
         return store.storedValue(of: key, in: keys)
     }
 

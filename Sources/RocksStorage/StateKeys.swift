@@ -29,11 +29,14 @@ struct StateKeys: Hashable, Sendable {
         generation = UInt32(truncatingIfNeeded: raw)
     }
 
+    /// Asked for with every request: see `QuickHash`.
+    func _rawHashValue(seed: Int) -> Int { group._rawHashValue(seed: seed ^ Int(generation)) }
+
     /// The key under which the database has a row of the generation.
-    func withStoredKey<R>(_ key: [UInt8], _ body: (UnsafePointer<CChar>?, Int) -> R) -> R {
+    func withStoredKey<R>(_ key: UnsafeRawBufferPointer, _ body: (UnsafePointer<CChar>?, Int) -> R) -> R {
         withUnsafeTemporaryAllocation(byteCount: Self.prefixBytes + key.count, alignment: 8) { stored in
             stored.storeBytes(of: (UInt64(group.raw) << 32 | UInt64(generation)).bigEndian, as: UInt64.self)
-            stored[Self.prefixBytes...].copyBytes(from: key)
+            UnsafeMutableRawBufferPointer(rebasing: stored[Self.prefixBytes...]).copyMemory(from: key)
             return body(stored.assumingMemoryBound(to: CChar.self).baseAddress, stored.count)
         }
     }

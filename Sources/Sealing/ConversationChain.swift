@@ -1,3 +1,5 @@
+import Vocabulary
+
 /// The hash chain over the messages of one conversation (guarantee G3): two people who hold the same chain value
 /// at the same seq have seen the same messages in the same order.
 ///
@@ -16,8 +18,11 @@ package enum ConversationChain {
     ) -> [UInt8] {
         var hash = SHA256()
         // The length keeps a client message id with line breaks from passing for a part of the content.
-        hash.update("\(messageType)\n\(replyTo)\n\(clientMessageID.utf8.count)\n\(clientMessageID)\n".utf8)
-        hash.update(content.utf8)
+        hash.update(line: messageType)
+        hash.update(line: replyTo)
+        hash.update(line: UInt64(clientMessageID.utf8.count))
+        hash.update(line: clientMessageID)
+        hash.update(text: content)
         return hash.finish()
     }
 
@@ -28,8 +33,24 @@ package enum ConversationChain {
     ) -> [UInt8] {
         var hash = SHA256()
         hash.update(previous)
-        hash.update("\(seq)\n\(messageID)\n\(senderID)\n\(timestamp)\n".utf8)
+        hash.update(line: seq)
+        hash.update(line: messageID)
+        hash.update(line: senderID)
+        if timestamp < 0 { hash.update(byte: UInt8(ascii: "-")) }
+        hash.update(line: timestamp.magnitude)
         hash.update(contentHash)
         return hash.finish()
+    }
+}
+
+extension SHA256 {
+    fileprivate mutating func update(line: String) {
+        update(text: line)
+        update(byte: UInt8(ascii: "\n"))
+    }
+
+    fileprivate mutating func update(line number: UInt64) {
+        number.withDigits { update(buffer: $0) }
+        update(byte: UInt8(ascii: "\n"))
     }
 }

@@ -7,18 +7,24 @@ package struct SHA256: ~Copyable {
     /// Bytes of a digest.
     package static let digestByteCount = 32
 
-    private let context: OpaquePointer
+    /// Not the EVP interface: setting up its context costs more than hashing a message.
+    private var context = SHA256_CTX()
 
     /// A hash of nothing yet.
-    package init() {
-        guard let context = EVP_MD_CTX_new() else {
-            preconditionFailure("libcrypto could not allocate a digest context")
-        }
-        self.context = context
-        require(EVP_DigestInit_ex2(context, FetchedDigest.sha256.pointer, nil) == 1, "begin a SHA-256")
+    package init() { require(SHA256_Init(&context) == 1, "begin a SHA-256") }
+
+    /// Appends the UTF-8 of `text`.
+    package mutating func update(text: String) {
+        var text = text
+        text.withUTF8 { update(buffer: $0) }
     }
 
-    deinit { EVP_MD_CTX_free(context) }
+    package mutating func update(byte: UInt8) {
+        withUnsafePointer(to: byte) { update(buffer: UnsafeBufferPointer(start: $0, count: 1)) }
+    }
+
+    /// Like the generic function, which other modules cannot specialize.
+    package mutating func update(_ bytes: [UInt8]) { bytes.withUnsafeBufferPointer { update(buffer: $0) } }
 
     /// Appends `bytes` to what is hashed.
     package mutating func update(_ bytes: some Collection<UInt8>) {
@@ -29,7 +35,7 @@ package struct SHA256: ~Copyable {
     /// The digest of everything appended; the hash is used up.
     package consuming func finish() -> [UInt8] {
         var digest = [UInt8](repeating: 0, count: SHA256.digestByteCount)
-        require(EVP_DigestFinal_ex(context, &digest, nil) == 1, "finish a SHA-256")
+        require(SHA256_Final(&digest, &context) == 1, "finish a SHA-256")
         return digest
     }
 
@@ -40,22 +46,9 @@ package struct SHA256: ~Copyable {
         return hash.finish()
     }
 
-    private func update(buffer: UnsafeBufferPointer<UInt8>) {
-        require(EVP_DigestUpdate(context, buffer.baseAddress, buffer.count) == 1, "extend a SHA-256")
+    mutating func update(buffer: UnsafeBufferPointer<UInt8>) {
+        require(SHA256_Update(&context, buffer.baseAddress, buffer.count) == 1, "extend a SHA-256")
     }
-}
-
-/// An algorithm looked up once: libcrypto 3 otherwise searches its providers at every use, which costs more
-/// than hashing a short message. Fetched algorithms never change and may be used by any thread.
-private struct FetchedDigest: @unchecked Sendable {
-    let pointer: OpaquePointer
-
-    static let sha256: FetchedDigest = {
-        guard let pointer = EVP_MD_fetch(nil, "SHA256", nil) else {
-            preconditionFailure("libcrypto has no SHA-256")
-        }
-        return FetchedDigest(pointer: pointer)
-    }()
 }
 
 /// Stops the process when libcrypto refuses a call that cannot fail but for want of memory.

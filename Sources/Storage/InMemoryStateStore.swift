@@ -30,11 +30,11 @@ package final class InMemoryStateStore: StateStore {
                 precondition(state.tables[place]?.value(of: key) == nil, "what is added as new is there")
             }
             for (key, value) in changes.writes.sorted {
-                precondition(!key.bytes.isEmpty, "the empty key is the store's own")
+                precondition(!key.isEmpty, "the empty key is the store's own")
                 if let value {
-                    state.tables[place, default: OrderedTable()].set(key.bytes, value)
+                    state.tables[place, default: OrderedTable()].set(key, value)
                 } else {
-                    state.tables[place, default: OrderedTable()].remove(key.bytes)
+                    state.tables[place, default: OrderedTable()].remove(key)
                 }
             }
             state.tables[Place(group: group, generation: generation), default: OrderedTable()]

@@ -38,6 +38,9 @@ final class SegmentSupply: Sendable {
     }
 
     private static let firstSegmentBytes = 4 << 20
+    /// Zeros are written in small pieces. Linux caches each write as one unit, and goes through all of that unit for every
+    /// batch that is synced in it.
+    private static let pieceBytes = 16 << 10
     private static let stepBytes = 256 << 10
     private static let hurriedStepBytes = 1 << 20
     /// How many short pauses follow a step if there is no hurry.
@@ -118,7 +121,7 @@ final class SegmentSupply: Sendable {
         let name = SegmentHeader.fileName(segment: number)
         let unfinished = name + ".new"
         let file = try SegmentFile.create(unfinished, capacity: bytes, in: directory)
-        let zeros = [UInt8](repeating: 0, count: Self.hurriedStepBytes)
+        let zeros = [UInt8](repeating: 0, count: Self.pieceBytes)
         var offset = 0
         while offset < bytes {
             let (isWanted, isClosed) = state.withLock { ($0.isWanted, $0.isClosed) }
@@ -126,7 +129,9 @@ final class SegmentSupply: Sendable {
             if !isWanted { try deleteAll() }
             let isHurried = haste == .some || isWanted
             let step = min(isHurried ? Self.hurriedStepBytes : Self.stepBytes, bytes - offset)
-            try file.write(step == zeros.count ? zeros : Array(zeros[..<step]), at: offset)
+            for done in stride(from: 0, to: step, by: Self.pieceBytes) {
+                try file.write(Array(zeros.prefix(step - done)), at: offset + done)
+            }
             offset += step
             try file.sync()
             if isHurried { usleep(Self.hurriedPauseMicroseconds) } else { pause(remaining: bytes - offset) }

@@ -21,6 +21,19 @@ extension Counter64 {
 }
 
 extension UInt64 {
+    /// Lends the decimal digits as ASCII, without creating a string.
+    package func withDigits(_ body: (UnsafeBufferPointer<UInt8>) -> Void) {
+        withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 20) { digits in
+            var (start, rest) = (digits.count, self)
+            repeat {
+                start -= 1
+                digits[start] = UInt8(ascii: "0") + UInt8(rest % 10)
+                rest /= 10
+            } while rest > 0
+            body(UnsafeBufferPointer(rebasing: digits[start...]))
+        }
+    }
+
     /// The sum, or the largest value when the sum does not fit.
     package func addingSaturated(_ other: UInt64) -> UInt64 {
         let (sum, overflows) = addingReportingOverflow(other)
@@ -32,35 +45,35 @@ extension UInt64 {
 package struct Term: Counter64 {
     package let raw: UInt64
     package init(_ raw: UInt64) { self.raw = raw }
-    package static let zero = Term(0)
+    package static var zero: Term { Term(0) }
 }
 
 /// A place in one group's log; the first entry has index 1.
 package struct LogIndex: Counter64 {
     package let raw: UInt64
     package init(_ raw: UInt64) { self.raw = raw }
-    package static let zero = LogIndex(0)
+    package static var zero: LogIndex { LogIndex(0) }
 }
 
 /// One incarnation of a replica of a group on a node; never used twice (rule M3). Zero means none.
 package struct ReplicaID: Counter64 {
     package let raw: UInt64
     package init(_ raw: UInt64) { self.raw = raw }
-    package static let none = ReplicaID(0)
+    package static var none: ReplicaID { ReplicaID(0) }
 }
 
 /// A message's place in its conversation: 1, 2, 3, ... without gaps. Zero means before the first.
 package struct Seq: Counter64 {
     package let raw: UInt64
     package init(_ raw: UInt64) { self.raw = raw }
-    package static let zero = Seq(0)
+    package static var zero: Seq { Seq(0) }
 }
 
 /// Counts every committed change of a conversation that a member can see.
 package struct Rev: Counter64 {
     package let raw: UInt64
     package init(_ raw: UInt64) { self.raw = raw }
-    package static let zero = Rev(0)
+    package static var zero: Rev { Rev(0) }
 }
 
 /// Counts user messages only (system messages have a seq and no ordinal of their own); unread is a
@@ -68,21 +81,21 @@ package struct Rev: Counter64 {
 package struct Ordinal: Counter64 {
     package let raw: UInt64
     package init(_ raw: UInt64) { self.raw = raw }
-    package static let zero = Ordinal(0)
+    package static var zero: Ordinal { Ordinal(0) }
 }
 
 /// A user's inbox version: +1 with every change of any of its rows.
 package struct InboxVersion: Counter64 {
     package let raw: UInt64
     package init(_ raw: UInt64) { self.raw = raw }
-    package static let zero = InboxVersion(0)
+    package static var zero: InboxVersion { InboxVersion(0) }
 }
 
 /// The version of the cluster's committed metadata: +1 with every change (compare-and-set key).
 package struct Epoch: Counter64 {
     package let raw: UInt64
     package init(_ raw: UInt64) { self.raw = raw }
-    package static let zero = Epoch(0)
+    package static var zero: Epoch { Epoch(0) }
 }
 
 /// One of P equal hash partitions, 0..<P.
@@ -99,7 +112,7 @@ package struct RaftGroupID: Hashable, Sendable, Comparable, CustomStringConverti
     package init(_ raw: UInt32) { self.raw = raw }
     /// The last partition has no group; clusters have far fewer (`PlacementHash`).
     package init(_ partition: PartitionID) { raw = partition.raw == .max ? .max : partition.raw + 1 }
-    package static let metadata = RaftGroupID(0)
+    package static var metadata: RaftGroupID { RaftGroupID(0) }
     /// The partition this group replicates; `nil` for the metadata group.
     package var partition: PartitionID? { raw == 0 ? nil : PartitionID(raw - 1) }
     package var description: String { String(raw) }
@@ -110,7 +123,7 @@ package struct RaftGroupID: Hashable, Sendable, Comparable, CustomStringConverti
 package struct Tick: Counter64 {
     package let raw: UInt64
     package init(_ raw: UInt64) { self.raw = raw }
-    package static let zero = Tick(0)
+    package static var zero: Tick { Tick(0) }
     package static func + (tick: Tick, milliseconds: UInt64) -> Tick {
         Tick(tick.raw.addingSaturated(milliseconds))
     }
@@ -122,7 +135,7 @@ package struct Tick: Counter64 {
 package struct Timestamp: Hashable, Sendable, Comparable, CustomStringConvertible {
     package let milliseconds: Int64
     package init(_ milliseconds: Int64) { self.milliseconds = milliseconds }
-    package static let zero = Timestamp(0)
+    package static var zero: Timestamp { Timestamp(0) }
     package var description: String { String(milliseconds) }
     package static func < (a: Self, b: Self) -> Bool { a.milliseconds < b.milliseconds }
 

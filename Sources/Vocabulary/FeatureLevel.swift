@@ -13,6 +13,8 @@ package enum Feature: UInt32, Hashable, Sendable, CaseIterable {
     case release2 = 2
     /// Heartbeats that speak for groups without naming them.
     case quietGroups = 3
+    /// Sends in the log that say how far their leader has looked for an earlier one.
+    case checkedSends = 4
 
     /// The cluster's level from which on it may be used.
     package var level: UInt32 { rawValue }

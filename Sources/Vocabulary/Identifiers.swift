@@ -40,19 +40,27 @@ extension UInt128ID: LosslessStringConvertible {
     }
 
     package var description: String {
-        String(unsafeUninitializedCapacity: 36) { buffer in
-            var out = 0
-            for digit in 0..<32 {
-                if digit == 8 || digit == 12 || digit == 16 || digit == 20 {
-                    buffer[out] = UInt8(ascii: "-")
-                    out += 1
-                }
-                let half = digit < 16 ? high : low
-                let nibble = UInt8(truncatingIfNeeded: half >> UInt64(60 - 4 * (digit & 15))) & 15
-                buffer[out] = nibble < 10 ? nibble + UInt8(ascii: "0") : nibble - 10 + UInt8(ascii: "a")
+        String(unsafeUninitializedCapacity: Self.textCount) { buffer in
+            spell(into: buffer)
+            return Self.textCount
+        }
+    }
+
+    package static var textCount: Int { 36 }
+
+    /// Writes the text into the first `textCount` bytes.
+    package func spell(into buffer: UnsafeMutableBufferPointer<UInt8>) {
+        precondition(buffer.count >= Self.textCount)
+        let digits: StaticString = "0123456789abcdef"
+        var out = 0
+        for digit in 0..<32 {
+            if digit == 8 || digit == 12 || digit == 16 || digit == 20 {
+                buffer[out] = UInt8(ascii: "-")
                 out += 1
             }
-            return 36
+            let half = digit < 16 ? high : low
+            buffer[out] = digits.utf8Start[Int(half >> UInt64(60 - 4 * (digit & 15)) & 15)]
+            out += 1
         }
     }
 }
@@ -150,7 +158,10 @@ package struct ClientMessageID: TextIdentity {
     package init(unchecked text: String) { self.text = text }
 
     package static func == (a: Self, b: Self) -> Bool {
-        a.text.utf8.count == b.text.utf8.count && a.text.utf8.elementsEqual(b.text.utf8)
+        var (one, other) = (a.text, b.text)
+        return one.withUTF8 { one in
+            other.withUTF8 { UnsafeRawBufferPointer(one).equals(UnsafeRawBufferPointer($0)) }
+        }
     }
 
     /// `nil` when empty or longer than 64 bytes of UTF-8.

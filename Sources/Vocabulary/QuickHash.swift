@@ -18,27 +18,25 @@ struct QuickHash {
 
     mutating func add(_ high: UInt64, _ low: UInt64) { state = Self.fold(high ^ state, low ^ Self.secret.1) }
 
-    mutating func add(_ bytes: [UInt8]) {
-        bytes.withUnsafeBytes { bytes in
-            func word(_ place: Int) -> UInt64 {
-                bytes.loadUnaligned(fromByteOffset: place, as: UInt64.self)
-            }
-            let count = bytes.count
-            var place = 0
-            while count - place > 16 {
-                add(word(place), word(place + 8))
-                place += 16
-            }
-            // The last words may overlap with what came before them: the length, added below, tells them apart.
-            if count >= 16 {
-                add(word(count - 16), word(count - 8))
-            } else if count >= 8 {
-                add(word(0), word(count - 8))
-            } else {
-                add(bytes.reduce(0) { $0 << 8 | UInt64($1) }, 0)
-            }
-            state ^= UInt64(count)
+    mutating func add(_ bytes: UnsafeRawBufferPointer) {
+        func word(_ place: Int) -> UInt64 {
+            bytes.loadUnaligned(fromByteOffset: place, as: UInt64.self)
         }
+        let count = bytes.count
+        var place = 0
+        while count - place > 16 {
+            add(word(place), word(place + 8))
+            place += 16
+        }
+        // The last words may overlap with what came before them: the length, added below, tells them apart.
+        if count >= 16 {
+            add(word(count - 16), word(count - 8))
+        } else if count >= 8 {
+            add(word(0), word(count - 8))
+        } else {
+            add(bytes.reduce(0) { $0 << 8 | UInt64($1) }, 0)
+        }
+        state ^= UInt64(count)
     }
 
     /// Once more, because a table uses only the lowest bits.
@@ -52,14 +50,6 @@ struct QuickHash {
 }
 
 // `_rawHashValue` is what `Dictionary` and `Set` ask for. By default, it runs `hash(into:)` with a new `Hasher`.
-
-extension StateKey {
-    package func _rawHashValue(seed: Int) -> Int {
-        var hash = QuickHash(seed: seed)
-        hash.add(bytes)
-        return hash.finish()
-    }
-}
 
 extension Identity128 {
     package func _rawHashValue(seed: Int) -> Int {

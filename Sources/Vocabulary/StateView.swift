@@ -75,18 +75,18 @@ package struct StateChanges: Sendable {
     package var isEmpty: Bool { writes.isEmpty }
     package mutating func set(_ key: [UInt8], _ value: [UInt8]) {
         digest.add(key, value)
-        writes.write(StateKey(key), value)
+        writes.write(key, value)
     }
     /// Like `set`, for a key that the state does not have.
     package mutating func add(_ key: [UInt8], _ value: [UInt8]) {
         digest.add(key, value)
-        writes.write(StateKey(key), value, isNew: true)
+        writes.write(key, value, isNew: true)
     }
     package mutating func remove(_ key: [UInt8]) {
         digest.add(key, nil)
-        writes.write(StateKey(key), nil)
+        writes.write(key, nil)
     }
-    package func written(_ key: [UInt8]) -> [UInt8]?? { writes[StateKey(key)] }
+    package func written(_ key: [UInt8]) -> [UInt8]?? { writes[key] }
     package mutating func removeAll() { writes.removeAll(keepingRoom: true) }
 }
 
@@ -114,7 +114,7 @@ package struct StateTransaction<Base: StateView>: StateView {
     package mutating func remove(_ key: [UInt8]) { changes.remove(key) }
 
     package func pairs(from lower: [UInt8], to upper: [UInt8], limit: Int, reverse: Bool) -> [StatePair] {
-        let laid = changes.writes.writes(from: StateKey(lower), to: StateKey(upper))
+        let laid = changes.writes.writes(from: lower, to: upper)
         if laid.isEmpty { return base.pairs(from: lower, to: upper, limit: limit, reverse: reverse) }
         var merged: [[UInt8]: [UInt8]] = [:]
         // Each laid write can hide at most one base pair, so this many base pairs are always enough.

@@ -191,7 +191,9 @@ struct CommandCodecTests {
         return changes.map { .media(MediaCommand(change: $0, at: Timestamp(9))) } + [
             .sendMessage(
                 SendCommand(
-                    conversation: annBob, request: request, digest: request.payloadDigest, at: Timestamp(10)))
+                    conversation: annBob, request: request, digest: request.payloadDigest, at: Timestamp(10))),
+            // Refused, so that the stored records stay the same.
+            send(ann, to: .group(ConversationID(high: 9, low: 9)), "checked", checkedThrough: Seq(300)),
         ]
     }
 

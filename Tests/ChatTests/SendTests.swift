@@ -41,6 +41,49 @@ struct SendTests {
         #expect(store.reader.conversation(annBob)?.head == Seq(1))
     }
 
+    /// Replicas apply different entries together. Every way to cut the log must give the state that plain sends give.
+    @Test(arguments: 0..<32) func aRetryAfterTheLeadersLookIsFound(cuts: Int) throws {
+        let plain = TestStore()
+        for each in [store, plain] { try each.apply(send(ann, to: .user(bob), "first")) }
+        var batch: [Command] = []
+        for (place, id) in ["a", "b", "a", "c", "b", "c"].enumerated() {
+            try plain.apply(send(ann, to: .user(bob), id))
+            batch.append(send(ann, to: .user(bob), id, checkedThrough: Seq(id == "c" ? 2 : 1)))
+            if cuts >> place & 1 == 0 { try store.apply(all: exchange(&batch, with: [])) }
+        }
+        #expect(store.head(of: annBob) == Seq(4))
+        #expect(store.content == plain.content)
+    }
+
+    @Test(arguments: [Feature.quietGroups, .checkedSends])
+    func aLeaderNotesItsLookOnlyIfAllNodesCanReadThat(feature: Feature) throws {
+        try store.apply(send(ann, to: .user(bob), "first"))
+        var machine = ConversationMachine(conversation: annBob, now: .zero)
+        let now = Moment(tick: .zero, wall: Timestamp(1_000), featureLevel: feature.level)
+        let directives = machine.send(
+            1, request(ann, to: .user(bob), "a"), limits: Limits(), now: now, reader: store.reader)
+        let expected = send(ann, to: .user(bob), "a", checkedThrough: feature == .checkedSends ? Seq(1) : nil)
+        #expect(directives == [.propose(expected, for: [1])])
+    }
+
+    @Test(arguments: ["x", "é", "€", "🐦", "ae\u{301}🐦€"], [30, 99, 100, 101])
+    func aPreviewEndsAfterAHundredScalars(part: String, count: Int) throws {
+        let text = String(repeating: part, count: count)
+        let change = try #require(
+            try store.apply(send(ann, to: .user(bob), "a", text)).first?.message?.change)
+        #expect(Array(change.preview.unicodeScalars) == Array(text.unicodeScalars.prefix(100)))
+    }
+
+    @Test func aFollowerWritesWhatItsLeaderWrites() throws {
+        let entry = Command.encode(["a", "b", "a"].map { send(ann, to: .user(bob), $0) })
+        let digests = try [true, false].map { isLeading in
+            var transaction = StateTransaction(base: store)
+            _ = try ChatMachine(isLeading: isLeading).apply(entry: entry, at: LogIndex(1), in: &transaction)
+            return transaction.changes.digest
+        }
+        #expect(digests[0] == digests[1])
+    }
+
     @Test func dedupKeysOfDifferentSendersNeverMeet() throws {
         let a = UserID(unchecked: "a")
         let ab = UserID(unchecked: "ab")

@@ -150,7 +150,9 @@ final class TestCluster {
         network += output.fanout.map { .item($0) } + output.acks.map { .ack($0.1) }
         network += output.queries.map { .query($0.1) } + output.snapshots.map { .members($0.1) }
         network += output.typing.map { .typing($0) } + output.errands.map { .errand($0) }
-        for (_, push) in output.pushes { deliver(push) }
+        for share in output.pushes.shares {
+            for push in share.items { deliver(push) }
+        }
     }
 
     private func deliver(_ push: SessionPush) {

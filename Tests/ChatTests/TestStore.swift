@@ -22,7 +22,7 @@ final class TestStore: StateView, @unchecked Sendable {
 
     func write(_ changes: StateChanges) {
         for key in changes.writes.new { precondition(content[key] == nil, "what is added as new is there") }
-        for (key, value) in changes.writes.sorted { content[key.bytes] = value }
+        for (key, value) in changes.writes.sorted { content[key] = value }
     }
 
     /// Applies commands as one entry, through their bytes.
@@ -60,13 +60,15 @@ func request(
 }
 
 func send(
-    _ sender: UserID, to recipient: Recipient, _ id: String, _ content: String = "hello", at: Int64 = 1_000
+    _ sender: UserID, to recipient: Recipient, _ id: String, _ content: String = "hello", at: Int64 = 1_000,
+    checkedThrough: Seq? = nil
 ) -> Command {
     let request = request(sender, to: recipient, id, content)
-    return .sendMessage(
-        SendCommand(
-            conversation: .conversation(of: sender, with: recipient), request: request,
-            digest: request.payloadDigest, at: Timestamp(at)))
+    var command = SendCommand(
+        conversation: .conversation(of: sender, with: recipient), request: request,
+        digest: request.payloadDigest, at: Timestamp(at))
+    command.checkedThrough = checkedThrough
+    return .sendMessage(command)
 }
 
 func receipt(

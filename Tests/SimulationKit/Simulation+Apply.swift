@@ -81,7 +81,7 @@ extension Simulation {
     private static func hash(_ changes: StateChanges, after previous: UInt64) -> UInt64 {
         var writer = ByteWriter(capacity: 512)
         for (key, value) in changes.writes.sorted {
-            writer.blob(key.bytes)
+            writer.blob(key)
             writer.optional(value) { $0.blob($1) }
         }
         return XXH64.hash(writer.bytes, seed: previous)

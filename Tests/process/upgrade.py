@@ -177,12 +177,14 @@ async def replace_all(cluster, binary, name):
 
 async def first_pin(cluster, level):
     """Only this release has pins: the first one ends the time in which the older one can come back."""
+    before = (await well(cluster))["feature_level"]
     async with Client(cluster, "ann", 1) as ann:
         sent = await ann.sent("bob", "to be pinned")
         path = f"/v1/conversations/{sent['conversation_id']}/pins/{sent['message_id']}"
         answer = await cluster.rest(2, "PUT", path, user="ann")
         equal(answer.status, 200, "the first pin is taken at once")
-    equal((await well(cluster))["feature_level"], level, "and the feature level is that of this release")
+    # An older build that has pins needs no higher level for them.
+    equal((await well(cluster))["feature_level"], level if before < 2 else before, "the feature level rises only if needed")
 
 
 async def refused_newcomer(cluster, binary, what):

@@ -6,7 +6,10 @@ import Wire
 /// A function of the log (rule A1): no clock, no chance, no settings of its own; times and limits are in the
 /// commands. It knows nothing of leaders, sessions or other partitions.
 package struct ChatMachine: Sendable {
-    package init() {}
+    private let isLeading: Bool
+
+    /// - Parameter isLeading: false leaves the change for the members out of a send's outcome. The state is the same.
+    package init(isLeading: Bool = true) { self.isLeading = isLeading }
 
     /// Applies one entry. Outcomes stand in the order of its commands.
     ///
@@ -24,7 +27,7 @@ package struct ChatMachine: Sendable {
         _ command: Command, in state: inout StateTransaction<Base>
     ) -> CommandOutcome {
         switch command {
-        case .sendMessage(let send): return .message(state.apply(send))
+        case .sendMessage(let send): return .message(state.apply(send, wantsChange: isLeading))
         case .receipts(let batch): return .receipts(batch.marks.map { state.apply($0, at: batch.at) })
         case .changeGroup(let change): return .group(state.apply(change))
         case .fanoutProgress(let marks):

@@ -3,7 +3,7 @@ import Wire
 
 /// The result of applying one command. The leader uses it to answer requests and to inform members; followers ignore
 /// it.
-package enum CommandOutcome: Hashable, Sendable {
+package indirect enum CommandOutcome: Hashable, Sendable {
     case message(MessageOutcome)
     case receipts([ReceiptOutcome])
     case group(GroupOutcome)
@@ -139,9 +139,27 @@ extension MessageRecord {
         if amendments.deletedAt != nil { return "" }
         return switch type {
         case .text where content.utf8.count <= 100: content
-        case .text: String(String.UnicodeScalarView(content.unicodeScalars.prefix(100)))
+        case .text: content.prefix(scalars: 100)
         case .system: ""
         default: "[\(type.rawValue)]"
+        }
+    }
+}
+
+extension String {
+    /// Cuts the bytes: building a string scalar by scalar took a tenth of a busy node's time.
+    fileprivate func prefix(scalars count: Int) -> String {
+        var text = self
+        return text.withUTF8 { bytes in
+            var end = Swift.min(count, bytes.count)
+            if UnsafeBufferPointer(rebasing: bytes[..<end]).reduce(0, |) >= 0x80 {
+                end = 0
+                // The first byte of a scalar tells its length.
+                for _ in 0..<count where end < bytes.count {
+                    end += Swift.max(1, (~bytes[end]).leadingZeroBitCount)
+                }
+            }
+            return String(decoding: UnsafeBufferPointer(rebasing: bytes[..<end]), as: UTF8.self)
         }
     }
 }

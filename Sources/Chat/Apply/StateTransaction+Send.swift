@@ -3,7 +3,7 @@ import Wire
 
 extension StateTransaction {
     /// Orders a message: dedup, membership, seq, timestamp (research 2.10). A refusal takes no seq.
-    mutating func apply(_ send: SendCommand) -> MessageOutcome {
+    mutating func apply(_ send: SendCommand, wantsChange: Bool) -> MessageOutcome {
         let request = send.request
         var outcome = MessageOutcome(
             conversation: send.conversation, sender: request.sender,
@@ -55,6 +55,7 @@ extension StateTransaction {
         let members = moveOwnMark(of: sender, to: message, in: &record, send.conversation)
         put(send.conversation, record)
         outcome.result = .success(SentResult(message, duplicate: false))
+        guard wantsChange else { return outcome }
         outcome.change = ConversationChange(
             send.conversation, record, message: message, members: members, audience: .everyone)
         return outcome
@@ -62,9 +63,24 @@ extension StateTransaction {
 
     /// The result of the send that this one repeats.
     private func earlier(_ send: SendCommand, in record: ConversationRecord) -> Result<SentResult, Refusal>? {
-        ChatReader(self).earlierSend(
+        if isKnownToBeNew(send, head: record.head) { return nil }
+        return ChatReader(self).earlierSend(
             send.conversation, record, sender: send.request.sender, id: send.request.clientMessageID,
             digest: send.digest)
+    }
+
+    /// Whether the store need not be asked. Looking for a row that does not exist is its slowest read, and gets slower as it
+    /// grows. Only messages that came after the leader's look can have the same id.
+    private func isKnownToBeNew(_ send: SendCommand, head: Seq) -> Bool {
+        guard let checked = send.checkedThrough else { return false }
+        if checked == head { return true }
+        // Heads never go back, and a link of the chain is written once, with its message. So if this transaction wrote the
+        // link after `checked`, it wrote every message since the leader's look.
+        guard case .some(.some) = changes.written(Tables.chain(send.conversation, checked.next)) else {
+            return false
+        }
+        return changes.written(
+            Tables.dedup(send.conversation, send.request.sender, send.request.clientMessageID)) == nil
     }
 
     /// A direct conversation begins with its first message; a group must exist.

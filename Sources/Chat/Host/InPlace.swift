@@ -3,7 +3,8 @@
 /// Copies are independent of each other, like those of any other value.
 struct InPlace<Value: Sendable>: Sendable {
     private final class Cell: @unchecked Sendable {
-        var value: Value
+        /// Only changed through a unique reference, whose owner has exclusive access already.
+        @exclusivity(unchecked) var value: Value
         init(_ value: Value) { self.value = value }
     }
 

@@ -6,7 +6,7 @@ package enum NodeOrder: Hashable, Sendable {
     /// Ask another node, or this one, to carry out the operation. The first number identifies this attempt.
     case send(UInt64, StreamPlace, PartitionID, Operation, to: NodeID)
     /// Ask this node's own replica, even if it does not lead. Call `answered` with the answer.
-    case readHere(UInt64, RaftGroupID, HistoryQuery)
+    indirect case readHere(UInt64, RaftGroupID, HistoryQuery)
     /// The operation with this number has ended.
     case complete(UInt64, OperationResult)
     /// The session must be opened again with its current cursor.
@@ -20,7 +20,7 @@ package enum NodeOrder: Hashable, Sendable {
 /// about events, and carries out its orders.
 package struct NodeHost: Sendable {
     /// What to do when an operation has ended, if its result does not go directly to a client.
-    enum Step: Sendable {
+    indirect enum Step: Sendable {
         case nothing
         /// Return the result to the client with this number.
         case complete(UInt64)

@@ -19,7 +19,7 @@ extension PartitionHost {
             perform(directives ?? [], group, now: state.now.tick, &logs)
             tellConversations(group, state)
         }
-        for case .push(let node, let push) in live.take() { out.pushes.append((node, push)) }
+        for case .push(let node, let push) in live.take() { out.pushes.add(push, for: node) }
     }
 
     /// Who the members of large groups are: items have waited for it.
@@ -186,12 +186,11 @@ extension PartitionHost {
     package mutating func takeOutput(now: Tick) -> PartitionOutput {
         if !withFanout.isEmpty {
             for group in withFanout.sorted() {
-                out.fanout += led[group]?.value.machines.conversations.takeFanout(now: now) ?? []
+                led[group]?.value.machines.conversations.takeFanout(now: now, into: &out.fanout)
             }
             withFanout.removeAll(keepingCapacity: true)
         }
-        defer { out = PartitionOutput() }
-        return out
+        return exchange(&out, with: PartitionOutput())
     }
 
     // MARK: Figures

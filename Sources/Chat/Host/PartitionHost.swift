@@ -177,7 +177,7 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
             case .propose(let command, let tokens): propose(command, for: tokens, group, now: now, &logs)
             case .reply(let token, let result): reply(token, result, group)
             case .share(let token, let earlier): led[group]?.value.share(token, with: earlier)
-            case .push(let node, let push): out.pushes.append((node, push))
+            case .push(let node, let push): out.pushes.add(push, for: node)
             case .acknowledge(let ack): out.acks.append((self.group(of: ack.conversation), ack))
             case .askMembers(let query): out.queries.append((self.group(of: query.conversation), query))
             case .typing(let items): out.typing += items

@@ -14,14 +14,14 @@ package struct PartitionOutput: Sendable {
     package var errands: [Errand] = []
 
     var fanout: [FanoutItem] = []
-    var pushes: [(NodeID, SessionPush)] = []
+    var pushes = ByNode<SessionPush>()
     var acks: [(RaftGroupID, FanoutAck)] = []
     var queries: [(RaftGroupID, MemberQuery)] = []
     var snapshots: [(NodeID, MemberSnapshot)] = []
     var typing: [TypingItem] = []
 
     package var isEmpty: Bool {
-        answers.isEmpty && pushJobs.isEmpty && errands.isEmpty && fanout.isEmpty && pushes.isEmpty
+        answers.isEmpty && pushJobs.isEmpty && errands.isEmpty && fanout.isEmpty && pushes.shares.isEmpty
             && acks.isEmpty && queries.isEmpty && snapshots.isEmpty && typing.isEmpty
     }
 
@@ -29,20 +29,18 @@ package struct PartitionOutput: Sendable {
     /// questions are repeated until they are answered, and typing notices are not worth repeating.
     package func frames(to leader: (RaftGroupID) -> NodeID?) -> [(to: NodeID, frame: PeerFrame)] {
         var frames: [(to: NodeID, frame: PeerFrame)] = []
-        func add<Item>(
+        func add<Item: Sendable>(
             _ items: [Item], _ node: (Item) -> NodeID?, _ frame: ([Item]) -> PeerFrame
         ) {
             if items.isEmpty { return }
-            var byNode: [NodeID: [Item]] = [:]
+            var byNode = ByNode<Item>()
             for item in items {
-                if let node = node(item) { byNode[node, default: []].append(item) }
+                if let node = node(item) { byNode.add(item, for: node) }
             }
-            for (node, items) in byNode.sorted(by: { $0.key < $1.key }) {
-                frames.append((node, frame(items)))
-            }
+            for share in byNode.shares { frames.append((share.node, frame(share.items))) }
         }
         add(fanout, { leader(RaftGroupID($0.partition)) }, { .fanout($0) })
-        add(pushes, { $0.0 }, { .push($0.map(\.1)) })
+        for share in pushes.shares { frames.append((share.node, .push(share.items))) }
         add(acks, { leader($0.0) }, { .fanoutAcks($0.map(\.1)) })
         add(queries, { leader($0.0) }, { .memberQueries($0.map(\.1)) })
         add(snapshots, { $0.0 }, { .memberSnapshots($0.map(\.1)) })

@@ -10,6 +10,8 @@ extension SendRequest {
         var writer = ByteWriter(capacity: content.utf8.count + 64)
         writer.write(type, content, replyTo, mentions, expiresInMilliseconds)
         if !media.isEmpty { writer.write(media) }
-        return SHA256.hash(writer.bytes).prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+        var hash = SHA256()
+        hash.update(writer.bytes)
+        return hash.finish().prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
     }
 }

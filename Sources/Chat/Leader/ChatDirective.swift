@@ -2,7 +2,7 @@ import Vocabulary
 import Wire
 
 /// The output of a leader's chat machines. Must be carried out in this order, and only `PartitionHost` does so.
-package enum ChatDirective: Hashable, Sendable {
+package indirect enum ChatDirective: Hashable, Sendable {
     /// Propose a command to this partition's group. The requests with these tokens wait for the entry: `applied` is
     /// called with them. Receipts have one token for each mark.
     case propose(Command, for: [UInt64] = [])

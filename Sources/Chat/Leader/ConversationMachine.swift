@@ -61,6 +61,9 @@ package struct ConversationMachine: Sendable {
         }
         sends[key] = PendingSend(digest: digest, token: token)
         var command = SendCommand(conversation: conversation, request: request, digest: digest, at: now.wall)
+        if now.allows(.checkedSends), request.media.isEmpty, !Mutant.plants(.dedupByClock) {
+            command.checkedThrough = reader.view.head(of: conversation)
+        }
         if Mutant.plants(.seqAtPropose) {
             let head = reader.conversation(conversation)?.head ?? .zero
             command.request.clientTimestamp = Timestamp(Int64(head.raw) + Int64(sends.count))

@@ -163,11 +163,12 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
         }
         switch outcome {
         case .message(let outcome):
-            expiry.note(outcome.change?.message)
+            let message = outcome.change?.message
+            expiry.note(message)
             spread(outcome.change, now, reader)
             conversations[outcome.conversation]?.change { $0.applied(outcome) }
             return reply(OperationResult(outcome.result))
-                + RedateMachine.correction(after: outcome.change?.message, now: now)
+                + RedateMachine.correction(after: message, now: now)
         case .receipts(let outcomes):
             for outcome in outcomes { spread(outcome.change, now, reader) }
             return zip(tokens, outcomes).map { .reply($0, OperationResult($1.refusal)) }
@@ -240,7 +241,9 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
     }
 
     /// News for the leaders of users' partitions; ask after every batch of outcomes.
-    package mutating func takeFanout(now: Tick) -> [FanoutItem] { fanout.takeItems(now: now) }
+    package mutating func takeFanout(now: Tick, into items: inout [FanoutItem]) {
+        fanout.takeItems(now: now, into: &items)
+    }
 
     /// A users' partition has committed rows.
     package mutating func acknowledged(_ ack: FanoutAck) { fanout.acknowledged(ack) }
@@ -274,7 +277,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
         }
         fanout.readOn(reader)
         for group in fanout.dueCounts(now: now.tick) { fanout.count(group, roster(of: group, now, reader)) }
-        resends += fanout.takeItems(now: now.tick)
+        fanout.takeItems(now: now.tick, into: &resends)
         if now.tick >= nextProgress {
             nextProgress = now.tick + 1_000
             directives += takeAged(now, reader).map { .propose($0) }

@@ -7,7 +7,7 @@ extension FanoutMachine {
         var header: Header
         var pending: [PartitionID: Pending] = [:]
         /// Partitions that are affected by the current change, but are not in the queue yet.
-        var unqueued: Set<PartitionID> = []
+        var unqueued: [PartitionID] = []
         /// In a large group: members who sent something after this seq should still get counts.
         var uncountedAfter: Seq?
         var isDone: Bool { pending.isEmpty && uncountedAfter == nil }
@@ -17,13 +17,15 @@ extension FanoutMachine {
         subscript(partition: PartitionID) -> Pending {
             get { pending[partition] ?? Pending() }
             _modify {
-                var value = pending.removeValue(forKey: partition) ?? Pending()
-                defer {
-                    if !value.isQueued { unqueued.insert(partition) }
-                    pending[partition] = value
+                if !exchange(&pending[partition, default: Pending()].isQueued, with: true) {
+                    unqueued.append(partition)
                 }
-                yield &value
+                yield &pending[partition, default: Pending()]
             }
+        }
+
+        mutating func take(_ id: ConversationID, _ partition: PartitionID, now: Tick) -> FanoutItem? {
+            pending[partition]?.take(header, id, partition, now: now)
         }
 
         /// Adds those of `users` who are affected by the change, although their own data did not change.
@@ -98,7 +100,8 @@ extension FanoutMachine {
     /// Everything that one partition has not acknowledged, so that one acknowledgement covers all of it.
     struct Pending: Sendable {
         var rev: Rev = .zero
-        var targets: [UserID: FanoutItem.Target] = [:]
+        /// Ordered by user.
+        private var targets: [FanoutItem.Target] = []
         /// Set if all members in the partition are targets: the last seq that they may see.
         var membersHead: Seq?
         /// Messages that have not been sent yet.
@@ -113,6 +116,7 @@ extension FanoutMachine {
         /// partition acknowledges this, no events are sent. Sessions then read what they are missing, instead of
         /// assuming that an event follows everything before it.
         var isRepair = false
+        /// The partition is in the queue, or in `unqueued`.
         var isQueued = false
         var dueAt: Tick = .zero
         var attempts: UInt64 = 0
@@ -147,10 +151,15 @@ extension FanoutMachine {
         }
 
         private mutating func merge(_ target: FanoutItem.Target) {
-            guard var known = targets[target.user] else {
-                targets[target.user] = target
-                return
+            var (place, end) = (0, targets.count)
+            while place < end {
+                let middle = (place + end) / 2
+                if targets[middle].user < target.user { place = middle + 1 } else { end = middle }
             }
+            guard place < targets.count, targets[place].user == target.user else {
+                return targets.insert(target, at: place)
+            }
+            var known = targets[place]
             known.markOrdinal = max(known.markOrdinal, target.markOrdinal)
             known.read = max(known.read, target.read)
             known.isMember = target.isMember
@@ -161,7 +170,7 @@ extension FanoutMachine {
             known.head = max(known.head, target.head)
             known.counts = target.counts ?? known.counts
             known.cleared = max(known.cleared, target.cleared)
-            targets[target.user] = known
+            targets[place] = known
         }
 
         private mutating func note(_ change: ConversationChange) {
@@ -212,8 +221,9 @@ extension FanoutMachine {
                 headOrdinal: header.headOrdinal,
                 lastAt: header.lastAt, preview: header.preview,
                 targets: namedTargets, messages: messages,
-                statuses: statuses.values.sorted { ($0.rev, $0.user) < ($1.rev, $1.user) })
-            item.updates = updates.values.sorted { $0.rev < $1.rev }
+                statuses: statuses.isEmpty
+                    ? [] : statuses.values.sorted { ($0.rev, $0.user) < ($1.rev, $1.user) })
+            if !updates.isEmpty { item.updates = updates.values.sorted { $0.rev < $1.rev } }
             item.previewRev = header.previewRev
             item.membersHead = membersHead
             return item
@@ -221,7 +231,7 @@ extension FanoutMachine {
 
         /// Listed targets are members as well, so they may see what all members may see.
         private var namedTargets: [FanoutItem.Target] {
-            var named = targets.values.sorted { $0.user < $1.user }
+            var named = targets
             if isRepair { for place in named.indices { named[place].counts = nil } }
             guard let membersHead else { return named }
             for place in named.indices where named[place].isMember && named[place].head < membersHead {

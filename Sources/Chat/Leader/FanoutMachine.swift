@@ -156,9 +156,16 @@ package struct FanoutMachine: Sendable {
 
     /// News to send now, each place once.
     package mutating func takeItems(now: Tick) -> [FanoutItem] {
-        let places = fresh
+        var items: [FanoutItem] = []
+        takeItems(now: now, into: &items)
+        return items
+    }
+
+    mutating func takeItems(now: Tick, into items: inout [FanoutItem]) {
+        for place in fresh {
+            if let item = take(place, now: now) { items.append(item) }
+        }
         fresh.removeAll(keepingCapacity: true)
-        return places.compactMap { take($0, now: now) }
     }
 
     /// What nobody acknowledged in time: after 1 s, then twice as long, at most 8 s.
@@ -184,16 +191,12 @@ package struct FanoutMachine: Sendable {
     }
 
     mutating func queue(_ entry: inout Outstanding, _ id: ConversationID) {
-        for partition in entry.unqueued.sorted() {
-            entry.pending[partition]?.isQueued = true
-            fresh.append(Place(conversation: id, partition: partition))
-        }
-        entry.unqueued.removeAll()
+        entry.unqueued.sort()
+        for partition in entry.unqueued { fresh.append(Place(conversation: id, partition: partition)) }
+        entry.unqueued.removeAll(keepingCapacity: true)
     }
 
     private mutating func take(_ place: Place, now: Tick) -> FanoutItem? {
-        guard let header = outstanding[place.conversation]?.header else { return nil }
-        return outstanding[place.conversation]?.pending[place.partition]?
-            .take(header, place.conversation, place.partition, now: now)
+        outstanding[place.conversation]?.take(place.conversation, place.partition, now: now)
     }
 }

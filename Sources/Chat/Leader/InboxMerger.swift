@@ -26,6 +26,19 @@ package struct InboxMerger: Sendable {
         var rev: Rev = .zero
         /// When the oldest of them came.
         var since: Tick
+
+        /// Calls `added` for each user who had no row here.
+        mutating func merge(_ item: FanoutItem, added: (UserID) -> Void) {
+            rev = max(rev, item.rev)
+            for target in item.targets {
+                if let place = rows.index(forKey: target.user) {
+                    rows.values[place].merge(InboxRow(item, target))
+                } else {
+                    rows[target.user] = InboxRow(item, target)
+                    added(target.user)
+                }
+            }
+        }
     }
 
     package init(partition: PartitionID = PartitionID(0)) {
@@ -36,18 +49,9 @@ package struct InboxMerger: Sendable {
 
     /// Adds the rows of one item.
     package mutating func merge(_ item: FanoutItem, now: Tick) {
-        var rows =
-            waiting.removeValue(forKey: item.conversation) ?? Rows(partition: item.partition, since: now)
-        rows.rev = max(rows.rev, item.rev)
-        for target in item.targets {
-            let update = InboxRow(item, target)
-            rows.rows[target.user]?.merge(update)
-            if rows.rows[target.user] == nil {
-                rows.rows[target.user] = update
-                byUser[target.user, default: []].insert(item.conversation)
-            }
+        waiting[item.conversation, default: Rows(partition: item.partition, since: now)].merge(item) {
+            byUser[$0, default: []].insert(item.conversation)
         }
-        waiting[item.conversation] = rows
         if item.messages.first?.seq == Seq(1) { nextBatchAt = .zero }
     }
 
@@ -62,6 +66,16 @@ package struct InboxMerger: Sendable {
         let newer = waiting[conversation]?.rows[user]
         guard var row = inFlight[conversation]?.rows[user] else { return newer }
         if let newer { row.merge(newer) }
+        return row
+    }
+
+    /// The user's stored row, with the changes that are not committed yet.
+    func row<View: StateView>(of user: UserID, in conversation: ConversationID, over reader: ChatReader<View>)
+        -> InboxRow?
+    {
+        let pending = row(of: user, in: conversation)
+        guard var row = reader.inboxRow(user, conversation) else { return pending }
+        if let pending { row.merge(pending) }
         return row
     }
 

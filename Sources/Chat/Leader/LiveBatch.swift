@@ -10,12 +10,14 @@ package struct LiveBatch: Sendable {
     package init() {}
 
     mutating func add(_ live: [LivePush], of item: FanoutItem) {
+        if live.isEmpty { return }
         if let last, !last.hasContent(of: item) { close() }
         last = item
         waiting += live
     }
 
     private mutating func close() {
+        if waiting.isEmpty { return }
         pushes += waiting.merged
         waiting = []
     }

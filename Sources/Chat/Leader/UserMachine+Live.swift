@@ -35,23 +35,27 @@ extension UserMachine {
             live.removeValue(forKey: item.conversation)
             ?? LiveConversation(position: before()?.position ?? .start)
         let statuses = item.statuses.filter { known.isNews($0, for: target) }
-        let messages = item.messages.filter { $0.seq >= target.first && $0.seq <= target.head }
+        let isVisible = { (message: MessageRecord) in
+            message.seq >= target.first && message.seq <= target.head
+        }
+        let messages = item.messages.allSatisfy(isVisible) ? item.messages : item.messages.filter(isVisible)
         let updates = item.updates.filter { known.isNews($0, for: target) }
         var pushes: [LivePush] = []
         for (place, event) in events(messages, statuses, updates, item.rev).enumerated() {
-            pushes += push(event, item.conversation, place: place, positions)
+            push(event, item.conversation, place: place, positions, into: &pushes)
         }
         if var counts = target.counts, target.isMember, counts.rev > known.countedRev {
             known.countedRev = counts.rev
             // This is the last event of the item, so everything up to the item's rev has been sent.
             counts.rev = item.rev
-            pushes += push(.counts(counts), item.conversation, place: .max - 1, positions)
+            push(.counts(counts), item.conversation, place: .max - 1, positions, into: &pushes)
         }
         let head = ConversationPosition(seq: target.head, rev: item.rev)
         if !Mutant.plants(.lostBodyForgotten), known.lacks(head, target.first, messages, isBare: item.isBare)
         {
-            pushes += push(
-                .advanced(item.conversation, head: head), item.conversation, place: .max, positions)
+            push(
+                .advanced(item.conversation, head: head), item.conversation, place: .max, positions,
+                into: &pushes)
         }
         known.position = known.position.merged(with: head)
         for status in statuses { known.statuses[StatusKey(status)] = status.rev }
@@ -95,9 +99,9 @@ extension UserMachine {
     }
 
     private mutating func push(
-        _ event: SessionPush.Event, _ conversation: ConversationID, place: Int, _ positions: Positions
-    ) -> [LivePush] {
-        var pushes: [LivePush] = []
+        _ event: SessionPush.Event, _ conversation: ConversationID, place: Int, _ positions: Positions,
+        into pushes: inout [LivePush]
+    ) {
         for index in sessions.indices where !event.isOwn(of: user, sessions[index].device) {
             let position = position(index, conversation, positions)
             let key = sessions[index].key
@@ -107,7 +111,6 @@ extension UserMachine {
                     addressee: SessionPush.Addressee(session: key.number, position: position), event: event,
                     place: place))
         }
-        return pushes
     }
 }
 

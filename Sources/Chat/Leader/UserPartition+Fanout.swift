@@ -8,6 +8,7 @@ extension UserPartition {
     package mutating func received<View: StateView>(
         _ item: FanoutItem, now: Moment, reader: ChatReader<View>, live: inout LiveBatch
     ) -> [ChatDirective] {
+        if snapshots.isEmpty && item.membersHead == nil { return take(item, now, reader, &live) }
         var query: MemberQuery?
         let expanded = snapshots.expand(item, now: now.tick, query: &query)
         let directives = expanded.map { take($0, now, reader, &live) } ?? []
@@ -32,12 +33,13 @@ extension UserPartition {
     ) -> [ChatDirective] {
         var pushes: [LivePush] = []
         for target in item.targets {
-            guard users[target.user] != nil else { continue }
-            let before = row(of: target.user, in: item.conversation, reader)
-            let positions = positions(of: target.user, reader)
+            // The closures are hardly ever called, so they must cost nothing to make.
             pushes +=
                 users[target.user]?.change {
-                    $0.receive(item, target, before: before, positions: positions)
+                    $0.receive(
+                        item, target,
+                        before: { inbox.row(of: target.user, in: item.conversation, over: reader) },
+                        positions: { Self.positions(of: target.user, acks, reader)($0, $1) })
                 } ?? []
         }
         live.add(pushes, of: item)

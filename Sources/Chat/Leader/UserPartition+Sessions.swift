@@ -80,17 +80,4 @@ extension UserPartition {
                 committed: reader.position(of: device, of: user, in: conversation))
         }
     }
-
-    /// The user's row, including changes that are not committed yet.
-    func row<View: StateView>(
-        of user: UserID, in conversation: ConversationID, _ reader: ChatReader<View>
-    ) -> () -> InboxRow? {
-        let inbox = inbox
-        return {
-            let pending = inbox.row(of: user, in: conversation)
-            guard var row = reader.inboxRow(user, conversation) else { return pending }
-            if let pending { row.merge(pending) }
-            return row
-        }
-    }
 }

@@ -74,6 +74,13 @@ package struct OperationRouter: Sendable {
         out: inout [NodeOrder]
     ) {
         pending[id] = Pending(operation: operation, group: group, deadline: now + holdMilliseconds)
+        if queues[group] == nil, let leader = view.leader(of: group), view.isReachable(leader) {
+            // The usual case: nothing else is on its way to this group.
+            lastStream += 1
+            queues[group] = GroupQueue(
+                ids: [id], target: leader, place: StreamPlace(stream: lastStream, position: 0))
+            return send(id, to: leader, now: now, out: &out)
+        }
         queues[group, default: GroupQueue()].ids.append(id)
         guard let queue = queues[group] else { return }
         if let target = queue.target {
@@ -138,9 +145,14 @@ package struct OperationRouter: Sendable {
         _ id: UInt64, _ result: OperationResult, out: inout [NodeOrder]
     ) {
         guard let entry = pending.removeValue(forKey: id) else { return }
-        if let place = queues[entry.group]?.ids.firstIndex(of: id) {
-            queues[entry.group]?.ids.remove(at: place)
-            if queues[entry.group]?.ids.isEmpty == true { queues[entry.group] = nil }
+        if let queue = queues.index(forKey: entry.group),
+            let place = queues.values[queue].ids.firstIndex(of: id)
+        {
+            if queues.values[queue].ids.count == 1 {
+                queues.remove(at: queue)
+            } else {
+                queues.values[queue].ids.remove(at: place)
+            }
         }
         out.append(.complete(id, result))
     }
@@ -205,12 +217,15 @@ package struct OperationRouter: Sendable {
     }
 
     private mutating func send(_ id: UInt64, to node: NodeID, now: Tick, out: inout [NodeOrder]) {
-        guard let entry = pending[id], let partition = entry.group.partition,
-            let place = queues[entry.group]?.place
-        else { return }
-        pending[id]?.sentAt = now
-        pending[id]?.attempts += 1
-        queues[entry.group]?.place.position += 1
+        guard let index = pending.index(forKey: id) else { return }
+        let entry = pending.values[index]
+        guard let partition = entry.group.partition, let queue = queues.index(forKey: entry.group) else {
+            return
+        }
+        let place = queues.values[queue].place
+        pending.values[index].sentAt = now
+        pending.values[index].attempts += 1
+        queues.values[queue].place.position += 1
         let request = Self.attempt(entry.attempts, of: id)
         out.append(.send(request, place, partition, entry.operation, to: node))
     }

@@ -18,6 +18,11 @@ package struct StreamGate: Sendable {
             router = OperationRouter.index(of: id)
             self.group = group
         }
+
+        /// Asked for with every request: see `QuickHash`.
+        package func _rawHashValue(seed: Int) -> Int {
+            node._rawHashValue(seed: group._rawHashValue(seed: seed ^ Int(router)))
+        }
     }
 
     private struct Stream: Sendable {

@@ -98,6 +98,13 @@ extension ConversationRecord: BinaryCodable {
         if !pins.isEmpty { writer.write(tag: 3, pins) }
     }
 
+    /// Reads no further than `head`.
+    static func head(in bytes: [UInt8]) throws(DecodingFailure) -> Seq {
+        var reader = ByteReader(bytes)
+        _ = try (reader.read(ConversationKind.self), reader.slice(), reader.u64())
+        return try reader.read()
+    }
+
     package init(from reader: inout ByteReader) throws(DecodingFailure) {
         kind = try reader.read()
         name = try reader.read()

@@ -6,6 +6,12 @@ import Wire
 extension StateView {
     func conversation(_ id: ConversationID) -> ConversationRecord? { record(Tables.conversation(id)) }
 
+    /// The last seq of a conversation; `nil` if it does not exist.
+    func head(of id: ConversationID) -> Seq? {
+        let key = Tables.conversation(id)
+        return value(of: key).map { decoded(StatePair(key: key, value: $0), ConversationRecord.head(in:)) }
+    }
+
     /// A present or former member.
     func member(
         _ user: UserID, of id: ConversationID, _ conversation: ConversationRecord
@@ -72,7 +78,7 @@ extension StateView {
 
 extension StateTransaction {
     mutating func put(_ id: ConversationID, _ conversation: ConversationRecord) {
-        set(Tables.conversation(id), conversation.encoded(capacity: 160))
+        set(Tables.conversation(id), conversation.encoded(capacity: 256))
     }
 
     /// Stores a member of a group. The members of a direct conversation are stored with the conversation.
@@ -83,7 +89,7 @@ extension StateTransaction {
     mutating func put(_ user: UserID, _ record: UserRecord) { set(Tables.user(user), record.encoded()) }
 
     mutating func put(_ user: UserID, _ row: InboxRow) {
-        set(Tables.inbox(user, row.conversation), StoredRow(row: row).encoded())
+        set(Tables.inbox(user, row.conversation), StoredRow(row: row).encoded(capacity: 256))
     }
 }
 

@@ -38,6 +38,9 @@ extension Configuration {
         switch replicas.count {
         case 0: return 0
         case 1: return value(replicas[0].id)
+        case 3:
+            let (a, b, c) = (value(replicas[0].id), value(replicas[1].id), value(replicas[2].id))
+            return max(min(a, b), min(max(a, b), c))
         default:
             let values = replicas.map { value($0.id) }.sorted(by: >)
             return values[replicas.count / 2]

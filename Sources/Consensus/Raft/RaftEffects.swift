@@ -6,7 +6,7 @@ struct RaftEffects: Sendable {
     var generator: SeededGenerator
     var now: Tick = .zero
     var output = RaftOutput()
-    private var outgoing: [NodeID: [RaftMessage]] = [:]
+    private var outgoing = ByNode<RaftMessage>()
     /// Completions of the batch that is being gathered.
     private var touched: [BatchCompletion] = []
     private var batches: [Batch] = []
@@ -67,7 +67,7 @@ struct RaftEffects: Sendable {
     /// Sends once batch `sequence` is durable. A message for the batch that is still being gathered is held
     /// with it, so nothing can leave before what it promises (table "persist before reply").
     mutating func send(_ message: RaftMessage, to node: NodeID, after sequence: UInt64) {
-        guard sequence > persistedSequence else { return outgoing[node, default: []].append(message) }
+        guard sequence > persistedSequence else { return outgoing.add(message, for: node) }
         batches[place(of: sequence)].hold(message, for: node)
     }
 
@@ -105,7 +105,7 @@ struct RaftEffects: Sendable {
         persistedSequence = max(persistedSequence, sequence)
         var completions: [BatchCompletion] = []
         while let first = batches.first, first.sequence <= sequence {
-            for held in first.held { outgoing[held.node, default: []].append(held.message) }
+            for held in first.held { outgoing.add(held.message, for: held.node) }
             completions += first.completions
             batches.removeFirst()
         }
@@ -121,12 +121,11 @@ struct RaftEffects: Sendable {
             touched = []
             nextSequence += 1
         }
-        if !outgoing.isEmpty {
-            output.messages = outgoing.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
-            outgoing.removeAll(keepingCapacity: true)
+        if !outgoing.shares.isEmpty {
+            output.messages = outgoing.shares.map { ($0.node, $0.items) }
+            outgoing = ByNode()
         }
-        defer { output = RaftOutput() }
-        return output
+        return exchange(&output, with: RaftOutput())
     }
 }
 

@@ -24,7 +24,7 @@ struct RaftLog: Sendable {
     }
 
     var firstIndex: LogIndex { point.index.next }
-    var lastIndex: LogIndex { entries.last?.index ?? point.index }
+    var lastIndex: LogIndex { point.index.advanced(by: entries.count) }
     var last: LogPosition {
         LogPosition(index: lastIndex, term: entries.last?.term ?? point.term)
     }
@@ -32,7 +32,7 @@ struct RaftLog: Sendable {
     /// The term of the entry at `index`, or of the point; `nil` before and after what is held.
     func term(at index: LogIndex) -> Term? {
         if index == point.index { return point.term }
-        return entry(at: index)?.term
+        return index > point.index && index <= lastIndex ? entries[offset(of: index)].term : nil
     }
 
     func entry(at index: LogIndex) -> LogEntry? {

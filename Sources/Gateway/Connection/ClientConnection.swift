@@ -20,13 +20,12 @@ actor ClientConnection {
     private var directives: [SessionDirective] = []
     private var isRunning = false
     private var isFlushQueued = false
-    private var isTickQueued = false
+    /// When the fine timer calls this connection next.
+    private var tickDue: Tick?
     private var isClosing = false
     private var isAttached = false
 
-    nonisolated var unownedExecutor: UnownedSerialExecutor {
-        schedule.loop.executor.asUnownedSerialExecutor()
-    }
+    nonisolated let unownedExecutor: UnownedSerialExecutor
 
     init(
         channel: any Channel, schedule: LoopSchedule, services: GatewayServices, identity: SessionIdentity,
@@ -34,6 +33,7 @@ actor ClientConnection {
     ) {
         self.channel = channel
         self.outlet = outlet
+        unownedExecutor = schedule.loop.executor.asUnownedSerialExecutor()
         self.schedule = schedule
         self.services = services
         machine = ClientSession(
@@ -146,19 +146,21 @@ actor ClientConnection {
 
     // MARK: - From the loop's timers and the server
 
-    func timerFired(now: Tick) {
-        isTickQueued = false
+    func timerFired(due: Tick, now: Tick) {
+        // An earlier deadline has taken the place of this one.
+        guard due == tickDue else { return }
+        tickDue = nil
         guard isAttached else { return }
         if machine.deadline <= now {
             step { machine, now, out in machine.tick(now: now, out: &out) }
         } else {
-            queueTick()
+            queueTick(horizon: now + LoopSchedule.horizonMilliseconds)
         }
     }
 
     func sweep(horizon: Tick) {
         if outlet.isHeardBySocket { beat() }
-        if machine.deadline <= horizon { queueTick() }
+        queueTick(horizon: horizon)
     }
 
     /// Clients that cannot send frames count as connected while their socket is open.
@@ -195,16 +197,15 @@ actor ClientConnection {
     /// Passes one fact to the machine and carries out its directives. Results that arrive meanwhile wait until this
     /// is done.
     private func step(_ fact: (inout ClientSession, Tick, inout [SessionDirective]) -> Void) {
-        fact(&machine, GatewayClock.tick, &directives)
+        let now = GatewayClock.tick
+        fact(&machine, now, &directives)
         guard !isRunning else { return }
         isRunning = true
         while !directives.isEmpty {
-            let batch = directives
-            directives.removeAll()
-            for directive in batch { carryOut(directive) }
+            for directive in exchange(&directives, with: []) { carryOut(directive) }
         }
         isRunning = false
-        if machine.deadline <= GatewayClock.tick + LoopSchedule.horizonMilliseconds { queueTick() }
+        queueTick(horizon: now + LoopSchedule.horizonMilliseconds)
     }
 
     private func carryOut(_ directive: SessionDirective) {
@@ -336,7 +337,7 @@ actor ClientConnection {
         if case .events = outlet {
             channel.writeAndFlush(HTTPServerResponsePart.body(.byteBuffer(buffer)), promise: nil)
         } else {
-            channel.writeAndFlush(buffer, promise: nil)
+            channel.pipeline.syncOperations.writeAndFlush(NIOAny(buffer), promise: nil)
         }
     }
 
@@ -351,10 +352,11 @@ actor ClientConnection {
         }
     }
 
-    private func queueTick() {
-        guard !isTickQueued, isAttached else { return }
-        isTickQueued = true
-        schedule.needsTick(self)
+    private func queueTick(horizon: Tick) {
+        let due = machine.deadline
+        guard isAttached, due <= horizon, due < tickDue ?? Tick(.max) else { return }
+        tickDue = due
+        schedule.needsTick(self, at: due)
     }
 }
 

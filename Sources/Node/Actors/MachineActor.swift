@@ -8,8 +8,8 @@ import Vocabulary
 /// new actor gets everything from the replicated state, or from clients that ask again.
 actor MachineActor<Machine: Sendable>: MachineCell {
     private let loop: any EventLoop
-    /// Still isolated: `assumeIsolated` checks that callers run on the loop. It does not accept the closures that are
-    /// passed in, because they belong to the loop and are not `Sendable`.
+    /// Still isolated: every access checks that its caller runs on the loop. `assumeIsolated` does not accept the closures
+    /// that are passed in, because they belong to the loop and are not `Sendable`.
     nonisolated(unsafe) private var machine: Machine
 
     nonisolated var unownedExecutor: UnownedSerialExecutor { loop.executor.asUnownedSerialExecutor() }
@@ -20,12 +20,12 @@ actor MachineActor<Machine: Sendable>: MachineCell {
     }
 
     nonisolated func change<Result: Sendable>(_ body: (inout Machine) -> Result) -> Result {
-        preconditionIsolated()
+        loop.preconditionInEventLoop()
         return body(&machine)
     }
 
     nonisolated func read<Result: Sendable>(_ body: (Machine) -> Result) -> Result {
-        preconditionIsolated()
+        loop.preconditionInEventLoop()
         return body(machine)
     }
 }

@@ -43,6 +43,7 @@ final class NodeLinks: PeerTransportDelegate {
 
     func received(_ frames: [PeerFrame], from node: NodeID) {
         var inputs = [[ShardInput]](repeating: [], count: ports.shards.count)
+        inputs[0].reserveCapacity(frames.count)
         for frame in frames { sort(frame, from: node, into: &inputs) }
         for (index, batch) in inputs.enumerated() { ports.shards[index].post(contentsOf: batch) }
     }
@@ -51,6 +52,7 @@ final class NodeLinks: PeerTransportDelegate {
         let count = inputs.count
         func shard(_ group: RaftGroupID) -> Int { Int(group.raw) % count }
         switch frame {
+        case .raft(let messages) where count == 1: inputs[0].append(.raft(messages, from: node))
         case .raft(let messages):
             for (index, messages) in NodePorts.split(messages, count: count, by: { shard($0.group) }) {
                 inputs[index].append(.raft(messages, from: node))

@@ -76,15 +76,15 @@ package final class NodePorts: Sendable {
     }
 
     func answer(_ answers: [PartitionOutput.Answer]) {
-        var away: [NodeID: [PeerFrame]] = [:]
+        var away = ByNode<PeerFrame>()
         for (caller, answer) in answers {
             if caller.node == node {
                 deliver(answer, id: caller.request, from: node)
             } else {
-                away[caller.node, default: []].append(.response(id: caller.request, answer))
+                away.add(.response(id: caller.request, answer), for: caller.node)
             }
         }
-        for (peer, frames) in away { transport.send(frames, to: peer) }
+        for share in away.shares { transport.send(share.items, to: share.node) }
     }
 
     /// Delivers an answer to the event loop that asked. The upper bits of the id tell which one.

@@ -15,7 +15,7 @@ enum NodeHostInput: Sendable {
     case linkOpened(NodeID)
     case perform(Operation, NodeHostActor.Completion)
     // Only for the event loop that keeps the node's sessions.
-    case attach(KeptSession)
+    indirect case attach(KeptSession)
     case update(session: UInt64, isForeground: Bool)
     case detach(session: UInt64)
 }

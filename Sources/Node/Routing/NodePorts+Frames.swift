@@ -24,6 +24,7 @@ extension NodePorts {
         let (count, partitions) = (inputs.count, partitionCount)
         func shard(_ group: RaftGroupID) -> Int { Int(group.raw) % count }
         func deal<Item>(_ items: [Item], _ group: (Item) -> RaftGroupID, _ input: ([Item]) -> ShardInput) {
+            if count == 1 { return inputs[0].append(input(items)) }
             for (index, items) in Self.split(items, count: count, by: { shard(group($0)) }) {
                 inputs[index].append(input(items))
             }

@@ -4,7 +4,7 @@ import NIOCore
 import Vocabulary
 import Wire
 
-/// Delivers pushes to the sockets of this node's sessions, in one batch for each session.
+/// Delivers pushes to the sockets of this node's sessions, in one batch for each event loop.
 package final class SessionHub: Sendable {
     private struct State {
         var sessions: [UInt64: SessionRegistration] = [:]
@@ -37,20 +37,40 @@ package final class SessionHub: Sendable {
     }
 
     func deliver(_ pushes: [SessionPush]) {
-        var batches: [UInt64: [SessionDelivery]] = [:]
-        for push in pushes {
-            // The event is encoded once for all sessions of this node.
-            let event = PushedEvent(push.event)
-            for addressee in push.addressees {
-                batches[addressee.session, default: []].append(
-                    SessionDelivery(position: addressee.position, event: event))
+        // An event is encoded once for all sessions of this node.
+        let events = pushes.map { PushedEvent($0.event) }
+        var loops: [LoopBatches] = []
+        state.withLockedValue { state in
+            for (push, event) in zip(pushes, events) {
+                for addressee in push.addressees {
+                    guard let session = state.sessions[addressee.session] else { continue }
+                    let place = loops.firstIndex { $0.loop === session.loop } ?? loops.count
+                    if place == loops.count { loops.append(LoopBatches(loop: session.loop)) }
+                    loops[place].add(
+                        SessionDelivery(position: addressee.position, event: event), for: session)
+                }
             }
         }
-        let targets = state.withLockedValue { state in
-            batches.compactMap { number, batch in state.sessions[number].map { ($0, batch) } }
+        for share in loops {
+            share.loop.execute { for batch in share.batches { batch.sink.receive(batch.deliveries) } }
         }
-        for (session, batch) in targets {
-            session.loop.execute { session.sink.receive(batch) }
-        }
+    }
+}
+
+/// The pushes for the sessions of one event loop, in their order.
+private struct LoopBatches: Sendable {
+    struct Batch: Sendable {
+        let session: UInt64
+        let sink: any SessionSink
+        var deliveries: [SessionDelivery]
+    }
+
+    let loop: any EventLoop
+    var batches: [Batch] = []
+
+    mutating func add(_ delivery: SessionDelivery, for registration: SessionRegistration) {
+        let number = registration.session.number
+        if batches.last?.session == number { return batches[batches.count - 1].deliveries.append(delivery) }
+        batches.append(Batch(session: number, sink: registration.sink, deliveries: [delivery]))
     }
 }

@@ -16,15 +16,15 @@ extension ShardActor {
             base: store.view(group: group, generation: hosted.generation), digest: hosted.digest)
         var outcomes: [AppliedCommand] = []
         var hasChangedConfiguration = false
-        let machine = ChatMachine()
         // Only a leader tells anybody what became of a command.
         let isLeading = partitions.leads(group)
+        let machine = ChatMachine(isLeading: isLeading)
         do {
             for entry in entries {
                 switch entry.payload {
                 case .command(let bytes):
                     let applied = try machine.apply(entry: bytes, at: entry.index, in: &transaction)
-                    if isLeading { outcomes += applied.map { (entry.index, $0) } }
+                    if isLeading { for outcome in applied { outcomes.append((entry.index, outcome)) } }
                 case .empty: if hosted.isLeader && entry.term == hosted.term { hosted.isTermOpen = true }
                 case .configuration: hasChangedConfiguration = true
                 }

@@ -97,6 +97,7 @@ extension ShardActor {
     /// The last step of a turn.
     func sendOutput() {
         let output = partitions.takeOutput(now: clock.tick())
+        if output.isEmpty { return }
         measure(output.answers)
         ports.answer(output.answers)
         let mailbox = ports.shards[index]
@@ -120,8 +121,10 @@ extension ShardActor {
     }
 
     func measureLag(of items: [FanoutItem]) {
-        guard let newest = items.last(where: { !$0.messages.isEmpty })?.messages.last else { return }
-        metrics.inboxLag.set(Int(max(0, clock.timestamp().since(newest.timestamp))))
+        guard let place = items.indices.last(where: { !items[$0].messages.isEmpty }),
+            let newest = items[place].messages.last?.timestamp
+        else { return }
+        metrics.inboxLag.set(Int(max(0, clock.timestamp().since(newest))))
     }
 }
 

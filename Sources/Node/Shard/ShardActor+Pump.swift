@@ -10,20 +10,19 @@ extension ShardActor {
     /// Carries out the output of the machines until there is none left.
     func pump() {
         isPumpScheduled = false
-        var frames: [NodeID: [PeerFrame]] = [:]
         while true {
             let output = raft.takeOutput()
             if output.isEmpty { break }
             persist(output)
             for (node, messages) in output.messages {
-                frames[node, default: []] += RaftFrames.split(messages)
+                ports.transport.send(RaftFrames.split(messages), to: node)
             }
             for (node, heartbeat) in output.heartbeats {
-                frames[node, default: []].append(.heartbeat(tagged(heartbeat)))
+                ports.transport.send(.heartbeat(tagged(heartbeat)), to: node)
             }
             for (node, ack) in output.heartbeatAcks {
                 if let whole = ports.heartbeats.combine(ack, to: node) {
-                    frames[node, default: []].append(.heartbeatAck(whole))
+                    ports.transport.send(.heartbeatAck(whole), to: node)
                 }
             }
             for change in output.leadership { leadershipChanged(change) }
@@ -35,7 +34,6 @@ extension ShardActor {
             for divergence in output.divergences { diverged(divergence) }
             for lost in output.lostLogs { lostEntries(lost) }
         }
-        for (node, frames) in frames { ports.transport.send(frames, to: node) }
         sendOutput()
     }
 
@@ -103,6 +101,7 @@ enum RaftFrames {
     private static let bytesMax = 2 << 20
 
     static func split(_ messages: [RaftMessage]) -> [PeerFrame] {
+        if messages.reduce(0, { $0 + $1.approximateBytes }) <= bytesMax { return [.raft(messages)] }
         var frames: [PeerFrame] = []
         var part: [RaftMessage] = []
         var bytes = 0

@@ -5,7 +5,7 @@ import Vocabulary
 import Wire
 
 /// What reaches a shard from other loops, threads and nodes.
-enum ShardInput: Sendable {
+indirect enum ShardInput: Sendable {
     case raft([RaftMessage], from: NodeID)
     case heartbeat(PairHeartbeat, from: NodeID)
     case heartbeatAck(PairHeartbeatAck, from: NodeID)

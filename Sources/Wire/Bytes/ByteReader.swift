@@ -149,17 +149,18 @@ package struct ByteReader: Sendable {
     }
 
     package mutating func text(max: Int = Self.lengthMax) throws(DecodingFailure) -> String {
-        let slice = try slice(max: max)
-        // Ids are ASCII, and most of what is read. Validating any text takes several times as long.
-        let ascii: String? = slice.withUnsafeBufferPointer { bytes in
-            guard Self.isASCII(UnsafeRawBufferPointer(bytes)) else { return nil }
-            return String(unsafeUninitializedCapacity: bytes.count) { target in
-                _ = target.initialize(from: bytes)
-                return bytes.count
-            }
+        let count = try length(max: max)
+        guard remaining >= count else { throw .truncated }
+        if count == 0 { return "" }
+        let start = offset - bytes.startIndex
+        offset += count
+        let text: String? = bytes.withUnsafeBufferPointer { bytes in
+            let part = UnsafeBufferPointer(rebasing: bytes[start..<start + count])
+            // Ids are ASCII, and most of what is read. Validating any text takes several times as long.
+            return Self.isASCII(UnsafeRawBufferPointer(part))
+                ? String(decoding: part, as: UTF8.self) : String(validating: part, as: UTF8.self)
         }
-        if let ascii { return ascii }
-        guard let text = String(validating: slice, as: UTF8.self) else { throw .invalidUTF8 }
+        guard let text else { throw .invalidUTF8 }
         return text
     }
 
@@ -204,6 +205,7 @@ package struct ByteReader: Sendable {
     ) throws(DecodingFailure) -> [T] {
         let count = try length(max: max)
         guard count <= remaining else { throw .lengthOutOfRange }
+        if count == 0 { return [] }
         var values: [T] = []
         values.reserveCapacity(min(count, 1_024))
         for _ in 0..<count { values.append(try read(&self)) }

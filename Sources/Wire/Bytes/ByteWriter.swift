@@ -11,26 +11,31 @@ package struct ByteWriter: Sendable {
 
     package var count: Int { bytes.count }
 
+    // Not inlined: a copy of `append` for every field makes the code so long that waiting for it costs more than calls do.
+    @inline(never)
     package mutating func u8(_ value: UInt8) { bytes.append(value) }
 
-    package mutating func bool(_ value: Bool) { bytes.append(value ? 1 : 0) }
+    package mutating func bool(_ value: Bool) { u8(value ? 1 : 0) }
+
+    @inline(never)
+    package mutating func append(_ more: UnsafeRawBufferPointer) { bytes.append(contentsOf: more) }
 
     package mutating func u32(_ value: UInt32) {
-        withUnsafeBytes(of: value.littleEndian) { bytes.append(contentsOf: $0) }
+        withUnsafeBytes(of: value.littleEndian) { append($0) }
     }
 
     package mutating func u64(_ value: UInt64) {
-        withUnsafeBytes(of: value.littleEndian) { bytes.append(contentsOf: $0) }
+        withUnsafeBytes(of: value.littleEndian) { append($0) }
     }
 
     /// Eight bytes, most significant first: keys that must sort by value.
     package mutating func u64BigEndian(_ value: UInt64) {
-        withUnsafeBytes(of: value.bigEndian) { bytes.append(contentsOf: $0) }
+        withUnsafeBytes(of: value.bigEndian) { append($0) }
     }
 
     /// Four bytes, most significant first: keys that must sort by value.
     package mutating func u32BigEndian(_ value: UInt32) {
-        withUnsafeBytes(of: value.bigEndian) { bytes.append(contentsOf: $0) }
+        withUnsafeBytes(of: value.bigEndian) { append($0) }
     }
 
     /// An unsigned LEB128, 1 to 10 bytes.
@@ -53,8 +58,7 @@ package struct ByteWriter: Sendable {
     }
 
     package mutating func identity(_ value: some Identity128) {
-        u64BigEndian(value.raw.high)
-        u64BigEndian(value.raw.low)
+        withUnsafeBytes(of: (value.raw.high.bigEndian, value.raw.low.bigEndian)) { append($0) }
     }
 
     /// A varint length, then the bytes.
@@ -68,7 +72,7 @@ package struct ByteWriter: Sendable {
         var value = value
         value.withUTF8 { utf8 in
             varint(utf8.count)
-            bytes.append(contentsOf: utf8)
+            append(UnsafeRawBufferPointer(utf8))
         }
     }
 
@@ -76,6 +80,11 @@ package struct ByteWriter: Sendable {
 
     /// Bytes without a length.
     package mutating func raw(_ value: some Collection<UInt8>) { bytes.append(contentsOf: value) }
+
+    package mutating func raw(_ value: String.UTF8View) {
+        var text = String(value)
+        text.withUTF8 { append(UnsafeRawBufferPointer($0)) }
+    }
 
     /// Takes back everything after the first `count` bytes.
     package mutating func truncate(to count: Int) { bytes.removeLast(max(0, bytes.count - count)) }

@@ -3,7 +3,7 @@ import Vocabulary
 extension Command {
     /// One log entry's payload: a format byte, a count, then the commands.
     package static func encode(_ commands: [Command]) -> [UInt8] {
-        var writer = ByteWriter(capacity: 256)
+        var writer = ByteWriter(capacity: 280)
         writer.write(tag: bundleFormat, commands)
         return writer.bytes
     }
@@ -26,7 +26,12 @@ extension Command {
 extension Command: BinaryCodable {
     package func write(into writer: inout ByteWriter) {
         switch self {
-        case .sendMessage(let send) where send.request.media.isEmpty: writer.write(tag: 1, send)
+        case .sendMessage(let send) where send.request.media.isEmpty:
+            if let seq = send.checkedThrough {
+                writer.write(tag: 5, send, seq)
+            } else {
+                writer.write(tag: 1, send)
+            }
         case .sendMessage(let send): writer.write(tag: 231, send, send.request.media, send.request.claim)
         case .receipts(let batch): writer.write(tag: 2, batch)
         case .changeGroup(let change): writer.write(tag: 3, change)
@@ -57,6 +62,10 @@ extension Command: BinaryCodable {
         case 2: self = try .receipts(reader.read())
         case 3: self = try .changeGroup(reader.read())
         case 4: self = try .fanoutProgress(reader.read())
+        case 5:
+            var send: SendCommand = try reader.read()
+            send.checkedThrough = try reader.read(Seq.self)
+            self = .sendMessage(send)
         case 16:
             let at: Timestamp = try reader.read()
             self = try .ensureUsers(reader.read(), at: at)

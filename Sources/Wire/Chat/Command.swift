@@ -4,7 +4,7 @@ import Vocabulary
 ///
 /// The command contains everything that is needed to apply it. The leader adds times, limits and digests, so that
 /// every replica computes the same result (rule A1).
-package enum Command: Hashable, Sendable {
+package indirect enum Command: Hashable, Sendable {
     // On the conversation's partition.
     case sendMessage(SendCommand)
     case receipts(ReceiptBatch)
@@ -44,6 +44,9 @@ package struct SendCommand: Hashable, Sendable {
     package var digest: UInt64
     /// The leader's wall clock when it proposed the command.
     package var at: Timestamp
+    /// No message up to this seq has the sender's client message id: the leader has looked. Only for sends without files,
+    /// from `Feature.checkedSends` on.
+    package var checkedThrough: Seq?
 
     package init(conversation: ConversationID, request: SendRequest, digest: UInt64, at: Timestamp) {
         self.conversation = conversation

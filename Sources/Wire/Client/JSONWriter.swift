@@ -59,7 +59,7 @@ package struct JSONWriter: Sendable {
                 escape(byte)
                 start = place + 1
             }
-            bytes.append(contentsOf: utf8[start..<utf8.count])
+            bytes.append(contentsOf: UnsafeBufferPointer(rebasing: utf8[start...]))
         }
         bytes.append(UInt8(ascii: "\""))
     }
@@ -92,12 +92,7 @@ package struct JSONWriter: Sendable {
     }
 
     private mutating func decimal(_ value: UInt64) {
-        var unit: UInt64 = 1
-        while value / unit >= 10 { unit *= 10 }
-        while unit > 0 {
-            bytes.append(UInt8(ascii: "0") + UInt8(value / unit % 10))
-            unit /= 10
-        }
+        value.withDigits { bytes.append(contentsOf: $0) }
     }
 
     package mutating func bool(_ value: Bool) {
@@ -114,10 +109,9 @@ package struct JSONWriter: Sendable {
     package mutating func identity(_ value: some Identity128) {
         comma()
         bytes.append(UInt8(ascii: "\""))
-        for digit in 0..<32 {
-            if digit == 8 || digit == 12 || digit == 16 || digit == 20 { bytes.append(UInt8(ascii: "-")) }
-            let half = digit < 16 ? value.raw.high : value.raw.low
-            bytes.append(hexDigit(UInt8(truncatingIfNeeded: half >> UInt64(60 - 4 * (digit & 15))) & 15))
+        withUnsafeTemporaryAllocation(of: UInt8.self, capacity: UInt128ID.textCount) { text in
+            value.raw.spell(into: text)
+            bytes.append(contentsOf: UnsafeBufferPointer(start: text.baseAddress, count: UInt128ID.textCount))
         }
         bytes.append(UInt8(ascii: "\""))
     }

@@ -1,7 +1,7 @@
 import Vocabulary
 
 /// An item of the write-ahead log, in the order of the requests. One batch holds items of many groups.
-package enum LogItem: Hashable, Sendable {
+package indirect enum LogItem: Hashable, Sendable {
     /// A replica was created. `configuration` has the members of a new group. It is `.empty` for a replica that gets
     /// its state from a leader.
     case replicaCreated(group: RaftGroupID, replica: ReplicaID, configuration: Configuration)

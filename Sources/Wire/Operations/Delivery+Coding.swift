@@ -4,13 +4,11 @@ import Vocabulary
 extension ByteWriter {
     package mutating func fanoutItems(_ items: [FanoutItem]) {
         write(items.count)
-        var before: FanoutItem?
-        for item in items {
-            let repeats = before.map { $0.hasContent(of: item) } ?? false
+        for place in items.indices {
+            let repeats = place > 0 && items[place - 1].hasContent(of: items[place])
             write(repeats)
-            if !repeats { fanoutContent(item) }
-            write(item.partition, item.membersHead, item.targets)
-            before = item
+            if !repeats { fanoutContent(items[place]) }
+            write(items[place].partition, items[place].membersHead, items[place].targets)
         }
     }
 

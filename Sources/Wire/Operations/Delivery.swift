@@ -111,7 +111,7 @@ package struct SessionPush: Hashable, Sendable {
             self.position = position
         }
     }
-    package enum Event: Hashable, Sendable {
+    package indirect enum Event: Hashable, Sendable {
         /// A message, and the conversation's rev after it.
         case message(MessageRecord, rev: Rev)
         case status(StatusEvent)

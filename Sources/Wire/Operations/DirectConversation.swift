@@ -6,13 +6,13 @@ extension ConversationID {
     /// of the sorted pair. So nodes agree on it without asking each other.
     package static func direct(between one: UserID, and other: UserID) -> ConversationID {
         let (first, second) = one <= other ? (one, other) : (other, one)
-        var input = Array("martlet/direct-conversation/1".utf8)
-        input.append(0)
-        input.append(contentsOf: first.text.utf8)
+        var hash = SHA256()
+        hash.update(text: "martlet/direct-conversation/1\0")
+        hash.update(text: first.text)
         // User ids never contain a zero byte, so different pairs always give different bytes.
-        input.append(0)
-        input.append(contentsOf: second.text.utf8)
-        let digest = SHA256.hash(input)
+        hash.update(byte: 0)
+        hash.update(text: second.text)
+        let digest = hash.finish()
         let high = bigEndian(digest[0..<8])
         let low = bigEndian(digest[8..<16])
         return ConversationID(

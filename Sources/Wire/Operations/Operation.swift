@@ -4,7 +4,7 @@ import Vocabulary
 ///
 /// The case names the owner, and so the partition. A `read` changes nothing permanently, and its answer includes
 /// everything committed before it. If the answer to a `write` is lost, its outcome is unknown.
-package enum Operation: Hashable, Sendable {
+package indirect enum Operation: Hashable, Sendable {
     case conversation(ConversationID, ConversationRequest)
     /// For the conversation that contains the message. The partition's leader finds it.
     case message(MessageID, MessageRequest)
@@ -17,7 +17,7 @@ package enum Operation: Hashable, Sendable {
 }
 
 /// The answer to an operation.
-package enum OperationResult: Hashable, Sendable {
+package indirect enum OperationResult: Hashable, Sendable {
     case sent(SentResult)
     case ok
     case history(HistoryPage)

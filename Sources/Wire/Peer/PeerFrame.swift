@@ -2,7 +2,7 @@ import Vocabulary
 
 /// Everything that nodes send each other. A TCP connection carries frames only from the node that opened it; the
 /// other side sends nothing but the handshake and keep-alives.
-package enum PeerFrame: Hashable, Sendable {
+package indirect enum PeerFrame: Hashable, Sendable {
     case hello(Hello)
     case helloAnswer(HelloAnswer)
     /// The proof of the node that opened the connection. The connection is ready after `accepted`.

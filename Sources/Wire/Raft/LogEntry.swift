@@ -18,7 +18,7 @@ package enum EntryPayload: Hashable, Sendable {
     /// Written by a new leader so that it can commit what came before (thesis, section 3.6.2).
     case empty
     /// Takes effect when appended, is undone when truncated (thesis, section 4.1).
-    case configuration(Configuration)
+    indirect case configuration(Configuration)
     /// A command of the group's state machine. Raft does not read it.
     case command([UInt8])
 }

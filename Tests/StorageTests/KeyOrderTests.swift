@@ -1,7 +1,8 @@
 import Testing
-import Vocabulary
 
-struct StateKeyTests {
+@testable import Vocabulary
+
+struct KeyOrderTests {
     /// The order is that of the bytes, although eight of them are compared at a time.
     @Test func theyAreOrderedAsBytes() {
         var random = SeededGenerator(seed: 1)
@@ -11,8 +12,11 @@ struct StateKeyTests {
         }
         for one in keys {
             for other in keys {
-                #expect((StateKey(one) < StateKey(other)) == one.lexicographicallyPrecedes(other))
-                #expect((StateKey(one) == StateKey(other)) == (one == other))
+                let (precedes, equals) = one.withUnsafeBytes { one in
+                    other.withUnsafeBytes { (one.precedes($0), one.equals($0)) }
+                }
+                #expect(precedes == one.lexicographicallyPrecedes(other))
+                #expect(equals == (one == other))
             }
         }
     }
@@ -30,9 +34,11 @@ struct StateKeyTests {
         // Short keys, and such that differ at the beginning, in the middle or at the end of longer ones.
         let rests = [(0, 0), (0, 4), (0, 12), (5, 0), (20, 0), (16, 16), (3, 30)]
         let keys = rests.map { before, after in
-            bytes.map { key in
-                StateKey([UInt8](repeating: 1, count: before) + key + [UInt8](repeating: 2, count: after))
-                    ._rawHashValue(seed: 1)
+            bytes.map { key -> Int in
+                let padded = [UInt8](repeating: 1, count: before) + key + [UInt8](repeating: 2, count: after)
+                var hash = QuickHash(seed: 1)
+                padded.withUnsafeBytes { hash.add($0) }
+                return hash.finish()
             }
         }
         for hashes in kinds + keys {

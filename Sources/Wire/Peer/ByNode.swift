@@ -1,0 +1,25 @@
+import Vocabulary
+
+/// Collects what one turn has for each node, in the order of the nodes. They are so few that a dictionary would cost more.
+package struct ByNode<Item: Sendable>: Sendable {
+    package struct Share: Sendable {
+        package let node: NodeID
+        package var items: [Item]
+    }
+
+    package private(set) var shares: [Share] = []
+
+    package init() {}
+
+    package mutating func add(_ item: consuming Item, for node: NodeID) {
+        var place = 0
+        while place < shares.count, shares[place].node < node { place += 1 }
+        if place == shares.count || shares[place].node != node {
+            shares.reserveCapacity(3)
+            shares.append(Share(node: node, items: []))
+            for later in (place..<shares.count - 1).reversed() { shares.swapAt(later, later + 1) }
+            shares[place].items.reserveCapacity(4)
+        }
+        shares[place].items.append(item)
+    }
+}
