@@ -91,6 +91,7 @@ let package = Package(
         .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
         .systemLibrary(name: "CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
         .systemLibrary(name: "CRocksDB", providers: [.apt(["librocksdb-dev"])]),
+        .target(name: "CRocksFlush"),
         // The web chat's files as bytes, see tools/embed-pages.
         .target(name: "CWebChat", linkerSettings: [.linkedLibrary("z")]),
         target("Vocabulary", []),
@@ -106,7 +107,7 @@ let package = Package(
 
         // Layer 2: adapters. Disks, sockets, files.
         hot("Storage", ["Vocabulary", "Wire", "Sealing", "CLZ4"]),
-        hot("RocksStorage", ["Vocabulary", "Storage", "CRocksDB"]),
+        hot("RocksStorage", ["Vocabulary", "Storage", "CRocksDB", "CRocksFlush"]),
         target("Observability", ["Vocabulary", log]),
         target(
             "NodeConfig",

@@ -9,13 +9,15 @@ final class RocksDatabase: @unchecked Sendable {
     private let cache: OpaquePointer
 
     /// - Throws: `StorageFailure` with RocksDB's words.
-    init(path: String, merging: MergeStyle, settings: RocksStateStore.Settings) throws(StorageFailure) {
+    init(path: String, merging: MergeStyle, leisure: FlushLeisure, settings: RocksStateStore.Settings)
+        throws(StorageFailure)
+    {
         self.merging = merging
         cache = Self.makeCache(bytes: settings.blockCacheBytes)
         options = rocksdb_options_create()
         Self.tune(options, cache: cache, settings: settings)
         Self.tune(options, merging: merging, settings: settings)
-        let brake = MergeBrake()
+        let brake = MergeBrake(leisure: leisure, sleep: settings.sleep)
         brake.apply(to: options)
         do throws(StorageFailure) {
             let options = options
@@ -75,7 +77,9 @@ final class RocksDatabase: @unchecked Sendable {
         rocksdb_options_set_memtable_whole_key_filtering(options, 1)
         rocksdb_options_set_max_open_files(options, 256)
         rocksdb_options_set_compression(options, Int32(rocksdb_lz4_compression))
-        rocksdb_options_set_bytes_per_sync(options, 1 << 20)
+        // In small pieces: the log's next sync waits for whatever the disk has in hand.
+        rocksdb_options_set_writable_file_max_buffer_size(options, 128 << 10)
+        rocksdb_options_set_bytes_per_sync(options, 256 << 10)
         rocksdb_options_set_paranoid_checks(options, 1)
         let warnings: Int32 = 2
         rocksdb_options_set_info_log_level(options, warnings)
@@ -108,7 +112,7 @@ final class RocksDatabase: @unchecked Sendable {
         // Whoever writes has to wait when so many tables are not merged. During a large merge, dozens come in.
         rocksdb_options_set_level0_slowdown_writes_trigger(options, 60)
         rocksdb_options_set_level0_stop_writes_trigger(options, 90)
-        // Compaction gives way to the event loops. (Flushes do not: what waits for memory waits for them.)
+        // Compaction gives way to the event loops. Flushes keep their priority: writes may wait for them.
         let environment = rocksdb_create_default_env()
         defer { rocksdb_env_destroy(environment) }
         rocksdb_env_lower_thread_pool_cpu_priority(environment)

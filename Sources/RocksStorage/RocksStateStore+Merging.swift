@@ -47,7 +47,7 @@ extension RocksStateStore {
             opened = nil
             // Nobody could go on without a database.
             opened = orEnd { () throws(StorageFailure) in
-                try RocksDatabase(path: path, merging: .byLevel, settings: settings)
+                try RocksDatabase(path: path, merging: .byLevel, leisure: leisure, settings: settings)
             }
             return true
         }

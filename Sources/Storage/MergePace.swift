@@ -5,7 +5,7 @@
 /// wait. So the more there are, the more a merge hurries.
 package enum MergePace {
     /// The part of the time that a merge works when hardly any tables wait.
-    private static let shareMin = 0.2
+    private static let shareMin = 0.1
     /// How many tables wait when merges begin to hurry, and when they no longer pause.
     private static let waiting = 22.0...40.0
 

@@ -7,13 +7,13 @@ struct LoopPace: Sendable {
     /// Between two looks at how long the thread had to wait.
     static let lookNanoseconds: UInt64 = 100_000_000
     /// The part of the time that a thread may wait for a core without any pause.
-    private static let waitingFree = 0.08
-    private static let spacingPerWaiting = 20_000_000.0
-    private static let spacingMax = 2_000_000.0
+    private static let waitingFree = 0.04
+    private static let spacingPerWaiting = 40_000_000.0
+    private static let spacingMax = 3_000_000.0
     /// Shorter pauses do not pay.
     private static let spacingMin = 200_000.0
     /// Single looks vary widely, so they count as much as their part of this time.
-    private static let memoryNanoseconds = 500_000_000.0
+    private static let memoryNanoseconds = 1_000_000_000.0
 
     /// Nanoseconds from the end of one turn to the end of the next, at least.
     private(set) var spacing: UInt64 = 0

@@ -21,10 +21,27 @@ final class LoopPacer: NIOEventLoopMetricsDelegate {
         if isDue {
             // On a system that does not tell, there is never a pause.
             let waited = Self.waited() ?? 0
-            paces.withLockedValue { $0[info.eventLoopID]?.look(at: now, waited: waited) }
+            let (before, after) = paces.withLockedValue { paces in
+                let before = paces[info.eventLoopID]?.spacing
+                paces[info.eventLoopID]?.look(at: now, waited: waited)
+                return (before, paces[info.eventLoopID]?.spacing)
+            }
+            if (before == 0) != (after == 0) { Self.setPatient(after != 0) }
         }
         if pause > 0 { usleep(UInt32(pause / 1_000)) }
     }
+
+    /// A patient thread has its full share of the cores, but interrupts nobody when it wakes up: the loop of another node can
+    /// finish its turn. Leaves a policy that an operator has chosen.
+    private static func setPatient(_ isPatient: Bool) {
+        // SCHED_BATCH, which Swift does not import.
+        let batch: Int32 = 3
+        guard isPolicyDefault else { return }
+        var parameters = sched_param()
+        sched_setscheduler(0, isPatient ? batch : SCHED_OTHER, &parameters)
+    }
+
+    private static var isPolicyDefault: Bool { sched_getscheduler(getpid()) == SCHED_OTHER }
 
     /// Nanoseconds that this thread was ready, but had no core.
     private static func waited() -> UInt64? {

@@ -27,7 +27,8 @@ final class NodeAssembly: Sendable {
     private let logger: Logger
     private let group: MultiThreadedEventLoopGroup
     private let loops: [any EventLoop]
-    private let pool = NIOThreadPool(numberOfThreads: 2)
+    /// A routine flush keeps one of its threads for up to two seconds.
+    private let pool = NIOThreadPool(numberOfThreads: 3)
     private let clock = NodeClock()
     private let metrics = NodeMetrics()
     private let admin: NodeAdmin

@@ -42,6 +42,8 @@ extension ShardActor {
     private static let inMemoryMax = LogSize(entries: 200_000, bytes: 128 << 20)
     /// How many groups' logs are shortened in one turn of the event loop.
     private static let compactionsMax = 64
+    /// A turn ends earlier when it has freed this many entries, unless memory is short. Each takes a few cache misses.
+    private static let freedEntriesMax = 1_000
     /// How much is written to the log again in one turn, so that old segments can be deleted, and how much one group
     /// then keeps.
     private static let restatedBytesMax = 256 << 10
@@ -80,17 +82,21 @@ extension ShardActor {
     func flushIfNeeded(now: Tick) {
         guard !isFlushing else { return }
         let shards = ports.shards
-        let isUrgent =
-            raft.logEntryCount > Self.inMemoryMax.entries / shards.count
-            || raft.logByteCount > Self.inMemoryMax.bytes / shards.count
+        let isUrgent = areLogsTooLong
         // The first shard flushes for all.
         let isDue = flushes.isDue(now: now, isUrgent: isUrgent) { index == 0 ? store.unflushedBytes : nil }
         guard isDue else { return }
         isFlushing = true
         flushes.began(now: now)
-        flusher.flush {
+        flusher.flush(isUrgent ? .soon : .routine) {
             for shard in shards { shard.post(.flushed) }
         }
+    }
+
+    private var areLogsTooLong: Bool {
+        let shards = ports.shards.count
+        return raft.logEntryCount > Self.inMemoryMax.entries / shards
+            || raft.logByteCount > Self.inMemoryMax.bytes / shards
     }
 
     /// The state store has been flushed, so all logs can be shortened, a few groups in each turn.
@@ -107,13 +113,17 @@ extension ShardActor {
 
     /// Does a little work on the logs with every tick (rule H12).
     func tendLogs() {
-        if let retention {
-            for group in toCompact.prefix(Self.compactionsMax) {
+        if let retention, !toCompact.isEmpty {
+            var left = areLogsTooLong ? Int.max : Self.freedEntriesMax
+            for group in toCompact.prefix(Self.compactionsMax) where left > 0 {
+                toCompact = toCompact.dropFirst()
                 compact(group, keeping: LogSize(entries: retention.entries, bytes: retention.bytes)) {
-                    retention.isWorthCompacting($0, dropping: $1)
+                    size, dropped in
+                    guard retention.isWorthCompacting(size, dropping: dropped) else { return false }
+                    left -= dropped
+                    return true
                 }
             }
-            toCompact = toCompact.dropFirst(Self.compactionsMax)
         }
         guard !restatements.isEmpty else { return }
         let next = restatements.next(bytesMax: Self.restatedBytesMax) {

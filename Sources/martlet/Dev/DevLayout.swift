@@ -77,7 +77,7 @@ struct DevLayout: Sendable {
             shards: \((cores + count - 1) / count)
             limits:
               drain_ms: 0
-              sync_spacing_us: \(count > 3 ? 3_000 : count > 1 ? 1_500 : 0)
+              sync_spacing_us: \(count > 3 ? 3_000 : 0)
             listen:
               client: \(address == nil ? "127.0.0.1" : "0.0.0.0"):\(port)
               peer: 127.0.0.1:\(port + 1)
