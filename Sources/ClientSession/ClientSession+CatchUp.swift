@@ -8,9 +8,12 @@ extension ClientSession {
         guard case .opened(let opened) = result else {
             return refusedToOpen(Self.refusal(result), now: now, out: &out)
         }
+        let isFirst = !wasOpened
         wasOpened = true
         discard(opened.kept, out: &out)
-        for row in opened.settings { settings(row, frame: ServerFrame.conversation(row), out: &out) }
+        for row in opened.settings where isFirst || row.settings.version > version {
+            settings(row, frame: ServerFrame.conversation(row), out: &out)
+        }
         // The previous leader may have failed before it could tell this session that the user's settings changed.
         subscribeAgain(out: &out)
         listed = opened.hasMore ? opened.version : nil

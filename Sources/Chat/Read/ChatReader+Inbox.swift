@@ -63,7 +63,10 @@ extension ChatReader {
         let version = last ?? user.inboxVersion
         var result = MissedRows(version: version, coveredVersion: version, hasMore: last != nil)
         let changed = Set(candidates.map(\.conversation))
-        result.settings = candidates.filter { $0.settings.version > after }
+        // A renewal may ask for the next part of a long list. Its cursor is then ahead of what the device has, and a row's
+        // settings may have changed long before the row last did. The session leaves out those that the device has.
+        let known = open.isRenewal && limit < .max ? .zero : after
+        result.settings = candidates.filter { $0.settings.version > known }
         if Mutant.plants(.settingsNotShown) { result.settings = [] }
         for mark in open.cursor?.marks ?? [] where !changed.contains(mark.conversation) {
             if let row = view.inboxRow(open.user, mark.conversation) { candidates.append(row) }
