@@ -20,6 +20,10 @@ package enum FaultKind: String, CaseIterable, Sendable {
 
 /// Which faults one seed has, and how hard they strike: every seed draws its own mix (swarm testing).
 struct FaultPlan {
+    /// Clusters of these seeds use every feature. The others stay at the first feature level, like a cluster during an
+    /// upgrade. The seed does not draw this, so that the noted seeds keep their meaning.
+    static let seedsWithAllFeatures: Range<UInt64> = 1_000_000..<1_000_000_000_000
+    var featureMax: UInt32 = 1
     /// Nodes that form the cluster, and hosts on which more may join.
     var nodes = 3
     var hosts = 3

@@ -229,7 +229,7 @@ extension Simulation {
 
     func receive(join request: JoinRequest, asker: Int, on node: SimulatedNode) {
         if node.raft.isLeader(of: .metadata) {
-            let profile = MemberProfile(node: request.node, name: request.name)
+            let profile = MemberProfile(node: request.node, name: request.name, featureMax: plan.featureMax)
             let command = MetadataCommand.addMember(profile).encoded()
             if case .success(let position) = node.raft.propose(group: .metadata, command: command) {
                 node.admissions[position.index] = request

@@ -13,7 +13,7 @@ extension Simulation {
         let formation = ClusterFormation(
             cluster: cluster, name: "simulated", partitionCount: UInt32(plan.partitions),
             replicationFactor: UInt32(plan.replicationFactor), expectedNodes: UInt32(plan.nodes),
-            founder: MemberProfile(node: founder.id, name: founder.name))
+            founder: MemberProfile(node: founder.id, name: founder.name, featureMax: plan.featureMax))
         founder.disk.append(formation.firstLog, sequence: 0, at: 0)
         _ = founder.disk.beginWrite()
         for item in founder.disk.completeSync()?.items ?? [] { checker.persisted(item) }

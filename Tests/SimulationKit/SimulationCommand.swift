@@ -47,10 +47,11 @@ package struct SimulationCommand: Sendable {
             func startNext() {
                 if let count, started >= count { return }
                 let place = started - fixed.count
+                let fresh = started % 4 == 3 ? 1..<1 << 53 : FaultPlan.seedsWithAllFeatures
                 let next =
                     place < 0
                     ? fixed[started]
-                    : from.map { $0 + UInt64(place) } ?? UInt64.random(in: 1...(1 << 53), using: &chance)
+                    : from.map { $0 + UInt64(place) } ?? UInt64.random(in: fresh, using: &chance)
                 started += 1
                 if threads == 1 { say("seed \(next)\n") }
                 group.addTask { play(next) }

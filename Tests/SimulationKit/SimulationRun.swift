@@ -22,6 +22,7 @@ package enum SimulationRun {
     ) -> SimulationResult {
         var random = SeededGenerator(seed: seed)
         var plan = FaultPlan(&random)
+        if FaultPlan.seedsWithAllFeatures.contains(seed) { plan.featureMax = FeatureLevel.supported }
         if let nodes {
             plan.hosts += nodes - plan.nodes
             plan.nodes = nodes
