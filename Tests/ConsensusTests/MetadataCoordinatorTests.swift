@@ -136,6 +136,19 @@ private struct Driver {
         #expect(driver.state.partitions.allSatisfy { $0.voters.count == 3 })
     }
 
+    @Test func whoeverAnswersInGroupZeroIsNotGivenUp() {
+        let driver = Driver(state: formedCluster(up: 3), alive: [1])
+        let voters = [1, 2, 3].map { Replica(node: metadataNode($0), id: ReplicaID(UInt64($0))) }
+        func commands(answering: [Int]) -> [MetadataCommand] {
+            Coordinator().nextCommands(
+                state: driver.state, liveness: driver.liveness,
+                metadataGroup: ledStatus(.metadata, voters: voters, answering: answering), now: driver.now)
+        }
+        #expect(commands(answering: [0]).isEmpty, "just elected")
+        #expect(commands(answering: [0, 1, 2]).isEmpty)
+        #expect(commands(answering: [0, 1]) == [.setMemberState(metadataNode(3), .dead)])
+    }
+
     @Test func whoeverVotesInGroupZeroHasNotLeft() {
         var driver = Driver(state: formedCluster(up: 4, partitions: 64), alive: [1, 2, 3, 4])
         driver.settle()

@@ -47,7 +47,7 @@ package struct Coordinator: Sendable {
     /// Commands to propose now, in order. Empty when the cluster is as it should be, or waits for something.
     ///
     /// - Parameters:
-    ///   - metadataGroup: group 0 on its leader: whoever votes in it cannot have left.
+    ///   - metadataGroup: group 0 on its leader: whoever votes in it cannot have left, whoever answers is not dead.
     ///   - liveness: a member that is not in it counts as neither alive nor dead: nothing is done to
     ///     it and nothing is given to it (see `withUnheard`).
     package func nextCommands(
@@ -72,6 +72,7 @@ package struct Coordinator: Sendable {
         var commands = state.membersByNumber.compactMap { member -> MetadataCommand? in
             guard let next = nextState(of: member, in: state, liveness[member.node], now) else { return nil }
             if next == .left && Self.votes(member.node, in: metadataGroup) { return nil }
+            if next == .dead && !Self.isSilent(member.node, in: metadataGroup) { return nil }
             return .setMemberState(member.node, next)
         }
         if state.featureMax > state.featureLevel,
@@ -88,6 +89,14 @@ package struct Coordinator: Sendable {
         guard let group else { return false }
         let voters = group.configuration.voters + group.configuration.outgoing
         return group.isConfigurationInFlight || voters.contains { $0.node == node }
+    }
+
+    /// After a long split, an election can be quicker than gossip. The winner would give up those who have just elected it.
+    /// Silence only counts once a majority has answered.
+    private static func isSilent(_ node: NodeID, in group: RaftStatus?) -> Bool {
+        guard let group else { return true }
+        return group.couldGo(to: group.configuration.voters)
+            && !group.progress.contains { $0.replica.node == node && $0.isResponsive }
     }
 
     private func nextState(
