@@ -91,7 +91,7 @@ let package = Package(
         .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
         .systemLibrary(name: "CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
         .systemLibrary(name: "CRocksDB", providers: [.apt(["librocksdb-dev"])]),
-        .target(name: "CRocksFlush"),
+        .target(name: "CRocksExtras"),
         // The web chat's files as bytes, see tools/embed-pages.
         .target(name: "CWebChat", linkerSettings: [.linkedLibrary("z")]),
         target("Vocabulary", []),
@@ -107,7 +107,7 @@ let package = Package(
 
         // Layer 2: adapters. Disks, sockets, files.
         hot("Storage", ["Vocabulary", "Wire", "Sealing", "CLZ4"]),
-        hot("RocksStorage", ["Vocabulary", "Storage", "CRocksDB", "CRocksFlush"]),
+        hot("RocksStorage", ["Vocabulary", "Storage", "CRocksDB", "CRocksExtras"]),
         target("Observability", ["Vocabulary", log]),
         target(
             "NodeConfig",

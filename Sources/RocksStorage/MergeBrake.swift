@@ -1,5 +1,5 @@
 import CRocksDB
-import CRocksFlush
+import CRocksExtras
 import Glibc
 import Storage
 import Synchronization

@@ -1,4 +1,5 @@
 import CRocksDB
+import CRocksExtras
 import Storage
 
 /// The open database. Closed when the last reader lets go of it, so no handle outlives what it points into.
@@ -121,5 +122,7 @@ final class RocksDatabase: @unchecked Sendable {
             settings.writeBytesPerSecond, Self.refillMicroseconds, Self.fairness)
         defer { rocksdb_ratelimiter_destroy(limiter) }
         rocksdb_options_set_ratelimiter(options, limiter)
+        // Where the file system tells the disk of every freed block, deleting tables at once holds up the syncs, too.
+        martlet_delete_gradually(options, settings.writeBytesPerSecond, 1 << 20)
     }
 }

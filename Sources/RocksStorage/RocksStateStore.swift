@@ -54,6 +54,7 @@ package final class RocksStateStore: StateStore, @unchecked Sendable {
     package init(path: String, settings: Settings = Settings()) throws(StorageFailure) {
         // RocksDB would make it, but a disk cannot be asked about a path that does not exist.
         mkdir(path, 0o750)
+        Self.removeTrash(in: path)
         let merging = MergeStyle.atStart(state: DiskSpace.taken(in: path), free: settings.freeBytes(path))
         opened = Mutex(try RocksDatabase(path: path, merging: merging, leisure: leisure, settings: settings))
         self.path = path

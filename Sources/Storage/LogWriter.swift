@@ -123,24 +123,26 @@ final class LogWriter: @unchecked Sendable {
     }
 
     private func write(_ payload: WALEncoder.Payload, items: Int) throws(StorageFailure) {
-        let record = encoder.seal(payload)
+        var record = encoder.seal(payload)
+        let recordBytes = record.count
+        record += repeatElement(0, count: file.restOfNewPage(after: offset..<offset + recordBytes))
         let start = monotonicMicroseconds()
         try file.write(record, at: offset, with: options.write)
         try file.sync(with: options.sync)
         end?.note(batch: encoder.nextBatch - 1, crc: encoder.previousCRC)
         let duration = monotonicMicroseconds() - start
-        offset += record.count
+        offset += recordBytes
         supply.noteRoom(file.capacity - offset)
         let (segments, totalBytes) = (table.segments.count, table.totalBytes)
         log.state.withLock { state in
             state.statistics.sync.record(microseconds: duration)
-            state.statistics.bytes += UInt64(record.count)
+            state.statistics.bytes += UInt64(recordBytes)
             state.statistics.batches += 1
             state.statistics.items += UInt64(items)
             state.statistics.segments = segments
             state.statistics.totalBytes = totalBytes
         }
-        options.onBatch(record.count, items, duration)
+        options.onBatch(recordBytes, items, duration)
     }
 
     /// False if the log has failed meanwhile. No completion may be called after that.

@@ -5,17 +5,19 @@
 /// wait. So the more there are, the more a merge hurries.
 package enum MergePace {
     /// The part of the time that a merge works when hardly any tables wait.
-    private static let shareMin = 0.1
+    private static let shareMin = 0.04
     /// How many tables wait when merges begin to hurry, and when they no longer pause.
-    private static let waiting = 22.0...40.0
+    private static let waiting = 24.0...48.0
 
     /// - Parameters:
     ///   - worked: nanoseconds since the last pause.
     ///   - tables: that are not merged yet.
     /// - Returns: nanoseconds.
     package static func pause(worked: UInt64, tables: Int) -> UInt64 {
-        let hurry = (Double(tables) - waiting.lowerBound) / (waiting.upperBound - waiting.lowerBound)
-        let share = shareMin + (1 - shareMin) * min(max(hurry, 0), 1)
+        let place = (Double(tables) - waiting.lowerBound) / (waiting.upperBound - waiting.lowerBound)
+        let hurry = min(max(place, 0), 1)
+        // Slowly at first: it is normal that some more tables wait during a large merge.
+        let share = shareMin + (1 - shareMin) * hurry * hurry * hurry
         return UInt64(Double(worked) * (1 / share - 1))
     }
 }

@@ -58,6 +58,24 @@ final class SegmentFile: Sendable {
         }
     }
 
+    /// How many zeros to append to a write, so that it covers all of the last page if it is the first to touch that. Linux
+    /// may have dropped the prepared page from its cache, and would read it from the disk to change only a part of it.
+    func restOfNewPage(after written: Range<Int>) -> Int {
+        let start = written.upperBound / Self.pageBytes * Self.pageBytes
+        guard written.contains(start) else { return 0 }
+        return max(0, min(start + Self.pageBytes, capacity) - written.upperBound)
+    }
+
+    /// Gives the end of a deleted file back to the file system. Does nothing and returns false if the file has another
+    /// name, as in somebody's copy with hard links, or no more than so many bytes.
+    func release(bytes: Int) -> Bool {
+        var status = stat()
+        guard fstat(descriptor, &status) == 0, status.st_nlink == 0, status.st_size > bytes else {
+            return false
+        }
+        return ftruncate(descriptor, status.st_size - off_t(bytes)) == 0
+    }
+
     /// - Parameter call: `fdatasync`, or a replacement in tests.
     func sync(with call: @Sendable (Int32) -> Int32 = { fdatasync($0) }) throws(StorageFailure) {
         guard call(descriptor) == 0 else { throw Self.failure("fdatasync", name) }
@@ -104,6 +122,7 @@ final class SegmentFile: Sendable {
         return done
     }
 
+    private static let pageBytes = Int(getpagesize())
     private static let searchBytes = 256 << 10
 
     /// One past the last byte that is not zero.

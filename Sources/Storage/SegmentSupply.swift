@@ -43,6 +43,7 @@ final class SegmentSupply: Sendable {
     private static let pieceBytes = 16 << 10
     private static let stepBytes = 256 << 10
     private static let hurriedStepBytes = 1 << 20
+    private static let releaseBytes = 1 << 20
     /// How many short pauses follow a step if there is no hurry.
     private static let leisurelyPauses = 10
     /// How much the log may write while the last part of a segment is prepared.
@@ -206,10 +207,25 @@ final class SegmentSupply: Sendable {
                 usleep(Self.fullPauseMicroseconds)
                 return state.withLock { if $0.isClosed { $0.deletions = [] } }
             }
-            try directory.remove(SegmentHeader.fileName(segment: segment))
+            let name = SegmentHeader.fileName(segment: segment)
+            let file = try? SegmentFile.open(name, in: directory)
+            try directory.remove(name)
             try directory.sync()
+            if let file { releaseGradually(file) }
             _ = state.withLock { $0.deletions.removeFirst() }
         }
+    }
+
+    /// Where the file system tells the disk of every freed block, freeing a segment at once holds up the log's syncs. Its
+    /// name is gone for good by now, so no start can find it cut short.
+    private func releaseGradually(_ file: SegmentFile) {
+        while hasTime, file.release(bytes: Self.releaseBytes) { usleep(Self.stepPauseMicroseconds) }
+    }
+
+    /// Whether preparing the next segment can wait.
+    private var hasTime: Bool {
+        let hasRoom = left.load(ordering: .relaxed) > segmentBytes / 2
+        return state.withLock { !$0.isWanted && !$0.isClosed && (hasRoom || !$0.ready.isEmpty) }
     }
 
     /// A full disk is not a failure here: nothing was acknowledged, and appends wait until there is space.

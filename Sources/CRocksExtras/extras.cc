@@ -1,7 +1,8 @@
-#include "CRocksFlush.h"
+#include "CRocksExtras.h"
 
 #include <rocksdb/compaction_filter.h>
 #include <rocksdb/options.h>
+#include <rocksdb/sst_file_manager.h>
 
 static_assert(__cplusplus >= 201703L, "RocksDB needs C++17");
 
@@ -37,4 +38,12 @@ void martlet_filter_flushes(rocksdb_options_t *options) {
 
 bool martlet_is_flush(rocksdb_compactionfiltercontext_t *context) {
     return context->rep.reason == TableFileCreationReason::kFlush;
+}
+
+void martlet_delete_gradually(rocksdb_options_t *options, int64_t bytes_per_second, uint64_t step_bytes) {
+    // Above this, tables are deleted at once. A merge of all tables leaves a little more trash than data.
+    const double trash_per_data_max = 2;
+    options->rep.sst_file_manager.reset(NewSstFileManager(
+        options->rep.env, /*info_log=*/std::shared_ptr<Logger>(), /*trash_dir=*/"", bytes_per_second,
+        /*delete_existing_trash=*/true, /*status=*/nullptr, trash_per_data_max, step_bytes));
 }
