@@ -35,7 +35,7 @@ extension PushTests {
     @Test func aProviderThatIsAwayHoldsUpNoOther() throws {
         let store = try storeOfTwo()
         var machine = machine()
-        note(&machine, try store.apply(row(head: 1)), at: 0)
+        note(&machine, store, try store.apply(row(head: 1)), at: 0)
         var now: UInt64 = 2_000
         // The laptop's provider is away for so long that it is asked every five minutes only.
         for pause in [1_000, 2_000, 5_000, 15_000, 60_000] as [UInt64] {
@@ -49,7 +49,7 @@ extension PushTests {
         #expect(sixth.devices.map(\.id) == [laptop])
         _ = end(&machine, sixth, at: now, refused: [laptop: 0])
         // A message that comes now reaches the phone after its grace, and the laptop is left alone.
-        note(&machine, try store.apply(row(head: 2)), at: now + 100)
+        note(&machine, store, try store.apply(row(head: 2)), at: now + 100)
         #expect(take(&machine, store, at: now + 2_099).isEmpty)
         let news = try #require(ordered(take(&machine, store, at: now + 2_100)))
         #expect(news.devices.map(\.id) == [phone] && news.after == Seq(1))
@@ -63,7 +63,7 @@ extension PushTests {
     @Test func aProviderThatTookSomethingIsAskedAgainSoon() throws {
         let store = try store()
         var machine = machine()
-        note(&machine, try store.apply(row(head: 9)), at: 0)
+        note(&machine, store, try store.apply(row(head: 9)), at: 0)
         var now: UInt64 = 2_000
         for told in 1...8 as ClosedRange<UInt64> {
             let job = try #require(ordered(take(&machine, store, at: now)))
@@ -77,7 +77,7 @@ extension PushTests {
     @Test func whoIsOwedNothingAnyMoreIsWaitedForNoLonger() throws {
         let store = try storeOfTwo()
         var machine = machine()
-        note(&machine, try store.apply(row(head: 1)), at: 0)
+        note(&machine, store, try store.apply(row(head: 1)), at: 0)
         let job = try #require(ordered(take(&machine, store, at: 2_000)))
         _ = end(&machine, job, at: 2_000, refused: [laptop: 0])
         let revoked = AccountChange.removePush(laptop, registeredUpTo: Timestamp(9))

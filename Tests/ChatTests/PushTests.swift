@@ -57,11 +57,13 @@ import Wire
     }
 
     /// The work of the outbox after a command, as its leader hears of it.
-    func note(_ machine: inout PushMachine, _ outcomes: [CommandOutcome], at tick: UInt64) {
+    func note(_ machine: inout PushMachine, _ store: TestStore, _ outcomes: [CommandOutcome], at tick: UInt64)
+    {
         for case .inbox(let rows) in outcomes {
             for row in rows {
                 machine.note(
-                    row.pushes.map { PushKey(user: row.user, conversation: $0) }, now: Tick(tick))
+                    row.pushes.map { PushKey(user: row.user, conversation: $0) }, now: Tick(tick),
+                    reader: store.reader)
             }
         }
     }
@@ -79,7 +81,7 @@ import Wire
     @Test func aMessageIsToldAfterTheGraceAndOnce() throws {
         let store = try store()
         var machine = machine()
-        note(&machine, try store.apply(row(head: 2)), at: 100)
+        note(&machine, store, try store.apply(row(head: 2)), at: 100)
         #expect(take(&machine, store, at: 2_099).isEmpty)
         let job = try #require(ordered(take(&machine, store, at: 2_100)))
         #expect(job.devices.map(\.id) == [phone] && job.after == .zero && job.through == Seq(2))
@@ -97,12 +99,27 @@ import Wire
             Issue.record("no outcome")
             return
         }
-        machine.applied(marks, left: left, now: Tick(9_100))
+        machine.applied(marks, left: left, now: Tick(9_100), reader: store.reader)
         #expect(left.isEmpty && machine.count == 0)
         // What comes later is told alone.
-        note(&machine, try store.apply(row(head: 3)), at: 10_000)
+        note(&machine, store, try store.apply(row(head: 3)), at: 10_000)
         let next = try #require(ordered(take(&machine, store, at: 12_000)))
         #expect(next.after == Seq(2) && next.through == Seq(3))
+    }
+
+    @Test func aDeviceThatKeepsUpHasTheWholeGraceForEachMessage() throws {
+        let store = try store()
+        var machine = machine()
+        note(&machine, store, try store.apply(row(head: 2)), at: 0)
+        note(&machine, store, try store.apply(row(head: 3)), at: 1_900)
+        var offline = machine
+        #expect(ordered(take(&offline, store, at: 2_000))?.through == Seq(3))
+        let mark = try #require(marked(take(&machine, store, at: 2_000, acked: 2)))
+        for case .pushed(let marks, let left) in try store.apply(.pushed([mark])) {
+            machine.applied(marks, left: left, now: Tick(2_000), reader: store.reader)
+        }
+        let job = try #require(ordered(take(&machine, store, at: 4_000, acked: 2)))
+        #expect(job.after == Seq(2) && job.through == Seq(3))
     }
 
     @Test func theBadgeCountsWhatIsUnreadAndNotMuted() throws {
@@ -113,7 +130,7 @@ import Wire
         try store.apply(
             row(head: 5, with: cat), row(head: 3, with: dan),
             .account(AccountCommand(user: ann, change: change, at: Timestamp(1), token: 0)))
-        note(&machine, try store.apply(row(head: 4, read: 2)), at: 0)
+        note(&machine, store, try store.apply(row(head: 4, read: 2)), at: 0)
         #expect(ordered(take(&machine, store, at: 2_000))?.badge == 3 + 2)
         #expect(
             store.reader.badge(of: ann, pending: [], at: Timestamp(9_000)).unread == 5 + 3 + 2, "mutes end")
@@ -122,15 +139,15 @@ import Wire
     @Test func whatADeviceHasOrTheUserHasReadIsNotTold() throws {
         let store = try store()
         var machine = machine()
-        note(&machine, try store.apply(row(head: 2)), at: 0)
+        note(&machine, store, try store.apply(row(head: 2)), at: 0)
         let acked = take(&machine, store, at: 2_000, acked: 2)
         #expect(ordered(acked) == nil && marked(acked)?.through == Seq(2))
         #expect(marked(acked)?.shown == .zero)
 
         let other = try self.store()
         var second = self.machine()
-        note(&second, try other.apply(row(head: 2)), at: 0)
-        note(&second, try other.apply(row(head: 2, read: 2)), at: 500)
+        note(&second, other, try other.apply(row(head: 2)), at: 0)
+        note(&second, other, try other.apply(row(head: 2, read: 2)), at: 500)
         let read = take(&second, other, at: 2_000)
         #expect(read.isEmpty && other.reader.pushOutbox(key) == nil)
     }
@@ -139,7 +156,7 @@ import Wire
         for (isQuiet, wall) in [(true, Int64(2_000)), (false, 90_000_000)] {
             let store = try store()
             var machine = machine()
-            note(&machine, try store.apply(row(head: 1)), at: 0)
+            note(&machine, store, try store.apply(row(head: 1)), at: 0)
             let directives = take(&machine, store, at: 2_000, isQuiet: isQuiet, wall: wall)
             #expect(ordered(directives) == nil && marked(directives)?.through == Seq(1))
         }
@@ -148,7 +165,7 @@ import Wire
     @Test func ofAPeerWhoIsBlockedMeanwhileNothingIsTold() throws {
         let store = try store()
         var machine = machine()
-        note(&machine, try store.apply(row(head: 1)), at: 0)
+        note(&machine, store, try store.apply(row(head: 1)), at: 0)
         let block = BlockCommand(user: ann, peer: bob, isBlocked: true, blocksMax: 10, at: Timestamp(1))
         try store.apply(.privacy(.block(block)))
         let directives = take(&machine, store, at: 2_000)
@@ -168,7 +185,7 @@ import Wire
             updates[0].row.conversation = club
             updates[0].row.kind = .group
             updates[0].row.peer = nil
-            note(&machine, try store.apply(.inboxBatch(updates)), at: 0)
+            note(&machine, store, try store.apply(.inboxBatch(updates)), at: 0)
             #expect(ordered(take(&machine, store, at: 2_000))?.mayHaveBlocked == isBlocking)
         }
     }
@@ -177,7 +194,7 @@ import Wire
     @Test func whatWasToldStaysToldWhenTheMarkIsRefused() throws {
         let store = try store()
         var machine = machine()
-        note(&machine, try store.apply(row(head: 2)), at: 0)
+        note(&machine, store, try store.apply(row(head: 2)), at: 0)
         #expect(ordered(take(&machine, store, at: 2_000)) != nil)
         let done = machine.finished(
             PushJobResult(
@@ -194,7 +211,7 @@ import Wire
     @Test func whatWasToldStaysToldWhenAClearComesBetween() throws {
         let store = try store()
         var machine = machine()
-        note(&machine, try store.apply(row(head: 1)), at: 0)
+        note(&machine, store, try store.apply(row(head: 1)), at: 0)
         func end(_ endings: [PushJobResult.Ending], _ job: PushJob, told: UInt64) -> [ChatDirective] {
             let devices = zip(job.devices, endings).map {
                 PushJobResult.Device(
@@ -208,7 +225,7 @@ import Wire
         func commit(_ directives: [ChatDirective]) throws {
             let mark = try #require(marked(directives))
             guard case .pushed(let marks, let left)? = try store.apply(.pushed([mark])).first else { return }
-            machine.applied(marks, left: left, now: Tick(3_000))
+            machine.applied(marks, left: left, now: Tick(3_000), reader: store.reader)
         }
         // The first message is shown on the phone; then a laptop comes too.
         try commit(end([.done], try #require(ordered(take(&machine, store, at: 2_000))), told: 1))
@@ -217,7 +234,7 @@ import Wire
             .account(
                 AccountCommand(
                     user: ann, change: .setPush(laptop, registration), at: Timestamp(1), token: 0)))
-        note(&machine, try store.apply(row(head: 2)), at: 3_000)
+        note(&machine, store, try store.apply(row(head: 2)), at: 3_000)
         let second = try #require(ordered(take(&machine, store, at: 5_000)))
         #expect(second.devices.count == 2)
         // One of both is told of the second; the first is read before the other can be.
@@ -225,7 +242,7 @@ import Wire
             $0.id == phone ? PushJobResult.Ending.done : .retry(afterMilliseconds: 10)
         }
         #expect(end(endings, second, told: 2).isEmpty)
-        note(&machine, try store.apply(row(head: 2, read: 1)), at: 3_000)
+        note(&machine, store, try store.apply(row(head: 2, read: 1)), at: 3_000)
         let clear = try #require(ordered(take(&machine, store, at: 6_000)))
         #expect(clear.isClear)
         try commit(end([.done, .done], clear, told: 0))
@@ -237,7 +254,7 @@ import Wire
     @Test func aJobIsDoneNoFurtherThanItWasOrdered() throws {
         let store = try store()
         var machine = machine()
-        note(&machine, try store.apply(row(head: 3)), at: 0)
+        note(&machine, store, try store.apply(row(head: 3)), at: 0)
         let job = try #require(ordered(take(&machine, store, at: 2_000)))
         let messages = (1...4).map { seq in
             MessageRecord(
@@ -294,7 +311,7 @@ import Wire
                 guard let mark = marked(done),
                     case .pushed(let marks, let left)? = try store.apply(.pushed([mark])).first
                 else { continue }
-                machine.applied(marks, left: left, now: Tick(2_050 + 100 * turn))
+                machine.applied(marks, left: left, now: Tick(2_050 + 100 * turn), reader: store.reader)
             }
             #expect(machine.count <= before + PushMachine.rowsRead)
         }
@@ -309,7 +326,7 @@ import Wire
                 AccountCommand(user: ann, change: .setPush(laptop, registration), at: Timestamp(1), token: 0))
         )
         var machine = machine()
-        note(&machine, try store.apply(row(head: 1)), at: 0)
+        note(&machine, store, try store.apply(row(head: 1)), at: 0)
         #expect(ordered(take(&machine, store, at: 2_000))?.devices.count == 2)
         let now = Moment(tick: Tick(2_500), wall: Timestamp(2_000))
         let directives = machine.finished(
@@ -329,7 +346,7 @@ import Wire
     @Test func aDeadTokenIsRemovedByTheLogUnlessItIsNewer() throws {
         let store = try store()
         var machine = machine()
-        note(&machine, try store.apply(row(head: 1)), at: 0)
+        note(&machine, store, try store.apply(row(head: 1)), at: 0)
         _ = take(&machine, store, at: 2_000)
         let directives = machine.finished(
             PushJobResult(
@@ -364,7 +381,7 @@ import Wire
         try store.apply(row(head: 1))
         try store.apply(
             .pushed([PushedMark(user: ann, conversation: annBob, through: Seq(1), shown: Seq(1))]))
-        note(&machine, try store.apply(row(head: 1, read: 1)), at: 0)
+        note(&machine, store, try store.apply(row(head: 1, read: 1)), at: 0)
         let job = try #require(ordered(take(&machine, store, at: 2_000, acked: 1)))
         #expect(job.isClear && job.badge == 0)
         let done = machine.finished(

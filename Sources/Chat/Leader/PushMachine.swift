@@ -33,6 +33,8 @@ package struct PushMachine: Sendable {
 
     fileprivate struct Waiting: Hashable, Sendable {
         var dueAt: Tick
+        /// Later messages have not had the whole grace at `dueAt`.
+        var lastAtGraceStart: Seq?
         /// How often clearing was tried.
         var clears = 0
         /// What devices were told while others have to be tried again.
@@ -106,11 +108,11 @@ package struct PushMachine: Sendable {
         guard let place = unread, waiting.count + Self.rowsRead <= Self.waitingMax else { return }
         let page = reader.pushOutbox(after: place.after, limit: Self.rowsRead)
         unread = page.last.map { Unread(after: $0) }
-        note(page.keys, now: now)
+        note(page.keys, now: now, reader: reader)
     }
 
     /// The outbox has work for these rows.
-    package mutating func note(_ keys: [PushKey], now: Tick) {
+    package mutating func note<View: StateView>(_ keys: [PushKey], now: Tick, reader: ChatReader<View>) {
         guard rules.isEnabled else { return }
         for key in keys {
             if let entry = inFlight[key] {
@@ -128,7 +130,10 @@ package struct PushMachine: Sendable {
                 hasLeftOut = true
                 return
             }
-            wait(Waiting(dueAt: now + rules.graceMilliseconds), for: key)
+            wait(
+                Waiting(
+                    dueAt: now + rules.graceMilliseconds, lastAtGraceStart: reader.pushOutbox(key)?.through),
+                for: key)
         }
     }
 
@@ -153,7 +158,15 @@ package struct PushMachine: Sendable {
             guard var entry = waiting[key], entry.dueAt <= now.tick else { continue }
             looks -= 1
             waiting[key] = nil
-            guard let record = reader.pushOutbox(key) else { continue }
+            guard var record = reader.pushOutbox(key) else { continue }
+            entry.newsDueAt = nil
+            if let last = entry.lastAtGraceStart.take(), last < record.through, entry.retries.isEmpty,
+                Self.keepsUp(key, through: last, positions(key.user), reader)
+            {
+                // The rest stays in the outbox, and gets a grace of its own.
+                record.through = last
+                entry.newsDueAt = now.tick + rules.graceMilliseconds
+            }
             let rows = pending(key.user)
             let job = job(
                 key, record, &entry, now: now, reader: reader, rows: rows, positions: positions(key.user),
@@ -164,7 +177,6 @@ package struct PushMachine: Sendable {
                 continue
             }
             entry.ordered = job?.through ?? .zero
-            entry.newsDueAt = nil
             inFlight[key] = entry
             if let job {
                 directives.append(.notify(job))
@@ -180,6 +192,13 @@ package struct PushMachine: Sendable {
             }
         }
         return directives
+    }
+
+    /// Whether a device with notifications has acknowledged that much. Then it is likely to acknowledge what came since.
+    private static func keepsUp<View: StateView>(
+        _ key: PushKey, through seq: Seq, _ positions: UserMachine.Positions, _ reader: ChatReader<View>
+    ) -> Bool {
+        reader.pushRegistrations(of: key.user).contains { positions($0.device, key.conversation).seq >= seq }
     }
 
     /// `nil` when no device has to be told anything, or none now: then retries are left.
@@ -294,14 +313,16 @@ package struct PushMachine: Sendable {
     }
 
     /// Marks were applied; what is left of them is looked at again.
-    package mutating func applied(_ marks: [PushKey], left: [PushKey], now: Tick) {
+    package mutating func applied<View: StateView>(
+        _ marks: [PushKey], left: [PushKey], now: Tick, reader: ChatReader<View>
+    ) {
         for key in marks {
             guard let entry = inFlight.removeValue(forKey: key), left.contains(key) else { continue }
-            note([key], now: now)
+            note([key], now: now, reader: reader)
             // A clear comes between messages and their marks: what was told of them stays told.
             waiting[key]?.keep(entry)
         }
-        note(left, now: now)
+        note(left, now: now, reader: reader)
     }
 
     /// A mark was not proposed after all.

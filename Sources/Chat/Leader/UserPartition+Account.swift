@@ -38,8 +38,8 @@ extension UserPartition {
         return propose(token, .takeKeys(id), of: user, now)
     }
 
-    mutating func applied(
-        _ outcome: AccountOutcome, for token: UInt64?, _ now: Moment
+    mutating func applied<View: StateView>(
+        _ outcome: AccountOutcome, for token: UInt64?, _ now: Moment, _ reader: ChatReader<View>
     ) -> [ChatDirective] {
         acks.forget(outcome.revoked, of: outcome.user)
         var told: [ChatDirective] = []
@@ -47,7 +47,9 @@ extension UserPartition {
             erasure.noted()
             told = privacy.forget(outcome.user)
         }
-        push.note(outcome.pushes.map { PushKey(user: outcome.user, conversation: $0) }, now: now.tick)
+        push.note(
+            outcome.pushes.map { PushKey(user: outcome.user, conversation: $0) }, now: now.tick,
+            reader: reader)
         let answer: [ChatDirective] =
             token.map { [.reply($0, OperationResult(outcome.result) { .account($0) })] } ?? []
         return told + answer + lazily(users[outcome.user]?.change { $0.applied(outcome, now: now) } ?? [])

@@ -170,18 +170,20 @@ package struct UserPartition<Home: MachineHome>: Sendable {
             let pushes = rows.flatMap { row in users[row.user]?.read { $0.committed(row) } ?? [] }
             for row in rows {
                 privacy.owe(row.flagsDue)
-                push.note(row.pushes.map { PushKey(user: row.user, conversation: $0) }, now: now.tick)
+                push.note(
+                    row.pushes.map { PushKey(user: row.user, conversation: $0) }, now: now.tick,
+                    reader: reader)
             }
             return pushes.merged + inbox.committed().map { .acknowledge($0) }
         case .deviceAcks:
             acks.committed()
             return []
         case .account(let outcome):
-            return applied(outcome, for: tokens.first, now)
+            return applied(outcome, for: tokens.first, now, reader)
                 + (outcome.profile.map { tell($0, reader) } ?? [])
         case .privacy(let outcome): return changed(outcome, for: tokens.first, now)
         case .pushed(let marks, let left):
-            push.applied(marks, left: left, now: now.tick)
+            push.applied(marks, left: left, now: now.tick, reader: reader)
             return []
         case .message, .receipts, .group, .fanoutProgressed, .lastSeen, .messageChanged, .messagesExpired,
             .disappearingSet, .memberFlags, .memberErased, .cleared, .forgotten, .redated,
