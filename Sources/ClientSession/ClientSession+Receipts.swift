@@ -85,13 +85,43 @@ extension ClientSession {
         flushDue = flushDue ?? now + rules.cursorMilliseconds
     }
 
-    /// Sends the merged receipts.
+    /// Sends the merged acknowledgements and receipts, in this order.
     ///
     /// - Parameter isWhole: `delivered` receipts do not wait for others, either.
     mutating func flush(now: Tick, isWhole: Bool = true, out: inout [SessionDirective]) {
         flushDue = nil
         guard !unflushedAcks.isEmpty || !unflushedReceipts.isEmpty else { return }
+        let next = deliveredAt.map { $0 + rules.deliveredMilliseconds } ?? now
+        let isEarly = !isWhole && next > now
+        if isEarly, isLively, unflushedReceipts.allSatisfy({ $0.status == .delivered }) {
+            flushDue = next
+            return
+        }
         flushedAt = now
+        flushAcks(out: &out)
+        var receipts = unflushedReceipts.filter { !isImplied($0, by: unflushedReceipts) }
+        unflushedReceipts.removeAll()
+        if isEarly {
+            unflushedReceipts = receipts.filter { $0.status == .delivered }
+            receipts.removeAll { $0.status == .delivered }
+            if !unflushedReceipts.isEmpty { flushDue = next }
+        }
+        if receipts.contains(where: { $0.status == .delivered }) {
+            deliveredInARow =
+                now < next + rules.deliveredMilliseconds ? min(deliveredInARow + 1, rules.livelyBatches) : 1
+            deliveredAt = now
+        }
+        for receipt in receipts {
+            let request = ReceiptRequest(
+                user: identity.user, status: receipt.status, target: .upTo(receipt.conversation, receipt.seq))
+            perform(.receipt(request), .receipt(ref: nil, receipt), out: &out)
+        }
+    }
+
+    /// Messages keep coming, so acknowledgements wait and travel with the next `delivered` receipts.
+    private var isLively: Bool { rules.mayHoldAcks && deliveredInARow == rules.livelyBatches }
+
+    private mutating func flushAcks(out: inout [SessionDirective]) {
         let acks = unflushedAcks.compactMap { conversation in
             feeds[conversation].map {
                 DeviceAck(
@@ -101,19 +131,6 @@ extension ClientSession {
         }
         unflushedAcks.removeAll()
         if !acks.isEmpty { out.append(.performAndForget(.user(identity.user, .write(.deviceAcks(acks))))) }
-        var receipts = unflushedReceipts.filter { !isImplied($0, by: unflushedReceipts) }
-        unflushedReceipts.removeAll()
-        if !isWhole, let next = deliveredAt.map({ $0 + rules.deliveredMilliseconds }), next > now {
-            unflushedReceipts = receipts.filter { $0.status == .delivered }
-            receipts.removeAll { $0.status == .delivered }
-            if !unflushedReceipts.isEmpty { flushDue = next }
-        }
-        for receipt in receipts {
-            if receipt.status == .delivered { deliveredAt = now }
-            let request = ReceiptRequest(
-                user: identity.user, status: receipt.status, target: .upTo(receipt.conversation, receipt.seq))
-            perform(.receipt(request), .receipt(ref: nil, receipt), out: &out)
-        }
     }
 
     /// `read` implies `delivered`.

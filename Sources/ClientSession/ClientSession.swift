@@ -69,6 +69,8 @@ package struct ClientSession: Sendable {
     var flushedAt: Tick?
     /// The last time that `delivered` receipts left.
     var deliveredAt: Tick?
+    /// How many batches of them were sent without a pause.
+    var deliveredInARow: UInt8 = 0
 
     // Presence.
     var watched: [WatchedUser] = []

@@ -75,6 +75,10 @@ package final class SessionRules: Sendable {
     /// The shortest time between two batches with `delivered` receipts. They are many, and in a lively conversation nobody
     /// watches each message arrive.
     package let deliveredMilliseconds: UInt64 = 500
+    /// After so many of those batches without a pause, acknowledgements wait for the next one, too.
+    package let livelyBatches: UInt8 = 3
+    /// False if a device could get a push notification for what it has acknowledged meanwhile.
+    package let mayHoldAcks: Bool
     /// The shortest time between two cursors. Acknowledgements by sending are collected for as long.
     package let cursorMilliseconds: UInt64 = 1_000
     /// Two cursors and the token must fit into the headers of a request (`Limits.headerBytesMax`).
@@ -94,5 +98,9 @@ package final class SessionRules: Sendable {
     package let refusalBurst = 2_000
     package let refusalRatePerSecond = 100
 
-    package init(limits: Limits) { self.limits = limits }
+    /// - Parameter pushGraceMilliseconds: how long notifications wait for an acknowledgement.
+    package init(limits: Limits, pushGraceMilliseconds: UInt64 = .max) {
+        self.limits = limits
+        mayHoldAcks = pushGraceMilliseconds >= 2 * deliveredMilliseconds
+    }
 }

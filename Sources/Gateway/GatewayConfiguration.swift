@@ -26,6 +26,8 @@ package struct GatewayConfiguration: Sendable {
     package var connectionsMax = 10_000
     /// Proxies whose `X-Forwarded-For` header is trusted.
     package var trustedProxies: [AddressRange] = []
+    /// How long push notifications wait for a device to acknowledge.
+    package var pushGraceMilliseconds = UInt64.max
 
     package init(
         host: String, port: Int, limits: Limits, security: PortSecurity? = nil,

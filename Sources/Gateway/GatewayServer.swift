@@ -26,7 +26,8 @@ package final class GatewayServer: Sendable {
         services = GatewayServices(
             limits: configuration.limits, description: configuration.description,
             accounts: AccountServices(configuration.accounts, cluster: cluster),
-            rules: SessionRules(limits: configuration.limits),
+            rules: SessionRules(
+                limits: configuration.limits, pushGraceMilliseconds: configuration.pushGraceMilliseconds),
             cluster: cluster,
             tokens: tokens, users: UserDirectory(cluster: cluster),
             devices: DeviceTokens(cluster: cluster),

@@ -1,4 +1,3 @@
-import Glibc
 import Logging
 import NIOConcurrencyHelpers
 import NIOCore
@@ -28,6 +27,9 @@ final class PeerLink: Sendable {
 
     /// If nothing arrives for this long, the connection is closed and opened again (rule L5).
     private static let silence = TimeAmount.seconds(1)
+
+    /// Frames leave in the round after next. Waiting longer saves nothing more.
+    private static let flushRounds = 2
 
     let node: NodeID
     private let loop: any EventLoop
@@ -61,7 +63,13 @@ final class PeerLink: Sendable {
             outbox.isScheduled = true
             return true
         }
-        if mustSchedule { loop.execute { self.flush() } }
+        if mustSchedule { flush(after: Self.flushRounds) }
+    }
+
+    /// A turn of the loop runs its tasks in rounds, and those of one round cause the next: a commit causes fan-out, which
+    /// causes pushes. Waiting for them saves writes, and takes no longer than the turn.
+    private func flush(after rounds: Int) {
+        if rounds == 0 { flush() } else { loop.execute { self.flush(after: rounds - 1) } }
     }
 
     private func flush() {
@@ -104,6 +112,7 @@ final class PeerLink: Sendable {
     func stop() {
         loop.execute {
             self.connection.value.isStopped = true
+            self.flush()
             self.end(self.connection.value.attempt)
         }
     }

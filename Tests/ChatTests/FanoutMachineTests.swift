@@ -163,6 +163,17 @@ struct InboxMergerTests {
         #expect(merger.takeBatch(now: Tick(1_500))?.count == 1)
     }
 
+    @Test func batchesAreFurtherApartOnlyWhileRowsKeepComing() {
+        var merger = InboxMerger()
+        let ticks: [UInt64] = [1_000, 1_500, 2_000, 2_500, 3_000, 3_500, 3_800, 9_000, 9_500]
+        let refused = ticks.filter { tick in
+            merger.merge(item(1), now: Tick(tick))
+            defer { _ = merger.committed() }
+            return merger.takeBatch(now: Tick(tick)) == nil
+        }
+        #expect(refused == [3_500])
+    }
+
     @Test func aNewConversationDoesNotWait() {
         var merger = InboxMerger()
         merger.merge(item(1), now: Tick(1_000))

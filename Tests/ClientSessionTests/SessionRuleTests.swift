@@ -161,6 +161,25 @@ import Wire
                 == ["! acks 1/8", "? delivered 1/8", "! close session", "close 4001"])
     }
 
+    @Test func inALivelyConversationAcknowledgementsTravelWithTheReceipts() {
+        var rig = SessionRig.synced()
+        for seq: UInt64 in 5...12 { rig.message(1, seq, rev: seq, at: SessionRig.position(4, 4)) }
+        func pass(_ milliseconds: UInt64) -> [String] { rig.pass(milliseconds).filter { $0 != "cursor" } }
+        for frame in [status("delivered", 5), status("delivered", 6), status("delivered", 7)] {
+            _ = pass(500)
+            rig.frame(frame)
+        }
+        rig.frame(status("delivered", 8))
+        #expect(pass(499) == [])
+        #expect(pass(1) == ["! acks 1/8", "? delivered 1/8"])
+        rig.frame(status("read", 9))
+        #expect(pass(100) == ["! acks 1/9", "? read 1/9"], "blue ticks do not wait")
+        _ = pass(2_000)
+        rig.frame(status("delivered", 10))
+        rig.frame(status("delivered", 11))
+        #expect(pass(100) == ["! acks 1/11"], "a pause ends it")
+    }
+
     @Test func anAcknowledgementReachesNoFurtherThanWhatWasWritten() {
         var rig = SessionRig.synced()
         rig.message(1, 5, rev: 5, at: SessionRig.position(4, 4))

@@ -19,10 +19,10 @@ struct LoopPaceTests {
     @Test func pausesOnlyWhileCoresAreScarce() {
         var pace = LoopPace()
         var clock: (at: UInt64, waited: UInt64) = (1, 0)
-        #expect(spacing(afterWaiting: 0.03, seconds: 5, pace: &pace, clock: &clock) == 0)
-        let busy = spacing(afterWaiting: 0.08, seconds: 5, pace: &pace, clock: &clock)
+        #expect(spacing(afterWaiting: 0.01, seconds: 5, pace: &pace, clock: &clock) == 0)
+        let busy = spacing(afterWaiting: 0.02, seconds: 5, pace: &pace, clock: &clock)
         #expect(busy > 1 && busy < 2)
-        #expect(spacing(afterWaiting: 0.9, seconds: 5, pace: &pace, clock: &clock) == 3)
+        #expect(spacing(afterWaiting: 0.9, seconds: 5, pace: &pace, clock: &clock) == 3.5)
         #expect(spacing(afterWaiting: 0, seconds: 3, pace: &pace, clock: &clock) == 0)
     }
 
@@ -48,8 +48,8 @@ struct LoopPaceTests {
         _ = spacing(afterWaiting: 0.9, seconds: 5, pace: &pace, clock: &clock)
         let start = clock.at
         let pauses = [1_000_000, 6_000_000, 20_000_000].map { pace.pause(at: start + $0) }
-        #expect(pauses == [0, 0, 0], "each turn ended 3 ms after the one before, or later")
-        #expect(pace.pause(at: start + 20_500_000) == 2_500_000)
-        #expect(pace.pause(at: start + 25_000_000) == 1_000_000, "the last pause ended at 23 ms")
+        #expect(pauses == [0, 0, 0], "each turn ended 3.5 ms after the one before, or later")
+        #expect(pace.pause(at: start + 20_500_000) == 3_000_000)
+        #expect(pace.pause(at: start + 25_000_000) == 2_000_000, "the last pause ended at 23.5 ms")
     }
 }

@@ -4,12 +4,14 @@ import Wire
 /// Combines the inbox rows that conversations send to one partition, and proposes them in one batch at a time.
 /// Queries see combined rows at once. The conversations get an acknowledgement only when the rows are committed.
 ///
-/// Normally they are written about twice a second: the more of them share a log entry, the less each costs, and later
+/// Normally they are written once or twice a second: the more of them share a log entry, the less each costs, and later
 /// rows of a conversation replace earlier ones. A new conversation does not wait, because others may soon ask whether
 /// these users know each other.
 package struct InboxMerger: Sendable {
     /// Between two batches. Partitions differ, or all would write at the same moment.
-    package let intervalMilliseconds: UInt64
+    package var intervalMilliseconds: UInt64 { (batchesInARow < Self.busyBatches ? 500 : 800) - shortening }
+    /// After so many batches without a pause, they are further apart. Conversations send their rows again after a second.
+    private static let busyBatches = 4
     /// Rows of one batch at most.
     package static let batchRowsMax = 4_096
 
@@ -17,6 +19,8 @@ package struct InboxMerger: Sendable {
     /// Proposed, but not committed yet.
     private var inFlight: [ConversationID: Rows] = [:]
     private var nextBatchAt: Tick = .zero
+    private let shortening: UInt64
+    private var batchesInARow = 0
     private var byUser: [UserID: Set<ConversationID>] = [:]
 
     private struct Rows: Sendable {
@@ -42,7 +46,7 @@ package struct InboxMerger: Sendable {
     }
 
     package init(partition: PartitionID = PartitionID(0)) {
-        intervalMilliseconds = 500 - UInt64(partition.raw) * 37 % 128
+        shortening = UInt64(partition.raw) * 37 % 128
     }
 
     package var isEmpty: Bool { waiting.isEmpty && inFlight.isEmpty }
@@ -82,6 +86,7 @@ package struct InboxMerger: Sendable {
     /// The rows to write now, the oldest first, unless a batch is still in progress.
     package mutating func takeBatch(now: Tick) -> [InboxUpdate]? {
         guard inFlight.isEmpty, !waiting.isEmpty, now >= nextBatchAt else { return nil }
+        batchesInARow = now < nextBatchAt + intervalMilliseconds ? batchesInARow + 1 : 0
         nextBatchAt = now + intervalMilliseconds
         let oldest = waiting.map { (since: $0.value.since, id: $0.key) }
             .sorted { ($0.since, $0.id) < ($1.since, $1.id) }

@@ -1,19 +1,21 @@
 /// How much time should be between two turns of an event loop: the longer its thread has to wait for a core, the more.
 ///
 /// A turn costs much before it does any work: the thread is woken, and what it needs is no longer in the processor's
-/// caches. When cores are scarce, fewer turns with more work in each leave more for everybody, and messages wait less
-/// in all. When they are not, a pause would only cost time, so there is none.
+/// caches. When cores are scarce, fewer turns with more work in each leave more for everybody, at the price of
+/// some milliseconds (ADR 0020). When they are not, a pause would only cost time, so there is none.
 struct LoopPace: Sendable {
     /// Between two looks at how long the thread had to wait.
     static let lookNanoseconds: UInt64 = 100_000_000
     /// The part of the time that a thread may wait for a core without any pause.
-    private static let waitingFree = 0.04
-    private static let spacingPerWaiting = 40_000_000.0
-    private static let spacingMax = 3_000_000.0
+    private static let waitingFree = 0.015
+    private static let spacingPerWaiting = 250_000_000.0
+    private static let spacingMax = 3_500_000.0
     /// Shorter pauses do not pay.
     private static let spacingMin = 200_000.0
     /// Single looks vary widely, so they count as much as their part of this time.
     private static let memoryNanoseconds = 1_000_000_000.0
+    /// A look counts no higher, so that one busy moment causes no pauses, and they end soon after the load.
+    private static let waitingMax = 0.15
 
     /// Nanoseconds from the end of one turn to the end of the next, at least.
     private(set) var spacing: UInt64 = 0
@@ -28,7 +30,7 @@ struct LoopPace: Sendable {
         defer { last = (now, waited) }
         guard let last, now > last.at, waited >= last.waited else { return }
         let elapsed = Double(now - last.at)
-        let share = min(1, Double(waited - last.waited) / elapsed)
+        let share = min(Self.waitingMax, Double(waited - last.waited) / elapsed)
         waitingShare += (share - waitingShare) * min(1, elapsed / Self.memoryNanoseconds)
         let wanted = min((waitingShare - Self.waitingFree) * Self.spacingPerWaiting, Self.spacingMax)
         spacing = wanted < Self.spacingMin ? 0 : UInt64(wanted)

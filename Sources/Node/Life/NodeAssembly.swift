@@ -218,6 +218,9 @@ final class NodeAssembly: Sendable {
                 limits: configuration.limits),
             accounts: configuration.accounts)
         clientPort.limitConnections(configuration)
+        if configuration.push.isEnabled {
+            clientPort.pushGraceMilliseconds = configuration.push.graceMilliseconds
+        }
         let gateway = GatewayServer(
             configuration: clientPort,
             cluster: clusterAccess, tokens: tokens, group: group, metrics: metrics,
