@@ -24,6 +24,16 @@ TOOL = ROOT / "tools" / "cluster"
 BINARY = os.environ.get("MARTLET_BINARY", str(ROOT / ".build" / "release" / "martlet"))
 
 
+def without_privileges():
+    """What to put before a command so that it lacks root's powers, as installed nodes do. Only those over files are kept."""
+    prefix = ["setpriv", "--bounding-set=-all,+dac_override,+fowner"]
+    works = shutil.which("setpriv") and subprocess.run([*prefix, "true"], capture_output=True).returncode == 0
+    return prefix if works else []
+
+
+UNPRIVILEGED = without_privileges()
+
+
 class Answer:
     """Status and body of one HTTP answer."""
 
@@ -76,7 +86,8 @@ class Cluster:
         # A file and not a pipe: a node that kept the pipe open would hold the call up.
         with tempfile.TemporaryFile() as output:
             process = await asyncio.create_subprocess_exec(
-                str(TOOL), *arguments, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+                *UNPRIVILEGED, str(TOOL), *arguments,
+                env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
             try:
                 status = await asyncio.wait_for(process.wait(), seconds)
             except asyncio.TimeoutError:
@@ -288,7 +299,8 @@ class ExtraNode:
         self.log = pathlib.Path(f"{configuration}.txt")
         with open(self.log, "wb") as output:
             self.process = subprocess.Popen(
-                [binary, "node", "--config", str(configuration)], stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+                [*UNPRIVILEGED, binary, "node", "--config", str(configuration)],
+                stdin=subprocess.DEVNULL, stdout=output, stderr=output)
 
     @property
     def output(self):
