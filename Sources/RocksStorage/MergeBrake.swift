@@ -12,11 +12,11 @@ final class MergeBrake: Sendable {
     /// The address of the open database; merges may begin before it is known.
     private let database = Atomic(UInt(0))
     private let leisure: FlushLeisure
-    private let sleep: @Sendable (UInt64) -> Void
+    private let settings: RocksStateStore.Settings
 
-    init(leisure: FlushLeisure, sleep: @escaping @Sendable (UInt64) -> Void) {
+    init(leisure: FlushLeisure, settings: RocksStateStore.Settings) {
         self.leisure = leisure
-        self.sleep = sleep
+        self.settings = settings
     }
 
     func opened(_ handle: OpaquePointer) {
@@ -43,8 +43,9 @@ final class MergeBrake: Sendable {
 
     /// A new one for each merge or flush, which one thread carries out.
     private func filter(isFlush: Bool) -> OpaquePointer? {
-        let work = PacedWork(sleep: sleep) { [self] worked in
-            isFlush ? leisure.pause(worked: worked) : MergePace.pause(worked: worked, tables: waitingTables)
+        let work = PacedWork(sleep: settings.sleep) { [self] worked in
+            if isFlush { return leisure.pause(worked: worked) }
+            return MergePace.pause(worked: worked, tables: waitingTables, isCrowded: settings.isCrowded())
         }
         return rocksdb_compactionfilter_create(
             Unmanaged.passRetained(work).toOpaque(),

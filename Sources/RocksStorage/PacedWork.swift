@@ -5,7 +5,7 @@ final class PacedWork {
     private static let rowsBetweenLooks = 128
     private static let workMin: UInt64 = 500_000
     /// RocksDB skips outdated rows without showing them, so a step can be long. Closing the database waits for the pause.
-    private static let pauseMax: UInt64 = 20_000_000
+    private static let pauseMax: UInt64 = 100_000_000
 
     private let pause: (_ worked: UInt64) -> UInt64
     private let sleep: (UInt64) -> Void

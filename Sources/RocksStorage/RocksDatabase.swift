@@ -18,7 +18,7 @@ final class RocksDatabase: @unchecked Sendable {
         options = rocksdb_options_create()
         Self.tune(options, cache: cache, settings: settings)
         Self.tune(options, merging: merging, settings: settings)
-        let brake = MergeBrake(leisure: leisure, sleep: settings.sleep)
+        let brake = MergeBrake(leisure: leisure, settings: settings)
         brake.apply(to: options)
         do throws(StorageFailure) {
             let options = options

@@ -6,13 +6,8 @@ import Synchronization
 extension RocksStateStore {
     /// Deletes tables that the last process was still deleting gradually. They would count as state when a style is chosen.
     static func removeTrash(in path: String) {
-        guard let stream = opendir(path) else { return }
-        defer { closedir(stream) }
-        while let entry = readdir(stream) {
-            let name = withUnsafeBytes(of: &entry.pointee.d_name) {
-                String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self)
-            }
-            if name.hasSuffix(".sst.trash") { unlink(path + "/" + name) }
+        for name in FileSystem.names(in: path) where name.hasSuffix(".sst.trash") {
+            unlink(path + "/" + name)
         }
     }
 

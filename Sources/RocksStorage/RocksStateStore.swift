@@ -25,6 +25,8 @@ package final class RocksStateStore: StateStore, @unchecked Sendable {
         package var freeBytes: @Sendable (String) -> UInt64? = DiskSpace.free
         /// Pauses a merge or a flush for so many nanoseconds. Tests replace it.
         package var sleep: @Sendable (UInt64) -> Void = { usleep(UInt32($0 / 1_000)) }
+        /// Whether more urgent work waits for cores, so that merges should give way.
+        package var isCrowded: @Sendable () -> Bool = { false }
         /// Called when a read or a removal fails; must not return.
         package var onFatal: @Sendable (StorageFailure) -> Never = { failure in
             endProcess("the state store failed: \(failure)")

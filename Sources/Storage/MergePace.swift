@@ -6,18 +6,22 @@
 package enum MergePace {
     /// The part of the time that a merge works when hardly any tables wait.
     private static let shareMin = 0.04
+    /// The same while the event loops wait for cores: then every percent of a core shows in the latency of messages.
+    private static let crowdedShareMin = 0.005
     /// How many tables wait when merges begin to hurry, and when they no longer pause.
     private static let waiting = 24.0...48.0
 
     /// - Parameters:
     ///   - worked: nanoseconds since the last pause.
     ///   - tables: that are not merged yet.
+    ///   - isCrowded: the event loops wait for cores.
     /// - Returns: nanoseconds.
-    package static func pause(worked: UInt64, tables: Int) -> UInt64 {
+    package static func pause(worked: UInt64, tables: Int, isCrowded: Bool = false) -> UInt64 {
+        let least = isCrowded ? crowdedShareMin : shareMin
         let place = (Double(tables) - waiting.lowerBound) / (waiting.upperBound - waiting.lowerBound)
         let hurry = min(max(place, 0), 1)
         // Slowly at first: it is normal that some more tables wait during a large merge.
-        let share = shareMin + (1 - shareMin) * hurry * hurry * hurry
+        let share = least + (1 - least) * hurry * hurry * hurry
         return UInt64(Double(worked) * (1 / share - 1))
     }
 }

@@ -26,6 +26,16 @@ struct LoopPaceTests {
         #expect(spacing(afterWaiting: 0, seconds: 3, pace: &pace, clock: &clock) == 0)
     }
 
+    @Test func aCrowdIsNoticedAtOnceAndSoonForgotten() {
+        var pace = LoopPace()
+        var clock: (at: UInt64, waited: UInt64) = (1, 0)
+        let crowded = [(0.05, 5), (0.3, 0.1), (0.3, 5), (0.05, 2)].map { share, seconds in
+            _ = spacing(afterWaiting: share, seconds: seconds, pace: &pace, clock: &clock)
+            return pace.isCrowded
+        }
+        #expect(crowded == [false, true, true, false])
+    }
+
     @Test func oneBusyMomentIsNoReasonToPause() {
         var pace = LoopPace()
         var clock: (at: UInt64, waited: UInt64) = (1, 0)

@@ -2,6 +2,11 @@ import Storage
 import Testing
 
 @Suite struct MergePaceTests {
+    @Test func mergesGiveWayButNotUntilWritesWait() {
+        #expect(MergePace.pause(worked: 1_000, tables: 24, isCrowded: true) == 199_000)
+        #expect(MergePace.pause(worked: 1_000, tables: 48, isCrowded: true) == 0)
+    }
+
     @Test func mergesPauseUntilTablesWait() {
         #expect(MergePace.pause(worked: 1_000, tables: 0) == 24_000)
         #expect(MergePace.pause(worked: 1_000, tables: 24) == 24_000)

@@ -16,9 +16,12 @@ struct LoopPace: Sendable {
     private static let memoryNanoseconds = 1_000_000_000.0
     /// A look counts no higher, so that one busy moment causes no pauses, and they end soon after the load.
     private static let waitingMax = 0.15
+    private static let waitingCrowded = 0.09
 
     /// Nanoseconds from the end of one turn to the end of the next, at least.
     private(set) var spacing: UInt64 = 0
+    /// At the last look, the thread had waited so long that work in the background should give way.
+    private(set) var isCrowded = false
     private var turnEnd: UInt64 = 0
     private var waitingShare = 0.0
     private var last: (at: UInt64, waited: UInt64)?
@@ -32,6 +35,7 @@ struct LoopPace: Sendable {
         let elapsed = Double(now - last.at)
         let share = min(Self.waitingMax, Double(waited - last.waited) / elapsed)
         waitingShare += (share - waitingShare) * min(1, elapsed / Self.memoryNanoseconds)
+        isCrowded = max(share, waitingShare) >= Self.waitingCrowded
         let wanted = min((waitingShare - Self.waitingFree) * Self.spacingPerWaiting, Self.spacingMax)
         spacing = wanted < Self.spacingMin ? 0 : UInt64(wanted)
     }

@@ -10,6 +10,8 @@ import NIOPosix
 final class LoopPacer: NIOEventLoopMetricsDelegate {
     private let paces = NIOLockedValueBox<[ObjectIdentifier: LoopPace]>([:])
 
+    var isCrowded: Bool { paces.withLockedValue { $0.values.contains(where: \.isCrowded) } }
+
     func processedTick(info: NIOEventLoopTickInfo) {
         let now = info.endTime.uptimeNanoseconds
         let (pause, isDue) = paces.withLockedValue { paces in

@@ -25,6 +25,7 @@ final class NodeAssembly: Sendable {
     private let keys: NIOLockedValueBox<GossipKeyRing>
     private let directory: DataDirectory
     private let logger: Logger
+    private let pacer = LoopPacer()
     private let group: MultiThreadedEventLoopGroup
     private let loops: [any EventLoop]
     /// A routine flush keeps one of its threads for up to two seconds.
@@ -63,7 +64,7 @@ final class NodeAssembly: Sendable {
         recoveries = try RecoveryRecord.read(directory: configuration.dataDirectory)
         (failures, failureSink) = AsyncStream.makeStream()
         let threads = configuration.shards ?? System.coreCount
-        group = MultiThreadedEventLoopGroup(numberOfThreads: max(1, threads), metricsDelegate: LoopPacer())
+        group = MultiThreadedEventLoopGroup(numberOfThreads: max(1, threads), metricsDelegate: pacer)
         loops = Array(group.makeIterator())
         admin = NodeAdmin(
             name: configuration.node.name, logger: logger, metrics: metrics, clock: clock, running: running)
@@ -150,7 +151,8 @@ final class NodeAssembly: Sendable {
         admin.isOpening.withLockedValue { $0 = true }
         let storage = try NodeStorage(
             directory, identity: identity, cluster: cluster, node: node,
-            spacingMicroseconds: configuration.thresholds.syncSpacingMicroseconds, metrics: metrics)
+            spacingMicroseconds: configuration.thresholds.syncSpacingMicroseconds, pacer: pacer,
+            metrics: metrics)
         if identity.hasLog != true || identity.hasState != true { try memory.keepThatItHasStorage() }
         let (log, store) = (storage.log, storage.store)
         admin.isOpening.withLockedValue { $0 = false }

@@ -17,7 +17,7 @@ struct NodeStorage {
     /// errors the next time.
     init(
         _ directory: DataDirectory, identity: NodeIdentity, cluster: ClusterID, node: NodeID,
-        spacingMicroseconds: UInt64, metrics: NodeMetrics
+        spacingMicroseconds: UInt64, pacer: LoopPacer, metrics: NodeMetrics
     ) throws {
         var options = directory.logOptions(identity)
         options.spacingMicroseconds = spacingMicroseconds
@@ -40,8 +40,9 @@ struct NodeStorage {
             throw Self.condemned("\(corruption)", directory)
         }
         do {
-            store = try RocksStateStore(
-                path: directory.storePath, settings: RocksStateStore.Settings(onFatal: ending.failed))
+            var settings = RocksStateStore.Settings(onFatal: ending.failed)
+            settings.isCrowded = { pacer.isCrowded }
+            store = try RocksStateStore(path: directory.storePath, settings: settings)
         } catch {
             guard error.isCorruption || error.isMissingFile else { throw error }
             throw Self.condemned("the state store is corrupt: \(error)", directory)

@@ -3,7 +3,7 @@ import Sealing
 import Vocabulary
 
 /// The file system calls of the chunk store.
-enum FileSystem {
+package enum FileSystem {
     static func failure(_ call: String, _ path: String, _ code: Int32 = errno) -> StorageFailure {
         StorageFailure(operation: "\(call) \(path)", reason: systemError(code))
     }
@@ -55,7 +55,7 @@ enum FileSystem {
     }
 
     /// The names in a directory; empty if it does not exist.
-    static func names(in directory: String) -> [String] {
+    package static func names(in directory: String) -> [String] {
         guard let stream = opendir(directory) else { return [] }
         defer { closedir(stream) }
         var names: [String] = []
