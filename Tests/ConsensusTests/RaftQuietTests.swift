@@ -84,6 +84,16 @@ struct RaftQuietTests {
         #expect(!cluster.status(1).isLeader)
     }
 
+    @Test func aQuietLeaderStaysWhenItsOnlyFollowerLeavesAnotherGroup() {
+        var cluster = quiet()
+        cluster.crash(3)
+        cluster.advance(5_000)
+        let term = cluster.status(1).term
+        cluster.on(2) { _ = $0.effects.forsaken.insert(Cluster.node(1)) }
+        cluster.advance(500)
+        #expect(cluster.leaders == [1] && cluster.status(1).term == term)
+    }
+
     @Test func aLeaderHearsThatAQuietFollowerHasLeftIt() {
         var cluster = quiet()
         let term = cluster.status(1).term

@@ -48,7 +48,10 @@ extension MultiRaft {
     package mutating func receive(_ ack: PairHeartbeatAck, from node: NodeID, now: Tick) {
         effects.now = now
         guard let round = peers[node]?.take(ack.round) else { return }
-        if peers[node]?.answered(pledge: ack.pledge, now: now) == true { wakeLeaders(of: [node]) }
+        // Woken first, they take in what the old pledge said until now. Otherwise the follower would seem silent since they
+        // fell asleep, and they would step down if it is their only one.
+        if peers[node]?.isNews(pledge: ack.pledge) == true { wakeLeaders(of: [node]) }
+        peers[node]?.answered(pledge: ack.pledge, now: now)
         var rejected: [RaftGroupID: PairHeartbeatAck.Reject] = [:]
         for reject in ack.rejects { rejected[reject.group] = reject }
         var reported: [RaftGroupID: PairHeartbeatAck.Report] = [:]

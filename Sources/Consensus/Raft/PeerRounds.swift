@@ -48,9 +48,10 @@ struct PeerRounds: Sendable {
     }
 
     /// True when groups that it follows in must be looked at: it was silent, or may have left some leader.
-    mutating func answered(pledge: UInt64, now: Tick) -> Bool {
-        defer { (self.pledge, lastContact, isSilent) = (pledge, now, false) }
-        return isSilent || pledge != self.pledge
+    func isNews(pledge: UInt64) -> Bool { isSilent || pledge != self.pledge }
+
+    mutating func answered(pledge: UInt64, now: Tick) {
+        (self.pledge, lastContact, isSilent) = (pledge, now, false)
     }
 
     /// True when the peer has just become silent.
