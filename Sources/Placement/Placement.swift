@@ -16,23 +16,26 @@ package enum Placement {
 
     /// The replica sets to aim at from `current`: what a node that is no member held goes elsewhere, missing
     /// replicas are added, and then the fewest replicas move that bring every node within its bounds.
+    ///
+    /// - Parameter stepsMax: no more replicas move only to even out the load. A node may then still be outside its bounds.
     package static func target(
-        current: [[NodeID]], members: [PlacementMember], replicationFactor: Int
+        current: [[NodeID]], members: [PlacementMember], replicationFactor: Int, stepsMax: Int = .max
     ) -> [[NodeID]] {
         let usable = members.filter { $0.weight > 0 }
         guard !usable.isEmpty else { return current }
         var plan = PlacementPlan(current: current, members: usable, replicationFactor: replicationFactor)
         plan.fill()
         plan.spreadZones()
-        plan.balance()
+        plan.balance(stepsMax: stepsMax)
         return plan.sets.map { $0.sorted() }
     }
 
     /// The moves from `current` to the target, in partition order. Empty when there is nothing to do.
     package static func planMoves(
-        current: [[NodeID]], members: [PlacementMember], replicationFactor: Int
+        current: [[NodeID]], members: [PlacementMember], replicationFactor: Int, stepsMax: Int = .max
     ) -> [PartitionMove] {
-        let aims = target(current: current, members: members, replicationFactor: replicationFactor)
+        let aims = target(
+            current: current, members: members, replicationFactor: replicationFactor, stepsMax: stepsMax)
         return current.indices.compactMap { index in
             let move = PartitionMove(
                 partition: PartitionID(UInt32(index)), from: current[index], to: aims[index])

@@ -23,12 +23,9 @@ struct PlacementPlan {
         zones = Dictionary(
             members.compactMap { member in member.zone.map { (member.node, $0) } }, uniquingKeysWith: { $1 })
         zoneCount = Set(zones.values).count
-        let ring = Ring(members: members)
-        preferences = current.indices.map { index in
-            ring.preference(of: PartitionID(UInt32(index)), count: max(1, current.count))
-        }
+        preferences = Ring(members: members).preferences(count: current.count)
         original = current
-        sets = current.map { set in set.filter(known.contains) }
+        sets = current.map { set in set.allSatisfy(known.contains) ? set : set.filter(known.contains) }
         for set in sets { for node in set { loads[node, default: 0] += 1 } }
     }
 
@@ -57,9 +54,9 @@ struct PlacementPlan {
     }
 
     /// Moves replicas one by one from the fullest to the emptiest until all are within bounds.
-    mutating func balance() {
-        // Every step lowers the sum of excess and deficit, so this count is never reached.
-        for _ in 0...(sets.count * max(1, width) * 2) {
+    mutating func balance(stepsMax: Int) {
+        // Every step lowers the sum of excess and deficit, so the second count is never reached.
+        for _ in 0..<min(stepsMax, sets.count * max(1, width) * 2 + 1) {
             guard let step = capStep(losingZones: false) ?? capStep(losingZones: true) ?? floorStep() else {
                 return
             }
@@ -137,13 +134,13 @@ struct PlacementPlan {
     private func exchange(from giver: NodeID, to taker: NodeID, losingZones: Bool) -> Int? {
         var best: (cost: (Int, Int), index: Int)?
         for index in sets.indices where sets[index].contains(giver) && !sets[index].contains(taker) {
-            if !losingZones && spread(sets[index].removing(giver) + [taker]) < spread(sets[index]) {
-                continue
-            }
             let isSettled = original[index].contains(giver) && !original[index].contains(taker)
             let rank = preferences[index].firstIndex(of: taker) ?? Int.max
             let cost = (isSettled ? 1 : 0, rank)
-            if best.map({ cost < $0.cost }) ?? true { best = (cost, index) }
+            guard best.map({ cost < $0.cost }) ?? true,
+                losingZones || spread(sets[index].removing(giver) + [taker]) >= spread(sets[index])
+            else { continue }
+            best = (cost, index)
         }
         return best?.index
     }

@@ -47,6 +47,18 @@ package struct Ring: Sendable, Hashable {
         return order
     }
 
+    /// `preference` of all partitions. Neighbours that meet the same token first share theirs.
+    func preferences(count: Int) -> [[NodeID]] {
+        guard !tokens.isEmpty else { return Array(repeating: [], count: count) }
+        var last: (token: Int, order: [NodeID]) = (-1, [])
+        return (0..<count).map { index in
+            let partition = PartitionID(UInt32(index))
+            let token = firstToken(from: PlacementHash.start(of: partition, count: count))
+            if token != last.token { last = (token, preference(of: partition, count: count)) }
+            return last.order
+        }
+    }
+
     private func firstToken(from position: UInt64) -> Int {
         var low = 0
         var high = tokens.count

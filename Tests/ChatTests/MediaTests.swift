@@ -103,6 +103,13 @@ struct MediaTests {
         #expect(!isShown(to: bob) && isShown(to: ann))
     }
 
+    @Test func aPartitionRemembersThatItHadToDoWithFiles() throws {
+        _ = try send("text", [], claim: nil)
+        #expect(!store.reader.hasFileHistory)
+        try change(.remove(try file(1), by: ann))
+        #expect(store.reader.hasFileHistory && !store.reader.hasFiles)
+    }
+
     @Test func aDeletedMessageOwesTheEndOfItsFiles() throws {
         let media = try file(1)
         _ = try send("x", [media], claim: try claim("x", media))

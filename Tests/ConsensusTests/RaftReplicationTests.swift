@@ -252,7 +252,7 @@ struct RaftReplicationTests {
                 _ = raft.changeConfiguration(
                     group: group, to: [1, 2].map(Cluster.replica), learners: [Cluster.replica(3)])
             }
-            cluster.advance(1_000)
+            cluster.advance(2_000)
             let orders = cluster.members[1]?.snapshots ?? []
             if commands < settings.replayEntriesMax {
                 #expect(orders.isEmpty && cluster.commands(3) == cluster.commands(1))
@@ -291,7 +291,7 @@ struct RaftReplicationTests {
         // The first is not acknowledged, for want of a disk: it comes again, and nothing follows it.
         #expect(pages().first?.count == 8 && Set(pages()).count == 1)
         cluster.resumeDisk(3)
-        cluster.advance(1_000)
+        cluster.advance(2_000)
         #expect(cluster.commands(3) == cluster.commands(1))
         #expect(pages().dropLast().allSatisfy { $0.count == 8 })
         #expect(pages().last.map { $0.count <= cluster.settings.catchUpThreshold } == true)

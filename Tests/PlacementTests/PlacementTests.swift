@@ -105,6 +105,24 @@ func loads(_ sets: [[NodeID]]) -> [NodeID: Int] {
         #expect(sets.allSatisfy { Set($0).count == 3 })
     }
 
+    @Test func shortPlansAddUpToTheWholeOne() {
+        var sets = Placement.targetReplicaSets(
+            members: members(3), partitionCount: 1_024, replicationFactor: 3)
+        let whole = Placement.planMoves(current: sets, members: members(4), replicationFactor: 3)
+        var moved = 0
+        for _ in whole.indices {
+            let part = Placement.planMoves(
+                current: sets, members: members(4), replicationFactor: 3, stepsMax: 8)
+            #expect(part.count <= 8)
+            for move in part.prefix(2) {
+                sets[Int(move.partition.raw)] = move.to
+                moved += 1
+            }
+        }
+        #expect(moved <= whole.count + 8)
+        #expect(Placement.planMoves(current: sets, members: members(4), replicationFactor: 3).isEmpty)
+    }
+
     @Test func leadersAreEvenAndStay() {
         for count in [3, 4, 5, 7] {
             let nodes = Set(members(count).map(\.node))
@@ -119,6 +137,26 @@ func loads(_ sets: [[NodeID]]) -> [NodeID: Int] {
                 LeaderPlacement.preferred(replicas: sets, current: leaders, eligible: nodes) == leaders)
             #expect(!LeaderPlacement.isUneven(leaders: leaders, eligible: nodes))
         }
+    }
+
+    /// Rule H12. The size is exaggerated, so that a pass over all partitions for each move would take minutes on any machine.
+    @Test func aNodeThatComesBackGetsItsShareInLinearTime() {
+        let nodes = members(3).map(\.node)
+        let current: [NodeID?] = (0..<150_000).map { nodes[$0 % 2] }
+        let start = ContinuousClock.now
+        let leaders = LeaderPlacement.preferred(
+            replicas: current.map { _ in nodes }, current: current, eligible: Set(nodes))
+        #expect(start.duration(to: .now) < .seconds(10))
+        #expect(nodes.allSatisfy { node in leaders.count { $0 == node } == 50_000 })
+        #expect(zip(current, leaders).count { $0 != $1 } == 50_000)
+    }
+
+    @Test func leadersAreEvenedOutThroughANodeInBetween() {
+        let nodes = members(3).map(\.node)
+        let (a, b, c) = (nodes[0], nodes[1], nodes[2])
+        let leaders = LeaderPlacement.preferred(
+            replicas: [[a, b], [a, b], [b, c]], current: [a, a, b], eligible: [a, b, c])
+        #expect(leaders == [b, a, c])
     }
 
     @Test func leadersLeaveANodeThatMayNotLead() throws {

@@ -78,9 +78,6 @@ struct LedPartition<Home: MachineHome>: Sendable {
     /// the machines costs more than the answer.
     var hasCopies: Bool { mutating get { machines.users.hasCopies } }
 
-    /// For how long nothing is due. Asked in place as well.
-    mutating func pause(now: Moment) -> UInt64 { machines.pause(now: now) }
-
     /// Everybody who waits, in the order they came.
     var allCallers: [Caller] { callers.sorted { $0.key < $1.key }.map(\.value) }
 }

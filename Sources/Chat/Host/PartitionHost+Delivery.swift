@@ -13,11 +13,11 @@ extension PartitionHost {
             let group = RaftGroupID(item.partition)
             guard led[group] != nil else { continue }
             let state = states(group)
-            stir(group, now: state.now.tick)
             let directives = led[group]?.value.machines.users.received(
                 item, now: state.now, reader: state.reader, live: &live)
             perform(directives ?? [], group, now: state.now.tick, &logs)
             tellConversations(group, state)
+            look(at: group, now: state.now.tick) { $0.users.pause(now: state.now.tick) }
         }
         for case .push(let node, let push) in live.take() { out.pushes.add(push, for: node) }
     }
@@ -101,7 +101,9 @@ extension PartitionHost {
     /// A partition has a new leader: what the old one has not acknowledged goes there.
     package mutating func leaderChanged(of group: RaftGroupID) {
         guard let partition = group.partition else { return }
-        for other in groups where led[other]?.value.machines.conversations.isOwing == true {
+        mayOwe.formUnion(withFanout)
+        mayOwe = mayOwe.filter { led[$0]?.value.machines.conversations.isOwing == true }
+        for other in mayOwe {
             // What the old leader had is sent again now, not when there would have been a look anyway.
             if led[other]?.value.machines.conversations.leaderChanged(of: partition) == true {
                 look(at: other, by: .zero)
@@ -144,6 +146,18 @@ extension PartitionHost {
     /// Something happens in a partition, and may have consequences that only time brings.
     mutating func stir(_ group: RaftGroupID, now: Tick) { look(at: group, by: now + Self.lookMilliseconds) }
 
+    /// Instead of `stir`, for what happens with every message: asks the machines that were changed when they are due. With
+    /// thousands of partitions, each message would otherwise cause three looks that find nothing.
+    mutating func look(
+        at group: RaftGroupID, now: Tick, after pause: (inout PartitionMachines<Home>) -> UInt64
+    ) {
+        guard let place = led.index(forKey: group),
+            led.values[place].value.nextLook > now + Self.lookMilliseconds
+        else { return }
+        let pause = pause(&led.values[place].value.machines)
+        look(at: group, by: now + min(max(pause, Self.lookMilliseconds), Self.pauseMax))
+    }
+
     mutating func look(at group: RaftGroupID, by tick: Tick) {
         guard let next = led[group]?.value.nextLook, next > tick else { return }
         led[group]?.value.nextLook = tick
@@ -162,8 +176,7 @@ extension PartitionHost {
         perform(due.directives, group, now: state.now.tick, &logs)
         out.fanout += due.resends
         tellConversations(group, state)
-        let pause = led[group]?.value.pause(now: state.now) ?? 0
-        look(at: group, by: state.now.tick + min(max(pause, Self.lookMilliseconds), Self.pauseMax))
+        look(at: group, now: state.now.tick) { $0.pause(now: state.now) }
     }
 
     /// Sends members' flags to their conversations; what is not answered in time is sent again. Called after every
@@ -187,6 +200,7 @@ extension PartitionHost {
         if !withFanout.isEmpty {
             for group in withFanout.sorted() {
                 led[group]?.value.machines.conversations.takeFanout(now: now, into: &out.fanout)
+                mayOwe.insert(group)
             }
             withFanout.removeAll(keepingCapacity: true)
         }

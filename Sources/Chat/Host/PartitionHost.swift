@@ -33,6 +33,8 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
     private var gate = StreamGate()
     /// Partitions whose fan-out may have news.
     var withFanout: Set<RaftGroupID> = []
+    /// Those that had news earlier, and may still wait for acknowledgements.
+    var mayOwe: Set<RaftGroupID> = []
     /// When to look at which partition. Of several entries of one, the one that `LedPartition.nextLook` names counts.
     var looks = DueQueue<RaftGroupID>()
     var out = PartitionOutput()
@@ -61,7 +63,7 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
             partition: partition, partitionCount: partitionCount, limits: limits, push: pushRules, home: home)
         machines.started(state.reader, now: state.now.tick)
         led[group] = InPlace(LedPartition(term: term, machines: machines))
-        groups = led.keys.sorted()
+        groups.insert(group, at: groups.firstIndex { $0 > group } ?? groups.count)
         withFanout.insert(group)
         // Many begin at once when a node dies: each gets a time of its own.
         look(at: group, by: state.now.tick + UInt64(group.raw) % Self.lookMilliseconds)
@@ -71,7 +73,7 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
     package mutating func stopLeading(_ group: RaftGroupID) {
         if Mutant.plants(.leadershipEndMissed) { return }
         guard let partition = led.removeValue(forKey: group) else { return }
-        groups = led.keys.sorted()
+        groups.removeAll { $0 == group }
         for caller in partition.value.allCallers { decline(caller, group, isInterrupted: true) }
         for (read, waiting) in reads.sorted(by: { $0.key < $1.key }) where waiting.group == group {
             reads[read] = nil
@@ -125,10 +127,17 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
         _ logs: inout some PartitionLogs
     ) {
         guard let token = led[group]?.value.token(for: caller) else { return }
-        stir(group, now: state.now.tick)
         let directives = led[group]?.value.machines.handle(
             token, operation, now: state.now, reader: state.reader)
         perform(directives ?? [], group, now: state.now.tick, &logs)
+        // The frequent ones change only one of the machines.
+        switch operation {
+        case .conversation(_, .write(.send)):
+            look(at: group, now: state.now.tick) { $0.conversations.pause(now: state.now) }
+        case .user(_, .write(.deviceAcks)):
+            look(at: group, now: state.now.tick) { $0.users.pause(now: state.now.tick) }
+        default: stir(group, now: state.now.tick)
+        }
     }
 
     private func source(_ caller: Caller, _ group: RaftGroupID) -> StreamGate.Source {
@@ -156,12 +165,19 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
         logs: inout some PartitionLogs
     ) {
         guard led[group] != nil else { return }
-        stir(group, now: state.now.tick)
         for (index, outcome) in outcomes {
             let tokens = led[group]?.value.takeWaiting(at: index) ?? []
             let directives = led[group]?.value.machines.applied(
                 outcome, for: tokens, now: state.now, reader: state.reader)
             perform(directives ?? [], group, now: state.now.tick, &logs)
+            // The frequent ones change only one of the machines.
+            switch outcome {
+            case .message, .receipts, .fanoutProgressed:
+                look(at: group, now: state.now.tick) { $0.conversations.pause(now: state.now) }
+            case .inbox, .deviceAcks:
+                look(at: group, now: state.now.tick) { $0.users.pause(now: state.now.tick) }
+            default: stir(group, now: state.now.tick)
+            }
         }
         withFanout.insert(group)
         tellConversations(group, state)

@@ -8,7 +8,7 @@ package struct ErasureMachine: Sendable {
     /// An answer that does not come is asked for again after this long.
     private static let patienceMilliseconds: UInt64 = 15_000
     private static let retryMilliseconds: UInt64 = 1_000
-    /// Between two looks at a state that owes nothing: a late row of a user who is no more makes it owe again.
+    /// The least time between two looks at a state that owed nothing.
     private static let lookMilliseconds: UInt64 = 10_000
 
     private struct Place: Hashable, Sendable {
@@ -21,6 +21,7 @@ package struct ErasureMachine: Sendable {
     private var nextLook: Tick = .zero
     /// The state may owe something.
     private var isNoted = true
+    private var hasNewRows = false
 
     package init() {}
 
@@ -29,9 +30,13 @@ package struct ErasureMachine: Sendable {
     /// An account was erased here.
     package mutating func noted() { (nextLook, isNoted) = (.zero, true) }
 
+    /// Inbox rows were written. A late one of an erased user makes the state owe again.
+    mutating func rowsWritten() { hasNewRows = true }
+
     /// What to ask now; call now and then.
     package mutating func take<View: StateView>(now: Tick, reader: ChatReader<View>) -> [ChatDirective] {
-        guard now >= nextLook else { return [] }
+        guard now >= nextLook, hasNewRows || !isQuiet else { return [] }
+        hasNewRows = false
         asked = asked.filter { $0.value > now }
         let owed = reader.erasures(limit: Self.inFlightMax + asked.count)
         isNoted = !owed.isEmpty

@@ -53,7 +53,8 @@ package struct FanoutMachine: Sendable {
         isQuiet && fresh.isEmpty && finished.isEmpty && uncounted.isEmpty && countsDue.isEmpty
     }
     /// Whether it only waits for acknowledgements, and to note what has all of them.
-    var isWaiting: Bool { inherited == nil && fresh.isEmpty && uncounted.isEmpty && countsDue.isEmpty }
+    /// `fresh` does not count: it leaves at the end of the turn.
+    var isWaiting: Bool { inherited == nil && uncounted.isEmpty && countsDue.isEmpty }
     /// Conversations that some target has not acknowledged, as far as they are read.
     package var outstandingCount: Int { outstanding.count + (inherited == nil ? 0 : 1) }
 

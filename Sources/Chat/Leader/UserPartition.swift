@@ -48,11 +48,8 @@ package struct UserPartition<Home: MachineHome>: Sendable {
     /// For how many milliseconds `tick` has nothing to do, unless something happens.
     func pause(now: Tick) -> UInt64 {
         guard push.isIdle, privacy.isQuiet, erasure.isQuiet else { return 0 }
-        let waits = [
-            rounds.pause, inbox.pause(now: now), board.pause, acks.pause(next: nextAcks.since(now)),
-            snapshots.isEmpty ? .max : 1_000,
-        ]
-        return waits.reduce(.max, min)
+        let writes = min(inbox.pause(now: now), acks.pause(next: nextAcks.since(now)))
+        return min(writes, min(rounds.pause, board.pause), snapshots.isEmpty ? .max : 1_000)
     }
 
     /// Whether the end of another node would concern somebody here.
@@ -167,6 +164,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
             }
             return lazily(directives ?? [])
         case .inbox(let rows):
+            erasure.rowsWritten()
             let pushes = rows.flatMap { row in users[row.user]?.read { $0.committed(row) } ?? [] }
             for row in rows {
                 privacy.owe(row.flagsDue)

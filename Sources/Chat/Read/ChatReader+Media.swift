@@ -51,6 +51,11 @@ extension ChatReader {
 
     package var hasFiles: Bool { !view.files(in: Tables.files(after: nil), limit: 1).isEmpty }
 
+    /// False if no file was ever stored here, and none is to be released elsewhere.
+    package var hasFileHistory: Bool {
+        view.number(Tables.fileRevision) > 0 || !view.pairs(in: Tables.allFileReleases, limit: 1).isEmpty
+    }
+
     /// A page of the partition's files, with their chunks.
     package func inventory(after: MediaID?) -> MediaInventory {
         var page = MediaInventory(revision: view.number(Tables.fileRevision), items: [], hasMore: false)

@@ -56,9 +56,12 @@ extension ClusterMetadata {
 
     /// Partition replicas that `node` should have now, in group order. Any other replica of a partition on
     /// that node is to be destroyed and buried.
-    package func replicas(on node: NodeID) -> [HostedReplica] {
+    ///
+    /// - Parameter some: only of these partitions.
+    package func replicas(on node: NodeID, among some: [PartitionID]? = nil) -> [HostedReplica] {
         var hosted: [HostedReplica] = []
-        for (index, partition) in partitions.enumerated() {
+        for index in some?.map({ Int($0.raw) }) ?? Array(partitions.indices) where index < partitions.count {
+            let partition = partitions[index]
             for replica in partition.everyone where replica.node == node {
                 let isVoter = partition.voters.contains(replica)
                 hosted.append(
@@ -69,6 +72,14 @@ extension ClusterMetadata {
             }
         }
         return hosted
+    }
+
+    /// Partitions whose assignment is not that in `before`; `nil` if that has other partitions.
+    package func partitions(changedSince before: ClusterMetadata) -> [PartitionID]? {
+        guard before.partitions.count == partitions.count else { return nil }
+        return partitions.indices.filter { partitions[$0] != before.partitions[$0] }.map {
+            PartitionID(UInt32($0))
+        }
     }
 
     /// Voters held by each node, without group 0.

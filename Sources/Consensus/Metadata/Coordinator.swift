@@ -37,6 +37,10 @@ package struct Coordinator: Sendable {
     /// the older release. Counted from the last start of any node.
     package static let settlingMilliseconds: UInt64 = 24 * 3_600_000
 
+    /// Each step of a plan looks at all partitions, and only a few moves can begin at a time. So a plan ends after about this many
+    /// looks (rule H12), and the next one goes on from there.
+    private static let looksMax = 32_768
+
     /// Silence after which a member is given up and its replicas are rebuilt elsewhere.
     package var replaceAfterMilliseconds: UInt64 = 600_000
 
@@ -55,7 +59,7 @@ package struct Coordinator: Sendable {
     ) -> [MetadataCommand] {
         guard state.formation != nil else { return [] }
         // Membership first: placement is decided on members that are settled, at the next call.
-        let steps = memberCommands(state, liveness, metadataGroup, now)
+        let steps = memberCommands(state: state, liveness: liveness, metadataGroup: metadataGroup, now: now)
         if !steps.isEmpty { return steps }
         if state.partitions.contains(where: { $0.version == 0 }) { return genesis(state, liveness) }
         // After a restore one node has everything: like the first assignment, the next one waits for the others.
@@ -66,8 +70,9 @@ package struct Coordinator: Sendable {
 
     // MARK: Members
 
-    private func memberCommands(
-        _ state: ClusterMetadata, _ liveness: [NodeID: Liveness], _ metadataGroup: RaftStatus?, _ now: Tick
+    /// The part of `nextCommands` that can become due only because time passes. It does not place partitions, so it is cheap.
+    package func memberCommands(
+        state: ClusterMetadata, liveness: [NodeID: Liveness], metadataGroup: RaftStatus?, now: Tick
     ) -> [MetadataCommand] {
         var commands = state.membersByNumber.compactMap { member -> MetadataCommand? in
             guard let next = nextState(of: member, in: state, liveness[member.node], now) else { return nil }
@@ -147,7 +152,10 @@ package struct Coordinator: Sendable {
     private func moves(_ state: ClusterMetadata, _ liveness: [NodeID: Liveness]) -> [MetadataCommand] {
         let plan = Placement.planMoves(
             current: state.partitions.map(\.nodesAfterMove), members: placementMembers(state, liveness),
-            replicationFactor: state.replicationFactor)
+            replicationFactor: state.replicationFactor,
+            stepsMax: max(
+                state.present.count * ClusterMetadata.movesPerNodeMax,
+                Self.looksMax / max(1, state.partitions.count)))
         var load = state.moveLoad()
         var commands: [MetadataCommand] = []
         for move in urgentFirst(plan, liveness) {
@@ -196,10 +204,12 @@ package struct Coordinator: Sendable {
     /// - Parameters:
     ///   - leaders: element p is the leader of partition p as this node knows it.
     ///   - unfit: members that should lead nothing because their clocks are wrong.
+    ///   - limit: by default, a node that comes back has its share after twenty or thirty calls.
     package func leaderTransfers(
         state: ClusterMetadata, leaders: [NodeID?], liveness: [NodeID: Liveness], unfit: Set<NodeID> = [],
-        limit: Int = 8
+        limit: Int? = nil
     ) -> [Transfer] {
+        let limit = limit ?? max(8, state.partitions.count / 64)
         let eligible = Set(
             state.members.values
                 .filter { $0.state == .up && liveness[$0.node]?.isAlive == true }.map(\.node)
@@ -207,7 +217,8 @@ package struct Coordinator: Sendable {
         let isMisplaced = leaders.contains { leader in leader.map { !eligible.contains($0) } ?? false }
         guard isMisplaced || LeaderPlacement.isUneven(leaders: leaders, eligible: eligible) else { return [] }
         let preferred = LeaderPlacement.preferred(
-            replicas: state.partitions.map(\.nodes), current: leaders, eligible: eligible)
+            replicas: state.partitions.map(\.nodes), current: leaders, eligible: eligible,
+            stepsMax: limit + state.partitions.count { $0.move != nil })
         var transfers: [Transfer] = []
         for (index, pair) in zip(leaders, preferred).enumerated() where transfers.count < limit {
             guard let from = pair.0, let to = pair.1, from != to,

@@ -11,11 +11,12 @@ package struct ReplicaDuties: Hashable, Sendable {
     /// - Parameters:
     ///   - held: the replica of each group here, group 0 left out.
     ///   - buried: replicas that were here and are gone for ever; a late word must not raise them (rule M3).
+    ///   - some: only these partitions are looked at; `held` must have no others.
     package init(
         metadata: ClusterMetadata, node: NodeID, held: [RaftGroupID: ReplicaID],
-        buried: [RaftGroupID: Set<ReplicaID>]
+        buried: [RaftGroupID: Set<ReplicaID>], among some: [PartitionID]? = nil
     ) {
-        let hosted = metadata.replicas(on: node)
+        let hosted = metadata.replicas(on: node, among: some)
         let wanted = Dictionary(hosted.map { ($0.group, $0.replica.id) }) { first, _ in first }
         // After a restart older states of the metadata come by again: one that has not given this replica's id out
         // yet says nothing about it.

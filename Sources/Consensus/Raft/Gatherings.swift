@@ -3,7 +3,7 @@ import Vocabulary
 /// Groups that let committed entries gather before they are handed out for apply, in the order in which they began.
 ///
 /// They take turns evenly over the time that each of them gathers. Otherwise those that are once due together stay together:
-/// every half a second they would all be applied in a row, and every message behind them would wait.
+/// again and again they would all be applied in a row, and every message behind them would wait.
 struct Gatherings: Sendable {
     private struct Gathering: Sendable {
         var slot: Int

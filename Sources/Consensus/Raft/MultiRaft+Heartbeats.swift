@@ -80,7 +80,6 @@ extension MultiRaft {
 
     /// The regular beat: to every node that follows in a group led here, with the groups that have news for it.
     mutating func beat(now: Tick) {
-        if let lastBeat, now.since(lastBeat) < settings.heartbeatMilliseconds { return }
         lastBeat = now
         renewPromise()
         var lines = entries(of: awake.filter { groups[$0].role == .leader }, forReads: false)

@@ -46,6 +46,7 @@ extension MultiRaft {
 
     /// Looks at every group, so only for what happens to nodes.
     mutating func wake(where mustWake: (RaftGroup) -> Bool) {
+        isSteady = false
         for slot in groups.indices
         where !groups[slot].isAwake && !groups[slot].isBuried && mustWake(groups[slot]) { wake(slot) }
     }
@@ -57,6 +58,7 @@ extension MultiRaft {
     mutating func tickAwake(now: Tick) {
         let pairs = pairs
         var kept = 0
+        isSteady = true
         for place in awake.indices {
             let slot = awake[place]
             guard !groups[slot].isBuried else {
@@ -71,6 +73,7 @@ extension MultiRaft {
             if mayRest(slot, pairs) {
                 groups[slot].isAwake = false
             } else {
+                isSteady = isSteady && groups[slot].isSteady
                 awake[kept] = slot
                 kept += 1
             }

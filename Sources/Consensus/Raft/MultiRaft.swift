@@ -31,6 +31,8 @@ package struct MultiRaft: Sendable {
     var readsNeedRound = false
     /// Slots that `tick` visits.
     var awake: [Int] = []
+    /// At the last visit, all of them were leaders that replicate normally. The next visit can wait for the heartbeat.
+    var isSteady = false
     /// The number under which this node speaks for the groups that it leads (ADR 0013); zero: it names all of them in
     /// every heartbeat, for peers that know no promises.
     private(set) var promise: UInt64 = 0
@@ -84,6 +86,7 @@ package struct MultiRaft: Sendable {
             groups[slot] = group
         }
         slots[recovered.group] = slot
+        isSteady = false
         wake(slot)
         return slot
     }
@@ -136,8 +139,9 @@ package struct MultiRaft: Sendable {
         effects.now = now
         self.walAge = walAge
         watchPeers(now: now)
-        tickAwake(now: now)
-        beat(now: now)
+        let isBeatDue = lastBeat.map { now.since($0) >= settings.heartbeatMilliseconds } ?? true
+        if isBeatDue || !isSteady || !suspects.isEmpty { tickAwake(now: now) }
+        if isBeatDue { beat(now: now) }
     }
 
     /// Everything up to batch `sequence` is durable. Later numbers cover earlier ones.

@@ -74,6 +74,11 @@ extension RaftGroup {
         }
     }
 
+    /// Whether this is a leader whose entries flow freely: nothing in it is due sooner than a heartbeat.
+    var isSteady: Bool {
+        role == .leader && transfer == nil && progress.allSatisfy { $0.state == .replicate && !$0.isHeld }
+    }
+
     // MARK: Followers
 
     /// This replica does not follow its leader any more, and the leader must come to know.

@@ -199,9 +199,11 @@ package final class NodePorts: Sendable {
         leaders.withdraw(group, from: node)
     }
 
-    /// Repeats which groups this node leads, once a second, in case an announcement was lost.
-    func reannounce() {
-        let own = ownLeaderships()
+    /// Repeats which of these groups this node leads, in case an announcement was lost.
+    func reannounce(_ groups: ArraySlice<RaftGroupID>) {
+        let own = led.withLockedValue { led in
+            groups.compactMap { group in led[group].map { GroupLeadership(group: group, term: $0) } }
+        }
         guard !own.isEmpty else { return }
         transport.broadcast(.leading(own))
         for announcement in own { learned(announcement, from: node) }

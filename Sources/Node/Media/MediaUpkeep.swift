@@ -33,6 +33,9 @@ final class MediaUpkeep: Sendable {
 
     private static let errandPause = Duration.seconds(5)
     private static let auditPause = Duration.seconds(15)
+    /// Partitions that a shard looks at in one turn, and the pause after that.
+    private static let looksMax = 32
+    private static let lookPause = Duration.milliseconds(20)
     /// Missing chunks that are remembered; the next look finds the others.
     private static let missingMax = 20_000
     /// Every chunk is read at least this often.
@@ -114,17 +117,39 @@ final class MediaUpkeep: Sendable {
         return indices
     }
 
+    /// Those that have had nothing to do with files. Of thousands, that is most, and asking each one's leader is expensive.
+    private func withoutFiles(among partitions: [PartitionID]) async -> Set<PartitionID> {
+        var found: Set<PartitionID> = []
+        for start in stride(from: 0, to: partitions.count, by: Self.looksMax) where !Task.isCancelled {
+            let asked = partitions[start...].prefix(Self.looksMax).map { RaftGroupID($0) }
+            for shard in ports.shards {
+                let some = await withCheckedContinuation { continuation in
+                    shard.post(.withoutFiles(asked) { continuation.resume(returning: $0) })
+                }
+                found.formUnion(some.compactMap(\.partition))
+            }
+            try? await Task.sleep(for: Self.lookPause)
+        }
+        return found
+    }
+
     // MARK: What partitions tell each other
 
     private func runErrands() async {
         let applied = await applied()
-        for (group, leader) in ports.leaders.all() where leader == node {
-            let now = monotonicMicroseconds()
-            guard let partition = group.partition,
-                !own.withLockedValue({
-                    $0.withoutErrands.contains(partition, at: applied[group], now: now)
-                }),
-                case .media(.errands(let errands)) = await ask(.partition(partition), .read(.errands))
+        let now = monotonicMicroseconds()
+        let led = ports.ownLeaderships().compactMap(\.group.partition)
+        let due = own.withLockedValue { own in
+            led.filter { !own.withoutErrands.contains($0, at: applied[RaftGroupID($0)], now: now) }
+        }
+        let empty = await withoutFiles(among: due)
+        for partition in due {
+            let group = RaftGroupID(partition)
+            if empty.contains(partition) {
+                own.withLockedValue { $0.withoutErrands.insert(partition, at: applied[group], now: now) }
+                continue
+            }
+            guard case .media(.errands(let errands)) = await ask(.partition(partition), .read(.errands))
             else { continue }
             if errands.isEmpty {
                 own.withLockedValue { $0.withoutErrands.insert(partition, at: applied[group], now: now) }
@@ -160,19 +185,28 @@ final class MediaUpkeep: Sendable {
         let replicas = state.metadata.replicas(on: node)
         let held = Set(replicas.compactMap(\.group.partition))
         let applied = await applied()
+        let now = monotonicMicroseconds()
+        let here = (try? await keeper.onDisk { [store = keeper.store] in store.partitions() }) ?? []
         // A replica that a move brings in is given its files by the leader.
-        for group in replicas.filter(\.isVoter).map(\.group) where !Task.isCancelled {
-            guard let partition = group.partition else { continue }
-            let now = monotonicMicroseconds()
-            let isQuiet = own.withLockedValue {
-                $0.known[partition]?.revision != nil
-                    && $0.audited.contains(partition, at: applied[group], now: now)
-            }
-            if !isQuiet, await isAudited(partition) {
-                own.withLockedValue { $0.audited.insert(partition, at: applied[group], now: now) }
+        let voting = replicas.filter(\.isVoter).compactMap(\.group.partition)
+        let due = own.withLockedValue { own in
+            voting.filter {
+                own.known[$0]?.revision == nil
+                    || !own.audited.contains($0, at: applied[RaftGroupID($0)], now: now)
             }
         }
-        let here = (try? await keeper.onDisk { [store = keeper.store] in store.partitions() }) ?? []
+        // Only the leader can say whether chunks on this disk may go.
+        let empty = await withoutFiles(among: due).subtracting(here)
+        for partition in due where !Task.isCancelled {
+            if empty.contains(partition) {
+                own.withLockedValue { $0.known[partition] = Known(revision: 0) }
+            } else if await !isAudited(partition) {
+                continue
+            }
+            own.withLockedValue {
+                $0.audited.insert(partition, at: applied[RaftGroupID(partition)], now: now)
+            }
+        }
         for partition in here where !held.contains(partition) { await handOver(partition) }
         let bytes = own.withLockedValue { own in
             own.known = own.known.filter { held.contains($0.key) }

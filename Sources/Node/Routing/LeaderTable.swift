@@ -17,6 +17,13 @@ package final class LeaderTable: Sendable {
     /// The known leader of every group.
     package func all() -> [RaftGroupID: NodeID] { hints.withLockedValue { $0.all } }
 
+    /// Element p is the known leader of partition p.
+    func ofPartitions(count: Int) -> [NodeID?] {
+        hints.withLockedValue { hints in
+            (0..<UInt32(count)).map { hints.leader(of: RaftGroupID(PartitionID($0))) }
+        }
+    }
+
     /// Takes an announcement; true when the leader changed.
     package func announce(_ led: GroupLeadership, by node: NodeID) -> Bool {
         hints.withLockedValue { $0.announce(led, by: node) }

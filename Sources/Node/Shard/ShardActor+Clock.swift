@@ -25,11 +25,11 @@ extension ShardActor {
         return clocks.canDate(for: voters.map(\.node), wall: clock.timestamp(), now: clock.tick())
     }
 
-    /// Updates the time of all led groups, about once a second. Most have the same voters.
-    func updateTimes() {
+    /// Updates the time of led groups. Most have the same voters.
+    func updateTimes(of led: ArraySlice<RaftGroupID>) {
         let clocks = ports.clocks.known
         var known: (voters: [Replica], time: GroupTime)?
-        for group in partitions.groups {
+        for group in led {
             let voters = raft.voters(of: group) ?? []
             let isKnown = known?.voters.lazy.map(\.node).elementsEqual(voters.lazy.map(\.node)) ?? false
             if !isKnown { known = (voters, time(of: group, clocks: clocks)) }

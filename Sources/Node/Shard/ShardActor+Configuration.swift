@@ -9,20 +9,33 @@ extension ShardActor {
     /// New metadata: replicas that this node should have come to be, others go.
     func adopt(_ metadata: ClusterMetadata) {
         if let known = self.metadata, known.epoch >= metadata.epoch { return }
+        let changed = self.metadata.flatMap { metadata.partitions(changedSince: $0) }
         self.metadata = metadata
         raft.allowPromises(Feature.quietGroups.isEnabled(at: metadata.featureLevel))
-        reconcile()
-        for (group, hosted) in groups where hosted.isLeader { unsettled.insert(group) }
+        reconcile(changed)
+        for group in hostedGroups(among: changed) where groups[group]?.isLeader == true {
+            unsettled.insert(group)
+            startLeadingIfOpen(group)
+        }
         driveConfigurations()
     }
 
+    private func hostedGroups(among some: [PartitionID]?) -> [RaftGroupID] {
+        some?.map { RaftGroupID($0) }.filter { groups[$0] != nil } ?? groups.keys.sorted()
+    }
+
     /// Brings the replicas of this shard in line with the metadata.
-    func reconcile() {
+    ///
+    /// - Parameter some: the partitions that may differ; `nil`: all. Each step of a move changes one of thousands.
+    func reconcile(_ some: [PartitionID]?) {
         guard let metadata else { return }
         let now = clock.tick()
         var held: [RaftGroupID: ReplicaID] = [:]
-        for group in groups.keys where group != .metadata { held[group] = raft.position(of: group)?.replica }
-        let duties = ReplicaDuties(metadata: metadata, node: ports.node, held: held, buried: buried)
+        for group in hostedGroups(among: some) where group != .metadata {
+            held[group] = raft.position(of: group)?.replica
+        }
+        let duties = ReplicaDuties(
+            metadata: metadata, node: ports.node, held: held, buried: buried, among: some)
         for group in duties.remove { remove(group) }
         for replica in duties.create where isMine(replica.group) {
             // The state of a former replica must be gone first; `removed` comes back to it.
@@ -35,7 +48,6 @@ extension ShardActor {
                 group: replica.group, replica: replica.replica.id,
                 configuration: replica.initialConfiguration, now: now)
         }
-        for group in groups.keys.sorted() { startLeadingIfOpen(group) }
     }
 
     func isMine(_ group: RaftGroupID) -> Bool { Int(group.raw) % ports.shards.count == index }

@@ -95,18 +95,23 @@ extension ShardActor {
         }
         guard host.coordinatorPending.isEmpty else { return }
         if host.state.lacksAccountKey { return drawAccountKey() }
-        // Planning looks at every partition: it is done for news, and now and then because time passes.
         let now = clock.tick()
         let seen = CoordinatorInput(
             epoch: host.state.epoch,
             liveness: liveness().withUnheard(of: host.state, since: startedAt, now: now),
             configuration: status.configuration,
             isConfigurationInFlight: status.isConfigurationInFlight)
-        guard seen != coordinated?.input || now.since(coordinated?.at ?? .zero) >= Self.coordinateMilliseconds
-        else { return }
-        coordinated = (seen, now)
+        if let last = coordinated, last.input == seen {
+            guard now.since(last.at) >= Self.coordinateMilliseconds else { return }
+            coordinated?.at = now
+            // Placing thousands of partitions holds up the loop for milliseconds, and has the same result as before.
+            let due = coordinator.memberCommands(
+                state: host.state, liveness: seen.liveness, metadataGroup: status, now: now)
+            if last.isSettled && due.isEmpty { return }
+        }
         let commands = coordinator.nextCommands(
             state: host.state, liveness: seen.liveness, metadataGroup: status, now: now)
+        coordinated = (seen, now, commands.isEmpty)
         for command in commands {
             guard case .success(let position) = raft.propose(group: .metadata, command: command.encoded())
             else {
@@ -134,8 +139,7 @@ extension ShardActor {
             epoch: metadata.epoch, leaders: ports.leaders.version, liveness: liveness(),
             unfit: membersWithWrongClocks())
         if seen == balanced { return }
-        let known = ports.leaders.all()
-        let leaders = metadata.partitions.indices.map { known[RaftGroupID(PartitionID(UInt32($0)))] }
+        let leaders = ports.leaders.ofPartitions(count: metadata.partitionCount)
         let transfers = coordinator.leaderTransfers(
             state: metadata, leaders: leaders, liveness: seen.liveness, unfit: seen.unfit)
         balanced = transfers.isEmpty ? seen : nil
@@ -168,7 +172,10 @@ extension ShardActor {
             let targets = status.configuration.voters.map(\.node).filter {
                 $0 != ports.node && handover.targets.contains($0)
             }
-            for target in targets where raft.transferLeadership(group: group, to: target) { break }
+            // Each group asks another one first, or a single node would inherit everything.
+            let first = Int(group.raw) / ports.shards.count % max(1, targets.count)
+            for target in targets[first...] + targets[..<first]
+            where raft.transferLeadership(group: group, to: target) { break }
         }
     }
 }

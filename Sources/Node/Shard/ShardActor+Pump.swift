@@ -66,7 +66,7 @@ extension ShardActor {
 
     func removed(_ group: RaftGroupID) {
         removing.remove(group)
-        reconcile()
+        reconcile(group.partition.map { [$0] })
     }
 
     /// Adds the shard's number to the lower bits of a round, so that the acknowledgement returns to this shard.

@@ -60,17 +60,27 @@ extension ShardActor {
             lookAround(now: now)
             flushIfNeeded(now: now)
         }
+        refreshSome()
         pump()
         arm(milliseconds: isBusy(now: now) ? ShardTimer.busyMilliseconds : ShardTimer.quietMilliseconds)
     }
 
     /// What no event tells of.
     private func lookAround(now: Tick) {
-        updateTimes()
+        if toRefresh.isEmpty { toRefresh = partitions.groups[...] }
         expireSnapshots(now: now)
         balanceLeaders()
         guard index == 0 else { return }
-        ports.reannounce()
+        ports.reannounce([.metadata])
         compareClocks()
+    }
+
+    /// Each led group has its turn once a second. Thousands at once would hold up this loop, and then those of the peers.
+    private func refreshSome() {
+        guard !toRefresh.isEmpty else { return }
+        let some = toRefresh.prefix(max(64, partitions.groups.count / 8 + 1))
+        toRefresh = toRefresh.dropFirst(some.count)
+        updateTimes(of: some)
+        ports.reannounce(some)
     }
 }

@@ -51,6 +51,8 @@ actor ShardActor {
     var nextTransfer: UInt64
     /// The partitions that this shard leads, with the actors of their conversations, groups and users.
     var partitions: PartitionHost<ActorHome>
+    /// Led groups that have not had their turn in this second.
+    var toRefresh: ArraySlice<RaftGroupID> = []
     /// Groups that are to be led here once this node knows the time.
     var delayed: Set<RaftGroupID> = []
     /// Groups led here whose replicas may not be as group 0 wants them.
@@ -68,8 +70,8 @@ actor ShardActor {
     var removing: Set<RaftGroupID> = []
     var handover = LeaderHandover()
     let coordinator: Coordinator
-    /// What the coordinator saw last, and when.
-    var coordinated: (input: CoordinatorInput, at: Tick)?
+    /// What the coordinator saw last, when, and whether it found nothing to do.
+    var coordinated: (input: CoordinatorInput, at: Tick, isSettled: Bool)?
     /// What `balanceLeaders` saw last, if it was as it should be.
     var balanced: LeaderBalance?
     let liveness: @Sendable () -> [NodeID: Coordinator.Liveness]
@@ -175,6 +177,8 @@ actor ShardActor {
         case .pushed(let result, let group, let term):
             partitions.pushed(result, group: group, term: term, now: moment(in: group), logs: &raft)
         case .applied(let answer): answer(groups.mapValues(\.applied))
+        case .withoutFiles(let asked, let answer):
+            answer(asked.filter { groups[$0] != nil && !reader($0).hasFileHistory })
         case .report(let applied, let answer):
             applyGathered(applied)
             answer(report())

@@ -47,6 +47,8 @@ indirect enum ShardInput: Sendable {
     /// A push job of a led partition has ended.
     case pushed(PushJobResult, RaftGroupID, Term)
     case report(applied: Set<RaftGroupID>, @Sendable (ShardReport) -> Void)
+    /// Which of these groups have had nothing to do with files, as far as they are applied here.
+    case withoutFiles([RaftGroupID], answer: @Sendable ([RaftGroupID]) -> Void)
     /// How far each group is applied here.
     case applied(answer: @Sendable ([RaftGroupID: LogIndex]) -> Void)
     /// A read of this node's own replica, whoever leads; outside the order of requests.
