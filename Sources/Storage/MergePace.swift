@@ -8,6 +8,8 @@ package enum MergePace {
     private static let shareMin = 0.04
     /// The same while the event loops wait for cores: then every percent of a core shows in the latency of messages.
     private static let crowdedShareMin = 0.005
+    /// With more tables, looking through all of them for each send costs the loops more than a merge does.
+    private static let crowdedTablesMax = 19
     /// How many tables wait when merges begin to hurry, and when they no longer pause.
     private static let waiting = 24.0...48.0
 
@@ -17,7 +19,7 @@ package enum MergePace {
     ///   - isCrowded: the event loops wait for cores.
     /// - Returns: nanoseconds.
     package static func pause(worked: UInt64, tables: Int, isCrowded: Bool = false) -> UInt64 {
-        let least = isCrowded ? crowdedShareMin : shareMin
+        let least = isCrowded && tables <= crowdedTablesMax ? crowdedShareMin : shareMin
         let place = (Double(tables) - waiting.lowerBound) / (waiting.upperBound - waiting.lowerBound)
         let hurry = min(max(place, 0), 1)
         // Slowly at first: it is normal that some more tables wait during a large merge.

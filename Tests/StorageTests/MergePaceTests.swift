@@ -2,8 +2,9 @@ import Storage
 import Testing
 
 @Suite struct MergePaceTests {
-    @Test func mergesGiveWayButNotUntilWritesWait() {
-        #expect(MergePace.pause(worked: 1_000, tables: 24, isCrowded: true) == 199_000)
+    @Test func mergesGiveWayOnlyWhileTablesAreFew() {
+        #expect(MergePace.pause(worked: 1_000, tables: 19, isCrowded: true) == 199_000)
+        #expect(MergePace.pause(worked: 1_000, tables: 20, isCrowded: true) == 24_000)
         #expect(MergePace.pause(worked: 1_000, tables: 48, isCrowded: true) == 0)
     }
 
