@@ -43,8 +43,8 @@ final class LoopSchedule: @unchecked Sendable {
         unflushed.append(connection)
         guard unflushed.count == 1 else { return }
         loop.assumeIsolated().execute { [self] in
-            let dirty = unflushed
-            unflushed.removeAll(keepingCapacity: true)
+            let dirty = exchange(&unflushed, with: [])
+            unflushed.reserveCapacity(min(dirty.count, 64))
             for connection in dirty { connection.assumeIsolated { $0.flush() } }
         }
     }

@@ -12,6 +12,7 @@ final class PeerFrameHandler: ChannelInboundHandler {
 
     /// The longest frame of the handshake is less than half as long.
     private static let handshakeBytesMax = 512
+    private static let keptFramesMax = 256
 
     /// Set when the other side has proven that it knows the cluster key.
     var isProven = false
@@ -33,9 +34,13 @@ final class PeerFrameHandler: ChannelInboundHandler {
 
     func channelReadComplete(context: ChannelHandlerContext) {
         if !frames.isEmpty {
-            let batch = frames
-            frames = []
+            var batch = exchange(&frames, with: [])
             context.fireChannelRead(wrapInboundOut(batch))
+            // Its room is used again: in an old heap, finding a large block takes long.
+            if isProven, frames.isEmpty, batch.capacity <= Self.keptFramesMax {
+                batch.removeAll(keepingCapacity: true)
+                frames = batch
+            }
         }
         context.fireChannelReadComplete()
     }

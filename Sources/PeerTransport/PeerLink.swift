@@ -75,9 +75,9 @@ final class PeerLink: Sendable {
     private func flush() {
         let channel = connection.value.channel
         // If the socket does not accept more bytes, they stay in the queue, where they are counted.
-        let (bytes, shortened, hasLost): ([UInt8], Int, Bool) = outbox.withLockedValue { outbox in
+        let (bytes, shortened, hasLost): (ByteBuffer?, Int, Bool) = outbox.withLockedValue { outbox in
             outbox.isScheduled = false
-            guard !outbox.hasLost, let channel, channel.isWritable else { return ([], 0, outbox.hasLost) }
+            guard !outbox.hasLost, let channel, channel.isWritable else { return (nil, 0, outbox.hasLost) }
             let taken = outbox.take()
             return (taken.bytes, taken.shortened, false)
         }
@@ -86,8 +86,8 @@ final class PeerLink: Sendable {
             transport.tell(
                 "a peer takes less than it is sent; long frames wait for a repetition", of: "\(node)")
         }
-        guard !bytes.isEmpty, let channel else { return }
-        channel.pipeline.syncOperations.writeAndFlush(NIOAny(ByteBuffer(bytes: bytes)), promise: nil)
+        guard let bytes, bytes.readableBytes > 0, let channel else { return }
+        channel.pipeline.syncOperations.writeAndFlush(NIOAny(bytes), promise: nil)
     }
 
     private func closeAfterLoss() {

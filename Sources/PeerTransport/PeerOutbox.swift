@@ -1,3 +1,4 @@
+import NIOCore
 import Wire
 
 /// The frames that wait for one peer's socket, as bytes.
@@ -8,9 +9,12 @@ import Wire
 struct PeerOutbox {
     /// Frames up to this size may use the reserved half as well.
     private static let shortBytesMax = 16 << 10
+    /// Buffers up to this size are used again: in an old heap, finding a large block takes long.
+    private static let keptBytesMax = 16 << 10
 
     private let bytesMax: Int
     private var writer = ByteWriter()
+    private var taken = ByteBuffer()
     var isScheduled = false
     var isOpen = false
     /// Set when the queue was full and had to be dropped. Nothing more is accepted until the link has been
@@ -55,11 +59,15 @@ struct PeerOutbox {
     }
 
     /// Takes all waiting bytes, and the number of frames that were shortened.
-    mutating func take() -> (bytes: [UInt8], shortened: Int) {
-        defer {
-            writer = ByteWriter(capacity: min(max(writer.count, 960), 1 << 16))
-            shortenedCount = 0
+    mutating func take() -> (bytes: ByteBuffer, shortened: Int) {
+        let shortened = exchange(&shortenedCount, with: 0)
+        guard writer.bytes.capacity <= Self.keptBytesMax else {
+            return (ByteBuffer(bytes: exchange(&writer, with: ByteWriter()).bytes), shortened)
         }
-        return (writer.bytes, shortenedCount)
+        // If the socket still has the last bytes, this makes a new buffer.
+        taken.clear()
+        taken.writeBytes(writer.bytes)
+        writer.truncate(to: 0)
+        return (taken, shortened)
     }
 }

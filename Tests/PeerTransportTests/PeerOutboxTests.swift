@@ -1,3 +1,4 @@
+import NIOCore
 import Testing
 import Vocabulary
 import Wire
@@ -11,7 +12,7 @@ struct PeerOutboxTests {
 
     /// The frames that a peer reads from the outbox.
     private func frames(_ outbox: inout PeerOutbox) throws -> [PeerFrame] {
-        var reader = ByteReader(outbox.take().bytes)
+        var reader = ByteReader(Array(outbox.take().bytes.readableBytesView))
         var frames: [PeerFrame] = []
         while !reader.isAtEnd {
             let length = Int(try reader.u32())
@@ -84,5 +85,15 @@ struct PeerOutboxTests {
         // Once the peer has taken what waited, texts go through again.
         outbox.add(.response(id: 6, .result(.history(page))))
         #expect(try self.frames(&outbox) == [.response(id: 6, .result(.history(page)))])
+    }
+
+    @Test func whatTheSocketStillHasIsNotOverwritten() {
+        var outbox = PeerOutbox(bytesMax: 1 << 20)
+        outbox.add(.leading([]))
+        let first = outbox.take().bytes
+        let copy = Array(first.readableBytesView)
+        outbox.add(.fanoutAcks([]))
+        #expect(outbox.take().bytes != first && Array(first.readableBytesView) == copy)
+        #expect(outbox.take().bytes.readableBytes == 0)
     }
 }
