@@ -15,12 +15,15 @@ final class RecentRows: Sendable {
         var bytes: Int { rows.byteCount }
         /// The first bytes of the keys: the tables that are not complete in the database.
         private var tables = ByteSet()
+        /// Of the whole generation. It is kept here because it must change together with the rows.
+        var empty = EmptyTables()
 
         mutating func add(_ changes: StateChanges, mark: StateMark) {
             rows.lay(changes.writes) { key in
                 precondition(!key.isEmpty, "the empty key is the store's own")
                 tables.insert(key[0])
             }
+            empty.written(to: tables)
             self.mark = mark
         }
 
@@ -37,32 +40,4 @@ final class RecentRows: Sendable {
     }
 
     let content = Mutex(Content())
-}
-
-/// Which of the 256 bytes are in a set.
-private struct ByteSet {
-    private var words: (UInt64, UInt64, UInt64, UInt64) = (0, 0, 0, 0)
-
-    mutating func insert(_ byte: UInt8) {
-        let bit = UInt64(1) << UInt64(byte & 63)
-        switch byte >> 6 {
-        case 0: words.0 |= bit
-        case 1: words.1 |= bit
-        case 2: words.2 |= bit
-        default: words.3 |= bit
-        }
-    }
-
-    func intersects(_ range: ClosedRange<UInt8>) -> Bool { range.contains(where: contains) }
-
-    private func contains(_ byte: UInt8) -> Bool {
-        let word =
-            switch byte >> 6 {
-            case 0: words.0
-            case 1: words.1
-            case 2: words.2
-            default: words.3
-            }
-        return word & (1 << UInt64(byte & 63)) != 0
-    }
 }

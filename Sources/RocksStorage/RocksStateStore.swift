@@ -133,6 +133,7 @@ package final class RocksStateStore: StateStore, @unchecked Sendable {
         let batch = RocksBatch()
         for pair in pairs { batch.put(keys.prefix + pair.key, pair.value) }
         try batch.commit(to: database, options: writeOptions)
+        existingRows(keys)?.content.withLock { $0.empty.forget() }
     }
 
     package func removeGeneration(group: RaftGroupID, generation: UInt32) {
@@ -179,7 +180,7 @@ package final class RocksStateStore: StateStore, @unchecked Sendable {
     /// Gives free memory of the whole process back to the system.
     ///
     /// Tables that are written out and merged leave large holes in the heap. By itself the C library keeps them: after
-    /// some minutes of load, most of a node's memory is holes.
+    /// some minutes of load, most of a node's memory is holes. jemalloc needs no such call.
     package static func releaseFreeMemory() { malloc_trim(0) }
 
     /// Makes everything durable before a planned end.

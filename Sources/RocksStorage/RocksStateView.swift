@@ -26,9 +26,10 @@ package struct RocksStateView: StateView, Sendable {
         // The empty key holds the applied index, which is not part of the state.
         let lower = lower.isEmpty ? [0] : lower
         guard limit > 0, lower.lexicographicallyPrecedes(upper) else { return [] }
-        if recent.content.withLock({ $0.mayHold(from: lower, to: upper) }) {
-            store.orEnd { () throws(StorageFailure) in try store.settle(keys) }
-        }
+        let (empty, isRecent) = recent.content.withLock { ($0.empty, $0.mayHold(from: lower, to: upper)) }
+        let scan = empty.scan(from: lower, to: upper)
+        if let scan, empty.wouldFindNothing(scan) { return [] }
+        if isRecent { store.orEnd { () throws(StorageFailure) in try store.settle(keys) } }
         let prefix = keys.prefix
         let iterator = RocksIterator(
             store.database, options: RocksReadOptions(lower: prefix + lower, upper: prefix + upper))
@@ -44,6 +45,7 @@ package struct RocksStateView: StateView, Sendable {
             if reverse { iterator.previous() } else { iterator.next() }
         }
         store.orEnd { () throws(StorageFailure) in try iterator.check() }
+        if let scan, found.isEmpty { recent.content.withLock { $0.empty.foundNothing(scan) } }
         return found
     }
 }

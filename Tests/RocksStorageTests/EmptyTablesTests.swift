@@ -1,0 +1,80 @@
+import Foundation
+import Storage
+import Testing
+import Vocabulary
+
+@testable import RocksStorage
+
+@Suite struct EmptyTablesTests {
+    private let group = RaftGroupID(1)
+
+    private func withStore(_ body: (RocksStateStore) throws -> Void) throws {
+        let path = NSTemporaryDirectory() + "/martlet-rocks-" + UUID().uuidString
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        try body(RocksStateStore(path: path))
+    }
+
+    private func keys(of table: UInt8, in store: RocksStateStore) -> [[UInt8]] {
+        store.view(group: group, generation: 0)
+            .pairs(from: [table], to: [table + 1], limit: 10, reverse: false).map(\.key)
+    }
+
+    private func write(to store: RocksStateStore, _ body: (inout StateChanges) -> Void) throws {
+        var changes = StateChanges()
+        body(&changes)
+        let index = store.applied(group: group, generation: 0).next
+        try store.write(changes, group: group, generation: 0, applied: index)
+    }
+
+    @Test func anEmptyTableIsReadOnce() throws {
+        try withStore { store in
+            #expect(keys(of: 5, in: store).isEmpty)
+            try write(to: store) { for table: UInt8 in [4, 7] { $0.set([table, 1], []) } }
+            try store.flush()
+            let cached = store.property("rocksdb.block-cache-usage")
+            #expect(keys(of: 5, in: store).isEmpty)
+            #expect(store.property("rocksdb.block-cache-usage") == cached)
+            // The first look at another one does read a block.
+            #expect(keys(of: 6, in: store).isEmpty)
+            #expect(store.property("rocksdb.block-cache-usage") != cached)
+        }
+    }
+
+    @Test func noRowIsHidden() throws {
+        try withStore { store in
+            var random = SeededGenerator(seed: 3)
+            var model: Set<[UInt8]> = []
+            for _ in 0..<5_000 {
+                let table = UInt8.random(in: 63...65, using: &random)
+                let key = [table, .random(in: 0...1, using: &random)]
+                switch Int.random(in: 0..<12, using: &random) {
+                case 0:
+                    try write(to: store) { $0.set(key, []) }
+                    model.insert(key)
+                case 1:
+                    try store.ingest([StatePair(key: key, value: [])], group: group, generation: 0)
+                    model.insert(key)
+                case 2...5:
+                    try write(to: store) { $0.remove(key) }
+                    model.remove(key)
+                case 6: try store.settle(StateKeys(group: group, generation: 0))
+                case 7:
+                    // A part of a table says nothing about the rest.
+                    _ = store.view(group: group, generation: 0)
+                        .pairs(from: key, to: [table + 1], limit: 1, reverse: false)
+                default: #expect(Set(keys(of: table, in: store)) == model.filter { $0[0] == table })
+                }
+            }
+        }
+    }
+
+    @Test func aScanThatAWriteOvertookProvesNothing() throws {
+        var empty = EmptyTables()
+        let scan = try #require(empty.scan(from: [5], to: [6]))
+        var changed = ByteSet()
+        changed.insert(5)
+        empty.written(to: changed)
+        empty.foundNothing(scan)
+        #expect(!empty.wouldFindNothing(scan))
+    }
+}
