@@ -34,9 +34,6 @@ extension MultiRaft {
         slot(of: group).map { (groups[$0].replica, groups[$0].term, groups[$0].commit) }
     }
 
-    /// About the bytes of the entries held in memory, of all groups.
-    package var logByteCount: Int { slots.values.reduce(0) { $0 + groups[$1].log.byteCount } }
-
     /// Up to where a group's log may be dropped while at most so much of its end stays in memory. Bounded by the
     /// caller with what the state store has persisted (rule R2).
     package func compactionIndex(of group: RaftGroupID, keepingEntries entries: Int, bytes: Int) -> LogIndex {
@@ -63,6 +60,11 @@ extension MultiRaft {
         return LogSize(entries: log.entries.count, bytes: log.byteCount)
     }
 
-    /// Entries held in memory, of all groups.
-    package var logEntryCount: Int { slots.values.reduce(0) { $0 + groups[$1].log.entries.count } }
+    /// What the logs of all groups take in memory.
+    package var logSizeOfAll: LogSize {
+        slots.values.reduce(into: LogSize(entries: 0, bytes: 0)) { size, slot in
+            size.entries += groups[slot].log.entries.count
+            size.bytes += groups[slot].log.byteCount
+        }
+    }
 }

@@ -80,6 +80,7 @@ extension ShardActor {
     /// Flushes the state store from time to time, so that the logs can be compacted (rule R2). All shards share the
     /// store. Normally the first one flushes for all; the others only do so if their own logs are long.
     func flushIfNeeded(now: Tick) {
+        weighLogs()
         guard !isFlushing else { return }
         let shards = ports.shards
         let isUrgent = areLogsTooLong
@@ -93,10 +94,11 @@ extension ShardActor {
         }
     }
 
-    private var areLogsTooLong: Bool {
-        let shards = ports.shards.count
-        return raft.logEntryCount > Self.inMemoryMax.entries / shards
-            || raft.logByteCount > Self.inMemoryMax.bytes / shards
+    /// Not with every tick: with thousands of groups, it takes a millisecond.
+    private func weighLogs() {
+        let (held, shards) = (raft.logSizeOfAll, ports.shards.count)
+        areLogsTooLong =
+            held.entries > Self.inMemoryMax.entries / shards || held.bytes > Self.inMemoryMax.bytes / shards
     }
 
     /// The state store has been flushed, so all logs can be shortened, a few groups in each turn.

@@ -81,6 +81,8 @@ actor ShardActor {
     var flushes: FlushRhythm
     /// What logs keep, as of the last flush, and the groups whose logs are not looked at yet.
     var retention: LogRetention?
+    /// They took too much memory at the last look, which is at most a second old.
+    var areLogsTooLong = false
     var toCompact: ArraySlice<RaftGroupID> = []
     var restatements: Restatements
     var timer = ShardTimer()
