@@ -7,6 +7,8 @@ then of all nodes at once under load.
 """
 
 import asyncio
+import ctypes.util
+import resource
 import time
 
 from websockets.exceptions import InvalidStatus
@@ -346,9 +348,17 @@ async def idle_actors(cluster):
     say("ok   actor counts have returned to zero on every node")
 
 
+def heap(cluster):
+    """Without jemalloc, a node works all the same. So nothing else would tell that it is no longer found."""
+    if ctypes.util.find_library("jemalloc") and resource.getpagesize() == 4096:
+        with open(f"/proc/{cluster.pid(1)}/maps") as maps:
+            check("libjemalloc" in maps.read(), "a node uses jemalloc where it is installed")
+
+
 async def test():
     async with Cluster(3).running() as cluster:
         await agreement(cluster)
+        heap(cluster)
         conversation_id = await conversation(cluster)
         await deduplication(cluster)
         await histories(cluster, conversation_id)
