@@ -57,8 +57,10 @@ final class RocksDatabase: @unchecked Sendable {
     private static let refillMicroseconds: Int64 = 10_000
     private static let fairness: Int32 = 10
 
-    /// In four parts. By itself RocksDB makes 64 parts of this size, and the filter of a large table, which is more than a
-    /// 64th, fits into none: it is read and checked anew at every look.
+    /// Each table's filter and index are divided into pieces of this size (ADR 0023).
+    private static let pieceBytes: UInt64 = 8 << 10
+
+    /// In four parts, not 64 as by default: tables of older builds have undivided filters of several megabytes.
     private static func makeCache(bytes: Int) -> OpaquePointer {
         let options = rocksdb_lru_cache_options_create()
         defer { rocksdb_lru_cache_options_destroy(options) }
@@ -76,7 +78,8 @@ final class RocksDatabase: @unchecked Sendable {
         // Whoever looks for what is not in memory is told so by one place of a filter, not by a walk down the table.
         rocksdb_options_set_memtable_prefix_bloom_size_ratio(options, 0.02)
         rocksdb_options_set_memtable_whole_key_filtering(options, 1)
-        rocksdb_options_set_max_open_files(options, 256)
+        // All tables stay open: opening one reads its whole filter and index, while the event loop waits.
+        rocksdb_options_set_max_open_files(options, -1)
         rocksdb_options_set_compression(options, Int32(rocksdb_lz4_compression))
         // In small pieces: the log's next sync waits for whatever the disk has in hand.
         rocksdb_options_set_writable_file_max_buffer_size(options, 128 << 10)
@@ -92,6 +95,11 @@ final class RocksDatabase: @unchecked Sendable {
         rocksdb_block_based_options_set_block_cache(table, cache)
         // The options take over the policy.
         rocksdb_block_based_options_set_filter_policy(table, rocksdb_filterpolicy_create_bloom_full(10))
+        // Undivided, the filters outgrow the cache after some million messages, and then every send reads megabytes.
+        rocksdb_block_based_options_set_index_type(
+            table, Int32(rocksdb_block_based_table_index_type_two_level_index_search))
+        rocksdb_block_based_options_set_partition_filters(table, 1)
+        rocksdb_block_based_options_set_metadata_block_size(table, pieceBytes)
         rocksdb_block_based_options_set_cache_index_and_filter_blocks(table, 1)
         rocksdb_block_based_options_set_pin_l0_filter_and_index_blocks_in_cache(table, 1)
         rocksdb_options_set_block_based_table_factory(options, table)
@@ -100,9 +108,14 @@ final class RocksDatabase: @unchecked Sendable {
     private static func tune(
         _ options: OpaquePointer, merging: MergeStyle, settings: RocksStateStore.Settings
     ) {
+        // A large state has large tables, so that few files are open.
         switch merging {
-        case .bySize: rocksdb_options_set_compaction_style(options, Int32(rocksdb_universal_compaction))
-        case .byLevel: rocksdb_options_set_compaction_style(options, Int32(rocksdb_level_compaction))
+        case .bySize:
+            rocksdb_options_set_compaction_style(options, Int32(rocksdb_universal_compaction))
+            rocksdb_options_set_target_file_size_base(options, 256 << 20)
+        case .byLevel:
+            rocksdb_options_set_compaction_style(options, Int32(rocksdb_level_compaction))
+            rocksdb_options_set_target_file_size_multiplier(options, 2)
         }
         rocksdb_options_set_level_compaction_dynamic_level_bytes(options, 1)
         // One thread writes new tables. While a large merge keeps the second busy, the third merges small ones.

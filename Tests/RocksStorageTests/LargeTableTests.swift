@@ -1,0 +1,47 @@
+import Foundation
+import Storage
+import Testing
+import Vocabulary
+
+@testable import RocksStorage
+
+/// A state outgrows every cache. Here the cache is small instead: the table's filter and its index each exceed a part of it.
+@Suite struct LargeTableTests {
+    private let group = RaftGroupID(1)
+    private let rows: UInt32 = 200_000
+
+    private func key(_ number: UInt32) -> [UInt8] {
+        [3] + [UInt8](repeating: 7, count: 16) + withUnsafeBytes(of: number.bigEndian, Array.init)
+    }
+
+    /// Bytes that this thread has read from files.
+    private func bytesRead() throws -> Int {
+        let text = try String(contentsOfFile: "/proc/thread-self/io", encoding: .utf8)
+        return try #require(Int(text.split(whereSeparator: \.isWhitespace)[1]))
+    }
+
+    @Test(arguments: [false, true])
+    func aLookReadsOnlyPiecesOfFilterAndIndex(rowsExist: Bool) throws {
+        let path = NSTemporaryDirectory() + "/martlet-rocks-" + UUID().uuidString
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        var settings = RocksStateStore.Settings()
+        settings.blockCacheBytes = 256 << 10
+        // A table that is much larger than this counts as merged, so its filter is not kept in memory.
+        settings.writeBufferBytes = 64 << 10
+        let store = try RocksStateStore(path: path, settings: settings)
+        let value = [UInt8](repeating: 1, count: 100)
+        try store.ingest(
+            (0..<rows).map { StatePair(key: key(2 * $0), value: value) }, group: group, generation: 0)
+        try store.flush()
+
+        let view = store.view(group: group, generation: 0)
+        var random = SeededGenerator(seed: 1)
+        let (looks, before) = (500, try bytesRead())
+        for _ in 0..<looks {
+            let number = 2 * UInt32.random(in: 0..<rows, using: &random) + (rowsExist ? 0 : 1)
+            #expect(view.value(of: key(number)) == (rowsExist ? value : nil))
+        }
+        // The whole filter has 250 KB.
+        #expect(try (bytesRead() - before) / looks < 32 << 10)
+    }
+}
