@@ -8,6 +8,7 @@ then of all nodes at once under load.
 
 import asyncio
 import ctypes.util
+import os
 import resource
 import time
 
@@ -350,7 +351,8 @@ async def idle_actors(cluster):
 
 def heap(cluster):
     """Without jemalloc, a node works all the same. So nothing else would tell that it is no longer found."""
-    if ctypes.util.find_library("jemalloc") and resource.getpagesize() == 4096:
+    is_chosen = "LD_PRELOAD" in os.environ or "GLIBC_TUNABLES" in os.environ
+    if not is_chosen and ctypes.util.find_library("jemalloc") and resource.getpagesize() == 4096:
         with open(f"/proc/{cluster.pid(1)}/maps") as maps:
             check("libjemalloc" in maps.read(), "a node uses jemalloc where it is installed")
 

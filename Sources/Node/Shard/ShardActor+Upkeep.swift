@@ -94,7 +94,7 @@ extension ShardActor {
         }
     }
 
-    /// Not with every tick: with thousands of groups, it takes a millisecond.
+    /// Goes through all groups, so it is too slow for every tick.
     private func weighLogs() {
         let (held, shards) = (raft.logSizeOfAll, ports.shards.count)
         areLogsTooLong =
@@ -116,6 +116,8 @@ extension ShardActor {
     /// Does a little work on the logs with every tick (rule H12).
     func tendLogs() {
         if let retention, !toCompact.isEmpty {
+            // The last turn may have freed enough.
+            if areLogsTooLong { weighLogs() }
             var left = areLogsTooLong ? Int.max : Self.freedEntriesMax
             for group in toCompact.prefix(Self.compactionsMax) where left > 0 {
                 toCompact = toCompact.dropFirst()
