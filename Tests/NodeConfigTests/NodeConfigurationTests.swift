@@ -64,6 +64,11 @@ private let fine = """
         #expect(configuration.isInsecure == false)
     }
 
+    @Test func loopsCanBeToldNotToPause() throws {
+        #expect(try load(fine).thresholds.turnSpacingMicroseconds == 1_750)
+        #expect(try load(fine + "limits: {turn_spacing_us: 0}\n").thresholds.turnSpacingMicroseconds == 0)
+    }
+
     @Test func pathsOfAFileAreRelativeToIt() throws {
         let configuration = try load(fine)
         #expect(configuration.dataDirectory == directory.path + "/state")
@@ -115,6 +120,7 @@ private let fine = """
         ("limits: {move_bytes_per_second: 5}\n", "limits.move_bytes_per_second"),
         ("limits: {upload_bytes_per_second: 5}\n", "limits.upload_bytes_per_second"),
         ("limits: {sync_spacing_us: 30000}\n", "limits.sync_spacing_us"),
+        ("limits: {turn_spacing_us: 10001}\n", "limits.turn_spacing_us"),
         ("push: {apns: {key: x}}\n", "push.apns.key"),
     ])
     func badSettingsAreRefusedByKey(addition: String, key: String) throws {

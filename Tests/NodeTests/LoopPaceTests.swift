@@ -17,7 +17,7 @@ struct LoopPaceTests {
     }
 
     @Test func pausesOnlyWhileCoresAreScarce() {
-        var pace = LoopPace()
+        var pace = LoopPace(spacingMax: 3_500_000)
         var clock: (at: UInt64, waited: UInt64) = (1, 0)
         #expect(spacing(afterWaiting: 0.01, seconds: 5, pace: &pace, clock: &clock) == 0)
         let busy = spacing(afterWaiting: 0.02, seconds: 5, pace: &pace, clock: &clock)
@@ -26,8 +26,17 @@ struct LoopPaceTests {
         #expect(spacing(afterWaiting: 0, seconds: 3, pace: &pace, clock: &clock) == 0)
     }
 
+    @Test(arguments: [UInt64(0), 1_750_000, 10_000_000])
+    func theOperatorLimitsTheSpacing(limit: UInt64) {
+        var pace = LoopPace(spacingMax: limit)
+        var clock: (at: UInt64, waited: UInt64) = (1, 0)
+        _ = spacing(afterWaiting: 0.9, seconds: 5, pace: &pace, clock: &clock)
+        #expect(pace.spacing == limit)
+        #expect(pace.isCrowded, "merges give way also where loops never pause")
+    }
+
     @Test func aCrowdIsNoticedAtOnceAndSoonForgotten() {
-        var pace = LoopPace()
+        var pace = LoopPace(spacingMax: 3_500_000)
         var clock: (at: UInt64, waited: UInt64) = (1, 0)
         let crowded = [(0.05, 5), (0.3, 0.1), (0.3, 5), (0.05, 2)].map { share, seconds in
             _ = spacing(afterWaiting: share, seconds: seconds, pace: &pace, clock: &clock)
@@ -37,14 +46,14 @@ struct LoopPaceTests {
     }
 
     @Test func oneBusyMomentIsNoReasonToPause() {
-        var pace = LoopPace()
+        var pace = LoopPace(spacingMax: 3_500_000)
         var clock: (at: UInt64, waited: UInt64) = (1, 0)
         #expect(spacing(afterWaiting: 0, seconds: 1, pace: &pace, clock: &clock) == 0)
         #expect(spacing(afterWaiting: 0.4, seconds: 0.1, pace: &pace, clock: &clock) == 0)
     }
 
     @Test func whatIsNotKnownIsNoReasonToPause() {
-        var pace = LoopPace()
+        var pace = LoopPace(spacingMax: 3_500_000)
         #expect(pace.isDue(at: 7))
         for turn in 1...50 as ClosedRange<UInt64> {
             pace.look(at: turn * LoopPace.lookNanoseconds, waited: 0)
@@ -53,7 +62,7 @@ struct LoopPaceTests {
     }
 
     @Test func onlyTurnsThatFollowClosely() {
-        var pace = LoopPace()
+        var pace = LoopPace(spacingMax: 3_500_000)
         var clock: (at: UInt64, waited: UInt64) = (1, 0)
         _ = spacing(afterWaiting: 0.9, seconds: 5, pace: &pace, clock: &clock)
         let start = clock.at

@@ -2,22 +2,22 @@
 ///
 /// A turn costs much before it does any work: the thread is woken, and what it needs is no longer in the processor's
 /// caches. When cores are scarce, fewer turns with more work in each leave more for everybody, at the price of
-/// some milliseconds (ADR 0020). When they are not, a pause would only cost time, so there is none.
+/// some milliseconds (ADR 0024). When they are not, a pause would only cost time, so there is none.
 struct LoopPace: Sendable {
     /// Between two looks at how long the thread had to wait.
     static let lookNanoseconds: UInt64 = 100_000_000
     /// The part of the time that a thread may wait for a core without any pause.
     private static let waitingFree = 0.015
     private static let spacingPerWaiting = 250_000_000.0
-    private static let spacingMax = 3_500_000.0
     /// Shorter pauses do not pay.
     private static let spacingMin = 200_000.0
     /// Single looks vary widely, so they count as much as their part of this time.
     private static let memoryNanoseconds = 1_000_000_000.0
     /// A look counts no higher, so that one busy moment causes no pauses, and they end soon after the load.
     private static let waitingMax = 0.15
-    private static let waitingCrowded = 0.09
+    private static let waitingCrowded = 0.14
 
+    private let spacingMax: Double
     /// Nanoseconds from the end of one turn to the end of the next, at least.
     private(set) var spacing: UInt64 = 0
     /// At the last look, the thread had waited so long that work in the background should give way.
@@ -25,6 +25,9 @@ struct LoopPace: Sendable {
     private var turnEnd: UInt64 = 0
     private var waitingShare = 0.0
     private var last: (at: UInt64, waited: UInt64)?
+
+    /// - Parameter spacingMax: nanoseconds.
+    init(spacingMax: UInt64) { self.spacingMax = Double(spacingMax) }
 
     func isDue(at now: UInt64) -> Bool { last.map { now >= $0.at + Self.lookNanoseconds } ?? true }
 
@@ -36,7 +39,7 @@ struct LoopPace: Sendable {
         let share = min(Self.waitingMax, Double(waited - last.waited) / elapsed)
         waitingShare += (share - waitingShare) * min(1, elapsed / Self.memoryNanoseconds)
         isCrowded = max(share, waitingShare) >= Self.waitingCrowded
-        let wanted = min((waitingShare - Self.waitingFree) * Self.spacingPerWaiting, Self.spacingMax)
+        let wanted = min((waitingShare - Self.waitingFree) * Self.spacingPerWaiting, spacingMax)
         spacing = wanted < Self.spacingMin ? 0 : UInt64(wanted)
     }
 

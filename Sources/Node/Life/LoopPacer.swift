@@ -9,6 +9,9 @@ import NIOPosix
 /// events. So whatever comes during the pause only waits for the next turn.
 final class LoopPacer: NIOEventLoopMetricsDelegate {
     private let paces = NIOLockedValueBox<[ObjectIdentifier: LoopPace]>([:])
+    private let initial: LoopPace
+
+    init(spacingMicroseconds: UInt64) { initial = LoopPace(spacingMax: spacingMicroseconds * 1_000) }
 
     var isCrowded: Bool { paces.withLockedValue { $0.values.contains(where: \.isCrowded) } }
 
@@ -16,7 +19,7 @@ final class LoopPacer: NIOEventLoopMetricsDelegate {
         let now = info.endTime.uptimeNanoseconds
         let (pause, isDue) = paces.withLockedValue { paces in
             (
-                paces[info.eventLoopID, default: LoopPace()].pause(at: now),
+                paces[info.eventLoopID, default: initial].pause(at: now),
                 paces[info.eventLoopID]?.isDue(at: now) ?? true
             )
         }

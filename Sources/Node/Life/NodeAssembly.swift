@@ -25,7 +25,7 @@ final class NodeAssembly: Sendable {
     private let keys: NIOLockedValueBox<GossipKeyRing>
     private let directory: DataDirectory
     private let logger: Logger
-    private let pacer = LoopPacer()
+    private let pacer: LoopPacer
     private let group: MultiThreadedEventLoopGroup
     private let loops: [any EventLoop]
     /// A routine flush keeps one of its threads for up to two seconds.
@@ -64,6 +64,7 @@ final class NodeAssembly: Sendable {
         recoveries = try RecoveryRecord.read(directory: configuration.dataDirectory)
         (failures, failureSink) = AsyncStream.makeStream()
         let threads = configuration.shards ?? System.coreCount
+        pacer = LoopPacer(spacingMicroseconds: configuration.thresholds.turnSpacingMicroseconds)
         group = MultiThreadedEventLoopGroup(numberOfThreads: max(1, threads), metricsDelegate: pacer)
         loops = Array(group.makeIterator())
         admin = NodeAdmin(
