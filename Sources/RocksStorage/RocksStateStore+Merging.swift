@@ -22,7 +22,7 @@ extension RocksStateStore {
     package var merging: MergeStyle { database.merging }
 
     /// Changes over to merges that need little free space, once the state is large for what the disk has left. Call this
-    /// after a flush. Whoever reads or writes meanwhile has to wait, once, for about as long as a small flush takes.
+    /// after a flush. Whoever reads or writes meanwhile has to wait, once, for a small flush and until all tables are open.
     ///
     /// While somebody reads a snapshot, nothing changes: the next call tries again.
     package func fitMerging() throws(StorageFailure) {

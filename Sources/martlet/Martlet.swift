@@ -27,6 +27,8 @@ struct Martlet: AsyncParsableCommand {
     func run() throws { throw CommandFailure(.usage, "name a command\n\n" + Martlet.helpMessage()) }
 
     static func main() async {
+        // Several commands open the state store, which keeps all its tables open.
+        raiseFileLimit()
         do {
             var command = try parseAsRoot()
             if var asynchronous = command as? any AsyncParsableCommand {

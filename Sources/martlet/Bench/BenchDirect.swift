@@ -39,7 +39,6 @@ struct BenchDirect: AsyncParsableCommand {
     }
 
     func run() async throws {
-        raiseFileLimit()
         let endpoints = try options.resolvedEndpoints()
         // Of processes that come and go no sum can be made.
         let nodes = roam ? [] : options.nodeProcesses(endpoints)

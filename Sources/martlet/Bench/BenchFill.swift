@@ -40,7 +40,6 @@ struct BenchFill: AsyncParsableCommand {
     }
 
     func run() async throws {
-        raiseFileLimit()
         let endpoints = try options.resolvedEndpoints()
         let nodes = options.nodeProcesses(endpoints)
         let plan = BenchFillRun.Plan(

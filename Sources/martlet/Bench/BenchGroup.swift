@@ -30,7 +30,6 @@ struct BenchGroup: AsyncParsableCommand {
     }
 
     func run() async throws {
-        raiseFileLimit()
         let endpoints = try options.resolvedEndpoints()
         let nodes = options.nodeProcesses(endpoints)
         let tokens = try options.tokens()
