@@ -4,8 +4,6 @@ struct ByteSet {
 
     mutating func insert(_ byte: UInt8) { words[Int(byte >> 6)] |= Self.bit(byte) }
 
-    mutating func subtract(_ other: ByteSet) { words &= ~other.words }
-
     func contains(_ byte: UInt8) -> Bool { words[Int(byte >> 6)] & Self.bit(byte) != 0 }
 
     func intersects(_ range: ClosedRange<UInt8>) -> Bool { range.contains(where: contains) }

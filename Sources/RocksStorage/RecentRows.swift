@@ -16,14 +16,14 @@ final class RecentRows: Sendable {
         /// The first bytes of the keys: the tables that are not complete in the database.
         private var tables = ByteSet()
         /// Of the whole generation. It is kept here because it must change together with the rows.
-        var empty = EmptyTables()
+        var floors = TableFloors()
 
         mutating func add(_ changes: StateChanges, mark: StateMark) {
             rows.lay(changes.writes) { key in
                 precondition(!key.isEmpty, "the empty key is the store's own")
                 tables.insert(key[0])
+                floors.written(key)
             }
-            empty.written(to: tables)
             self.mark = mark
         }
 

@@ -133,7 +133,7 @@ package final class RocksStateStore: StateStore, @unchecked Sendable {
         let batch = RocksBatch()
         for pair in pairs { batch.put(keys.prefix + pair.key, pair.value) }
         try batch.commit(to: database, options: writeOptions)
-        existingRows(keys)?.content.withLock { $0.empty.forget() }
+        existingRows(keys)?.content.withLock { $0.floors.forget() }
     }
 
     package func removeGeneration(group: RaftGroupID, generation: UInt32) {

@@ -2,7 +2,7 @@ import Storage
 import Synchronization
 import Vocabulary
 
-/// Reads one generation of a `RocksStateStore` as it is at each read.
+/// Reads one generation of a `RocksStateStore` as it is at each read. Do not use it after the generation was removed.
 package struct RocksStateView: StateView, Sendable {
     let store: RocksStateStore
     let keys: StateKeys
@@ -26,13 +26,15 @@ package struct RocksStateView: StateView, Sendable {
         // The empty key holds the applied index, which is not part of the state.
         let lower = lower.isEmpty ? [0] : lower
         guard limit > 0, lower.lexicographicallyPrecedes(upper) else { return [] }
-        let (empty, isRecent) = recent.content.withLock { ($0.empty, $0.mayHold(from: lower, to: upper)) }
-        let scan = empty.scan(from: lower, to: upper)
-        if let scan, empty.wouldFindNothing(scan) { return [] }
+        let (scan, isRecent) = recent.content.withLock {
+            ($0.floors.scan(from: lower, to: upper), $0.mayHold(from: lower, to: upper))
+        }
+        let start = scan?.start ?? lower
+        guard start.lexicographicallyPrecedes(upper) else { return [] }
         if isRecent { store.orEnd { () throws(StorageFailure) in try store.settle(keys) } }
         let prefix = keys.prefix
         let iterator = RocksIterator(
-            store.database, options: RocksReadOptions(lower: prefix + lower, upper: prefix + upper))
+            store.database, options: RocksReadOptions(lower: prefix + start, upper: prefix + upper))
         if reverse { iterator.seekToLast() } else { iterator.seekToFirst() }
         var found: [StatePair] = []
         var bytes = 0
@@ -45,7 +47,10 @@ package struct RocksStateView: StateView, Sendable {
             if reverse { iterator.previous() } else { iterator.next() }
         }
         store.orEnd { () throws(StorageFailure) in try iterator.check() }
-        if let scan, found.isEmpty { recent.content.withLock { $0.empty.foundNothing(scan) } }
+        if let scan, found.isEmpty || !reverse {
+            let floor = found.first?.key ?? upper
+            recent.content.withLock { $0.floors.foundNothing(before: floor, in: scan) }
+        }
         return found
     }
 }

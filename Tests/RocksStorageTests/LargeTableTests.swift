@@ -9,6 +9,7 @@ import Vocabulary
 @Suite struct LargeTableTests {
     private let group = RaftGroupID(1)
     private let rows: UInt32 = 200_000
+    private let value = [UInt8](repeating: 1, count: 100)
 
     private func key(_ number: UInt32) -> [UInt8] {
         [3] + [UInt8](repeating: 7, count: 16) + withUnsafeBytes(of: number.bigEndian, Array.init)
@@ -20,8 +21,8 @@ import Vocabulary
         return try #require(Int(text.split(whereSeparator: \.isWhitespace)[1]))
     }
 
-    @Test(arguments: [false, true])
-    func aLookReadsOnlyPiecesOfFilterAndIndex(rowsExist: Bool) throws {
+    /// The store has one large file with the rows of all even numbers.
+    private func withStore(_ body: (RocksStateStore) throws -> Void) throws {
         let path = NSTemporaryDirectory() + "/martlet-rocks-" + UUID().uuidString
         defer { try? FileManager.default.removeItem(atPath: path) }
         var settings = RocksStateStore.Settings()
@@ -29,19 +30,48 @@ import Vocabulary
         // A table that is much larger than this counts as merged, so its filter is not kept in memory.
         settings.writeBufferBytes = 64 << 10
         let store = try RocksStateStore(path: path, settings: settings)
-        let value = [UInt8](repeating: 1, count: 100)
         try store.ingest(
             (0..<rows).map { StatePair(key: key(2 * $0), value: value) }, group: group, generation: 0)
         try store.flush()
+        try body(store)
+    }
 
-        let view = store.view(group: group, generation: 0)
-        var random = SeededGenerator(seed: 1)
-        let (looks, before) = (500, try bytesRead())
-        for _ in 0..<looks {
-            let number = 2 * UInt32.random(in: 0..<rows, using: &random) + (rowsExist ? 0 : 1)
-            #expect(view.value(of: key(number)) == (rowsExist ? value : nil))
+    @Test(arguments: [false, true])
+    func aLookReadsOnlyPiecesOfFilterAndIndex(rowsExist: Bool) throws {
+        try withStore { store in
+            let view = store.view(group: group, generation: 0)
+            var random = SeededGenerator(seed: 1)
+            let (looks, before) = (500, try bytesRead())
+            for _ in 0..<looks {
+                let number = 2 * UInt32.random(in: 0..<rows, using: &random) + (rowsExist ? 0 : 1)
+                #expect(view.value(of: key(number)) == (rowsExist ? value : nil))
+            }
+            let read = try bytesRead() - before
+            // The whole filter has 250 KB.
+            #expect(read / looks < 32 << 10)
         }
-        // The whole filter has 250 KB.
-        #expect(try (bytesRead() - before) / looks < 32 << 10)
+    }
+
+    @Test func removedRowsAtTheStartAreReadOnce() throws {
+        try withStore { store in
+            var changes = StateChanges()
+            for row in 0..<rows / 2 { changes.remove(key(2 * row)) }
+            try store.write(changes, group: group, generation: 0, applied: LogIndex.zero.next)
+            try store.flush()
+            let view = store.view(group: group, generation: 0)
+            var read: [Int] = []
+            for _ in 0..<2 {
+                let before = try bytesRead()
+                let found = view.pairs(from: [3], to: [4], limit: 1, reverse: false)
+                #expect(found.first?.key == key(rows))
+                read.append(try bytesRead() - before)
+                // New rows come at the end, as new messages expire last.
+                var later = StateChanges()
+                later.set(key(2 * rows), value)
+                let index = store.applied(group: group, generation: 0).next
+                try store.write(later, group: group, generation: 0, applied: index)
+            }
+            #expect(read[1] < read[0] / 10)
+        }
     }
 }

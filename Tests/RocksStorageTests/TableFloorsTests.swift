@@ -5,7 +5,7 @@ import Vocabulary
 
 @testable import RocksStorage
 
-@Suite struct EmptyTablesTests {
+@Suite struct TableFloorsTests {
     private let group = RaftGroupID(1)
 
     private func withStore(_ body: (RocksStateStore) throws -> Void) throws {
@@ -44,10 +44,10 @@ import Vocabulary
         try withStore { store in
             var random = SeededGenerator(seed: 3)
             var model: Set<[UInt8]> = []
-            for _ in 0..<5_000 {
+            for _ in 0..<20_000 {
                 let table = UInt8.random(in: 63...65, using: &random)
-                let key = [table, .random(in: 0...1, using: &random)]
-                switch Int.random(in: 0..<12, using: &random) {
+                let key = [table, .random(in: 0...3, using: &random)]
+                switch Int.random(in: 0..<14, using: &random) {
                 case 0:
                     try write(to: store) { $0.set(key, []) }
                     model.insert(key)
@@ -62,6 +62,15 @@ import Vocabulary
                     // A part of a table says nothing about the rest.
                     _ = store.view(group: group, generation: 0)
                         .pairs(from: key, to: [table + 1], limit: 1, reverse: false)
+                case 8...11:
+                    // The first part of a table, read from either end, may set its floor.
+                    let isReverse = Bool.random(using: &random)
+                    let upper = Bool.random(using: &random) ? key : [table + 1]
+                    let rows = model.filter { $0[0] == table && $0.lexicographicallyPrecedes(upper) }
+                        .sorted { $0.lexicographicallyPrecedes($1) }
+                    let found = store.view(group: group, generation: 0)
+                        .pairs(from: [table], to: upper, limit: 1, reverse: isReverse)
+                    #expect(found.first?.key == (isReverse ? rows.last : rows.first))
                 default: #expect(Set(keys(of: table, in: store)) == model.filter { $0[0] == table })
                 }
             }
@@ -69,12 +78,10 @@ import Vocabulary
     }
 
     @Test func aScanThatAWriteOvertookProvesNothing() throws {
-        var empty = EmptyTables()
-        let scan = try #require(empty.scan(from: [5], to: [6]))
-        var changed = ByteSet()
-        changed.insert(5)
-        empty.written(to: changed)
-        empty.foundNothing(scan)
-        #expect(!empty.wouldFindNothing(scan))
+        var floors = TableFloors()
+        let scan = try #require(floors.scan(from: [5], to: [6]))
+        ([5, 1] as [UInt8]).withUnsafeBytes { floors.written($0) }
+        floors.foundNothing(before: [6], in: scan)
+        #expect(floors.scan(from: [5], to: [6])?.start == [5])
     }
 }
