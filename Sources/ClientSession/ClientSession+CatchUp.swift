@@ -215,7 +215,7 @@ extension ClientSession {
     }
 
     mutating func writeCursor(now: Tick, out: inout [SessionDirective]) {
-        guard isSynced, isCursorDirty, cursorDue <= now, unwritableSince == nil else { return }
+        guard isCursorDirty, cursorDue <= now, isSynced, unwritableSince == nil, !isClosed else { return }
         let cursor = cursor
         isCursorDirty = false
         // Large cursors are written less often, to keep them below about 5 KB/s.

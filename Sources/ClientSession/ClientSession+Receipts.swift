@@ -82,7 +82,7 @@ extension ClientSession {
     /// Sending a message also acknowledges it. That is not urgent, so it waits longer.
     mutating func noteOwnAck(_ conversation: ConversationID, now: Tick) {
         noteAck(conversation)
-        flushDue = flushDue ?? now + rules.cursorMilliseconds
+        flushDue = flushDue ?? onBeat(now + rules.cursorMilliseconds)
     }
 
     /// Sends the merged acknowledgements and receipts, in this order.
@@ -91,7 +91,7 @@ extension ClientSession {
     mutating func flush(now: Tick, isWhole: Bool = true, out: inout [SessionDirective]) {
         flushDue = nil
         guard !unflushedAcks.isEmpty || !unflushedReceipts.isEmpty else { return }
-        let next = deliveredAt.map { $0 + rules.deliveredMilliseconds } ?? now
+        let next = deliveredAt.map { onBeat($0 + rules.deliveredMilliseconds) } ?? now
         let isEarly = !isWhole && next > now
         if isEarly, isLively, unflushedReceipts.allSatisfy({ $0.status == .delivered }) {
             flushDue = next

@@ -14,6 +14,7 @@ extension ClientSession {
         case .open: opened(result, now: now, out: &out)
         case .send(let ref, let id, let isOwn):
             answerSend(result, ref: ref, id: id, isOwn: isOwn, now: now, out: &out)
+            writeCursor(now: now, out: &out)
             readOn(now: now, out: &out)
         case .history(let ref):
             answerHistory(result, ref: ref, out: &out)

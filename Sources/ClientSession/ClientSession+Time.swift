@@ -7,7 +7,7 @@ extension ClientSession {
         var first = min(heardAt + rules.limits.silenceMilliseconds, identity.expires)
         if isForeground { first = min(first, heardAt + rules.limits.presenceMilliseconds) }
         if let flushDue { first = min(first, flushDue) }
-        if isSynced, isCursorDirty { first = min(first, cursorDue) }
+        if isSynced, isCursorDirty { first = min(first, cursorAloneAt) }
         if let presenceDue { first = min(first, presenceDue) }
         if let presenceRetryAt { first = min(first, presenceRetryAt) }
         if let unwritableSince { first = min(first, unwritableSince + rules.slowMilliseconds) }
@@ -34,12 +34,24 @@ extension ClientSession {
         if let due = presenceDue, due <= now { writePresence(now: now, out: &out) }
         if let due = presenceRetryAt, due <= now { subscribeAgain(out: &out) }
         settle(now: now, out: &out)
-        writeCursor(now: now, out: &out)
+        if now >= cursorAloneAt { writeCursor(now: now, out: &out) }
     }
+
+    func onBeat(_ tick: Tick) -> Tick { tick.roundedDown(to: rules.beatMilliseconds) }
+
+    /// When a cursor no longer waits for another frame.
+    private var cursorAloneAt: Tick { onBeat(cursorDue + rules.cursorWaitMilliseconds) }
 
     /// Call this after a batch of inputs. Sends merged receipts that are due.
     package mutating func settle(now: Tick, out: inout [SessionDirective]) {
         if let flushDue, flushDue <= now { flush(now: now, isWhole: false, out: &out) }
+    }
+
+    /// Call this after a batch of pushes, with their `out`: a cursor that is due shares their write. It must not come between
+    /// them, because a change may follow a message with a later rev.
+    package mutating func pushesEnded(now: Tick, out: inout [SessionDirective]) {
+        let isWriting = out.contains { if case .write = $0 { true } else { false } }
+        if isWriting { writeCursor(now: now, out: &out) }
     }
 
     /// A WebSocket ping or pong has arrived. It counts as a heartbeat, like any frame.

@@ -72,15 +72,19 @@ package final class SessionRules: Sendable {
     package let catchUpsMax = 4
     /// Receipts and acknowledgements of one session are collected for this long.
     package let mergeMilliseconds: UInt64 = 100
-    /// The shortest time between two batches with `delivered` receipts. They are many, and in a lively conversation nobody
-    /// watches each message arrive.
+    /// The time between two batches with `delivered` receipts, or up to a beat less. They are many, and in a lively
+    /// conversation nobody watches each message arrive.
     package let deliveredMilliseconds: UInt64 = 500
+    /// Long waits end at multiples of this time, so that the sessions of a node act together (ADR 0025).
+    package let beatMilliseconds: UInt64 = 100
     /// After so many of those batches without a pause, acknowledgements wait for the next one, too.
     package let livelyBatches: UInt8 = 3
     /// False if a device could get a push notification for what it has acknowledged meanwhile.
     package let mayHoldAcks: Bool
     /// The shortest time between two cursors. Acknowledgements by sending are collected for as long.
     package let cursorMilliseconds: UInt64 = 1_000
+    /// A cursor that is due waits about so long for a message or a `sent`, whose write it can share.
+    package let cursorWaitMilliseconds: UInt64 = 300
     /// Two cursors and the token must fit into the headers of a request (`Limits.headerBytesMax`).
     package let cursorMarksMax = 160
     /// The shortest time between two writes of presence changes.

@@ -129,6 +129,11 @@ package struct Tick: Counter64 {
     }
     /// Milliseconds from `earlier` to this tick; zero when it is not later.
     package func since(_ earlier: Tick) -> UInt64 { raw <= earlier.raw ? 0 : raw - earlier.raw }
+
+    /// The last multiple of `step` that is not later. Timers that are rounded alike fire together.
+    package func roundedDown(to step: UInt64) -> Tick { Tick(raw - raw % step) }
+    /// The first multiple of `step` that is not earlier.
+    package func roundedUp(to step: UInt64) -> Tick { (self + (step - 1)).roundedDown(to: step) }
 }
 
 /// Wall-clock time in milliseconds since 1970 UTC; for display only, never for order.

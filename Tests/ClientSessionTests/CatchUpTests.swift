@@ -187,7 +187,7 @@ import Wire
         #expect(rig.machine.cursor.version == InboxVersion(3))
         #expect(rig.machine.cursor.marks.map(\.position) == [SessionRig.position(5, 5)])
         rig.push(.version(InboxVersion(4)))
-        #expect(rig.pass(1_000) == ["cursor"])
+        #expect(rig.pass(1_300) == ["cursor"])
         #expect(rig.pass(1_000) == [])
         rig.frame(
             #"{"type":"status","status":"delivered","conversation_id":"\#(SessionRig.conversation(1))","up_to_seq":9}"#

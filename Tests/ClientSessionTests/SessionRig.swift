@@ -107,6 +107,13 @@ struct SessionRig {
         return taken()
     }
 
+    /// Pushes that arrive together.
+    mutating func push(batch events: [SessionPush.Event]) -> [String] {
+        for event in events { machine.pushed(PushedEvent(event), position: .start, now: now, out: &out) }
+        machine.pushesEnded(now: now, out: &out)
+        return taken()
+    }
+
     /// Answers the oldest operation that waits, or a later one.
     @discardableResult
     mutating func answer(_ result: OperationResult, at place: Int = 0) -> [String] {

@@ -103,8 +103,8 @@ import Wire
         var rig = SessionRig.synced()
         #expect(rig.machine.deadline == rig.now + 30_000)
         rig.message(1, 1, rev: 1)
-        #expect(rig.machine.deadline <= rig.now + 1_000)
-        rig.pass(1_000)
+        #expect(rig.machine.deadline <= rig.now + 1_300)
+        rig.pass(1_300)
         #expect(rig.machine.deadline > rig.now)
     }
 
@@ -180,6 +180,40 @@ import Wire
         #expect(pass(100) == ["! acks 1/11"], "a pause ends it")
     }
 
+    @Test(arguments: [UInt64(0), 37, 99])
+    func sessionsSendTheirWaitingReceiptsTogether(offset: UInt64) {
+        var rig = SessionRig.synced()
+        for seq: UInt64 in 5...6 { rig.message(1, seq, rev: seq, at: SessionRig.position(4, 4)) }
+        rig.pass(offset)
+        rig.frame(status("delivered", 5))
+        rig.frame(status("delivered", 6))
+        #expect(rig.pass(100) == ["! acks 1/6"])
+        #expect(rig.machine.deadline == Tick(1_500))
+        #expect(rig.pass(400 - offset) == ["? delivered 1/6"])
+    }
+
+    @Test func aCursorSharesTheWriteOfPushesAndFollowsAllOfThem() {
+        var rig = SessionRig.synced()
+        func message(_ seq: UInt64) -> SessionPush.Event {
+            .message(SessionRig.record(1, seq), rev: Rev(seq))
+        }
+        #expect(rig.push(batch: [message(1)]) == ["message 1/1"])
+        #expect(rig.pass(1_000) == [])
+        #expect(rig.push(batch: [.version(InboxVersion(4))]) == [])
+        #expect(rig.push(batch: [message(2), message(3)]) == ["message 1/2", "message 1/3", "cursor"])
+        #expect(rig.pass(999) == [])
+        #expect(rig.push(batch: [message(4)]) == ["message 1/4"], "at most one a second")
+        #expect(rig.machine.deadline == Tick(3_300))
+        #expect(rig.pass(301) == ["cursor"])
+    }
+
+    @Test func aCursorSharesTheWriteOfSent() {
+        var rig = SessionRig.synced()
+        rig.pass(1_000)
+        rig.send("a")
+        #expect(rig.answer(sent(1)).dropFirst() == ["cursor"])
+    }
+
     @Test func anAcknowledgementReachesNoFurtherThanWhatWasWritten() {
         var rig = SessionRig.synced()
         rig.message(1, 5, rev: 5, at: SessionRig.position(4, 4))
@@ -226,7 +260,7 @@ import Wire
         rig.send("a")
         rig.answer(sent(6))
         // The message before it is not acknowledged yet: the position stays below it.
-        #expect(rig.pass(1_000) == ["cursor"])
+        #expect(rig.pass(1_300) == ["cursor"])
         #expect(rig.frame(status("delivered", 5)).contains("! acks 1/6"))
     }
 

@@ -123,13 +123,14 @@ extension PartitionHost {
 
     // MARK: Time
 
-    /// Milliseconds between two looks at a partition with something under way.
+    /// Milliseconds between two looks at a partition with something under way. Looks are at multiples of this time, so that
+    /// the partitions of a loop share a sync and a frame for each peer (ADR 0025).
     static var lookMilliseconds: UInt64 { 60 }
-    /// The longest pause between two looks: what waits for a wall clock must notice when that is set.
-    private static var pauseMax: UInt64 { 10_000 }
+    /// The longest pause between two looks: what waits for a wall clock must notice when that is set. Partitions
+    /// differ: thousands of quiet ones at once would be a burst of work that every message behind it waits for.
+    private static func pauseMax(of group: RaftGroupID) -> UInt64 { 9_900 - UInt64(group.raw) * 61 % 2_000 }
 
-    /// Partitions in which something may be due: hand each to `tick`. A quiet one is hardly ever among them. They have
-    /// times of their own, because all at once would be a burst of work that every message behind it waits for.
+    /// Partitions in which something may be due: hand each to `tick`. A quiet one is hardly ever among them.
     package mutating func takeDue(now: Tick) -> [RaftGroupID] {
         var due: [RaftGroupID] = []
         while let group = looks.take(now: now) {
@@ -144,7 +145,7 @@ extension PartitionHost {
     package func isDue(by tick: Tick) -> Bool { looks.next.map { $0 <= tick } ?? false }
 
     /// Something happens in a partition, and may have consequences that only time brings.
-    mutating func stir(_ group: RaftGroupID, now: Tick) { look(at: group, by: now + Self.lookMilliseconds) }
+    mutating func stir(_ group: RaftGroupID, now: Tick) { look(at: group, by: Self.nextLook(after: now)) }
 
     /// Instead of `stir`, for what happens with every message: asks the machines that were changed when they are due. With
     /// thousands of partitions, each message would otherwise cause three looks that find nothing.
@@ -152,10 +153,14 @@ extension PartitionHost {
         at group: RaftGroupID, now: Tick, after pause: (inout PartitionMachines<Home>) -> UInt64
     ) {
         guard let place = led.index(forKey: group),
-            led.values[place].value.nextLook > now + Self.lookMilliseconds
+            led.values[place].value.nextLook > Self.nextLook(after: now)
         else { return }
-        let pause = pause(&led.values[place].value.machines)
-        look(at: group, by: now + min(max(pause, Self.lookMilliseconds), Self.pauseMax))
+        let pause = min(pause(&led.values[place].value.machines), Self.pauseMax(of: group))
+        look(at: group, by: Self.nextLook(after: now, pause: pause))
+    }
+
+    private static func nextLook(after now: Tick, pause: UInt64 = 0) -> Tick {
+        (now + max(pause, 1)).roundedUp(to: lookMilliseconds)
     }
 
     mutating func look(at group: RaftGroupID, by tick: Tick) {
@@ -195,7 +200,8 @@ extension PartitionHost {
         }
     }
 
-    /// What is to be sent; take it at the end of every turn.
+    /// What is to be sent; take it at the end of every turn. Inlined, or it would not be specialized for its `Home`.
+    @inline(__always)
     package mutating func takeOutput(now: Tick) -> PartitionOutput {
         if !withFanout.isEmpty {
             for group in withFanout.sorted() {

@@ -65,7 +65,7 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
         led[group] = InPlace(LedPartition(term: term, machines: machines))
         groups.insert(group, at: groups.firstIndex { $0 > group } ?? groups.count)
         withFanout.insert(group)
-        // Many begin at once when a node dies: each gets a time of its own.
+        // Many begin at once when a node dies: their first looks are spread out.
         look(at: group, by: state.now.tick + UInt64(group.raw) % Self.lookMilliseconds)
     }
 

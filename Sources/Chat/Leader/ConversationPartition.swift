@@ -241,6 +241,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
     }
 
     /// News for the leaders of users' partitions; ask after every batch of outcomes.
+    @inline(__always)
     package mutating func takeFanout(now: Tick, into items: inout [FanoutItem]) {
         fanout.takeItems(now: now, into: &items)
     }

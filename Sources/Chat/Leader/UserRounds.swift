@@ -22,8 +22,9 @@ struct UserRounds: Sendable {
         return Array(all[place..<end])
     }
 
-    /// How long the next users can wait: a round takes a second, also if there are few.
-    var pause: UInt64 { all.isEmpty ? .max : 1_000 / UInt64(min(Self.ticks, all.count)) }
+    /// How long the next users can wait: a round takes a second, also if there are few. On average, a tick comes 30 ms
+    /// after the end of its pause.
+    var pause: UInt64 { all.isEmpty ? .max : 1_000 / UInt64(min(Self.ticks, all.count)) - 30 }
 
     /// Forgets one of the users that `next` returned last.
     mutating func remove(_ user: UserID) {

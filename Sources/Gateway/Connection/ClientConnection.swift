@@ -367,6 +367,7 @@ extension ClientConnection: SessionSink {
                 for push in pushes {
                     machine.pushed(push.event, position: push.position, now: now, out: &out)
                 }
+                machine.pushesEnded(now: now, out: &out)
             }
         }
     }

@@ -125,12 +125,19 @@ extension ChatShell {
     }
 
     func deliver(_ pushes: [SessionPush]) {
+        var batches: [UInt64: [(PushedEvent, ConversationPosition)]] = [:]
         for push in pushes {
             let event = PushedEvent(push.event)
-            for addressee in push.addressees where sockets[addressee.session]?.isOpen == true {
-                step(addressee.session) {
-                    $0.pushed(event, position: addressee.position, now: now.tick, out: &$1)
+            for addressee in push.addressees {
+                batches[addressee.session, default: []].append((event, addressee.position))
+            }
+        }
+        for session in batches.keys.sorted() where sockets[session]?.isOpen == true {
+            step(session) { machine, out in
+                for (event, position) in batches[session] ?? [] {
+                    machine.pushed(event, position: position, now: now.tick, out: &out)
                 }
+                machine.pushesEnded(now: now.tick, out: &out)
             }
         }
     }
