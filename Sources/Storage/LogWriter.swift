@@ -48,14 +48,15 @@ final class LogWriter: @unchecked Sendable {
         }
     }
 
-    /// Waits until something is queued. Returns false if the log has failed, or if it is closed and the queue is
+    /// Waits until something is due. Returns false if the log has failed, or if it is closed and the queue is
     /// empty.
     private func takeQueue() -> Bool {
         if options.spacingMicroseconds > 0 { keepSpacing() }
         let taken = log.state.wait { state -> [WriteAheadLog.Request]? in
             if state.hasFailed { return [] }
             if state.isHeldBack && !state.isClosed { return nil }
-            if state.queue.isEmpty { return state.isClosed ? [] : nil }
+            guard state.isDue || state.isClosed else { return nil }
+            state.isDue = false
             defer { state.queue = [] }
             state.writingSince = state.queue.first?.sinceMicroseconds
             return state.queue
@@ -69,7 +70,7 @@ final class LogWriter: @unchecked Sendable {
     private func keepSpacing() {
         let isWaiting = log.state.wait { state -> Bool? in
             if state.hasFailed || state.isClosed { return false }
-            return state.queue.isEmpty ? nil : true
+            return state.isDue ? true : nil
         }
         let elapsed = monotonicMicroseconds() - begun
         if isWaiting && elapsed < options.spacingMicroseconds {

@@ -95,7 +95,10 @@ struct RaftEffects: Sendable {
     // MARK: Persisting
 
     /// Adds to the batch that is being gathered. `last`: the last entry in it, whose durability counts.
-    mutating func persist(_ item: LogItem, replica: ReplicaID, last: LogPosition? = nil) {
+    mutating func persist(
+        _ item: LogItem, replica: ReplicaID, last: LogPosition? = nil, isAwaited: Bool = true
+    ) {
+        if isAwaited { output.isAwaited = true }
         output.persist.append(item)
         touched.append(BatchCompletion(group: item.group, replica: replica, last: last))
     }
