@@ -1,4 +1,5 @@
 import Testing
+import Vocabulary
 
 @testable import Node
 
@@ -59,6 +60,35 @@ struct LoopPaceTests {
             pace.look(at: turn * LoopPace.lookNanoseconds, waited: 0)
         }
         #expect(pace.spacing == 0 && !pace.isDue(at: 50 * LoopPace.lookNanoseconds + 1))
+    }
+
+    /// However they began, and although they wait for a core to different degrees.
+    @Test func theNodesOfAHostTakeTurnsInOrder() {
+        let nodes = (1...3).map { NodeID(high: 0, low: $0) }
+        let phases = zip(nodes, [0.9, 0.025, 0.05]).map { own, share in
+            var neighbours = HostNeighbours()
+            for node in nodes { neighbours.note(node, isHere: true, own: own) }
+            var pace = LoopPace(spacingMax: 3_000_000)
+            pace.place = neighbours.place(ofLoop: 0, of: 1)
+            var clock: (at: UInt64, waited: UInt64) = (own.raw.low * 777_777, 0)
+            _ = spacing(afterWaiting: share, seconds: 5, pace: &pace, clock: &clock)
+            for _ in 0..<5 {
+                let pause = pace.pause(at: clock.at + 100_000)
+                #expect(pause <= 3_000_000)
+                clock.at += 100_000 + pause
+            }
+            return clock.at % 3_000_000
+        }
+        #expect(phases == [0, 1_000_000, 2_000_000])
+    }
+
+    @Test func aNodeThatIsGoneHasNoPlace() {
+        let (own, other) = (NodeID(high: 0, low: 2), NodeID(high: 0, low: 1))
+        var neighbours = HostNeighbours()
+        neighbours.note(other, isHere: true, own: own)
+        #expect(neighbours.place(ofLoop: 1, of: 2).map { $0 == (3, 4) } == true)
+        neighbours.note(other, isHere: false, own: own)
+        #expect(neighbours.place(ofLoop: 1, of: 2) == nil)
     }
 
     @Test func onlyTurnsThatFollowClosely() {

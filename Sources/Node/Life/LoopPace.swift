@@ -18,10 +18,13 @@ struct LoopPace: Sendable {
     private static let waitingCrowded = 0.14
 
     private let spacingMax: Double
-    /// Nanoseconds from the end of one turn to the end of the next, at least.
+    /// Nanoseconds from the end of one turn to the end of the next.
     private(set) var spacing: UInt64 = 0
     /// At the last look, the thread had waited so long that work in the background should give way.
     private(set) var isCrowded = false
+    /// If several nodes share the host, their loops take turns in a fixed order (ADR 0025). Two that woke together would
+    /// just miss each other's frames, every time.
+    var place: (index: Int, count: Int)?
     private var turnEnd: UInt64 = 0
     private var waitingShare = 0.0
     private var last: (at: UInt64, waited: UInt64)?
@@ -41,12 +44,21 @@ struct LoopPace: Sendable {
         isCrowded = max(share, waitingShare) >= Self.waitingCrowded
         let wanted = min((waitingShare - Self.waitingFree) * Self.spacingPerWaiting, spacingMax)
         spacing = wanted < Self.spacingMin ? 0 : UInt64(wanted)
+        // An order only holds if all have the same spacing.
+        if place != nil, spacing > 0, wanted >= spacingMax / 2 { spacing = UInt64(spacingMax) }
     }
 
     /// A turn's work is done: for how many nanoseconds to pause before the next one.
     mutating func pause(at now: UInt64) -> UInt64 {
-        let end = max(now, turnEnd + spacing)
+        let end = max(now, inOrder(turnEnd + spacing))
         turnEnd = end
         return end - now
+    }
+
+    /// The last time of this loop's place that is not later. All processes of a host have the same clock.
+    private func inOrder(_ time: UInt64) -> UInt64 {
+        guard let place, spacing > 0, spacing == UInt64(spacingMax) else { return time }
+        let offset = spacing * UInt64(place.index) / UInt64(place.count)
+        return time - (time - offset) % spacing
     }
 }

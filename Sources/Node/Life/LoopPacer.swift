@@ -10,10 +10,16 @@ import NIOPosix
 final class LoopPacer: NIOEventLoopMetricsDelegate {
     private let paces = NIOLockedValueBox<[ObjectIdentifier: LoopPace]>([:])
     private let initial: LoopPace
+    private let neighbours = NIOLockedValueBox(HostNeighbours())
 
     init(spacingMicroseconds: UInt64) { initial = LoopPace(spacingMax: spacingMicroseconds * 1_000) }
 
+    func changeNeighbours(_ change: (inout HostNeighbours) -> Void) { neighbours.withLockedValue(change) }
+
     var isCrowded: Bool { paces.withLockedValue { $0.values.contains(where: \.isCrowded) } }
+
+    /// Nanoseconds between the turns of the loop that pauses most.
+    var spacing: UInt64 { paces.withLockedValue { $0.values.reduce(0) { max($0, $1.spacing) } } }
 
     func processedTick(info: NIOEventLoopTickInfo) {
         let now = info.endTime.uptimeNanoseconds
@@ -26,7 +32,11 @@ final class LoopPacer: NIOEventLoopMetricsDelegate {
         if isDue {
             // On a system that does not tell, there is never a pause.
             let waited = Self.waited() ?? 0
+            let neighbours = neighbours.withLockedValue { $0 }
             let (before, after) = paces.withLockedValue { paces in
+                let place = neighbours.place(
+                    ofLoop: paces.keys.count { $0 < info.eventLoopID }, of: paces.count)
+                paces[info.eventLoopID]?.place = place
                 let before = paces[info.eventLoopID]?.spacing
                 paces[info.eventLoopID]?.look(at: now, waited: waited)
                 return (before, paces[info.eventLoopID]?.spacing)

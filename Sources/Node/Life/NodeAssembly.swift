@@ -179,7 +179,7 @@ final class NodeAssembly: Sendable {
         if state.metadata.members[node]?.state == .left { throw NodeFailure.removed }
         let gossip = try await NodePeers(
             configuration: configuration, keys: keys.withLockedValue { $0 }, clock: clock, logger: logger,
-            loops: loops, end: { [failureSink] in failureSink.yield($0) }
+            loops: loops, pacer: pacer, end: { [failureSink] in failureSink.yield($0) }
         ).start(
             identity, node: node, cluster: cluster, transport: transport, ports: ports, state: state,
             roster: roster, handover: handover)
@@ -278,7 +278,8 @@ final class NodeAssembly: Sendable {
                     limits: configuration.limits, logger: logger, clock: clock, metrics: metrics,
                     coordinator: Coordinator(
                         replaceAfterMilliseconds: configuration.thresholds.replaceAfterMilliseconds),
-                    liveness: { roster.liveness() }, raftSettings: RaftSettings(), ending: storage.ending,
+                    liveness: { roster.liveness() }, pacer: pacer, raftSettings: RaftSettings(),
+                    ending: storage.ending,
                     seed: generator.next(),
                     moveBytesPerSecond: configuration.thresholds.moveBytesPerSecond
                         / UInt64(loops.count),

@@ -42,7 +42,7 @@ final class NodeLinks: PeerTransportDelegate {
     }
 
     func received(_ frames: [PeerFrame], from node: NodeID) {
-        var inputs = [[ShardInput]](repeating: [], count: ports.shards.count)
+        var inputs: [[ShardInput]] = ports.shards.map { _ in [] }
         inputs[0].reserveCapacity(frames.count)
         for frame in frames { sort(frame, from: node, into: &inputs) }
         for (index, batch) in inputs.enumerated() { ports.shards[index].post(contentsOf: batch) }

@@ -14,6 +14,7 @@ struct NodePeers {
     let clock: NodeClock
     let logger: Logger
     let loops: [any EventLoop]
+    let pacer: LoopPacer
     /// Called when the other nodes reject this process's identity.
     let end: @Sendable (NodeFailure) -> Void
 
@@ -50,9 +51,10 @@ struct NodePeers {
             onSuperseded: { fence.superseded() },
             onChange: { record, was in
                 roster.changed(record)
-                if record.status.isPresent, let address = PeerAddress(record.addresses.peer) {
-                    transport.connect(to: record.node, at: address)
-                }
+                let address = record.status.isPresent ? PeerAddress(record.addresses.peer) : nil
+                if let address { transport.connect(to: record.node, at: address) }
+                let isHere = address?.host == configuration.advertise.peer.host
+                pacer.changeNeighbours { $0.note(record.node, isHere: isHere, own: node) }
                 if record.status == .left { transport.disconnect(from: record.node) }
                 guard was != record.status else { return }
                 for shard in ports.shards { shard.post(.suspicion(record.node, record.status != .alive)) }

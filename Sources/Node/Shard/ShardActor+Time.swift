@@ -37,7 +37,7 @@ extension ShardActor {
 
     private func isBusy(now: Tick) -> Bool {
         raft.isBusy || partitions.isDue(by: now + ShardTimer.quietMilliseconds) || !snapshotsOut.isEmpty
-            || !handover.isOver || !toCompact.isEmpty || !restatements.isEmpty
+            || !handover.isOver || !toCompact.isEmpty || !restatements.isEmpty || patience.isWaiting
     }
 
     private func tick() {
@@ -51,6 +51,7 @@ extension ShardActor {
         tendLogs()
         if now >= timer.nextRound {
             timer.nextRound = now + 100
+            patience.follow(turnSpacing: pacer.spacing)
             startDelayed()
             driveConfigurations()
             coordinate()
@@ -62,6 +63,7 @@ extension ShardActor {
         }
         refreshSome()
         pump()
+        syncOverdue(now: now)
         arm(milliseconds: isBusy(now: now) ? ShardTimer.busyMilliseconds : ShardTimer.quietMilliseconds)
     }
 
