@@ -55,10 +55,9 @@ final class LogWriter: @unchecked Sendable {
         let taken = log.state.wait { state -> [WriteAheadLog.Request]? in
             if state.hasFailed { return [] }
             if state.isHeldBack && !state.isClosed { return nil }
-            guard state.isDue || state.isClosed else { return nil }
-            state.isDue = false
+            guard state.dueSince != nil || state.isClosed else { return nil }
             defer { state.queue = [] }
-            state.writingSince = state.queue.first?.sinceMicroseconds
+            state.writingSince = exchange(&state.dueSince, with: nil)
             return state.queue
         }
         begun = monotonicMicroseconds()
@@ -70,7 +69,7 @@ final class LogWriter: @unchecked Sendable {
     private func keepSpacing() {
         let isWaiting = log.state.wait { state -> Bool? in
             if state.hasFailed || state.isClosed { return false }
-            return state.isDue ? true : nil
+            return state.dueSince == nil ? nil : true
         }
         let elapsed = monotonicMicroseconds() - begun
         if isWaiting && elapsed < options.spacingMicroseconds {

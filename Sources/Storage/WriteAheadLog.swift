@@ -51,8 +51,8 @@ package final class WriteAheadLog: LogStore {
 
     struct State: Sendable {
         var queue: [Request] = []
-        /// Something in the queue may not wait.
-        var isDue = false
+        /// Since when something in the queue may not wait. Only from then on is it the disk's fault if it does.
+        var dueSince: UInt64?
         var queuedBytes = 0
         /// When the oldest request was appended that the writer is working on.
         var writingSince: UInt64?
@@ -64,7 +64,11 @@ package final class WriteAheadLog: LogStore {
         var threads: [BlockingThread] = []
 
         /// Returns whether that is news for the writer.
-        mutating func makeDue() -> Bool { !queue.isEmpty && !exchange(&isDue, with: true) }
+        mutating func makeDue() -> Bool {
+            guard dueSince == nil, !queue.isEmpty else { return false }
+            dueSince = monotonicMicroseconds()
+            return true
+        }
     }
 
     let state = Monitor(State())
@@ -93,7 +97,7 @@ package final class WriteAheadLog: LogStore {
     package func hurry() { state.change { $0.makeDue() } }
 
     package var ageOfOldestUnsynced: UInt64 {
-        let oldest = state.withLock { $0.writingSince ?? $0.queue.first?.sinceMicroseconds }
+        let oldest = state.withLock { $0.writingSince ?? $0.dueSince }
         guard let oldest else { return 0 }
         return (max(monotonicMicroseconds(), oldest) - oldest) / 1_000
     }

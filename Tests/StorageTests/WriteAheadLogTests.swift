@@ -46,6 +46,15 @@ import Wire
         log.close()
     }
 
+    /// Or a node that was frozen for ten seconds would take its disk for hung, and end.
+    @Test func itemsThatMayWaitDoNotAge() throws {
+        let (log, _, _) = try open()
+        log.append(LogFixture.batches(1, bytes: 20)[0], mayWait: true) {}
+        log.state.withLock { $0.queue[0].sinceMicroseconds = 0 }
+        #expect(log.ageOfOldestUnsynced == 0)
+        log.close()
+    }
+
     @Test func hurryingOrClosingEndsTheWait() async throws {
         let (log, _, _) = try open()
         let batches = LogFixture.batches(2, bytes: 20)
