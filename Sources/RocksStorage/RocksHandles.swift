@@ -23,10 +23,11 @@ struct RocksReadOptions: ~Copyable {
 
     /// - Parameters:
     ///   - snapshot: must stay valid as long as this.
+    ///   - isCaching: false for a long walk, which would push out what others need.
     ///   - lower: and `upper`: the bounds of an iterator; empty for none.
     init(
-        snapshot: OpaquePointer? = nil, isPersistedOnly: Bool = false, lower: [UInt8] = [],
-        upper: [UInt8] = []
+        snapshot: OpaquePointer? = nil, isPersistedOnly: Bool = false, isCaching: Bool = true,
+        lower: [UInt8] = [], upper: [UInt8] = []
     ) {
         handle = rocksdb_readoptions_create()
         self.lower = Self.copy(lower)
@@ -34,6 +35,7 @@ struct RocksReadOptions: ~Copyable {
         if let snapshot { rocksdb_readoptions_set_snapshot(handle, snapshot) }
         // kPersistedTier: what would be found after a power loss.
         if isPersistedOnly { rocksdb_readoptions_set_read_tier(handle, 2) }
+        if !isCaching { rocksdb_readoptions_set_fill_cache(handle, 0) }
         if !lower.isEmpty {
             rocksdb_readoptions_set_iterate_lower_bound(handle, self.lower.baseAddress, lower.count)
         }

@@ -8,7 +8,7 @@ package enum MergePace {
     private static let shareMin = 0.04
     /// The same while the event loops wait for cores: then every percent of a core shows in the latency of messages.
     private static let crowdedShareMin = 0.005
-    /// With more tables, looking through all of them for each send costs the loops more than a merge does.
+    /// With more tables, looking through all of them for each read costs the loops more than a merge does.
     private static let crowdedTablesMax = 19
     /// How many tables wait when merges begin to hurry, and when they no longer pause.
     private static let waiting = 24.0...48.0

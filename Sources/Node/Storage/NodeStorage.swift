@@ -1,3 +1,4 @@
+import Chat
 import Observability
 import RocksStorage
 import Storage
@@ -41,6 +42,7 @@ struct NodeStorage {
         }
         do {
             var settings = RocksStateStore.Settings(onFatal: ending.failed)
+            settings.filteredTable = ChatMachine.sendIDTable
             settings.isCrowded = { pacer.isCrowded }
             store = try RocksStateStore(path: directory.storePath, settings: settings)
         } catch {

@@ -39,6 +39,7 @@ final class StoreFlusher: Sendable {
     private let pool: NIOThreadPool
     private let loop: any EventLoop
     private let ending: StorageEnding
+    private let learner: KeyLearner
     private let state = NIOLockedValueBox(State())
 
     /// - Parameters:
@@ -49,6 +50,7 @@ final class StoreFlusher: Sendable {
         self.pool = pool
         self.loop = loop
         self.ending = ending
+        learner = KeyLearner(store: store, pool: pool, loop: loop, ending: ending)
     }
 
     /// Calls `completion` on a thread of the pool when everything written before this call is on disk. If the flush
@@ -88,6 +90,8 @@ final class StoreFlusher: Sendable {
             }
             for completion in waiting { completion() }
             self.releaseFreeMemory()
+            // A busy store is flushed at least every 40 s: often enough to see whether it wants its filter.
+            self.learner.start()
         }
     }
 

@@ -1,0 +1,38 @@
+import NIOCore
+import NIOPosix
+import RocksStorage
+import Storage
+import Synchronization
+
+/// Lets the state store learn which keys it has, a step at a time and in no hurry (ADR 0026).
+final class KeyLearner: Sendable {
+    /// A step mostly takes about a millisecond.
+    private static let pause = TimeAmount.milliseconds(50)
+
+    private let store: RocksStateStore
+    private let pool: NIOThreadPool
+    private let loop: any EventLoop
+    private let ending: StorageEnding
+    private let isRunning = Atomic(false)
+
+    init(store: RocksStateStore, pool: NIOThreadPool, loop: any EventLoop, ending: StorageEnding) {
+        self.store = store
+        self.pool = pool
+        self.loop = loop
+        self.ending = ending
+    }
+
+    /// Goes on until the store has nothing more to learn. Mostly it has nothing.
+    func start() {
+        if !isRunning.exchange(true, ordering: .relaxed) { step() }
+    }
+
+    private func step() {
+        pool.submit { [self] state in
+            guard case .active = state,
+                ending.orEnd({ () throws(StorageFailure) in try store.learnKeys() })
+            else { return isRunning.store(false, ordering: .relaxed) }
+            loop.scheduleTask(in: Self.pause) { self.step() }
+        }
+    }
+}
