@@ -90,6 +90,7 @@ let package = Package(
         // Layer 0: words. Types, schemas and pure calls; no decisions.
         .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
         .systemLibrary(name: "CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
+        .systemLibrary(name: "CCRC32C"),
         .systemLibrary(name: "CRocksDB", providers: [.apt(["librocksdb-dev"])]),
         .target(name: "CRocksExtras"),
         // The web chat's files as bytes, see tools/embed-pages.
@@ -106,7 +107,7 @@ let package = Package(
         hot("ClientSession", ["Vocabulary", "Wire"]),
 
         // Layer 2: adapters. Disks, sockets, files.
-        hot("Storage", ["Vocabulary", "Wire", "Sealing", "CLZ4"]),
+        hot("Storage", ["Vocabulary", "Wire", "Sealing", "CLZ4", "CCRC32C"]),
         hot("RocksStorage", ["Vocabulary", "Storage", "CRocksDB", "CRocksExtras"]),
         target("Observability", ["Vocabulary", log]),
         target(

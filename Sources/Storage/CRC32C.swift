@@ -1,5 +1,9 @@
-/// CRC-32C (Castagnoli, RFC 3720 appendix B.4), eight bytes at a time (Kounavis and Berry, 2005).
+import CCRC32C
+
+/// CRC-32C (Castagnoli, RFC 3720 appendix B.4).
 package struct CRC32C: Sendable {
+    private static let hasInstruction = martlet_has_crc32c()
+
     private var state: UInt32
 
     /// - Parameter seed: the checksum of the bytes before. So the checksum of a whole can be computed in parts.
@@ -8,6 +12,13 @@ package struct CRC32C: Sendable {
     package var value: UInt32 { ~state }
 
     package mutating func update(_ bytes: UnsafeRawBufferPointer) {
+        // Between two batches of the log, the tables drop out of the processor's cache.
+        guard Self.hasInstruction else { return updateByTables(bytes) }
+        state = martlet_crc32c(state, bytes.baseAddress, bytes.count)
+    }
+
+    /// Eight bytes at a time (Kounavis and Berry, 2005).
+    mutating func updateByTables(_ bytes: UnsafeRawBufferPointer) {
         guard var cursor = bytes.baseAddress else { return }
         var left = bytes.count
         var crc = state

@@ -1,5 +1,6 @@
-import Storage
 import Testing
+
+@testable import Storage
 
 @Suite struct CRC32CTests {
     /// Vectors of RFC 3720, appendix B.4, and the usual check value.
@@ -10,6 +11,18 @@ import Testing
         ] as [([UInt8], UInt32)])
     func matchesTheReference(bytes: [UInt8], expected: UInt32) {
         #expect(CRC32C.checksum(bytes) == expected)
+    }
+
+    /// A log must be readable on a processor of the other kind.
+    @Test func tablesAndInstructionAgree() {
+        let bytes = (0..<80).map { UInt8(truncatingIfNeeded: $0 * 151) }
+        for start in 0..<9 {
+            for end in start...bytes.count {
+                var crc = CRC32C(seed: 7)
+                bytes[start..<end].withUnsafeBytes { crc.updateByTables($0) }
+                #expect(crc.value == CRC32C.checksum(bytes[start..<end], seed: 7))
+            }
+        }
     }
 
     @Test func partsChainToTheWhole() {

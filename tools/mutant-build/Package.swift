@@ -15,6 +15,7 @@ let package = Package(
     targets: [
         .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto"),
         .systemLibrary(name: "CLZ4", pkgConfig: "liblz4"),
+        .systemLibrary(name: "CCRC32C"),
         pure("Vocabulary", []),
         pure("Sealing", ["COpenSSL", "Vocabulary"]),
         pure("Wire", ["Vocabulary", "Sealing"]),
@@ -23,7 +24,7 @@ let package = Package(
         pure("Consensus", ["Vocabulary", "Wire", "Placement"]),
         pure("Chat", ["Vocabulary", "Wire", "Sealing", "Placement"]),
         pure("ClientSession", ["Vocabulary", "Wire"]),
-        pure("Storage", ["Vocabulary", "Wire", "Sealing", "CLZ4"]),
+        pure("Storage", ["Vocabulary", "Wire", "Sealing", "CLZ4", "CCRC32C"]),
         pure(
             "SimulationKit",
             ["Vocabulary", "Wire", "Membership", "Placement", "Consensus", "Chat", "ClientSession", "Storage"]),
