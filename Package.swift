@@ -36,12 +36,16 @@ func target(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
     .target(name: name, dependencies: dependencies, swiftSettings: strict)
 }
 
-/// The hot paths go through several targets. Specializing generic code across them saves 3 % of the CPU per message. Not
-/// for what `MartletClient` needs: others could not depend on a package with unsafe flags.
+/// The hot paths go through several targets. Specializing and inlining across them saves about 5 % of the CPU per
+/// message. The second flag lets other targets see the bodies of all functions, not only of generic and small ones.
+/// From tools version 6.2 on, others can depend on a package with unsafe flags.
 func hot(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
     .target(
         name: name, dependencies: dependencies,
-        swiftSettings: strict + [.unsafeFlags(["-cross-module-optimization"], .when(configuration: .release))]
+        swiftSettings: strict + [
+            .unsafeFlags(
+                ["-cross-module-optimization", "-enable-cmo-everything"], .when(configuration: .release))
+        ]
     )
 }
 
@@ -95,13 +99,13 @@ let package = Package(
         .target(name: "CRocksExtras"),
         // The web chat's files as bytes, see tools/embed-pages.
         .target(name: "CWebChat", linkerSettings: [.linkedLibrary("z")]),
-        target("Vocabulary", []),
-        target("Sealing", ["COpenSSL", "Vocabulary"]),
+        hot("Vocabulary", []),
+        hot("Sealing", ["COpenSSL", "Vocabulary"]),
         hot("Wire", ["Vocabulary", "Sealing"]),
 
         // Layer 1: pure machines. No I/O, clock, chance or actors.
         target("Membership", ["Vocabulary", "Wire"]),
-        target("Placement", ["Vocabulary"]),
+        hot("Placement", ["Vocabulary"]),
         hot("Consensus", ["Vocabulary", "Wire", "Placement"]),
         hot("Chat", ["Vocabulary", "Wire", "Sealing", "Placement"]),
         hot("ClientSession", ["Vocabulary", "Wire"]),
@@ -109,7 +113,7 @@ let package = Package(
         // Layer 2: adapters. Disks, sockets, files.
         hot("Storage", ["Vocabulary", "Wire", "Sealing", "CLZ4", "CCRC32C"]),
         hot("RocksStorage", ["Vocabulary", "Storage", "CRocksDB", "CRocksExtras"]),
-        target("Observability", ["Vocabulary", log]),
+        hot("Observability", ["Vocabulary", log]),
         target(
             "NodeConfig",
             ["Vocabulary", .product(name: "Configuration", package: "swift-configuration")]),
