@@ -27,6 +27,8 @@ struct RunNode: AsyncParsableCommand {
             }
         }
         try await NodeProcess.run(configuration: configuration)
+        // All is on disk. In `exit`, RocksDB would wait for a merge that is under way, and that can take minutes.
+        _exit(ProcessExit.success.rawValue)
     }
 }
 
