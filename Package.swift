@@ -36,7 +36,7 @@ func target(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
     .target(name: name, dependencies: dependencies, swiftSettings: strict)
 }
 
-/// The hot paths go through several targets. Specializing and inlining across them saves about 5 % of the CPU per
+/// The hot paths go through several targets. Specializing and inlining across them saves a few percent of the CPU per
 /// message. The second flag lets other targets see the bodies of all functions, not only of generic and small ones.
 /// From tools version 6.2 on, others can depend on a package with unsafe flags.
 func hot(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
