@@ -80,7 +80,9 @@ extension ShardActor {
     /// Each led group has its turn once a second. Thousands at once would hold up this loop, and then those of the peers.
     private func refreshSome() {
         guard !toRefresh.isEmpty else { return }
-        let some = toRefresh.prefix(max(64, partitions.groups.count / 8 + 1))
+        // A few less than there are ticks in a second.
+        let parts = timer.isQuiet ? 8 : 32
+        let some = toRefresh.prefix(max(64, partitions.groups.count / parts + 1))
         toRefresh = toRefresh.dropFirst(some.count)
         updateTimes(of: some)
         ports.reannounce(some)
