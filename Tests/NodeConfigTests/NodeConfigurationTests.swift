@@ -65,7 +65,7 @@ private let fine = """
     }
 
     @Test func loopsCanBeToldNotToPause() throws {
-        #expect(try load(fine).thresholds.turnSpacingMicroseconds == 2_300)
+        #expect(try load(fine).thresholds.turnSpacingMicroseconds == 2_500)
         #expect(try load(fine + "limits: {turn_spacing_us: 0}\n").thresholds.turnSpacingMicroseconds == 0)
     }
 
