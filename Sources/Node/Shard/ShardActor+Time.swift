@@ -17,6 +17,7 @@ struct ShardTimer {
     /// When to do what is done ten times a second, and once a second.
     var nextRound: Tick = .zero
     var nextSecond: Tick = .zero
+    var lastTick: Tick = .zero
 }
 
 extension ShardActor {
@@ -61,7 +62,8 @@ extension ShardActor {
             lookAround(now: now)
             flushIfNeeded(now: now)
         }
-        refreshSome()
+        refreshSome(after: now.since(timer.lastTick))
+        timer.lastTick = now
         pump()
         syncOverdue(now: now)
         arm(milliseconds: isBusy(now: now) ? ShardTimer.busyMilliseconds : ShardTimer.quietMilliseconds)
@@ -78,11 +80,11 @@ extension ShardActor {
     }
 
     /// Each led group has its turn once a second. Thousands at once would hold up this loop, and then those of the peers.
-    private func refreshSome() {
+    private func refreshSome(after milliseconds: UInt64) {
         guard !toRefresh.isEmpty else { return }
-        // A few less than there are ticks in a second.
-        let parts = timer.isQuiet ? 8 : 32
-        let some = toRefresh.prefix(max(64, partitions.groups.count / parts + 1))
+        // All are done in 0.8 s, with ticks up to 120 ms apart. A later one does not make up for its delay.
+        let share = partitions.groups.count * Int(min(milliseconds, 120)) / 800
+        let some = toRefresh.prefix(max(64, share + 1))
         toRefresh = toRefresh.dropFirst(some.count)
         updateTimes(of: some)
         ports.reannounce(some)
