@@ -4,13 +4,15 @@
 ///     ignorant -> learning   after enough misses: a walk over the keys, and all writes from now on, fill a filter
 ///     learning -> knowing    the walk is over: only now is the filter asked
 ///     knowing  -> ignorant   the filter is full, perhaps of removed keys
-///     learning -> ended      there are too many keys for the filter (or, from any phase, the store closes)
+///     learning -> outgrown   there are too many keys for the filter
+///     any      -> ended      the store closes
 struct KnownKeys {
     private enum Phase: Equatable {
         case ignorant(misses: Int)
         /// The walk goes on at this key of the database.
         case learning(next: [UInt8])
         case knowing
+        case outgrown
         case ended
     }
 
@@ -21,6 +23,8 @@ struct KnownKeys {
     init(missesMin: Int) { self.missesMin = missesMin }
 
     var bytes: Int { filter?.bytes ?? 0 }
+
+    var isOutgrown: Bool { phase == .outgrown }
 
     /// Whether `begin` is due.
     var wantsFilter: Bool {
@@ -59,7 +63,9 @@ struct KnownKeys {
         for hash in hashes { filter?.add(hash) }
         phase = next.map { .learning(next: $0) } ?? .knowing
         // Without room to grow, one walk would follow the other.
-        if filter?.isHalfFull == true { end() }
+        guard filter?.isHalfFull == true else { return }
+        filter = nil
+        phase = .outgrown
     }
 
     mutating func end() {

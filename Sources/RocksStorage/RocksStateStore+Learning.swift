@@ -9,6 +9,9 @@ extension RocksStateStore {
     /// Going to a generation's table reads a block of every file.
     private static let seekWork = 256
 
+    /// The walk found too many keys: until the next start, every look asks the database.
+    package var hasOutgrownFilter: Bool { known.withLock(\.isOutgrown) }
+
     /// `nil` unless the key is one of the filtered table.
     func filterHash(of key: UnsafeRawBufferPointer, in keys: StateKeys) -> UInt64? {
         guard let table = settings.filteredTable, key.first == table else { return nil }

@@ -148,6 +148,7 @@ import Vocabulary
             try write(Array(keys[100...]), nil, to: store)
             try learn(store)
             #expect(ruledOut(in: store) > 950 && hidden(keys, in: store) == 2_900)
+            #expect(!store.hasOutgrownFilter)
         }
     }
 
@@ -158,7 +159,7 @@ import Vocabulary
             try learn(store)
             miss(in: store)
             #expect(store.known.withLock { $0.bytes == 0 && !$0.wantsFilter })
-            #expect(hidden(keys, in: store) == 0)
+            #expect(store.hasOutgrownFilter && hidden(keys, in: store) == 0)
         }
     }
 }

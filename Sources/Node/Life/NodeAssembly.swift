@@ -268,7 +268,7 @@ final class NodeAssembly: Sendable {
     ) -> [ShardActor] {
         var generator = SystemRandomNumberGenerator()
         let flusher = StoreFlusher(
-            store: storage.store, pool: pool, loop: loops[0], ending: storage.ending)
+            store: storage.store, pool: pool, loop: loops[0], ending: storage.ending, logger: logger)
         return loops.enumerated().map { index, loop in
             ShardActor(
                 ShardParts(

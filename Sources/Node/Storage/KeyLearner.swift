@@ -1,3 +1,4 @@
+import Logging
 import NIOCore
 import NIOPosix
 import RocksStorage
@@ -13,13 +14,18 @@ final class KeyLearner: Sendable {
     private let pool: NIOThreadPool
     private let loop: any EventLoop
     private let ending: StorageEnding
+    private let logger: Logger
     private let isRunning = Atomic(false)
 
-    init(store: RocksStateStore, pool: NIOThreadPool, loop: any EventLoop, ending: StorageEnding) {
+    init(
+        store: RocksStateStore, pool: NIOThreadPool, loop: any EventLoop, ending: StorageEnding,
+        logger: Logger
+    ) {
         self.store = store
         self.pool = pool
         self.loop = loop
         self.ending = ending
+        self.logger = logger
     }
 
     /// Goes on until the store has nothing more to learn. Mostly it has nothing.
@@ -31,8 +37,16 @@ final class KeyLearner: Sendable {
         pool.submit { [self] state in
             guard case .active = state,
                 ending.orEnd({ () throws(StorageFailure) in try store.learnKeys() })
-            else { return isRunning.store(false, ordering: .relaxed) }
+            else { return finish() }
             loop.scheduleTask(in: Self.pause) { self.step() }
         }
+    }
+
+    private func finish() {
+        guard store.hasOutgrownFilter else { return isRunning.store(false, ordering: .relaxed) }
+        // It stays running, so that this is said only once.
+        logger.warning(
+            "this node stores too many messages for its filter of send ids (about 16 million): sends work, but cost more CPU"
+        )
     }
 }

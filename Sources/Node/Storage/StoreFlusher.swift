@@ -1,3 +1,4 @@
+import Logging
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
@@ -45,12 +46,15 @@ final class StoreFlusher: Sendable {
     /// - Parameters:
     ///   - pool: its threads wait for the disk.
     ///   - loop: schedules the flushes.
-    init(store: RocksStateStore, pool: NIOThreadPool, loop: any EventLoop, ending: StorageEnding) {
+    init(
+        store: RocksStateStore, pool: NIOThreadPool, loop: any EventLoop, ending: StorageEnding,
+        logger: Logger
+    ) {
         self.store = store
         self.pool = pool
         self.loop = loop
         self.ending = ending
-        learner = KeyLearner(store: store, pool: pool, loop: loop, ending: ending)
+        learner = KeyLearner(store: store, pool: pool, loop: loop, ending: ending, logger: logger)
     }
 
     /// Calls `completion` on a thread of the pool when everything written before this call is on disk. If the flush
