@@ -6,54 +6,7 @@ import Testing
 @testable import MartletClient
 
 /// Tokens, the outbox, the stored position and suspension, against a scripted server.
-@Suite(.timeLimit(.minutes(10))) struct OfflineTests {
-    private static func welcome(user: String = "ann", nodes: [Endpoint] = []) -> String {
-        #"{"type":"welcome","user_id":"\#(user)","device_id":"d","nodes":\#(nodes.map { "ws://\($0)/v1/ws" })}"#
-    }
-
-    private static func message(_ seq: Int) -> String {
-        #"{"type":"message","conversation_id":"c","message_id":"m\#(seq)","seq":\#(seq),"sender_id":"bob"}"#
-    }
-
-    private static func field(_ name: String, of frame: String) -> String {
-        (try? JSONDecoder().decode(JSONFields.self, from: Data(frame.utf8)).fields[
-            FieldName(stringValue: name)]) ?? ""
-    }
-
-    /// Sends `first` on every connection, confirms every receipt, and stores every message unless it is to `nobody`.
-    private static func server(first: [String] = [welcome()]) async throws -> ScriptedServer {
-        try await ScriptedServer.start { _, frame in
-            let ref = field("ref", of: frame)
-            return switch field("type", of: frame) {
-            case "": .init(texts: first)
-            case "send" where field("recipient_id", of: frame) == "nobody":
-                .init(texts: [#"{"type":"error","ref":"\#(ref)","status":404,"code":"recipient_unknown"}"#])
-            case "send":
-                .init(texts: [
-                    #"{"type":"sent","ref":"\#(ref)","message_id":"m","conversation_id":"c","seq":1}"#
-                ])
-            default: .init(texts: [#"{"type":"ok","ref":"\#(ref)"}"#])
-            }
-        }
-    }
-
-    private func connect(
-        _ server: ScriptedServer, store: (any ClientStore)? = nil,
-        as authentication: Authentication = .token("t")
-    ) async throws -> MartletClient {
-        var options = MartletClient.Options(
-            endpoints: [server.endpoint], authentication: authentication, store: store)
-        (options.backoffFirst, options.receiptDelay) = (.milliseconds(1), .hours(1))
-        (options.offlineStartDelay, options.connectTimeout) = (nil, nil)
-        return try await MartletClient.connect(options)
-    }
-
-    private func sentIDs(_ server: ScriptedServer) -> [String] {
-        server.frames.filter { Self.field("type", of: $0) == "send" }.map {
-            Self.field("client_message_id", of: $0)
-        }
-    }
-
+@Suite(.timeLimit(.minutes(10))) struct OfflineTests: ScriptedSuite {
     @Test func aTokenIsRenewedBeforeItExpires() async throws {
         let (connections, sink) = AsyncStream.makeStream(of: Int.self)
         let server = try await ScriptedServer.start { connection, frame in
@@ -224,10 +177,7 @@ import Testing
         try await FileStore(directory: directory).setData(Data("{".utf8), forKey: "session")
         let store = try FileStore(directory: directory)
         #expect(try await store.keys() == ["session"])
-        let error = await #expect(throws: ClientError.self) {
-            try await store.value(for: .session) as StoredSession?
-        }
-        #expect(error?.code == .storage)
+        #expect(try await store.data(forKey: "session") == Data("{".utf8))
         await #expect(throws: ClientError.self) { try await store.setData(Data(), forKey: "../x") }
         try await store.setData(nil, forKey: "session")
         #expect(try await store.data(forKey: "session") == nil)

@@ -1,3 +1,5 @@
+import Foundation
+
 /// A message of `GET /v1/conversations/{id}/messages?proof=1`, as far as the hash chain covers it.
 public struct ProvenMessage: Decodable, Hashable, Sendable {
     /// The message's ID.
@@ -67,13 +69,15 @@ public struct ProvenMessage: Decodable, Hashable, Sendable {
 }
 
 /// Where a chain does not hold together.
-public struct ChainBreak: Error, Hashable, Sendable, CustomStringConvertible {
+public struct ChainBreak: LocalizedError, Hashable, Sendable, CustomStringConvertible {
     /// The first message that does not fit.
     public var seq: UInt64
     /// What does not match.
     public var reason: String
     /// The position and the reason.
     public var description: String { "the chain breaks at seq \(seq): \(reason)" }
+    /// The value of `localizedDescription`.
+    public var errorDescription: String? { description }
 
     /// Creates an error from its parts.
     public init(seq: UInt64, reason: String) {

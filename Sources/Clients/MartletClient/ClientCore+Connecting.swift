@@ -48,10 +48,14 @@ extension ClientCore {
     }
 
     func welcomed(_ welcome: Welcome, on connection: RawConnection) {
-        if let known = context.status.identity, options.store != nil, known.userID != welcome.userID {
+        // Otherwise one user's queued messages would be sent in another's name.
+        if let known = context.status.identity, known.userID != welcome.userID,
+            options.store != nil || options.authentication != nil
+        {
+            let owner = options.store == nil ? "client" : "store"
             let reason =
-                "the store belongs to the user '\(known.userID)', but the token names '\(welcome.userID)'"
-            return finish(ClientError(.invalid, reason + "; use one store per user"))
+                "the \(owner) belongs to the user '\(known.userID)', but the token names '\(welcome.userID)'"
+            return finish(ClientError(.invalid, "\(reason); use one \(owner) per user"))
         }
         endDeparture()
         superseded.take()?.close()
@@ -101,6 +105,16 @@ extension ClientCore {
         }
         connection.send(FrameText.ping)
         connection.flush()
+    }
+
+    /// Closes the connection unless it responds soon. A change of network leaves a socket that looks open.
+    func probe(_ connection: RawConnection) {
+        let asked = NIODeadline.now()
+        sendVolatile(FrameText.ping)
+        _ = loop.scheduleTask(in: options.probeTimeout) {
+            guard case .live(let current) = self.phase, current === connection else { return }
+            if self.areEventsWanted, self.lastHeard < asked { connection.close() }
+        }
     }
 
     /// The connection or the attempt failed. The next attempt follows after `delay` milliseconds, or the backoff.

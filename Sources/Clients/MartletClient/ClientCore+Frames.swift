@@ -37,6 +37,9 @@ extension ClientCore: RawConnectionDelegate {
         if connection === departing?.connection { endDeparture() }
         guard isCurrent(connection), let node = dialled else { return }
         switch end {
+        // The session stays in the store, because a suspension can end.
+        case .refused(403, let body) where ErrorBody.code(of: body) == "suspended": finish(.suspended)
+        case .closed(4003) where connection.closeReason == "suspended": finish(.suspended)
         case .refused(let status, let body):
             let reason = ErrorBody.reason(status: status, body: body)
             if status == 401 || status == 403 {
@@ -115,7 +118,6 @@ extension ClientCore: RawConnectionDelegate {
         let wait = UInt64(max(refusal.retryAfterMilliseconds ?? 100, 1)) * 1_000_000
         let retryAt = NIODeadline.now().uptimeNanoseconds + wait + UInt64.random(in: 0...(wait / 4))
         guard sends.received(refusal, for: number, retryAt: retryAt) == .settled else { return }
-        settle(
-            number, .failure(ClientError(.refused, "\(refusal.code): \(refusal.message)", refusal: refusal)))
+        settle(number, .failure(ClientError(.refused, refusal)))
     }
 }

@@ -15,6 +15,7 @@ extension ClientCore {
 
     /// Also cuts a wait between two attempts short.
     func resume() {
+        if case .live(let connection) = phase { return probe(connection) }
         guard case .waiting = phase else { return }
         if isSuspended, let dialled { backoff.prefer([dialled]) }
         isSuspended = false

@@ -31,7 +31,7 @@ extension ClientCore {
         ended(reason, delay: nil)
     }
 
-    /// For a session, the response to its refresh tells a revocation from a suspension, which must keep the session.
+    /// For a session, the failed refresh confirms the revocation and removes the session from the store.
     func revoked() {
         let reason = "this device was revoked"
         if context.credentials?.isExternal == false { return tokenRejected(reason) }

@@ -1,12 +1,17 @@
+import Foundation
+
 /// Why a call on ``MartletClient`` did not succeed.
 public struct ClientError: Error, Hashable, Sendable, CustomStringConvertible {
     /// What kind of failure it is; open to more kinds later.
-    public struct Code: Hashable, Sendable {
-        private enum Base: Hashable, Sendable {
+    public struct Code: Hashable, Sendable, CustomStringConvertible {
+        private enum Base: String, Hashable, Sendable {
             case refused, outcomeUnknown, closed, unauthenticated, invalid, unavailable, storage
         }
         private let base: Base
         private init(_ base: Base) { self.base = base }
+
+        /// The code's name, such as `outcomeUnknown`.
+        public var description: String { base.rawValue }
 
         /// The cluster refused; nothing was written. `refusal` says why.
         public static let refused = Code(.refused)
@@ -29,7 +34,7 @@ public struct ClientError: Error, Hashable, Sendable, CustomStringConvertible {
     public var code: Code
     /// What happened, in English.
     public var message: String
-    /// The server's own words, for ``Code/refused``.
+    /// The server's own words, for ``Code/refused``, and for a suspension, whose code is `suspended`.
     public var refusal: Refusal?
 
     /// Creates an error from its parts.
@@ -51,8 +56,33 @@ public struct ClientError: Error, Hashable, Sendable, CustomStringConvertible {
     var isRejection: Bool { (code == .refused || code == .invalid) && !isTransient }
 }
 
+extension ClientError: LocalizedError, CustomDebugStringConvertible {
+    /// The value of `localizedDescription`: the server's explanation without its code, or else ``message``.
+    public var errorDescription: String? {
+        guard let refusal, !refusal.message.isEmpty, message == refusal.description else { return message }
+        return refusal.message
+    }
+
+    /// The code and the message.
+    public var debugDescription: String { "ClientError.\(code): \(message)" }
+}
+
+extension ClientError {
+    static let suspended = ClientError(
+        .unauthenticated,
+        Refusal(status: 403, code: "suspended", message: "this account is suspended; contact the operator"))
+
+    static let encryptionRequired = ClientError(
+        .refused,
+        Refusal(
+            status: 409, code: "encryption_required",
+            message: "this conversation is end-to-end encrypted and accepts no plaintext"))
+
+    init(_ code: Code, _ refusal: Refusal) { self.init(code, refusal.description, refusal: refusal) }
+}
+
 /// An error response or `error` frame of the server.
-public struct Refusal: Codable, Hashable, Sendable {
+public struct Refusal: Codable, Hashable, Sendable, CustomStringConvertible {
     /// As in HTTP: 4xx or 5xx.
     public var status: Int
     /// The stable name: `not_member`, `rate_limited`, `duplicate_mismatch`, ...
@@ -63,6 +93,9 @@ public struct Refusal: Codable, Hashable, Sendable {
     public var retryAfterMilliseconds: Int?
     /// The field of the request that is at fault.
     public var field: String?
+
+    /// The code and the explanation.
+    public var description: String { message.isEmpty ? code : "\(code): \(message)" }
 
     /// The code of an error response that is not Martlet's, such as a proxy's.
     static let foreignCode = "http_error"

@@ -10,7 +10,7 @@ public enum ConnectionState: Hashable, Sendable {
     case suspended
     /// Another program connected as this device.
     case replaced
-    /// The device was signed out or revoked, or its token cannot be renewed.
+    /// The device was signed out or revoked, its token cannot be renewed, or the account is suspended.
     case signedOut(ClientError)
     /// The client was closed, or the server rejected the connection's arguments.
     case closed(ClientError)

@@ -24,7 +24,7 @@ extension MartletClient {
         case let method?:
             return try await connect(options, signingInWith: method, transport: transport, store: store)
         }
-        status.identity = try await store.value(for: .identity)
+        status.identity = try await store.identity()
         if options.device.isEmpty, options.authentication != nil {
             options.device = status.identity?.deviceID ?? "swift-" + randomID()
         }
@@ -96,6 +96,17 @@ extension MartletClient {
         } catch {
             core.run { $0.close() }
             throw error
+        }
+    }
+}
+
+extension ClientStore {
+    /// The position names its device too, so a damaged identity does not turn this device into a new one.
+    fileprivate func identity() async throws -> Identity? {
+        switch try await read(.identity, as: Identity.self) {
+        case .found(let identity): identity
+        case .missing: nil
+        case .damaged: try await (value(for: .position) as InboxPosition?)?.owner
         }
     }
 }

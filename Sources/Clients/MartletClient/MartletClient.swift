@@ -118,7 +118,10 @@ public final class MartletClient: Sendable {
         await waitForDeparture()
     }
 
-    /// Connects again after ``suspend()``. Call it also when the network returns, to skip the wait between attempts.
+    /// Connects again after ``suspend()``.
+    ///
+    /// Call it also when the network changes: it skips the wait between attempts, and replaces a connection that does not
+    /// respond within five seconds.
     public func resume() async {
         await core.ask { $0.resume() }
     }

@@ -44,6 +44,8 @@ extension MartletClient {
         public var acknowledgesDelivery = true
         /// How long one node may take from the first packet to its `welcome` before the next one is tried.
         package var attemptTimeout: TimeAmount = .seconds(15)
+        /// How long `resume` waits for an open connection to respond.
+        var probeTimeout: TimeAmount = .seconds(5)
 
         /// Options for a client that signs in or renews its tokens. The ``connectTimeout`` is 20 seconds.
         public init(endpoints: [Endpoint], authentication: Authentication, store: (any ClientStore)? = nil) {

@@ -74,6 +74,8 @@ package final class RawConnection: ChannelInboundHandler {
     /// Held until the end was reported.
     private var delegate: (any RawConnectionDelegate)?
     package private(set) var isOpen = false
+    /// The text of the server's close frame.
+    private(set) var closeReason = ""
 
     private let target: Target
     private var context: ChannelHandlerContext?
@@ -221,6 +223,7 @@ extension RawConnection {
         case .connectionClose:
             var data = frame.data
             closeCode = data.readInteger()
+            closeReason = String(buffer: data)
             write(WebSocketFrame(fin: true, opcode: .connectionClose, maskKey: nextMask(), data: frame.data))
             flush()
             context.close(promise: nil)

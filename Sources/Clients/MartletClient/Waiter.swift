@@ -28,3 +28,12 @@ final class Waiter<Value: Sendable>: Sendable {
         return nil
     }
 }
+
+extension Task {
+    /// Like `value`, but returns `nil` after the timeout, and throws if the caller is cancelled. The task goes on.
+    func value(within timeout: Duration?) async throws -> Success? {
+        let waiter = Waiter<Success>()
+        Task<Void, Never> { waiter.resume(with: await result.mapError { $0 }) }
+        return try await waiter.value(within: timeout)
+    }
+}

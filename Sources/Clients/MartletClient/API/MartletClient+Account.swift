@@ -3,6 +3,9 @@ import NIOCore
 import NIOHTTP1
 
 extension MartletClient {
+    /// Returns the user's own profile.
+    public func me() async throws -> Profile { try await api.call(.GET, "/v1/users/me").decoded() }
+
     /// Changes the given fields of the user's profile. `avatar` is the media ID of an unused upload.
     @discardableResult
     public func updateProfile(
@@ -72,7 +75,7 @@ extension MartletClient {
 
     /// Signs in the device that shows this code; see ``Authentication/link(show:)``.
     public func approveLink(code: String) async throws {
-        try await api.call(.POST, "/v1/links/\(code)/approve")
+        try await api.call(.POST, "/v1/links/\(code.bareCode)/approve")
     }
 
     /// Registers this device for push notifications, replacing any earlier registration.
@@ -99,10 +102,19 @@ extension MartletClient {
         }
     }
 
-    /// Signs this device out, ends the client and empties the store, even if no node responds.
+    /// Signs this device out, ends its push notifications and the client, and empties the store.
+    ///
+    /// If no node responds, it does the local part only.
     public func signOut() async throws {
         await waitForReceipts()
-        if credentials?.isExternal == false { _ = try? await api.call(.DELETE, "/v1/sessions/current") }
+        if credentials?.isExternal == false {
+            _ = try? await api.call(.DELETE, "/v1/sessions/current")
+        } else {
+            // The device stays registered, and would go on showing this user's messages.
+            let removal = Task { try await unregisterPush() }
+            _ = try? await removal.value(within: .seconds(5))
+            removal.cancel()
+        }
         try await forget(ClientError(.unauthenticated, "this device was signed out"))
     }
 

@@ -23,10 +23,7 @@ extension MartletClient {
 
     /// The ID of the conversation with a user or group, whether or not it exists yet.
     public func conversationID(with recipient: Recipient) -> String {
-        switch recipient {
-        case .group(let id): id
-        case .user(let other): Conversation.directID(between: userID, and: other)
-        }
+        recipient.conversationID(for: userID)
     }
 
     /// The messages of a conversation in their current form. Changes to a group have the type `system`.
@@ -40,14 +37,15 @@ extension MartletClient {
         of conversationID: String, order: HistoryOrder = .newestFirst, around seq: UInt64? = nil,
         pageSize: Int = 50
     ) -> Paged<Message> {
-        api.paged("messages") { cursor in
-            APIRequest(
-                .GET, "/v1/conversations/\(conversationID)/messages",
-                query: [
-                    "order": order.rawValue, "limit": pageSize, "cursor": cursor,
-                    "around": cursor == nil ? seq : nil,
-                ])
-        }
+        messages(of: conversationID, order: order, around: seq.map { String($0) }, pageSize: pageSize)
+    }
+
+    /// The messages of a conversation, with the first page centered on one, such as the ``Message/replyTo`` of another.
+    public func history(
+        of conversationID: String, order: HistoryOrder = .newestFirst, aroundMessage messageID: String,
+        pageSize: Int = 50
+    ) -> Paged<Message> {
+        messages(of: conversationID, order: order, around: messageID, pageSize: pageSize)
     }
 
     /// The messages of a row of the conversation list.
@@ -110,6 +108,28 @@ extension MartletClient {
     /// Removes a conversation and its messages, or those up to `seq`, from this user's devices only.
     public func clearConversation(_ conversationID: String, upTo seq: UInt64? = nil) async throws {
         try await api.call(.DELETE, "/v1/conversations/\(conversationID)", query: ["up_to_seq": seq])
+    }
+
+    private func messages(of conversationID: String, order: HistoryOrder, around: String?, pageSize: Int)
+        -> Paged<Message>
+    {
+        api.paged("messages") { cursor in
+            APIRequest(
+                .GET, "/v1/conversations/\(conversationID)/messages",
+                query: [
+                    "order": order.rawValue, "limit": pageSize, "cursor": cursor,
+                    "around": cursor == nil ? around : nil,
+                ])
+        }
+    }
+}
+
+extension Recipient {
+    func conversationID(for userID: String) -> String {
+        switch self {
+        case .group(let id): id
+        case .user(let other): Conversation.directID(between: userID, and: other)
+        }
     }
 }
 

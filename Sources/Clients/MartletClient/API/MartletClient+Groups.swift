@@ -82,6 +82,7 @@ extension MartletClient {
 
     /// Revokes one invite.
     public func revokeInvite(code: String, to groupID: String) async throws {
+        let code = code.bareCode
         guard !code.isEmpty else { throw ClientError(.invalid, "the invite code is empty") }
         try await api.call(.DELETE, "/v1/groups/\(groupID)/invites", query: ["code": code])
     }
@@ -89,7 +90,7 @@ extension MartletClient {
     /// Joins a group with an invite, or asks to join if the group approves new members.
     @discardableResult
     public func joinGroup(code: String) async throws -> JoinResult {
-        try await api.call(.POST, "/v1/invites/\(code)/join").decoded()
+        try await api.call(.POST, "/v1/invites/\(code.bareCode)/join").decoded()
     }
 
     /// The users who are waiting to join. Only admins can list them.

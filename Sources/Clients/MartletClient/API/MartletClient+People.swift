@@ -1,9 +1,25 @@
+import Foundation
 import NIOHTTP1
 
 extension MartletClient {
     /// Returns a user's profile, or `nil` if there is no such user. Profiles are cached for up to five minutes.
     public func profile(of userID: String) async throws -> Profile? {
         try await profiles(of: [userID])[userID]
+    }
+
+    /// Returns the user with this username, or `nil` if there is none. Case, accents and width do not count.
+    ///
+    /// It needs the user directory, `accounts.directory`.
+    public func profile(username: String) async throws -> Profile? {
+        func folded(_ text: String) -> String {
+            text.folding(options: [.caseInsensitive, .diacriticInsensitive, .widthInsensitive], locale: nil)
+        }
+        let found = try await searchUsers(username, limit: 100)
+        if let owner = found.items.first(where: { $0.username.map(folded) == folded(username) }) {
+            return owner
+        }
+        if found.isPartial { throw ClientError(.unavailable, "a part of the user directory did not respond") }
+        return nil
     }
 
     /// Returns the profiles of any number of users, by ID. Unknown users are left out.

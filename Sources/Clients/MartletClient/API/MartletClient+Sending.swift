@@ -68,6 +68,9 @@ extension MartletClient {
     @discardableResult
     public func forward(_ message: Message, to recipient: Recipient) async throws -> Sent {
         guard !message.isDeleted else { throw ClientError(.invalid, "a deleted message cannot be forwarded") }
+        guard !message.isEncrypted else {
+            throw ClientError(.invalid, "an encrypted message cannot be forwarded; encrypt its content again")
+        }
         var draft = Draft(content: message.content, messageType: message.messageType, isForwarded: true)
         for file in message.files { draft.files.append(try await copyFile(file).mediaID) }
         return try await send(draft, to: recipient)
@@ -81,6 +84,11 @@ extension MartletClient {
 
     /// The waiting and the failed messages of the outbox, oldest first.
     public func outgoing() async -> [OutgoingMessage] { await outbox.messages }
+
+    /// One error for each queued message that was found damaged in the store at this launch, and is therefore not sent.
+    ///
+    /// The error names the file or key in which the message is kept.
+    public func damagedOutgoing() async -> [ClientError] { await outbox.damage }
 
     /// Queues a failed message again.
     @discardableResult

@@ -10,6 +10,11 @@ extension MartletClient {
         mark(.read, conversationID: message.conversationID, upTo: message.seq)
     }
 
+    /// Marks all messages of a row of the conversation list as read.
+    public func markConversationRead(_ conversation: Conversation) {
+        mark(.read, conversationID: conversation.conversationID, upTo: conversation.lastSeq)
+    }
+
     /// A cumulative receipt by place; gathered for a moment, repeated after a reconnect until confirmed.
     public func mark(_ status: Receipt.Status, conversationID: String, upTo seq: UInt64) {
         core.run { $0.mark(status, conversationID: conversationID, upTo: seq) }

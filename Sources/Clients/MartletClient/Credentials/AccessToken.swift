@@ -25,8 +25,8 @@ struct AccessToken: Sendable {
     init(_ stored: StoredSession) {
         text = stored.session.token
         deviceID = stored.session.deviceID
-        expiresAt = stored.session.expiresAt
-        obtainedAt = stored.obtainedAt
+        expiresAt = min(max(stored.session.expiresAt, 0), 10_000_000_000_000)
+        obtainedAt = min(max(stored.obtainedAt, 0), WallClock.milliseconds())
     }
 
     /// The local time at which 80 % of the lifetime has passed; `nil` if the lifetime is unknown.

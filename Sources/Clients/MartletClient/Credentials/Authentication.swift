@@ -7,7 +7,7 @@ public struct Authentication: Sendable {
         case provider(@Sendable () async throws -> String)
         case storedSession
         case session(AccountSession)
-        case signUp(name: String, userID: String?, password: String?, invite: String?)
+        case signUp(name: String, userID: String?, username: String?, password: String?, invite: String?)
         case password(login: String, password: String)
         case link(@Sendable (LinkCode) -> Void)
         case reset(code: String)
@@ -21,12 +21,16 @@ public struct Authentication: Sendable {
     /// - Parameters:
     ///   - name: The name that others see.
     ///   - userID: The ID to take; by default one is derived from the name.
+    ///   - username: The name to sign in with, and by which others find the user.
     ///   - password: Lets the user sign in on other devices.
     ///   - invite: The code that a cluster without open sign-up requires.
     public static func signUp(
-        name: String, userID: String? = nil, password: String? = nil, invite: String? = nil
+        name: String, userID: String? = nil, username: String? = nil, password: String? = nil,
+        invite: String? = nil
     ) -> Self {
-        Self(method: .signUp(name: name, userID: userID, password: password, invite: invite))
+        Self(
+            method: .signUp(
+                name: name, userID: userID, username: username, password: password, invite: invite?.bareCode))
     }
 
     /// Signs in with a username or user ID, or resumes that user's session in the store.
@@ -49,7 +53,7 @@ public struct Authentication: Sendable {
 
     /// Signs in with an operator's reset link, or its code.
     public static func resetLink(_ link: String) -> Self {
-        Self(method: .reset(code: link.split(separator: "#reset=").last.map(String.init) ?? link))
+        Self(method: .reset(code: String(link.split(separator: "#reset=").last ?? "").bareCode))
     }
 
     /// Signs in with the identity provider's response; see ``SingleSignOn``.
@@ -66,5 +70,14 @@ public struct Authentication: Sendable {
     /// ``ClientError/Code/unauthenticated`` to end the client instead.
     public static func tokenProvider(_ provider: @escaping @Sendable () async throws -> String) -> Self {
         Self(method: .provider(provider))
+    }
+}
+
+extension String {
+    /// A pasted code without white space around it, and without the encryption key that the web chat may append. The
+    /// server must never see that key.
+    var bareCode: String {
+        let code = self[..<(firstRange(of: "#key=")?.lowerBound ?? endIndex)].drop(while: \.isWhitespace)
+        return String(code.dropLast(code.reversed().prefix(while: \.isWhitespace).count))
     }
 }

@@ -40,11 +40,19 @@ actor Credentials {
         let task = renewal ?? Task { try await renew() }
         renewal = task
         do {
+            // A slow renewal does not hold up a call while the old token is valid.
+            if let token = try await task.value(within: unexpired == nil ? nil : .seconds(2)) ?? unexpired {
+                return token
+            }
             return try await task.value
         } catch let error as ClientError where error.isTransient {
-            guard let current, !current.hasExpired(clockOffset: status.clockOffset) else { throw error }
-            return current
+            guard let unexpired else { throw error }
+            return unexpired
         }
+    }
+
+    private var unexpired: AccessToken? {
+        current?.hasExpired(clockOffset: status.clockOffset) == false ? current : nil
     }
 
     /// Removes the session from the store, once no renewal can put it back.
@@ -81,7 +89,8 @@ actor Credentials {
                 throw ClientError(.unavailable, error.message, refusal: error.refusal)
             }
             // A suspension can end, and the session may be the only way into the account.
-            if refusal.code != "suspended" { try await store.remove(.session) }
+            if refusal.code == "suspended" { throw ClientError.suspended }
+            try await store.remove(.session)
             throw ClientError(
                 .unauthenticated, "this device was signed out: \(refusal.message)", refusal: refusal)
         }
@@ -94,15 +103,10 @@ actor Credentials {
     /// Gives up after the timeout, even if the provider ignores its cancellation.
     private static func ask(_ provider: @escaping @Sendable () async throws -> String) async throws -> String
     {
-        let waiter = Waiter<String>()
-        let call = Task {
-            do { waiter.resume(with: .success(try await provider())) } catch {
-                waiter.resume(with: .failure(error))
-            }
-        }
+        let call = Task { try await provider() }
         defer { call.cancel() }
         do {
-            if let token = try await waiter.value(within: providerTimeout) { return try validated(token) }
+            if let token = try await call.value(within: providerTimeout) { return try validated(token) }
         } catch let error as ClientError where error.code == .unauthenticated {
             throw error
         } catch {

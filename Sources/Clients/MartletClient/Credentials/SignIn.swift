@@ -7,8 +7,13 @@ struct StoredSession: Codable, Sendable {
     var session: AccountSession
     /// The local time at which the token was issued, in milliseconds since 1970.
     var obtainedAt = WallClock.milliseconds()
-    /// The username or ID that signed in with a password.
+    /// The username or ID that was used to sign up, or to sign in with a password.
     var login: String?
+
+    /// Sign-in ignores case.
+    func belongs(to name: String?) -> Bool {
+        name != nil && [session.userID.lowercased(), login?.lowercased()].contains(name?.lowercased())
+    }
 }
 
 /// Obtains the session of a built-in account.
@@ -28,10 +33,12 @@ struct SignIn {
         guard let stored: StoredSession = try await store.value(for: .session) else { return nil }
         switch method {
         case .storedSession, .link: return stored
-        case .signUp(_, let userID, _, _):
-            return userID == nil || userID == stored.session.userID ? stored : nil
+        case .signUp(_, let userID, let username, _, _):
+            // The username can have been set later, so only another one rules the session out.
+            let isOtherLogin = username != nil && stored.login != nil && !stored.belongs(to: username)
+            return !isOtherLogin && (userID == nil || userID == stored.session.userID) ? stored : nil
         case .password(let login, _):
-            return [stored.session.userID, stored.login].contains(login) ? stored : nil
+            return stored.belongs(to: login) ? stored : nil
         // The stored tokens are newer, and using the outdated ones would sign the device out.
         case .session(let given):
             return (given.userID, given.deviceID) == (stored.session.userID, stored.session.deviceID)
@@ -42,27 +49,55 @@ struct SignIn {
 
     /// Signs in and stores the session.
     func newSession(_ method: Authentication.Method) async throws -> StoredSession {
-        var stored = StoredSession(session: try await session(method))
-        if case .password(let login, _) = method { stored.login = login }
+        var stored: StoredSession
+        if case .damaged = try await store.read(.session, as: StoredSession.self) {
+            stored = StoredSession(session: try await replacementForDamagedSession(method))
+        } else {
+            stored = StoredSession(session: try await session(method))
+        }
+        switch method {
+        case .password(let login, _), .signUp(_, _, let login?, _, _): stored.login = login
+        default: break
+        }
         try await store.save(stored, for: .session)
         try await store.remove(.signUp)
         return stored
     }
 
+    /// Never signs up, because a second account would silently take the place of the user's own.
+    private func replacementForDamagedSession(_ method: Authentication.Method) async throws -> AccountSession
+    {
+        let damage = "the session in \(store.location(of: .session)) is damaged"
+        switch method {
+        case .storedSession: throw ClientError(.unauthenticated, "\(damage); sign in again")
+        case .signUp(_, let userID, let username, let password, _):
+            let position: InboxPosition? = try await store.value(for: .position)
+            if let password, let login = userID ?? username ?? position?.owner?.userID {
+                do {
+                    return try await session(.password(login: login, password: password))
+                } catch let error as ClientError where error.refusal?.code == "wrong_credentials" {}
+            }
+            throw ClientError(
+                .storage, "\(damage); restore it, sign in, or remove it to create a new account")
+        default: return try await session(method)
+        }
+    }
+
     private func session(_ method: Authentication.Method) async throws -> AccountSession {
         switch method {
         case .session(let session): return session
-        case .signUp(let name, let userID, let password, let invite):
+        case .signUp(let name, let userID, let username, let password, let invite):
+            let arguments = [name, userID] + (username.map { [$0] } ?? [])
             let previous: PendingSignUp? = try await store.value(for: .signUp)
             let pending =
-                previous.flatMap { $0.arguments == [name, userID] ? $0 : nil }
-                ?? PendingSignUp(arguments: [name, userID], requestID: randomID())
+                previous.flatMap { $0.arguments == arguments ? $0 : nil }
+                ?? PendingSignUp(arguments: arguments, requestID: randomID())
             try await store.save(pending, for: .signUp)
             return try await post(
                 "/v1/accounts",
                 [
                     "request_id": pending.requestID, "name": name, "user_id": userID, "password": password,
-                    "invite": invite, "device_name": deviceName,
+                    "username": username, "invite": invite, "device_name": deviceName,
                 ])
         case .password(let login, let password):
             return try await post(

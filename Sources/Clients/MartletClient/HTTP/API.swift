@@ -31,7 +31,9 @@ struct API: Sendable {
                 Page(
                     items: try fields[name], nextCursor: try fields["next_cursor", default: nil],
                     previousCursor: try fields["prev_cursor", default: nil],
-                    isPartial: try fields["partial", default: false])
+                    isPartial: try fields["partial", default: false],
+                    newestSeq: try fields["newest_seq", default: nil],
+                    goneUpToSeq: try fields["gone_up_to_seq", default: nil])
             }
         }
     }

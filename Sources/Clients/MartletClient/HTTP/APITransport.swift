@@ -25,14 +25,18 @@ final class APITransport: Sendable {
         var deadline: NIODeadline?
         var rejected: String?
         var mayHaveSucceeded = false
+        let start = NIODeadline.now()
         while true {
-            let token = try await source?(rejected)
+            var token: String?
             var failure: ClientError
             do {
+                token = try await source?(rejected)
                 return try await attempt(request, at: nodes.current, token: token)
             } catch let error as ClientError {
                 failure = error
             }
+            // Getting a token may have included retries of its own, so that time counts.
+            if source != nil, token == nil { deadline = deadline ?? start + retryFor }
             if failure.code == .unauthenticated, token != nil, rejected == nil {
                 rejected = token
                 continue
@@ -87,6 +91,6 @@ final class APITransport: Sendable {
             throw ClientError(
                 code, reason, refusal: Refusal(status: status, code: Refusal.foreignCode, message: reason))
         }
-        throw ClientError(code, "\(refusal.code): \(refusal.message)", refusal: refusal)
+        throw ClientError(code, refusal)
     }
 }

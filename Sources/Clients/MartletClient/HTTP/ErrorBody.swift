@@ -8,6 +8,10 @@ package enum ErrorBody {
         return "\(message) (\(code))"
     }
 
+    static func code(of body: String) -> String? {
+        member("error", of: body).flatMap { member("code", of: $0) }
+    }
+
     /// A string's value, or the JSON text of a nested object.
     private static func member(_ name: String, of json: String) -> String? {
         Array(json.utf8).withUnsafeBytes { bytes in

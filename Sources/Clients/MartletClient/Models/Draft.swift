@@ -39,16 +39,6 @@ public struct Draft: Codable, Hashable, Sendable {
         self.clientMessageID = clientMessageID
     }
 
-    /// A message with one file, in the form that the web chat shows.
-    public static func file(_ file: FileUpload, caption: String? = nil, clientMessageID: String? = nil) throws
-        -> Draft
-    {
-        let content: JSONObject = ["name": file.name, "size": file.size, "text": caption]
-        return Draft(
-            content: try content.text(), messageType: "file", uploads: [file],
-            clientMessageID: clientMessageID)
-    }
-
     /// Decodes the JSON of the API.
     public init(from decoder: any Decoder) throws {
         let fields = try decoder.container(keyedBy: CodingKeys.self)

@@ -14,6 +14,8 @@ public struct FileUpload: Codable, Hashable, Sendable {
     /// The size in bytes.
     public let size: Int64
     private let source: Source
+    /// The home directory when the upload was created. iOS moves it when the app is updated.
+    private var home: String?
 
     /// A file in memory. The outbox stores a copy, so prefer a file on disk for large content.
     public init(data: Data, name: String, contentType: String = "application/octet-stream") {
@@ -33,6 +35,7 @@ public struct FileUpload: Codable, Hashable, Sendable {
         self.contentType = contentType
         size = state.size
         source = .file(file, modified: state.modified)
+        home = Self.currentHome
     }
 
     /// Changes with the content, so that an upload is never resumed with another file.
@@ -46,7 +49,8 @@ public struct FileUpload: Codable, Hashable, Sendable {
     func read(_ count: Int, at offset: Int64) throws -> Data {
         switch source {
         case .data(let data): return data.dropFirst(Int(offset)).prefix(count)
-        case .file(let url, let modified):
+        case .file(let original, let modified):
+            let url = relocated(original)
             guard try Self.state(of: url) == (size, modified) else {
                 throw ClientError(.invalid, "\(url.path) changed before it was uploaded")
             }
@@ -59,6 +63,18 @@ public struct FileUpload: Codable, Hashable, Sendable {
                 throw Self.unreadable(url)
             }
         }
+    }
+
+    private static var currentHome: String {
+        URL(fileURLWithPath: NSHomeDirectory()).resolvingSymlinksInPath().path
+    }
+
+    private func relocated(_ url: URL) -> URL {
+        guard let home, url.path.hasPrefix(home + "/"), !FileManager.default.fileExists(atPath: url.path)
+        else {
+            return url
+        }
+        return URL(fileURLWithPath: Self.currentHome + url.path.dropFirst(home.count))
     }
 
     private static func state(of url: URL) throws -> (size: Int64, modified: Int64) {

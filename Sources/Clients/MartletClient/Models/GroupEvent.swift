@@ -1,6 +1,6 @@
 /// A change to a group. Apply every field that is present.
 public struct GroupEvent: Codable, Hashable, Sendable {
-    /// The group that changed.
+    /// The group or direct conversation that changed.
     public var groupID: String
     /// What happened: `created`, `added`, `removed`, `joined`, `left`, `renamed`, and so on.
     public var event: String
@@ -32,6 +32,8 @@ public struct GroupEvent: Codable, Hashable, Sendable {
     public var disappearingMilliseconds: Int64?
     /// When it happened, in milliseconds since 1970.
     public var timestamp: Int64?
+    /// Whether the cluster's operator made the change, and not ``actorID``.
+    public var isByOperator: Bool
 
     /// Creates a value from its parts.
     public init(
@@ -39,7 +41,7 @@ public struct GroupEvent: Codable, Hashable, Sendable {
         userIDs: [String] = [], userCount: Int? = nil, promotedID: String? = nil, role: GroupRole? = nil,
         name: String? = nil, description: String? = nil, avatar: String? = nil,
         settings: GroupSettings? = nil, changedSettings: [String] = [],
-        disappearingMilliseconds: Int64? = nil, timestamp: Int64? = nil
+        disappearingMilliseconds: Int64? = nil, timestamp: Int64? = nil, isByOperator: Bool = false
     ) {
         self.groupID = groupID
         self.event = event
@@ -57,6 +59,7 @@ public struct GroupEvent: Codable, Hashable, Sendable {
         self.changedSettings = changedSettings
         self.disappearingMilliseconds = disappearingMilliseconds
         self.timestamp = timestamp
+        self.isByOperator = isByOperator
     }
 
     /// Decodes the JSON of the API.
@@ -78,6 +81,7 @@ public struct GroupEvent: Codable, Hashable, Sendable {
         changedSettings = try fields[.changedSettings, default: []]
         disappearingMilliseconds = try fields[.disappearingMilliseconds, default: nil]
         timestamp = try fields[.timestamp, default: nil]
+        isByOperator = try fields[.isByOperator, default: false]
     }
 
     private enum CodingKeys: String, CodingKey {
@@ -90,5 +94,6 @@ public struct GroupEvent: Codable, Hashable, Sendable {
         case promotedID = "promoted"
         case changedSettings = "changed"
         case disappearingMilliseconds = "disappearing_ms"
+        case isByOperator = "by_operator"
     }
 }

@@ -34,7 +34,7 @@ public struct Message: Hashable, Identifiable, Sendable {
     /// `text`, `image`, `video`, `audio`, `file`, `location`, `contact`, `custom`, `encrypted`, or in history
     /// `system`.
     public var messageType: String
-    /// The text, or for other types their JSON. Empty if the message was deleted.
+    /// The text, or for other types their JSON. Empty if the message was deleted. ``body`` is its typed form.
     public var content: String
     /// The media IDs of its files.
     public var files: [String]
@@ -96,4 +96,7 @@ public struct Message: Hashable, Identifiable, Sendable {
 
     /// The content of a text message; empty for other types.
     public var text: String { messageType == "text" ? content : "" }
+
+    /// Whether it is end-to-end encrypted. Only an app with an MLS library can read it, and ``text`` is empty.
+    public var isEncrypted: Bool { messageType == "encrypted" }
 }

@@ -1,4 +1,4 @@
-/// An edit, deletion, reaction or pin. If one arrives twice, the later one is current.
+/// An edit, deletion, reaction or pin.
 public struct MessageChange: Hashable, Sendable {
     /// The ways in which a message can change.
     public enum Kind: Hashable, Sendable {
@@ -39,6 +39,28 @@ public struct MessageChange: Hashable, Sendable {
         self.kind = kind
         self.userID = userID
         self.timestamp = timestamp
+    }
+}
+
+extension Message {
+    /// Brings a kept message up to date. A change to another message is ignored.
+    public mutating func apply(_ change: MessageChange) {
+        guard change.messageID == messageID, !isDeleted else { return }
+        switch change.kind {
+        case .edited(let new): (content, editedAt) = (new, change.timestamp)
+        case .deleted, .expired:
+            (isDeleted, isPinned, content, replyTo) = (true, false, "", nil)
+            (files, mentions, reactions) = ([], [], [])
+        case .pinned, .unpinned: isPinned = change.kind == .pinned
+        case .reaction(let emoji):
+            for index in reactions.indices { reactions[index].userIDs.removeAll { $0 == change.userID } }
+            if let index = reactions.firstIndex(where: { $0.emoji == emoji }) {
+                reactions[index].userIDs.append(change.userID)
+            } else if let emoji {
+                reactions.append(Reaction(emoji: emoji, userIDs: [change.userID]))
+            }
+            reactions.removeAll { $0.userIDs.isEmpty }
+        }
     }
 }
 

@@ -44,6 +44,11 @@ public struct MessageInfo: Codable, Hashable, Sendable {
     /// Everyone who was a member when it was sent.
     public var members: [Member]
 
+    /// How many of the ``members`` have received it.
+    public var deliveredCount: Int { members.count { $0.deliveredAt != nil || $0.readAt != nil } }
+    /// How many of the ``members`` have read it.
+    public var readCount: Int { members.count { $0.readAt != nil } }
+
     /// Creates a value from its parts.
     public init(messageID: String, status: DeliveryStatus = .sent, members: [Member] = []) {
         self.messageID = messageID

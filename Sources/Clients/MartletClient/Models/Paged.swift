@@ -8,15 +8,22 @@ public struct Page<Item: Sendable>: Sendable {
     public var previousCursor: String?
     /// For searches: part of the cluster did not respond, so results may be missing.
     public var isPartial: Bool
+    /// For history: the conversation's latest sequence number.
+    public var newestSeq: UInt64?
+    /// For history: the retention limit has removed the messages up to this one.
+    public var goneUpToSeq: UInt64?
 
     /// Creates a page from its parts.
     public init(
-        items: [Item], nextCursor: String? = nil, previousCursor: String? = nil, isPartial: Bool = false
+        items: [Item], nextCursor: String? = nil, previousCursor: String? = nil, isPartial: Bool = false,
+        newestSeq: UInt64? = nil, goneUpToSeq: UInt64? = nil
     ) {
         self.items = items
         self.nextCursor = nextCursor
         self.previousCursor = previousCursor
         self.isPartial = isPartial
+        self.newestSeq = newestSeq
+        self.goneUpToSeq = goneUpToSeq
     }
 }
 

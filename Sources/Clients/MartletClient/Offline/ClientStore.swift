@@ -41,6 +41,7 @@ struct StoreKey {
     static let position = StoreKey(name: "position")
     static let outboxPrefix = "outbox-"
     static let uploadPrefix = "upload-"
+    static let damagedPrefix = "damaged-"
 
     static func outbox(_ id: String) -> StoreKey { StoreKey(name: outboxPrefix + digest(id)) }
     static func upload(_ id: String) -> StoreKey { StoreKey(name: uploadPrefix + digest(id)) }
@@ -49,17 +50,43 @@ struct StoreKey {
     let name: String
 }
 
+/// The result of reading a key.
+enum StoredValue<Value> {
+    case missing
+    case found(Value)
+    /// The store has returned bytes that are not a valid value.
+    case damaged(Data)
+}
+
 extension ClientStore {
-    func value<Value: Decodable>(for key: StoreKey) async throws -> Value? {
+    /// Throws if the store fails, which says nothing about the value: a locked phone cannot read protected files.
+    func read<Value: Decodable>(_ key: StoreKey, as type: Value.Type) async throws -> StoredValue<Value> {
         guard let data = try await explained("read '\(key.name)'", { try await data(forKey: key.name) })
-        else {
-            return nil
+        else { return .missing }
+        return (try? JSONDecoder().decode(type, from: data)).map { .found($0) } ?? .damaged(data)
+    }
+
+    /// For values that the client can rebuild. A damaged one counts as missing, and the next save replaces it.
+    func value<Value: Decodable>(for key: StoreKey) async throws -> Value? {
+        if case .found(let value) = try await read(key, as: Value.self) { value } else { nil }
+    }
+
+    /// Moves a damaged value to a key that the client never reads, and returns an error that says where it is.
+    func setAside(_ data: Data, from key: StoreKey, holding what: String) async -> ClientError {
+        var place = key
+        let aside = StoreKey(
+            name: "\(StoreKey.damagedPrefix)\(key.name)-\(sha256(data).prefix(4).hexadecimal)")
+        if (try? await setData(data, forKey: aside.name)) != nil {
+            place = aside
+            try? await remove(key)
         }
-        guard let value = try? JSONDecoder().decode(Value.self, from: data) else {
-            throw ClientError(
-                .storage, "the value of '\(key.name)' in the store is damaged; restore or remove it")
-        }
-        return value
+        return ClientError(
+            .storage, "\(what) is damaged and was skipped; it is kept in \(location(of: place))")
+    }
+
+    /// The file or key of a value, for error messages.
+    func location(of key: StoreKey) -> String {
+        (try? (self as? FileStore)?.path(key.name)) ?? "the store's key '\(key.name)'"
     }
 
     func save(_ value: some Encodable, for key: StoreKey) async throws {
@@ -79,11 +106,11 @@ extension ClientStore {
 
     /// Removes the client's values, and leaves any that the app keeps in the same store.
     func removeClientValues() async throws {
-        let fixed: [StoreKey] = [.session, .signUp, .identity, .nodes, .position]
-        for key in try await fixed + keys(withPrefix: StoreKey.outboxPrefix)
-            + keys(withPrefix: StoreKey.uploadPrefix)
-        {
-            try await remove(key)
+        for key: StoreKey in [.session, .signUp, .identity, .nodes, .position] { try await remove(key) }
+        for prefix in [
+            StoreKey.outboxPrefix, StoreKey.uploadPrefix, StoreKey.damagedPrefix + StoreKey.outboxPrefix,
+        ] {
+            for key in try await keys(withPrefix: prefix) { try await remove(key) }
         }
     }
 

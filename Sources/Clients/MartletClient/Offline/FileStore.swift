@@ -4,7 +4,8 @@ import NIOPosix
 
 /// A store in a directory, with one file per key. Only the owner can read the files.
 ///
-/// A lock keeps other processes out, because two clients that refresh one session would sign the device out.
+/// A lock keeps other processes out, because two clients that refresh one session would sign the device out. On iOS,
+/// do not put it into an app group's container: the system ends an app that is suspended while it holds a lock there.
 public final class FileStore: ClientStore {
     private static let suffix = ".json"
 
@@ -47,7 +48,11 @@ public final class FileStore: ClientStore {
             let descriptor = open(path, O_RDONLY | O_CLOEXEC)
             if descriptor < 0, errno == ENOENT { return nil }
             guard descriptor >= 0 else { throw Self.failure("read", path) }
-            return try FileHandle(fileDescriptor: descriptor, closeOnDealloc: true).readToEnd() ?? Data()
+            do {
+                return try FileHandle(fileDescriptor: descriptor, closeOnDealloc: true).readToEnd() ?? Data()
+            } catch {
+                throw ClientError(.storage, "cannot read \(path); check that it is a regular file")
+            }
         }
     }
 
@@ -73,8 +78,12 @@ public final class FileStore: ClientStore {
     /// Returns all keys that have a value.
     public func keys() async throws -> [String] {
         try await blocking { [directory] in
-            try FileManager.default.contentsOfDirectory(atPath: directory.path)
-                .filter { $0.hasSuffix(Self.suffix) }.map { String($0.dropLast(Self.suffix.count)) }
+            guard let names = try? FileManager.default.contentsOfDirectory(atPath: directory.path) else {
+                throw ClientError(.storage, "cannot list \(directory.path); check its path and permissions")
+            }
+            // File managers and sync services add copies, such as "outbox-1 (conflict).json".
+            return names.filter { $0.hasSuffix(Self.suffix) }.map { String($0.dropLast(Self.suffix.count)) }
+                .filter(Self.isKey)
         }
     }
 
@@ -91,8 +100,12 @@ public final class FileStore: ClientStore {
         else { throw failure("write", path) }
     }
 
-    private func path(_ key: String) throws -> String {
-        guard (1...128).contains(key.utf8.count), key.percentEncoded == key else {
+    private static func isKey(_ text: String) -> Bool {
+        (1...128).contains(text.utf8.count) && text.percentEncoded == text
+    }
+
+    func path(_ key: String) throws -> String {
+        guard Self.isKey(key) else {
             throw ClientError(.invalid, "a key must have 1 to 128 characters from A-Z a-z 0-9 . _ ~ @ -")
         }
         return directory.appendingPathComponent(key + Self.suffix).path

@@ -46,6 +46,8 @@ actor Outbox {
     private var lastNumber: UInt64 = 0
     private var lastWrite: Task<Void, any Error>?
     private var ending: ClientError?
+    /// One error for each damaged record that `restore` has found.
+    private(set) var damage: [ClientError] = []
 
     init(store: any ClientStore, sender: OutboxSender, updates: UpdateQueue) {
         self.store = store
@@ -61,8 +63,13 @@ actor Outbox {
     func restore(userID: String) async throws {
         var records: [OutboxRecord] = []
         for key in try await store.keys(withPrefix: StoreKey.outboxPrefix) {
-            if let record: OutboxRecord = try await store.value(for: key), record.senderID == userID {
+            switch try await store.read(key, as: OutboxRecord.self) {
+            // A copy under another key would never be removed.
+            case .found(let record) where record.senderID == userID && record.key.name == key.name:
                 records.append(record)
+            case .damaged(let data):
+                damage.append(await store.setAside(data, from: key, holding: "a queued message"))
+            case .found, .missing: break
             }
         }
         for record in records.sorted(by: { $0.number < $1.number }) {
@@ -173,6 +180,8 @@ actor Outbox {
     /// Stores each media ID before the message is sent, so that a repetition names the same files.
     private func uploadFiles(of id: String) async throws {
         guard let uploads = entries[id]?.record.draft.uploads, !uploads.isEmpty else { return }
+        try await sender.waitForConnection()
+        if let record = entries[id]?.record { try await sender.checkUploads(of: record) }
         let total = Double(max(uploads.reduce(0) { $0 + $1.size }, 1))
         var done = 0.0
         for file in uploads {

@@ -15,6 +15,14 @@ struct OutboxSender: Sendable {
         guard await status.observe().contains(.connected) else { throw CancellationError() }
     }
 
+    /// The cluster would reject the message, but only after it has received the plaintext files.
+    func checkUploads(of record: OutboxRecord) async throws {
+        guard record.draft.messageType != "encrypted" else { return }
+        let id = record.recipient.conversationID(for: record.senderID)
+        let conversation: Conversation? = try? await api.call(.GET, "/v1/conversations/\(id)").decoded()
+        if conversation?.isEncrypted == true { throw ClientError.encryptionRequired }
+    }
+
     /// Falls back to REST if the WebSocket gives no response. That happens if the server cannot read the frame's `ref`,
     /// or if the frame exceeds a limit that the operator has lowered.
     func send(_ record: OutboxRecord) async throws -> Sent {

@@ -4,6 +4,8 @@ struct InboxPosition: Codable, Sendable {
     var cursor: String?
     /// The messages that were handled after the cursor, oldest first. The server may repeat them after a restart.
     var handled: [String] = []
+    /// The same for updates without a sequence number.
+    var changes: [ChangeLedger.Entry]?
 }
 
 /// Passes updates to the app. It acknowledges them and stores the position only after the app has handled them.
@@ -19,6 +21,7 @@ actor Inbox {
     private let acknowledges: Bool
     private var position = InboxPosition()
     private var handledBeforeLaunch: Set<String> = []
+    private var changes = ChangeLedger()
     /// The update that the app is handling.
     private var current: Update?
     private var unsaved = 0
@@ -44,6 +47,7 @@ actor Inbox {
         }
         position = stored
         handledBeforeLaunch = Set(stored.handled)
+        for entry in stored.changes ?? [] { changes.record(entry) }
         return stored.cursor
     }
 
@@ -59,7 +63,7 @@ actor Inbox {
             case .event(let event):
                 if let cursor = event.cursor { await reached(cursor) }
                 guard let update = Update(event) else { continue }
-                guard let id = update.place?.id, handledBeforeLaunch.remove(id) != nil else {
+                guard isRepetition(update) else {
                     current = update
                     return update
                 }
@@ -72,7 +76,7 @@ actor Inbox {
     func reached(_ cursor: String) async {
         guard cursor != position.cursor else { return }
         position.cursor = cursor
-        position.handled = []
+        (position.handled, position.changes) = ([], nil)
         unsaved += 1
         await save()
     }
@@ -96,7 +100,21 @@ actor Inbox {
         await lastSave?.value
     }
 
+    private func isRepetition(_ update: Update) -> Bool {
+        if let entry = ChangeLedger.Entry(update) { return changes.contains(entry) }
+        return update.place?.id.flatMap { handledBeforeLaunch.remove($0) } != nil
+    }
+
     private func confirm(_ update: Update) {
+        if case .restored = update {
+            (changes, position.changes) = (ChangeLedger(), nil)
+            unsaved += 1
+        }
+        if let entry = ChangeLedger.Entry(update), !changes.contains(entry) {
+            changes.record(entry)
+            position.changes = ((position.changes ?? []) + [entry]).suffix(Self.handledMax)
+            unsaved += 1
+        }
         guard let place = update.place else { return }
         if acknowledges {
             core.run { $0.mark(.delivered, conversationID: place.conversationID, upTo: place.seq) }

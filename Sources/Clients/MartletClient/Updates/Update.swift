@@ -10,7 +10,7 @@ public enum Update: Hashable, Sendable {
     case message(Message)
     /// A message of this device was queued, made progress, or was sent, rejected or discarded.
     case outgoing(OutgoingMessage)
-    /// A message was edited, deleted, reacted to or pinned.
+    /// A message was edited, deleted, reacted to or pinned. Pass it to ``Message/apply(_:)``.
     case change(MessageChange)
     /// A member has received or read messages.
     case receipt(Receipt)
@@ -22,7 +22,7 @@ public enum Update: Hashable, Sendable {
     case presence(Presence)
     /// The user's settings for a conversation changed.
     case conversation(ConversationChange)
-    /// A group changed.
+    /// A group changed. A direct conversation reports its pins, its timer and the start of encryption this way too.
     case group(GroupEvent)
     /// A profile changed; ``MartletClient/profile(of:)`` returns the new one.
     case profile(userID: String)
