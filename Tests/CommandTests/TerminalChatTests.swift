@@ -42,6 +42,31 @@ import Testing
         #expect(screen.talks["auth0|5be0c1d2"]?.entries.map(\.text) == ["one"])
     }
 
+    @Test func editsAndDeletionsAreShown() {
+        var screen = ChatScreen(user: "ann")
+        for seq: UInt64 in 1...2 { _ = screen.take(message("old", seq: seq), now: 0) }
+        for change in [#""seq":1,"change":"edited","content":"new""#, #""seq":2,"change":"deleted""#] {
+            let json = #"{"conversation_id":"c","message_id":"m",\#(change)}"#
+            _ = screen.take(.other(type: "update", json: json), now: 0)
+        }
+        #expect(screen.talks["auth0|5be0c1d2"]?.entries.map(\.text) == ["new", "(deleted)"])
+    }
+
+    @Test func anEncryptedMessageIsNeitherReadNorSaved() {
+        var screen = ChatScreen(user: "ann")
+        screen.meet("bob", conversationID: "c")
+        screen.open = "bob"
+        _ = screen.take(.group(GroupChange(groupID: "c", event: "encrypted", seq: 1, json: "{}")), now: 0)
+        #expect(
+            screen.order == ["bob"] && screen.lines(rows: 5, columns: 60, now: 0)[0].contains("(encrypted"))
+        let secret = Message(
+            conversationID: "c", messageID: "m", seq: 2, senderID: "bob", recipientID: "ann",
+            messageType: "encrypted", content: "{}", files: ["f"], timestamp: 0)
+        #expect(screen.take(.message(secret), now: 0) == nil)
+        let entry = screen.talks["bob"]?.entries.last
+        #expect(entry?.text == "[encrypted message]" && entry?.file == nil)
+    }
+
     @Test func receiptsChangeTheTicks() {
         var screen = ChatScreen(user: "ann")
         for seq: UInt64 in 1...2 { _ = screen.take(message("m\(seq)", from: "ann", seq: seq), now: 0) }

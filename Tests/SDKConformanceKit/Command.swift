@@ -6,7 +6,7 @@ import Synchronization
 struct Command: Decodable, Sendable {
     var id: Int
     var op: String
-    var url, store, name, username, password, token: String?
+    var url, store, name, username, password, token, reset: String?
     var link, provider: Bool?
     var user, group, message, text, path, code: String?
     var members: [String]?
@@ -59,6 +59,16 @@ struct Command: Decodable, Sendable {
         case "hideLastSeen": return try await client.updateSettings(lastSeen: .nobody).lastSeen
         case "approve": try await client.approveLink(code: code ?? "")
         case "devices": return try await client.devices().count
+        case "me": return try await client.me().username
+        case "push": try await client.registerPush(.webhook(url: url ?? ""))
+        case "encrypt":
+            let bytes = Data([1])
+            _ = try await client.mls.commit(bytes, to: recipient, generation: 1, epoch: 0, groupInfo: bytes)
+            let state = try await client.mls.state(of: client.conversationID(with: recipient))
+            let envelope = MLSEnvelope(
+                generation: 1, epoch: state.epoch, memberEpoch: state.memberEpoch, message: bytes, body: bytes
+            )
+            return try await client.mls.send(envelope, to: recipient).messageID
         case "signOut": try await client.signOut()
         default: throw ClientError(.invalid, "unknown command '\(op)'")
         }

@@ -40,6 +40,12 @@ import MartletClient
         case "startSignOn":
             signOn = try await SingleSignOn(endpoints: [Endpoint(command.url ?? "")].compactMap(\.self))
             return JSON(signOn?.url)
+        case "linkSignOn":
+            guard let connected, let signOn, let callback = command.callback else {
+                throw ClientError(.invalid, "no sign-in was started")
+            }
+            try await connected.linkSingleSignOn(signOn.response(from: callback))
+            return JSON(try await connected.account().hasSingleSignOn)
         case "token":
             if !tokenRequests.isEmpty { tokenRequests.removeFirst().resume(returning: command.token) }
             return JSON(true)
@@ -52,7 +58,9 @@ import MartletClient
     private func connect(_ command: Command) async throws -> String {
         let authentication: Authentication =
             if let name = command.name {
-                .signUp(name: name, password: command.password)
+                .signUp(name: name, username: command.username, password: command.password)
+            } else if let link = command.reset {
+                .resetLink(link)
             } else if let username = command.username {
                 .password(username: username, password: command.password ?? "")
             } else if let signOn, let callback = command.callback {
@@ -102,7 +110,8 @@ import MartletClient
         case .group(let event): ["event": "group", "change": event.event]
         case .state(.connected): ["event": "state", "state": "online", "port": client.endpoint.port]
         case .state(.connecting): ["event": "state", "state": "connecting"]
-        case .state(.signedOut): ["event": "state", "state": "signed_out"]
+        case .state(.signedOut(let error)):
+            ["event": "state", "state": "signed_out", "code": error.refusal?.code]
         default: nil
         }
     }

@@ -24,7 +24,7 @@ final class Tour {
     private init(url: String) async throws {
         self.url = url
         ann = try await MartletClient.connect(url, as: .signUp(name: "Ann"))
-        bob = try await MartletClient.connect(url, as: .signUp(name: "Bob"))
+        bob = try await MartletClient.connect(url, as: .signUp(name: "Bob", username: "Bøb.tour"))
     }
 
     private func check(_ condition: Bool, line: Int = #line) {
@@ -54,6 +54,9 @@ final class Tour {
         try await bob.reply(to: received, text: "four")
         check(try await ann.history(of: id).page().items.first?.replyTo == first.messageID)
         check(try await ann.history(of: id, around: 2, pageSize: 1).page().items.map(\.seq) == [2])
+        let around = try await ann.history(of: id, aroundMessage: history[2].id, pageSize: 1).page()
+        check(around.items.map(\.seq) == [3] && around.newestSeq == 4)
+        check(try await ann.info(of: first.messageID).readCount == 1)
         var verifier = ChainVerifier(conversationID: id)
         for try await message in ann.provenHistory(of: id) { try verifier.add(message) }
         check(verifier.seq == 4)
@@ -80,7 +83,7 @@ final class Tour {
         check(try await ann.createGroup(name: "Hike", settings: settings, requestID: "once").id == id)
         let invite = try await ann.createInvite(to: id, usesMax: 5)
         check(try await ann.invites(to: id).map(\.code) == [invite.code])
-        check(try await bob.joinGroup(code: invite.code).status == .pending)
+        check(try await bob.joinGroup(code: invite.code + "#key=secret").status == .pending)
         check(try await ann.joinRequests(of: id).collect().map(\.userID) == [bob.userID])
         try await ann.answerJoinRequest(of: bob.userID, in: id, approve: true)
         try await ann.revokeInvite(code: invite.code, to: id)
@@ -89,6 +92,12 @@ final class Tour {
         let group = try await bob.group(id)
         check(group.role == .admin && group.memberCount == 2 && group.description == "Saturday")
         check(group.settings.send == .admins && group.settings.history == .hidden)
+        let events = try await ann.history(of: id, order: .oldestFirst).collect()
+        if case .system(let event) = events.first?.body {
+            check(event.event == "created")
+        } else {
+            check(false)
+        }
         let hook = try await ann.createHook(name: "CI", in: id)
         check(try await ann.hooks(in: id).map(\.id) == [hook.id] && hook.url != nil)
         try await ann.revokeHook(hook.id, in: id)
@@ -121,7 +130,8 @@ final class Tour {
         guard let message = try await bob.attachments(in: sent.conversationID).collect().first else {
             return check(false)
         }
-        check(try await bob.download(message.files[0]).isEmpty && message.content.contains("Nothing"))
+        check(try await bob.download(message.files[0]).isEmpty && message.caption == "Nothing")
+        check(message.fileName == "empty")
     }
 
     /// The server does not read the bytes. These ones differ between the two base64 alphabets.
@@ -149,6 +159,16 @@ final class Tour {
             generation: 1, epoch: state.epoch, memberEpoch: state.memberEpoch, message: bytes, body: bytes)
         let sent = try await bob.mls.send(envelope, to: .group(id))
         check(try await MLSEnvelope(content: ann.history(of: id).page().items[0].content).body == bytes)
+        check(try await ann.history(of: id).page().items[0].body == .encrypted)
+        check(try await ann.conversation(id).isEncrypted)
+        check(await refusal { try await ann.send(to: .group(id), text: "plain") } == "encryption_required")
+        let file = try Draft.file(FileUpload(data: bytes, name: "plain"), clientMessageID: "plain")
+        try await ann.enqueue(file, to: .group(id))
+        for await case .outgoing(let queued) in ann.updates where queued.id == "plain" {
+            guard case .failed(let error) = queued.status else { continue }
+            check(error.refusal?.code == "encryption_required" && queued.draft.files.isEmpty)
+            break
+        }
         check(try await ann.mls.conversationID(ofMessage: sent.messageID) == id)
         check(try await ann.mls.react(to: sent.messageID, envelope: envelope).seq == sent.seq)
         check(try await bob.mls.edit(sent.messageID, envelope: envelope).seq == sent.seq)
@@ -159,6 +179,9 @@ final class Tour {
     private func account() async throws {
         check(try await MartletClient.serverInfo(at: [ann.endpoint]).signUp == .open)
         check(try await ann.updateProfile(name: "Anna", about: .set("Hi")).about == "Hi")
+        check(try await ann.me().name == "Anna")
+        check(try await ann.profile(username: "BØB.Tour")?.userID == bob.userID)
+        check(try await ann.profile(username: "bøb") == nil)
         check(try await ann.updateProfile(about: .remove).about == nil)
         check(
             try await bob.profiles(of: [ann.userID, "nobody-at-all"]).mapValues(\.name) == [

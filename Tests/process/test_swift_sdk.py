@@ -10,10 +10,11 @@ import subprocess
 import time
 from urllib.parse import urlencode
 
+from account_steps import operator
 from checks import poll
 from client import Client
 from cluster import BINARY, ROOT
-from conformance import Device, built, eventually
+from conformance import Device, built, eventually, rejection
 from mock_provider import MockProvider, Person
 from terminal_chat import Terminal
 
@@ -140,6 +141,98 @@ async def test_a_session_is_refreshed_and_a_revoked_one_is_forgotten(shared_clus
     assert not path.exists()
 
 
+async def test_a_damaged_session_is_replaced_with_a_password_or_a_reset_link(shared_cluster, unique, tmp_path):
+    path, options = tmp_path / "session.json", {"url": address(shared_cluster), "store": str(tmp_path)}
+    login = {"username": unique("ann."), "password": "pass word"}
+    async with driver() as device:
+        ann = await device.connect(name="Ann", **login, **options)
+        assert await device.me() == login["username"]
+    link = (await operator(shared_cluster, "POST", f"/users/{ann}/reset"))["url"]
+    for method in ({"name": "Ann"} | login, {"reset": link + "\n"}):
+        for file in tmp_path.glob("*.json"):
+            file.write_bytes(file.read_bytes()[:20])
+        async with driver() as device:
+            assert str(path) in await rejection(device.connect(**options))
+            assert await device.connect(**method, **options) == ann
+        assert json.loads(path.read_text())["session"]["user_id"] == ann
+    async with driver() as device:
+        assert await rejection(device.connect(url=options["url"], reset=link)) == "gone"
+
+
+async def test_a_suspension_is_reported_and_keeps_the_session(shared_cluster, unique, tmp_path):
+    url, store = address(shared_cluster), str(tmp_path)
+    async with driver() as account, driver(lambda: shared_cluster.token(unique("cat"))) as external:
+        ann = await account.connect(url=url, name="Ann", store=store)
+        for device, user in ((account, ann), (external, await external.connect(url=url, provider=True))):
+            await operator(shared_cluster, "POST", f"/users/{user}/suspend", {})
+            await device.sees("state", state="signed_out", code="suspended")
+        # For up to a second, a node may welcome the user before it closes the connection.
+        await eventually("connecting fails", lambda: rejection(external.connect(url=url, provider=True)), "suspended")
+    await operator(shared_cluster, "POST", f"/users/{ann}/unsuspend", {})
+
+    async def resume():
+        async with driver() as device:
+            return await device.connect(url=url, store=store) == ann and await device.devices()
+
+    await poll("the session works again", 60, resume)
+
+
+async def test_calls_outlast_a_failing_provider_but_not_invalid_tokens(shared_cluster, unique, tmp_path):
+    options, calls = {"url": address(shared_cluster), "provider": True, "store": str(tmp_path)}, []
+
+    def tokens(failures):
+        calls.append(None)
+        return shared_cluster.token(unique("ann")) if len(calls) > failures else None
+
+    async with driver(lambda: tokens(0)) as device:
+        await device.connect(**options)
+    # The backend recovers only once the call is under way.
+    failures = float("inf")
+    async with driver(lambda: tokens(failures)) as device:
+        await device.connect(**options)
+        failures = len(calls) + 3
+        assert await device.conversations() == []
+    async with driver(lambda: "invalid") as device:
+        assert "401" in await rejection(device.connect(url=options["url"], provider=True))
+
+
+async def test_the_terminal_chat_finds_people_and_explains_encryption(shared_cluster, unique, tmp_path):
+    url, ann, username = address(shared_cluster), unique("ann"), unique("bøb.")
+    command = [BINARY, "chat", "--url", url, "--token", shared_cluster.token(ann)]
+
+    async def script(*requests):
+        lines = "".join(json.dumps(request) + "\n" for request in requests)
+        options = {"input": lines, "capture_output": True, "text": True}
+        done = await asyncio.to_thread(subprocess.run, [*command, "--json"], **options)
+        lines = map(json.loads, done.stdout.splitlines())
+        return [line.get("code", "sent") for line in lines if line["type"] in ("sent", "error")]
+
+    async with driver() as bob:
+        await bob.connect(url=url, name="Bob Terminal", username=username)
+        await eventually("Bob is listed", lambda: bob.findPeople(text=username), ["Bob Terminal"])
+        requests = {"to": username.upper(), "text": "0"}, {"to": unique("nobody"), "text": "0"}
+        assert await script(*requests) == ["sent", "recipient_unknown"]
+        await bob.createGroup(name="Hike club", members=[ann])
+        terminal = Terminal([*command, "--with", unique("nobody")])
+        try:
+            await terminal.shows("no user or group is called", 60)
+            terminal.type(f"/with {username}\r" + "".join(f"{n}\r" for n in range(1, 10)))
+            await bob.sees("message", text="9")
+            assert [message["text"] for message in bob.seen("message")] == list("0123456789")
+            await bob.encrypt(user=ann)
+            await terminal.shows(r"Bob Terminal: \[encrypted message\]", 60)
+            terminal.type("plain\r")
+            await terminal.shows("encryption_required", 60)
+            await terminal.shows(r"^ Bob Terminal \(encrypted", 60)
+            terminal.type("/with hike CLUB\rall\r")
+            await bob.sees("message", text="all")
+        finally:
+            terminal.stop()
+    (tmp_path / "note").write_text("plain")
+    requests = {"to": username, "text": "plain"}, {"to": username, "file": str(tmp_path / "note")}
+    assert await script(*requests) == ["encryption_required"] * 2
+
+
 async def test_the_remaining_calls_and_single_sign_on(start_cluster, tmp_path):
     (tmp_path / "push").write_text("ab" * 32)
     (tmp_path / "push").chmod(0o600)
@@ -151,9 +244,22 @@ async def test_the_remaining_calls_and_single_sign_on(start_cluster, tmp_path):
         )
         async with driver() as device:
             assert await device.tour(url=address(cluster)) == []
-            response = provider.authorize(await device.startSignOn(url=address(cluster)), Person())
-            callback = f"http://{address(cluster)}/v1/oidc/callback?" + urlencode(response)
-            assert await device.connect(url=address(cluster), callback=callback)
+            url, person = address(cluster), Person()
+
+            async def callback(person):
+                response = provider.authorize(await device.startSignOn(url=url), person)
+                return f"http://{url}/v1/oidc/callback?" + urlencode(response)
+
+            ann = await device.connect(url=url, name="Ann")
+            assert await device.linkSignOn(callback=await callback(person))
+            assert await device.connect(url=url, callback=await callback(person)) == ann
+            assert await device.connect(url=url, callback=await callback(Person())) != ann
+        async with driver(lambda: cluster.token("cat")) as device:
+            await device.connect(url=url, provider=True)
+            await device.push(url=f"https://{url}/push")
+            await device.signOut()
+            devices = (await cluster.rest(1, "GET", "/v1/users/me/devices", user="cat")).json["devices"]
+            assert [each.get("push") for each in devices] == [None]
     finally:
         provider.stop()
 

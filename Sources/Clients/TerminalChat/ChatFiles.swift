@@ -6,9 +6,9 @@ import NodeConfig
 /// The files that the terminal chat sends and saves.
 enum ChatFiles {
     /// A message with the file at this path.
-    static func draft(_ path: String, id: String?) throws -> Draft {
+    static func draft(_ path: String, caption: String? = nil, id: String?) throws -> Draft {
         let url = URL(fileURLWithPath: (path as NSString).expandingTildeInPath)
-        return try .file(FileUpload(contentsOf: url), clientMessageID: id)
+        return try .file(FileUpload(contentsOf: url), caption: caption, clientMessageID: id)
     }
 
     /// Downloads a file to a new place and returns its path; an existing file stays as it is.

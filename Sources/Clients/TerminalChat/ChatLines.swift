@@ -24,9 +24,10 @@ struct ChatLines {
             group.addTask { await printEvents() }
             group.addTask {
                 var (requests, failures) = (0, 0)
+                var userIDs: [String: String] = [:]
                 // One after the other: a script's lines keep their order.
                 for await line in StandardInput.lines() where !line.allSatisfy(\.isWhitespace) {
-                    let response = await respond(to: line)
+                    let response = await respond(to: line, userIDs: &userIDs)
                     response?.write()
                     requests += 1
                     if response?.type == "error" { failures += 1 }
@@ -55,8 +56,8 @@ struct ChatLines {
         return ending
     }
 
-    /// Carries out one input line; `nil` if it has no response.
-    private func respond(to line: String) async -> ChatLine? {
+    /// Carries out one input line; `nil` if it has no response. `userIDs` remembers whom each `to` means.
+    private func respond(to line: String, userIDs: inout [String: String]) async -> ChatLine? {
         let decoder = JSONDecoder()
         decoder.keyDecodingStrategy = .convertFromSnakeCase
         guard let request = try? decoder.decode(Request.self, from: Data(line.utf8)) else {
@@ -80,13 +81,21 @@ struct ChatLines {
                 "missing_field", "a message requires \"to\" and either \"text\" or \"file\"", id: request.id)
         }
         do {
+            if request.group != true, userIDs[to] == nil {
+                userIDs[to] = try? await ChatDirectory(client: client).userID(for: to)
+            }
+            let recipient: Recipient = request.group == true ? .group(to) : .user(userIDs[to] ?? to)
             var draft = Draft(content: request.text ?? "", clientMessageID: request.id)
             if let path = request.file {
-                draft = try ChatFiles.draft(path, id: request.id)
+                draft = try ChatFiles.draft(path, caption: request.text, id: request.id)
+                let conversation = try? await client.conversation(client.conversationID(with: recipient))
+                if conversation?.isEncrypted == true {
+                    return .failure("encryption_required", ChatScreen.encryptionRequired, id: request.id)
+                }
                 // Unlike the outbox, this gives up when no node responds, so a script always ends.
                 draft.files = [try await client.upload(draft.uploads.removeFirst()).mediaID]
             }
-            let sent = try await client.send(draft, to: request.group == true ? .group(to) : .user(to))
+            let sent = try await client.send(draft, to: recipient)
             var line = ChatLine(type: "sent")
             line.clientMessageID = request.id
             line.messageID = sent.messageID

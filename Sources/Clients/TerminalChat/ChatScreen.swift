@@ -13,6 +13,8 @@ struct ChatScreen {
         var file: File?
         /// Why it was refused.
         var refusal: String?
+        /// What edits and deletions apply to.
+        var message: Message?
     }
 
     /// The file of a message, for `/save`.
@@ -26,6 +28,9 @@ struct ChatScreen {
         var title: String
         var conversationID: String?
         var isGroup = false
+        var isEncrypted = false
+        /// While the key is a typed name that is being looked up: the messages written meanwhile.
+        var held: [Draft]?
         var entries: [Entry] = []
         var isLoaded = false
         var unread = 0
@@ -51,6 +56,8 @@ struct ChatScreen {
     /// An answer to a command, until the next key.
     var notice = ""
 
+    static let encryptionRequired =
+        "encryption_required: this conversation is end-to-end encrypted; use the web chat"
     private static let entriesMax = 1_000
 
     init(user: String) { self.user = user }
@@ -89,8 +96,27 @@ struct ChatScreen {
         order.insert(key, at: 0)
     }
 
-    /// A message has its place now.
+    /// Takes over what a row of the conversation list says, and returns its key.
+    @discardableResult
+    mutating func meet(_ row: Conversation) -> String {
+        let key = row.peerID ?? row.conversationID
+        meet(key, title: row.title, conversationID: row.conversationID, isGroup: row.kind == .group)
+        if row.isEncrypted { talks[key]?.isEncrypted = true }
+        return key
+    }
+
+    func key(ofConversation id: String) -> String? { order.first { talks[$0]?.conversationID == id } }
+
+    mutating func remove(_ key: String) {
+        talks[key] = nil
+        order.removeAll { $0 == key }
+        if open == key { open = nil }
+    }
+
+    /// A message has its place now, or was refused.
     mutating func settle(_ id: String, in key: String, seq: UInt64?, refusal: String?) {
+        // History may have brought it before the confirmation.
+        talks[key]?.entries.removeAll { seq != nil && $0.seq == seq && $0.id != id }
         guard let place = talks[key]?.entries.lastIndex(where: { $0.id == id }) else { return }
         talks[key]?.entries[place].seq = seq
         talks[key]?.entries[place].refusal = refusal
@@ -105,15 +131,12 @@ struct ChatScreen {
             let other = message.senderID == user ? message.recipientID : message.senderID
             let key = message.isGroup ? message.recipientID : other
             meet(key, conversationID: message.conversationID, isGroup: message.isGroup)
-            let (text, file) = Self.shown(message.messageType, message.content, message.files)
-            add(
-                Entry(
-                    seq: message.seq, sender: message.senderID, text: text, timestamp: message.timestamp,
-                    file: file),
-                to: key)
+            add(Entry(message), to: key)
+            if message.isEncrypted { talks[key]?.isEncrypted = true }
             talks[key]?.typing = nil
             guard message.senderID != user else { break }
-            if key == open { return message }
+            // The sender must not be told that a message was read if it could not be shown.
+            if key == open { return message.isEncrypted ? nil : message }
             talks[key]?.unread += 1
         case .receipt(let receipt) where receipt.userID != user:
             // In groups, ticks would need the receipts of all members.
@@ -123,13 +146,20 @@ struct ChatScreen {
             if receipt.status == .read { talks[receipt.userID]?.read = receipt.seq }
         case .presence(let presence): talks[presence.userID]?.isOnline = presence.isOnline
         case .typing(let typing):
-            guard let key = order.first(where: { talks[$0]?.conversationID == typing.conversationID }) else {
-                break
-            }
+            guard let key = key(ofConversation: typing.conversationID) else { break }
             talks[key]?.typing = typing.hasStarted ? (typing.userID, now + 6_000) : nil
         case .group(let change):
             let name = (try? JSONDecoder().decode(GroupEvent.self, from: Data(change.json.utf8)))?.name
-            meet(change.groupID, title: name, conversationID: change.groupID, isGroup: true)
+            // Direct conversations have such events too, so an unknown ID need not be a group's.
+            guard let key = key(ofConversation: change.groupID) else { break }
+            meet(key, title: name)
+            if change.event == "encrypted" { talks[key]?.isEncrypted = true }
+        case .other("update", let json):
+            guard let change = try? JSONDecoder().decode(MessageChange.self, from: Data(json.utf8)),
+                let key = key(ofConversation: change.conversationID),
+                let place = talks[key]?.entries.lastIndex(where: { $0.seq == change.seq })
+            else { break }
+            talks[key]?.entries[place].apply(change)
         case .restored(let conversation, let last):
             for key in order where talks[key]?.conversationID == conversation {
                 talks[key]?.entries.removeAll { $0.seq.map { $0 > last } ?? false }
@@ -137,18 +167,6 @@ struct ChatScreen {
         default: break
         }
         return nil
-    }
-
-    /// A message as a line of text, and its file.
-    static func shown(_ kind: String, _ content: String, _ files: [String]) -> (String, File?) {
-        if kind == "text" { return (content, nil) }
-        struct Content: Decodable {
-            var name: String?
-            var text: String?
-        }
-        let told = try? JSONDecoder().decode(Content.self, from: Data(content.utf8))
-        let words = [told?.name ?? kind, told?.text].compactMap(\.self).joined(separator: ": ")
-        return ("[\(words)]", files.first.map { File(mediaID: $0, name: told?.name ?? kind) })
     }
 
     // MARK: Drawing
@@ -173,7 +191,7 @@ struct ChatScreen {
             return " \(name(of: user)): Tab or /with NAME opens a conversation"
         }
         let others = talks.values.reduce(0) { $0 + $1.unread }
-        var text = " " + title(of: open)
+        var text = " " + title(of: open) + (talk.isEncrypted ? " (encrypted: use the web chat)" : "")
         if let typing = talk.typing, typing.until > now {
             text += talk.isGroup ? ": \(name(of: typing.user)) is typing" : " is typing"
         } else if talk.isOnline {
@@ -199,12 +217,15 @@ struct ChatScreen {
             var lines = TerminalText.wrapped(
                 head + TerminalText.clean(entry.text, keepsLines: true), to: columns - 4)
             if isOwn, let last = lines.popLast() { lines.append(last + " " + tick(entry, talk)) }
+            if let refusal = entry.refusal {
+                lines += TerminalText.wrapped(refusal, to: columns - 4).map { "  \u{1B}[31m\($0)\u{1B}[0m" }
+            }
             return lines
         }
     }
 
     private func tick(_ entry: Entry, _ talk: Talk) -> String {
-        if let refusal = entry.refusal { return "\u{1B}[31m! \(refusal)\u{1B}[0m" }
+        if entry.refusal != nil { return "\u{1B}[31m!\u{1B}[0m" }
         guard let seq = entry.seq else { return "…" }
         if seq <= talk.read { return "\u{1B}[36m✓✓\u{1B}[0m" }
         return seq <= talk.delivered ? "✓✓" : "✓"

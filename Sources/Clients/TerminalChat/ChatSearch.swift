@@ -24,7 +24,7 @@ extension ChatScreen {
     func lines(of search: ChatSearch, columns: Int) -> [String] {
         search.messages.map { hit in
             let key = hit.isGroup || hit.senderID == user ? hit.recipientID : hit.senderID
-            let text = Self.shown(hit.messageType, hit.content, []).0
+            let text = Entry(hit).text
             let line = "\(Self.date(hit.timestamp)) [\(title(of: key))] \(name(of: hit.senderID)): \(text)"
             return TerminalText.cut(TerminalText.clean(line), to: columns)
         }

@@ -7,6 +7,7 @@ import NodeConfig
 struct ChatWindow {
     let client: MartletClient
     let peer: String?
+    private let drafts = AsyncStream.makeStream(of: (Draft, key: String, Recipient).self)
     private var user: String { client.userID }
 
     private enum News: Sendable {
@@ -15,8 +16,9 @@ struct ChatWindow {
         case listed([Conversation])
         case loaded(String, [Message])
         case named([String: Profile])
-        /// What was typed after `/with` is this user's username or name.
-        case resolved(String, userID: String)
+        /// What the text after `/with` means.
+        case matched(String, ChatDirectory.Match)
+        case met(Conversation)
         case sent(String, in: String, Sent)
         case refused(String, in: String, String)
         /// The response to a command.
@@ -43,6 +45,7 @@ struct ChatWindow {
                 // Ends a `typing`, and follows a window that changes its size.
                 while (try? await Task.sleep(for: .seconds(1))) != nil { sink.yield(.tick) }
             },
+            Task { await submitDrafts(sink) },
             Task { sink.yield(.listed((try? await client.conversations().page().items) ?? [])) },
         ]
         defer { for source in sources { source.cancel() } }
@@ -51,6 +54,7 @@ struct ChatWindow {
         var drawn: [String] = []
         var requestedNames: Set<String> = []
         if let peer { open(named: peer, &screen, sink) }
+        screen.notice = TerminalText.clean(await client.damagedOutgoing().first?.message ?? "")
         for await item in news {
             switch item {
             case .typed(let bytes):
@@ -60,19 +64,15 @@ struct ChatWindow {
                 // Profiles that changed or failed to load are requested again; the others come from the cache.
                 if case .other("profile", _) = event { requestedNames = [] }
                 if case .connected = event { requestedNames = [] }
-                hear(event, &screen)
+                hear(event, &screen, sink)
             case .named(let profiles): screen.names.merge(profiles.mapValues(\.name)) { $1 }
-            case .resolved(let typed, let userID):
-                guard screen.open == typed, screen.talks[typed]?.entries.isEmpty == true else { break }
-                open(userID, &screen, sink)
-                screen.talks[typed] = nil
-                screen.order.removeAll { $0 == typed }
+            case .matched(let typed, let match): resolve(typed, to: match, &screen, sink)
+            case .met(let row):
+                let key = screen.meet(row)
+                if key == screen.open { load(key, &screen, sink) }
             case .listed(let rows):
                 for row in rows.reversed() {
-                    let key = row.peerID ?? row.conversationID
-                    screen.meet(
-                        key, title: row.title, conversationID: row.conversationID,
-                        isGroup: row.kind == .group)
+                    let key = screen.meet(row)
                     screen.order.removeAll { $0 == key }
                     screen.order.insert(key, at: 0)
                     if key != screen.open { screen.talks[key]?.unread = row.unreadCount }
@@ -112,36 +112,55 @@ struct ChatWindow {
         Task { sink.yield(.named((try? await client.profiles(of: Array(ids))) ?? [:])) }
     }
 
-    /// Opens a conversation by an ID, a username or an unambiguous name. Anybody can choose any name, so those come last.
+    /// Opens a conversation by an ID, a username or an unambiguous name. The user can type during the lookup.
     private func open(named text: String, _ screen: inout ChatScreen, _ sink: AsyncStream<News>.Continuation)
     {
-        let isKnown = screen.talks[text]?.conversationID != nil
-        let titled = screen.order.filter {
-            $0 != text && screen.title(of: $0).lowercased() == text.lowercased()
+        let isKnown = screen.talks[text] != nil
+        if !isKnown {
+            screen.meet(text)
+            screen.talks[text]?.held = []
         }
         open(text, &screen, sink)
         guard !isKnown else { return }
         Task {
-            guard (try? await client.profile(of: text)) == nil else { return }
-            let users = (try? await client.searchUsers(text).items) ?? []
-            let named =
-                titled.isEmpty
-                ? users.filter { $0.name.lowercased() == text.lowercased() }.map(\.userID) : titled
-            let owner = users.first { $0.username?.lowercased() == text.lowercased() }?.userID
-            if let id = owner ?? (named.count == 1 ? named.first : nil) {
-                sink.yield(.resolved(text, userID: id))
-            } else if named.count > 1 {
-                sink.yield(.notice("several have that name: \(named.joined(separator: ", "))"))
-            }
+            // Without a response it is taken for an ID, so that messages can wait in the outbox.
+            sink.yield(.matched(text, (try? await ChatDirectory(client: client).match(text)) ?? .user(text)))
         }
     }
 
-    private func hear(_ event: Event, _ screen: inout ChatScreen) {
+    /// Replaces the conversation that stood for a typed name.
+    private func resolve(
+        _ typed: String, to match: ChatDirectory.Match, _ screen: inout ChatScreen,
+        _ sink: AsyncStream<News>.Continuation
+    ) {
+        guard let held = screen.talks[typed]?.held else { return }
+        let wasOpen = screen.open == typed
+        screen.talks[typed]?.held = nil
+        screen.talks[typed]?.entries.removeAll { $0.seq == nil }
+        if screen.talks[typed]?.conversationID == nil { screen.remove(typed) }
+        let key: String
+        switch match {
+        case .failure(let reason):
+            screen.notice = TerminalText.clean(reason + (held.isEmpty ? "" : "; nothing was sent"))
+            return
+        case .group(let row): key = screen.meet(row)
+        case .user(let id):
+            key = id
+            screen.meet(id, conversationID: client.conversationID(with: .user(id)))
+        }
+        if wasOpen { open(key, &screen, sink) }
+        for draft in held { send(draft, to: key, &screen) }
+    }
+
+    private func hear(_ event: Event, _ screen: inout ChatScreen, _ sink: AsyncStream<News>.Continuation) {
         if case .message(let message) = event { client.markDelivered(message) }
         if case .group(let change) = event {
             client.mark(.delivered, conversationID: change.groupID, upTo: change.seq)
+            if screen.key(ofConversation: change.groupID) == nil {
+                Task { if let row = try? await client.conversation(change.groupID) { sink.yield(.met(row)) } }
+            }
         }
-        if case .connected = event, let open = screen.open { client.subscribePresence(of: [open]) }
+        if case .connected = event, let open = screen.open { watch(open, screen) }
         if let read = screen.take(event, now: Self.now) { client.markRead(read) }
     }
 
@@ -170,10 +189,10 @@ struct ChatWindow {
             case .list: (screen.open, screen.found) = (nil, nil)
             case .search(let text): search(text, &screen, sink)
             case .open(let name): open(named: name, &screen, sink)
-            case .sendFile(let path): send(file: path, &screen, sink)
+            case .sendFile(let path): send(&screen) { try ChatFiles.draft(path, id: $0) }
             case .saveFile(let path): save(to: path, &screen, sink)
             case .help: screen.notice = ChatInput.helpText
-            case .message(let text): send(text, &screen, sink)
+            case .message(let text): send(&screen) { Draft(content: text, clientMessageID: $0) }
             }
         }
         return true
@@ -189,8 +208,13 @@ struct ChatWindow {
         screen.meet(key)
         (screen.open, screen.found) = (key, nil)
         screen.talks[key]?.unread = 0
-        if screen.talks[key]?.isGroup == false { client.subscribePresence(of: [key]) }
+        watch(key, screen)
         load(key, &screen, sink)
+    }
+
+    private func watch(_ key: String, _ screen: ChatScreen) {
+        guard let talk = screen.talks[key], !talk.isGroup, talk.held == nil else { return }
+        client.subscribePresence(of: [key])
     }
 
     private func load(_ key: String, _ screen: inout ChatScreen, _ sink: AsyncStream<News>.Continuation) {
@@ -207,57 +231,55 @@ struct ChatWindow {
     /// Puts what was written before in front of what came meanwhile.
     private func fill(_ key: String, _ entries: [Message], _ screen: inout ChatScreen) {
         guard let talk = screen.talks[key] else { return }
-        let old = entries.filter { $0.messageType != "system" }.map { entry in
-            let (text, file) =
-                entry.isDeleted
-                ? ("(deleted)", nil) : ChatScreen.shown(entry.messageType, entry.content, entry.files)
-            return ChatScreen.Entry(
-                seq: entry.seq, sender: entry.senderID, text: text, timestamp: entry.timestamp, file: file)
-        }
+        let old = entries.filter { $0.messageType != "system" }.map(ChatScreen.Entry.init)
+        if entries.contains(where: \.isEncrypted) { screen.talks[key]?.isEncrypted = true }
         let known = Set(old.compactMap(\.seq))
         screen.talks[key]?.entries = old + talk.entries.filter { $0.seq.map { !known.contains($0) } ?? true }
-        if let last = entries.last, let conversation = talk.conversationID, key == screen.open {
+        let readable = entries.prefix { !$0.isEncrypted }
+        if let last = readable.last, let conversation = talk.conversationID, key == screen.open {
             client.mark(.read, conversationID: conversation, upTo: last.seq)
-        }
-    }
-
-    private func send(_ text: String, _ screen: inout ChatScreen, _ sink: AsyncStream<News>.Continuation) {
-        guard let key = screen.open, let talk = screen.talks[key] else {
-            screen.notice = "open a conversation first: /with NAME"
-            return
-        }
-        let id = UUID().uuidString
-        screen.add(ChatScreen.Entry(id: id, sender: user, text: text, timestamp: Self.now), to: key)
-        Task { [client] in
-            do {
-                let sent = try await client.send(
-                    to: talk.isGroup ? .group(key) : .user(key), text: text, clientMessageID: id)
-                sink.yield(.sent(id, in: key, sent))
-            } catch {
-                sink.yield(.refused(id, in: key, "\(error)"))
-            }
         }
     }
 }
 
 extension ChatWindow {
-    private func send(
-        file path: String, _ screen: inout ChatScreen, _ sink: AsyncStream<News>.Continuation
-    ) {
-        guard let key = screen.open, let talk = screen.talks[key] else {
+    private func send(_ screen: inout ChatScreen, _ draft: (_ id: String) throws -> Draft) {
+        guard let key = screen.open else {
             screen.notice = "open a conversation first: /with NAME"
             return
         }
-        let id = UUID().uuidString
-        let name = (path as NSString).lastPathComponent
-        screen.add(ChatScreen.Entry(id: id, sender: user, text: "[\(name)]", timestamp: Self.now), to: key)
-        Task { [client] in
-            do {
-                let sent = try await client.send(
-                    ChatFiles.draft(path, id: id), to: talk.isGroup ? .group(key) : .user(key))
-                sink.yield(.sent(id, in: key, sent))
-            } catch {
-                sink.yield(.refused(id, in: key, ChatFiles.reason(error)))
+        do {
+            send(try draft(UUID().uuidString), to: key, &screen)
+        } catch {
+            screen.notice = TerminalText.clean(ChatFiles.reason(error))
+        }
+    }
+
+    private func send(_ draft: Draft, to key: String, _ screen: inout ChatScreen) {
+        guard let talk = screen.talks[key] else { return }
+        var entry = ChatScreen.Entry(draft, from: user, at: Self.now)
+        if talk.isEncrypted {
+            // The server would refuse it too, but would have seen it.
+            entry.refusal = ChatScreen.encryptionRequired
+        } else if talk.held != nil {
+            screen.talks[key]?.held?.append(draft)
+        } else {
+            drafts.continuation.yield((draft, key, talk.isGroup ? .group(key) : .user(key)))
+        }
+        screen.add(entry, to: key)
+    }
+
+    /// Queues texts one by one, so that pasted lines keep their order. `send` then only waits for the result.
+    private func submitDrafts(_ sink: AsyncStream<News>.Continuation) async {
+        for await (draft, key, recipient) in drafts.stream {
+            if draft.uploads.isEmpty { _ = try? await client.enqueue(draft, to: recipient) }
+            let id = draft.clientMessageID ?? ""
+            Task {
+                do {
+                    sink.yield(.sent(id, in: key, try await client.send(draft, to: recipient)))
+                } catch {
+                    sink.yield(.refused(id, in: key, ChatFiles.reason(error)))
+                }
             }
         }
     }
@@ -292,76 +314,4 @@ extension ChatWindow {
             }
         }
     }
-}
-
-/// Keys from the bytes that a terminal sends.
-struct KeyReader {
-    enum Key: Equatable {
-        case character(Character)
-        case enter, back, clear, next, end
-    }
-    /// The beginning of a character whose other bytes are still to come.
-    private var rest: [UInt8] = []
-
-    mutating func keys(in bytes: [UInt8]) -> [Key] {
-        // Arrows and the like are not used. They come in one piece.
-        if bytes.first == 0x1B { return [] }
-        rest += bytes
-        var whole = rest.count
-        while whole > 0, rest.count - whole < 3, rest[whole - 1] & 0xC0 == 0x80 { whole -= 1 }
-        let isCut =
-            whole > 0 && rest[whole - 1] >= 0xC0 && Self.length(rest[whole - 1]) > rest.count - whole + 1
-        let end = isCut ? whole - 1 : rest.count
-        let text = String(decoding: rest[..<end], as: UTF8.self)
-        rest.removeFirst(end)
-        return text.compactMap { character in
-            switch character {
-            case "\r", "\n", "\r\n": .enter
-            case "\t": .next
-            case "\u{7F}", "\u{8}": .back
-            case "\u{15}": .clear
-            case "\u{3}", "\u{4}": .end
-            default: character.unicodeScalars.allSatisfy { $0.value >= 0x20 } ? .character(character) : nil
-            }
-        }
-    }
-
-    private static func length(_ first: UInt8) -> Int { first >= 0xF0 ? 4 : first >= 0xE0 ? 3 : 2 }
-}
-
-/// A terminal that gives every key at once, on a screen of its own; put back at the end.
-struct TerminalMode {
-    private let before: termios
-
-    init() throws {
-        var settings = termios()
-        guard tcgetattr(STDIN_FILENO, &settings) == 0 else {
-            throw CommandFailure(.failed, "cannot read the terminal settings; use --json in scripts")
-        }
-        before = settings
-        cfmakeraw(&settings)
-        tcsetattr(STDIN_FILENO, TCSAFLUSH, &settings)
-        Self.write("\u{1B}[?1049h")
-    }
-
-    func restore() {
-        Self.write("\u{1B}[?1049l")
-        var settings = before
-        tcsetattr(STDIN_FILENO, TCSAFLUSH, &settings)
-    }
-
-    static var size: (rows: Int, columns: Int) {
-        var size = winsize()
-        guard ioctl(STDOUT_FILENO, UInt(TIOCGWINSZ), &size) == 0, size.ws_row > 0, size.ws_col > 0 else {
-            return (24, 80)
-        }
-        return (Int(size.ws_row), Int(size.ws_col))
-    }
-
-    /// The whole screen, in one write; the cursor ends behind the last line.
-    static func draw(_ lines: [String]) {
-        write("\u{1B}[H" + lines.map { $0 + "\u{1B}[K" }.joined(separator: "\r\n"))
-    }
-
-    private static func write(_ text: String) { FileHandle.standardOutput.write(Data(text.utf8)) }
 }

@@ -21,7 +21,9 @@ package struct TerminalChat: AsyncParsableCommand {
               {"to":"bob","file":"PATH"}             send a file
               {"save":"MEDIA_ID","file":"PATH"}      download a file
               {"read":"CONVERSATION","up_to_seq":3}  mark messages as read
-            Add "group":true to send to a group, and "id" to make a send idempotent.
+            "to" is a user ID or a username. Add "group":true to send to a group, and "id" to make a send idempotent.
+
+            It cannot read or write in end-to-end encrypted conversations; use the web chat for those.
 
             Exits with 1 if a request failed or the server ended the session, and with 69 if no node is reachable.
             """)
@@ -98,6 +100,9 @@ package struct TerminalChat: AsyncParsableCommand {
         } catch let error as ClientError {
             let isUnreachable = [.closed, .unavailable, .outcomeUnknown].contains(error.code)
             throw CommandFailure(isUnreachable ? .unavailable : .failed, error.message)
+        }
+        for damage in await client.damagedOutgoing() {
+            FileHandle.standardError.write(Data("warning: \(damage)\n".utf8))
         }
         do {
             try await json ? ChatLines(client: client).run() : ChatWindow(client: client, peer: peer).run()

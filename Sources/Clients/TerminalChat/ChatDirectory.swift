@@ -1,0 +1,59 @@
+import Foundation
+import MartletClient
+
+/// Finds out whom a typed ID, username or name means.
+struct ChatDirectory: Sendable {
+    enum Match: Sendable {
+        case user(String)
+        case group(Conversation)
+        /// Why there is no single match.
+        case failure(String)
+    }
+
+    let client: MartletClient
+
+    /// Looks for an ID and then a username. Throws if the cluster does not respond.
+    func userID(for text: String) async throws -> String? {
+        if let profile = try await unlessRefused({ try await client.profile(of: text) }) {
+            return profile.userID
+        }
+        return try await unlessRefused { try await client.profile(username: text) }?.userID
+    }
+
+    /// Anybody can choose any name, so names come last, and those of existing conversations before strangers'.
+    func match(_ text: String) async throws -> Match {
+        if UUID(uuidString: text) != nil,
+            let row = try await unlessRefused({ try await client.conversation(text) })
+        {
+            return Match(row)
+        }
+        if let id = try await userID(for: text) { return .user(id) }
+        let name = text.lowercased()
+        let rows = try await client.conversations(pageSize: 100).collect(limit: 1_000)
+            .filter { $0.title.lowercased() == name }
+        if rows.count == 1 { return Match(rows[0]) }
+        var ids = rows.map { $0.peerID ?? $0.conversationID }
+        if ids.isEmpty {
+            let users = try await unlessRefused { try await client.searchUsers(text).items } ?? []
+            ids = users.filter { $0.name.lowercased() == name }.map(\.userID)
+        }
+        return switch ids.count {
+        case 0: .failure("no user or group is called '\(text)'")
+        case 1: .user(ids[0])
+        default: .failure("several have that name: \(ids.joined(separator: ", "))")
+        }
+    }
+
+    /// The server rejects a text that cannot be an ID, and every search if the directory is off.
+    private func unlessRefused<Value>(_ lookup: () async throws -> Value?) async throws -> Value? {
+        do {
+            return try await lookup()
+        } catch let error as ClientError where error.code == .refused && error.refusal?.status != 429 {
+            return nil
+        }
+    }
+}
+
+extension ChatDirectory.Match {
+    fileprivate init(_ row: Conversation) { self = row.peerID.map(Self.user) ?? .group(row) }
+}

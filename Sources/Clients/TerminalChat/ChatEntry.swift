@@ -1,0 +1,46 @@
+import MartletClient
+
+extension ChatScreen.Entry {
+    init(_ message: Message) {
+        self.init(seq: message.seq, sender: message.senderID, text: "", timestamp: message.timestamp)
+        self.message = message
+        show(message.body)
+    }
+
+    /// An own message that the cluster has not stored yet.
+    init(_ draft: Draft, from sender: String, at timestamp: Int64) {
+        self.init(id: draft.clientMessageID, sender: sender, text: "", timestamp: timestamp)
+        message = Message(
+            conversationID: "", messageID: "", seq: 0, senderID: sender, recipientID: "",
+            messageType: draft.messageType, content: draft.content, timestamp: timestamp)
+        show(draft.body)
+    }
+
+    mutating func apply(_ change: MessageChange) {
+        // The entry was found by its seq, and an own one does not know its ID.
+        message?.messageID = change.messageID
+        message?.apply(change)
+        if let message { show(message.body) }
+    }
+
+    private mutating func show(_ body: MessageBody) {
+        func label(_ words: String?...) -> String { "[\(words.compactMap(\.self).joined(separator: ": "))]" }
+        file = nil
+        switch body {
+        case .text(let words): text = words
+        case .image(let attachment), .video(let attachment), .audio(let attachment), .file(let attachment):
+            let name = attachment.name ?? message?.messageType ?? "file"
+            text = label(name, attachment.caption)
+            file = attachment.mediaID.map { ChatScreen.File(mediaID: $0, name: name) }
+        case .location(let place):
+            text = label("location", place.name, "\(place.latitude), \(place.longitude)")
+        case .contact(let contact): text = label("contact", contact.name, contact.phone)
+        case .encrypted: text = "[encrypted message]"
+        case .deleted: text = "(deleted)"
+        case .system: text = "[system]"
+        case .other(let type, _):
+            text = label(type)
+            file = message?.files.first.map { ChatScreen.File(mediaID: $0, name: type) }
+        }
+    }
+}
