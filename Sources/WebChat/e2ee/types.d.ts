@@ -30,6 +30,12 @@ export interface Host {
   MartletError: new (error: Json) => Error;
 }
 
+/** A conversation, and the other user if it is a direct one. */
+export interface Target {
+  id: string;
+  peer?: string;
+}
+
 /** Storage with atomic writes, whose failures are reported. */
 export interface Storage {
   get(keys: string[]): Promise<Json[]>;

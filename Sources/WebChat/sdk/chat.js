@@ -301,7 +301,7 @@ export class Chat {
   /** @type {T.Chat["encrypt"]} */
   async encrypt(place) {
     const engine = await this.#encryption.engine(true);
-    await engine.encrypt(await this.#places.resolve(place));
+    await engine.activation.encrypt(await this.#places.resolve(place));
   }
 
   /** @type {T.Chat["history"]} */
@@ -361,7 +361,7 @@ export class Chat {
   /** @type {T.Chat["set"]} */
   async set(place, settings) {
     const row = await this.#row(await this.request("PATCH", this.#places.path(place) + "/settings", settings));
-    if (row.encrypted) (await this.#encryption.engineIfUsed())?.outdated(row.conversation_id);
+    if (row.encrypted) (await this.#encryption.engineIfUsed())?.sending.outdated(row.conversation_id);
     return row;
   }
 
@@ -377,7 +377,7 @@ export class Chat {
     const path = messagePath(message) + "/reaction";
     if (!emoji) return this.request("DELETE", path);
     const plain = () => this.request("PUT", path, { emoji });
-    return this.#encryption.change(message, (engine, target, id) => engine.react(target, id, emoji), plain);
+    return this.#encryption.change(message, (engine, target, id) => engine.sending.react(target, id, emoji), plain);
   }
 
   /** @type {T.Chat["report"]} */
@@ -386,7 +386,7 @@ export class Chat {
     const disclosed = text ??
       await this.#encryption.change(
         message,
-        (engine, target, id) => engine.disclose(target, id),
+        (engine, target, id) => engine.reading.disclose(target, id),
         () => Promise.resolve(),
       )
         .catch(() => {});
@@ -406,7 +406,7 @@ export class Chat {
   /** @param {T.MessageRef} message @param {{ content?: string, caption?: string }} change */
   #edit(message, change) {
     const plain = () => this.request("PATCH", messagePath(message), change);
-    return this.#encryption.change(message, (engine, target, id) => engine.edit(target, id, change), plain);
+    return this.#encryption.change(message, (engine, target, id) => engine.sending.edit(target, id, change), plain);
   }
 
   /** @type {T.Chat["remove"]} */

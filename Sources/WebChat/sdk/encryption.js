@@ -151,7 +151,9 @@ export class Encryption {
     if (!this.#since.has(id)) {
       await this.#opening;
       if (this.#plain.has(id) || !this.#engine && !(this.#encryptsNew && isSending && canRetry(this.#problem))) return;
-      if (!await (await this.engine()).decide(target, isSending)) return void (isSending && this.#plain.add(id));
+      if (!await (await this.engine()).activation.decide(target, isSending)) {
+        return void (isSending && this.#plain.add(id));
+      }
     }
     return this.engine();
   }
@@ -165,16 +167,16 @@ export class Encryption {
   async seal(item) {
     const target = this.#parts.places.target(item), engine = await this.engineFor(target, true);
     if (engine) item.encrypted = true;
-    return engine?.sealMessage(target, item);
+    return engine?.sending.sealMessage(target, item);
   }
 
   /** Returns true if the server's response means that the message must be encrypted again. @param {Json} item @param {Json} response */
   settled(item, response) {
     const { id } = this.#parts.places.target(item), { code } = response;
-    if (item.encrypted && response.type === "sent") this.#engine?.sent(response);
+    if (item.encrypted && response.type === "sent") this.#engine?.sending.sent(response);
     if (code === "encryption_required") this.#remember(id, Number.MAX_SAFE_INTEGER);
     else if (!item.encrypted || code !== "stale_epoch" && code !== "stale_devices") return false;
-    this.#engine?.outdated(id);
+    this.#engine?.sending.outdated(id);
     return !!this.#engine;
   }
 
@@ -234,7 +236,7 @@ export class Encryption {
     for (let attempts = 0; !this.#isClosed; attempts++) {
       try {
         const copy = structuredClone(frame);
-        return await (await this.engine()).receive(copy) && copy;
+        return await (await this.engine()).reading.receive(copy) && copy;
       } catch (error) {
         if (!canRetry(error)) return this.#withhold(frame) && frame;
         await sleep(backoff(attempts));
@@ -260,7 +262,7 @@ export class Encryption {
     }
     if (!this.#since.has(id)) return;
     const engine = await this.#optional();
-    if (engine) await engine.openMessages(id, messages);
+    if (engine) await engine.reading.openMessages(id, messages);
     else messages.forEach((message) => this.#withhold(message));
   }
 
@@ -271,7 +273,9 @@ export class Encryption {
       if (!this.#since.has(row.conversation_id)) return;
       row.encrypted = true;
       if (!row.last_message_preview) return;
-      row.last_message_preview = await this.engine().then((engine) => engine.preview(row)).catch(() => "[encrypted]");
+      row.last_message_preview = await this.engine().then((engine) => engine.reading.preview(row)).catch(() =>
+        "[encrypted]"
+      );
     }));
   }
 
@@ -297,11 +301,11 @@ export class Encryption {
           (error) => canRetry(error) ? Promise.reject(error) : "unsupported",
         ),
       conversation: async (place, { check = false } = {}) =>
-        (await this.engine()).describe(await places.resolve(place), check),
+        (await this.engine()).activation.describe(await places.resolve(place), check),
       admit: async (place, user_ids) => {
         const engine = await this.engine(), target = await places.resolve(place);
-        await engine.intendToAdmit(target, [user_ids].flat());
-        await engine.update(target);
+        await engine.members.intendToAdmit(target, [user_ids].flat());
+        await engine.members.update(target);
       },
       inviteCode: (place, code) => this.#inviteCode(place, code),
       recoveryCode: async () => (await keys()).recoveryCode(),
@@ -316,11 +320,12 @@ export class Encryption {
   /** A group that is still new may be encrypted later. @param {Place} place @param {string} code */
   async #inviteCode(place, code) {
     const target = this.#group(place), engine = await this.engineFor(target).catch(() => {});
-    const secret = await (engine ?? (this.#encryptsNew ? this.#engine : undefined))?.inviteSecret(target, code).catch(
-      (error) => {
-        if (canRetry(error)) throw error;
-      },
-    );
+    const secret = await (engine ?? (this.#encryptsNew ? this.#engine : undefined))?.members.inviteSecret(target, code)
+      .catch(
+        (error) => {
+          if (canRetry(error)) throw error;
+        },
+      );
     return secret ? code + KEY_MARK + secret : code;
   }
 
@@ -335,9 +340,9 @@ export class Encryption {
     const commit = async (place, change, added) => {
       const target = this.#group(place),
         engine = await this.engineFor(target).catch((error) => added && Promise.reject(error));
-      if (added) await engine?.intendToAdmit(target, added);
+      if (added) await engine?.members.intendToAdmit(target, added);
       const result = await change();
-      await engine?.update(target).catch(() => {});
+      await engine?.members.update(target).catch(() => {});
       return result;
     };
     return {
@@ -352,7 +357,7 @@ export class Encryption {
       join: async (text) => {
         const [code, secret] = String(text).split(KEY_MARK), result = await groups.join(code);
         const id = result.group_id ?? result.conversation_id;
-        if (id && secret) await this.engine().then((engine) => engine.joined({ id }, secret)).catch(() => {});
+        if (id && secret) await this.engine().then((engine) => engine.members.joined({ id }, secret)).catch(() => {});
         return result;
       },
     };
@@ -379,7 +384,8 @@ export class Encryption {
       },
       export: async () => {
         const text = await account.export();
-        return text.includes('"message_type":"encrypted"') && await (await this.#optional())?.openExport(text) || text;
+        return text.includes('"message_type":"encrypted"') &&
+            await (await this.#optional())?.reading.openExport(text) || text;
       },
     };
   }

@@ -23,8 +23,9 @@ export async function findMessages({ request, people, places, encryption }, path
   const engine = scope.conversation_id
     ? await encryption.engineFor({ id: scope.conversation_id })
     : await encryption.engineIfUsed();
-  const { messages, ...rest } = await engine?.search({ ...scope, ...fields, has: fields.has || scope.has }, onServer) ??
-    await onServer(fields);
+  const { messages, ...rest } =
+    await engine?.reading.search({ ...scope, ...fields, has: fields.has || scope.has }, onServer) ??
+      await onServer(fields);
   const found = messages.map((/** @type {Json} */ message) => people.annotate(places.remember(message)));
   await people.ready(found.map((/** @type {Json} */ { sender_id }) => sender_id));
   return Object.assign(found, rest);

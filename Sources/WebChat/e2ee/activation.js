@@ -1,0 +1,132 @@
+// Whether a conversation is encrypted or can be, and turning encryption on.
+
+import { admission, DEVICES_MAX, synchronize } from "./commits.js";
+import { listOf } from "./encoding.js";
+import { failure, isRejection } from "./errors.js";
+import { prepare } from "./sealer.js";
+
+/** @import { Conversations } from "./conversations.js" */
+/** @import { Parts } from "./session.js" */
+/** @import { Json, Target } from "./types.d.ts" */
+
+export class Activation {
+  #parts;
+  #conversations;
+
+  /** @param {Parts} parts @param {Conversations} conversations */
+  constructor(parts, conversations) {
+    this.#parts = parts;
+    this.#conversations = conversations;
+  }
+
+  /** Whether sends to a conversation are encrypted. May turn encryption on for a new one. @param {Target} target */
+  async decide(target, mayStart = true) {
+    const { host, vault } = this.#parts, { id } = target;
+    const [saved] = await vault.get(["conversation " + id]);
+    if (saved?.head.since) host.remember(id, saved.head.since);
+    if (host.since(id) !== undefined) return true;
+    const startsNew = mayStart && host.encryptsNew;
+    const view = await this.#view(id, startsNew);
+    if (view.encrypted) return true;
+    if (!startsNew || !view.new || !view.active || !await this.#isEveryoneCapable(target, view)) return false;
+    try {
+      await this.encrypt(target);
+    } catch (error) {
+      // Only those who may edit a group can encrypt it.
+      if (isRejection(error) && ["forbidden", "blocked"].includes(/** @type {Json} */ (error).code)) return false;
+      throw error;
+    }
+    return true;
+  }
+
+  /** Empty for a user who is not a member. @param {string} id @param {boolean} withMembers */
+  async #view(id, withMembers) {
+    const view = await this.#conversations.session(id).get("", { members: withMembers ? 1 : undefined }).catch(
+      (error) => {
+        if (!isRejection(error) || error.code === "unauthenticated") throw error;
+        return {};
+      },
+    );
+    if (view.encrypted) this.#parts.host.remember(id, view.since_seq);
+    return view;
+  }
+
+  /** @param {Target} target @param {Json} view @returns {string[]} */
+  #members({ peer }, view) {
+    return peer ? [...new Set([this.#parts.host.user_id, peer])] : listOf(view.member_ids);
+  }
+
+  /** The users without a certified device, those who also have a client without MLS, and the number of devices. @param {string[]} users */
+  async #abilities(users) {
+    await this.#conversations.ready();
+    const contacts = await this.#parts.contacts.lookUp(users);
+    return {
+      unable: users.filter((user) => !contacts.get(user)?.devices.length),
+      partly: users.filter((user) => !contacts.get(user)?.isCapable),
+      devices: [...contacts.values()].reduce((sum, { devices }) => sum + devices.length, 0),
+    };
+  }
+
+  /** @param {Target} target @param {Json} view */
+  async #isEveryoneCapable(target, view) {
+    const members = this.#members(target, view);
+    if (view.hooks || !members.length) return false;
+    const { partly, devices } = await this.#abilities(members);
+    return !partly.length && devices <= DEVICES_MAX;
+  }
+
+  /** Throws unless this device is unlocked and each user has a device with keys. @param {string[]} users */
+  async requireKeys(users) {
+    const { unable: user_ids } = await this.#abilities(users);
+    this.#parts.identity.unlocked();
+    if (user_ids.length) {
+      throw failure("encryption_unavailable", "these users have no device with encryption: " + user_ids, { user_ids });
+    }
+  }
+
+  /** @param {Target} target */
+  async encrypt(target) {
+    const view = await this.#conversations.session(target.id).get("", { members: 1 }),
+      members = this.#members(target, view);
+    if (!members.length) throw failure("not_found", "there is no such conversation");
+    if (view.encrypted) await this.#conversations.readyIfLocked();
+    else await this.requireKeys(members);
+    await this.#conversations.use(target, prepare);
+  }
+
+  /** @param {Target} target @param {boolean} isThorough Also finds out whether a plain conversation can be encrypted. */
+  async describe(target, isThorough) {
+    const { host, contacts } = this.#parts,
+      view = await this.#view(target.id, true),
+      members = this.#members(target, view);
+    if (host.since(target.id) === undefined) {
+      const { unable = [], partly = [], devices = 0 } = isThorough || host.encryptsNew && view.new
+        ? await this.#abilities(members)
+        : {};
+      const by_default = !!(host.encryptsNew && view.new && !view.hooks && !partly.length && devices <= DEVICES_MAX);
+      return {
+        encrypted: false,
+        by_default,
+        hooks: !!view.hooks,
+        unable,
+        partly_able: partly,
+        readers: [],
+        waiting: [],
+        changed: [],
+        notices: [],
+      };
+    }
+    await this.#conversations.readyIfLocked();
+    return this.#conversations.use(target, async (session) => {
+      await synchronize(session, false).catch(() => {});
+      await session.trySave();
+      const { roster, group, head } = session,
+        readers = [...roster?.users.keys() ?? []],
+        pins = await contacts.pins(readers);
+      const isLeftOut = !group && !!session.unadmittedIn && !!view.active;
+      const waiting = isLeftOut ? [host.user_id] : roster && group ? admission(session, roster, members).waiting : [];
+      const changed = readers.filter((_, index) => pins[index]?.needsApproval);
+      return { encrypted: true, readers, waiting, changed, notices: head.notices };
+    });
+  }
+}
