@@ -434,6 +434,14 @@ import Vocabulary
         #expect(told == job.notifications(for: job.devices[0], of: messages))
     }
 
+    @Test func anEncryptedMessageNamesOnlyItsSender() {
+        var job = groupJob()
+        job.names = [bob: "Bob Okafor"]
+        let encrypted = message(2, from: bob, "{}", type: .encrypted)
+        let notifications = job.notifications(for: job.devices[0], of: [encrypted])
+        #expect(notifications.map { [$0.title, $0.body] } == [["Bob Okafor", "New message"]])
+    }
+
     @Test func clearsOfTwoConversationsAtOneSeqHaveDifferentIDs() {
         let job = groupJob()
         var other = job

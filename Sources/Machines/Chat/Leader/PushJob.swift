@@ -130,7 +130,12 @@ extension PushJob {
     }
 
     private func title(of message: MessageRecord) -> String {
-        kind == .direct || title.isEmpty ? name(of: message.sender) : title
+        namesGroup(message) && !title.isEmpty ? title : name(of: message.sender)
+    }
+
+    /// The notification of an encrypted message tells the provider only who sent it.
+    private func namesGroup(_ message: MessageRecord) -> Bool {
+        kind != .direct && message.type != .encrypted
     }
 
     private func name(of user: UserID) -> String { names[user] ?? user.text }
@@ -147,7 +152,7 @@ extension PushJob {
             case .contact: "Contact"
             case .custom, .system, .encrypted: "New message"
             }
-        let all = kind == .direct ? text : "\(name(of: message.sender)): \(text)"
+        let all = namesGroup(message) ? "\(name(of: message.sender)): \(text)" : text
         if all.utf8.count <= Self.bodyBytesMax { return all }
         var cut = ""
         var bytes = 0
