@@ -3,7 +3,7 @@
 /** @import { Message } from "./martlet-types.d.ts" */
 /** @import { Group, Model, Talk } from "./types/page.d.ts" */
 
-import { Choice, Pending, Section, Switch, useAction } from "./controls.js";
+import { bind, Choice, Pending, Section, submitting, Switch, useAction } from "./controls.js";
 import { ChatEncryption } from "./encryption-screens.js";
 import { adminsOnly } from "./errors.js";
 import { ExportButton } from "./export.js";
@@ -14,7 +14,7 @@ import { GroupHooks } from "./hooks.js";
 import { plural, t } from "./i18n.js";
 import { confirm } from "./overlays.js";
 import { html, useEffect, useState } from "./preact.js";
-import { bind, PhotoButtons, submitting } from "./profile-settings.js";
+import { PhotoButtons } from "./profile-settings.js";
 import { RichText } from "./rich-text.js";
 import { rightsIn } from "./rights.js";
 import { ChatAvatar, Dialog, Icon, Name, plain, Username } from "./ui.js";

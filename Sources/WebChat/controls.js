@@ -119,3 +119,12 @@ export function download(file, name) {
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
 }
+
+/** The props of a text field that edits a piece of state. @param {string} value @param {(text: string) => void} set */
+export const bind = (value, set) => ({ value, onInput: (/** @type {any} */ event) => set(event.target.value) });
+
+/** @param {() => unknown} action */
+export const submitting = (action) => (/** @type {Event} */ event) => {
+  event.preventDefault();
+  action();
+};

@@ -2,13 +2,12 @@
 
 /** @import { Model, Talk } from "./types/page.d.ts" */
 
-import { copy, Pending, QR, Switch, useAction, useAnswer } from "./controls.js";
+import { bind, copy, Pending, QR, submitting, Switch, useAction, useAnswer } from "./controls.js";
 import { namesOf } from "./encryption.js";
 import { unsupportedText } from "./errors.js";
 import { t } from "./i18n.js";
 import { confirm, toast } from "./overlays.js";
 import { html, useEffect, useState } from "./preact.js";
-import { bind, submitting } from "./profile-settings.js";
 import { rightsIn } from "./rights.js";
 import { linkWith } from "./site.js";
 import { Dialog, Icon, Name } from "./ui.js";
@@ -175,6 +174,31 @@ function RecoveryCode({ code }) {
 const codeHint = () =>
   t("Your recovery code unlocks your encrypted chats on a new device. Keep it somewhere safe: nobody can reset it for you.");
 
+const whyReplace = () =>
+  t("Do this if a device was lost or stolen. You'll get a new recovery code, and your other devices must be unlocked again.");
+
+/** Shown after signing out a device that knew the account's secret. @param {{ model: Model }} props */
+export function StolenDevice({ model }) {
+  const [code, setCode] = useState("");
+  const [run, isBusy, problem] = useAction();
+  const replace = () => run(async () => setCode(await replaceKeys(model, whyReplace()) || ""));
+  if (code) {
+    return html`
+      <div class="encryption">
+        <p class="soft">${codeHint()}</p>
+        <${RecoveryCode} code=${code} />
+      </div>
+    `;
+  }
+  return html`
+    <div class="encryption" role="status">
+      <p class="soft">${t("That device had your encryption keys. If it was lost or stolen, create new ones.")}</p>
+      <button type="button" class="button bad" disabled=${isBusy} onClick=${replace}>${t("Create new keys")}</button>
+      ${problem}
+    </div>
+  `;
+}
+
 /** @param {{ model: Model }} props */
 export function EncryptionSettings({ model }) {
   const [code, setCode] = useState("");
@@ -182,9 +206,6 @@ export function EncryptionSettings({ model }) {
   const [run, isBusy, problem] = useAction();
   if (model.keys === "unsupported") return html`<p class="soft">${unsupportedText()}</p>`;
   if (model.keys === "locked") return html`<${Unlocking} model=${model} onDone=${() => model.changed()} />`;
-  const why = t(
-    "Do this if a device was lost or stolen. You'll get a new recovery code, and your other devices must be unlocked again.",
-  );
   /** @param {string} label @param {() => unknown} action */
   const button = (label, action, kind = "quiet") =>
     html`<button type="button" class="button ${kind}" disabled=${isBusy} onClick=${() =>
@@ -198,7 +219,7 @@ export function EncryptionSettings({ model }) {
       ${isEntering
         ? html`<${RecoveryForm} model=${model} onDone=${() => setEntering(false)} />`
         : button(t("Enter an earlier recovery code"), () => setEntering(true))}
-      ${button(t("Create new keys"), async () => setCode(await replaceKeys(model, why) || code), "bad")}
+      ${button(t("Create new keys"), async () => setCode(await replaceKeys(model, whyReplace()) || code), "bad")}
       ${problem}
     </div>
   `;
@@ -207,12 +228,15 @@ export function EncryptionSettings({ model }) {
 /** Whether signing out would delete the only copy of the keys. @param {Model} model */
 export async function hasOnlyKeys({ chat, keys, talks, state }) {
   if (keys !== "ready" || ![...talks.values()].some(({ encrypted }) => encrypted)) return false;
-  if (state !== "online") return true;
-  const { users } = await chat.request("POST", "/v1/encryption/devices", { user_ids: [chat.user_id] }).catch(
-    () => ({}),
-  );
-  return !(users?.[0]?.devices.filter((/** @type {{ certificate?: string }} */ device) => device.certificate).length >
-    1);
+  return state !== "online" || (await devicesWithKeys(chat)).length <= 1;
+}
+
+/** The IDs of the user's unlocked devices; none if the lookup fails. @param {Model["chat"]} chat @returns {Promise<string[]>} */
+export async function devicesWithKeys(chat) {
+  const response = await chat.request("POST", "/v1/encryption/devices", { user_ids: [chat.user_id] }).catch(() => {});
+  /** @type {{ device_id: string, certificate?: string }[]} */
+  const devices = response?.users[0]?.devices ?? [];
+  return devices.filter(({ certificate }) => certificate).map(({ device_id }) => device_id);
 }
 
 /** @param {{ model: Model, onSignOut: () => void, onClose: () => void }} props */

@@ -3,11 +3,10 @@
 /** @import { Info, Message } from "./martlet-types.d.ts" */
 /** @import { Model, Talk } from "./types/page.d.ts" */
 
-import { Pending, useAction, useAnswer } from "./controls.js";
+import { bind, Pending, submitting, useAction, useAnswer } from "./controls.js";
 import { t } from "./i18n.js";
 import { toast } from "./overlays.js";
 import { html, useState } from "./preact.js";
-import { bind, submitting } from "./profile-settings.js";
 import { rightsIn } from "./rights.js";
 import { Avatar, Dialog, momentText, Name, Tick } from "./ui.js";
 import { previewOf } from "./wording.js";

@@ -3,22 +3,14 @@
 /** @import { Chat } from "./martlet-types.d.ts" */
 /** @import { Model } from "./types/page.d.ts" */
 
-import { Pending, useAction, useAnswer } from "./controls.js";
+import { bind, Pending, submitting, useAction, useAnswer } from "./controls.js";
+import { devicesWithKeys, StolenDevice } from "./encryption-screens.js";
 import { ExportButton } from "./export.js";
 import { portrait } from "./files.js";
 import { rich, t } from "./i18n.js";
 import { html, useEffect, useRef, useState } from "./preact.js";
 import { withKey } from "./site.js";
 import { Avatar, momentText, Name, Username } from "./ui.js";
-
-/** The props of a text field that edits a piece of state. @param {string} value @param {(text: string) => void} set */
-export const bind = (value, set) => ({ value, onInput: (/** @type {any} */ event) => set(event.target.value) });
-
-/** @param {() => unknown} action */
-export const submitting = (action) => (/** @type {Event} */ event) => {
-  event.preventDefault();
-  action();
-};
 
 /**
  * The buttons under the photo of a person or a group.
@@ -83,10 +75,19 @@ export function Profile({ model }) {
   `;
 }
 
-/** @param {{ chat: Chat }} props */
-export function Devices({ chat }) {
+/** @param {{ model: Model }} props */
+export function Devices({ model }) {
+  const { chat } = model;
   const [response, load] = useAnswer(() => chat.account.devices());
   const [run, , problem] = useAction();
+  const [revoked, setRevoked] = useState("");
+  /** @param {string} device_id */
+  const revoke = async (device_id) => {
+    const hadKeys = model.keys === "ready" && (await devicesWithKeys(chat)).includes(device_id);
+    await chat.account.revoke(device_id);
+    if (hadKeys) setRevoked(device_id);
+    await load();
+  };
   /** @param {any} device */
   const row = ({ device_id, name, current, connected, last_active_at }) => {
     const lastUsed = last_active_at ? t("Last active {when}", { when: momentText(last_active_at) }) : "";
@@ -96,15 +97,14 @@ export function Devices({ chat }) {
     }</small></span>
       ${
       !current && html`<button type="button" class="button bad" onClick=${() =>
-        run(() =>
-          chat.account.revoke(device_id).then(load)
-        )}>${t("Sign out")}</button>`
+        run(() => revoke(device_id))}>${t("Sign out")}</button>`
     }
     </li>`;
   };
   return html`
     <${Approve} chat=${chat} onDone=${load} /><${Pending} response=${response} /><ul
       class="lines">${response?.devices.map(row)}</ul>${problem}
+    ${revoked && html`<${StolenDevice} key=${revoked} model=${model} />`}
   `;
 }
 

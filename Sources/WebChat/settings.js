@@ -27,7 +27,7 @@ export function Settings({ model, server, link, notifier, onClose, onSignOut }) 
         ${link && html`<${Approve} chat=${chat} code=${link} />`}
         <${Profile} model=${model} />
         <${Language} />
-        <${Section} title=${t("Devices")} icon="device"><${Devices} chat=${chat} /><//>
+        <${Section} title=${t("Devices")} icon="device"><${Devices} model=${model} /><//>
         <${Section} title=${t(
           "Username and password",
         )} icon="lock"><${AccountSettings} chat=${chat} server=${server} /><//>

@@ -1,17 +1,22 @@
 """End-to-end encryption in the web chat."""
 
+import json
 import os
 import pathlib
 
 import pytest
 
 from encrypted_clients import MARKER, files_with
+from firefox import firefox
 from page_users import PHONE, Stage, picture
 
 pytestmark = pytest.mark.cluster(config={"encryption.default": True})
 
 LOCK = 'header [aria-label="End-to-end encrypted"]'
 SECRET = "document.querySelector('.secret')?.textContent"
+SHOWS_PICTURE = (
+    "[...document.querySelectorAll('article img')].some((e) => e.src.startsWith('blob:') && e.naturalWidth === 400)"
+)
 
 
 @pytest.fixture
@@ -47,13 +52,10 @@ async def test_a_new_chat_is_encrypted_and_a_second_browser_needs_the_recovery_c
     await bobs.chat("Ann")
     await bobs.attach(picture(400, 300))
     await bobs.click("Send")
-    shows_picture = (
-        "[...document.querySelectorAll('article img')].some((e) => e.src.startsWith('blob:') && e.naturalWidth === 400)"
-    )
-    await anns.until("the picture is decrypted", shows_picture)
+    await anns.until("the picture is decrypted", SHOWS_PICTURE)
     await reload(anns, ann, "Bob")
     await anns.shows(f"Hello {MARKER}", "article")
-    await anns.until("the picture is decrypted after a reload", shows_picture)
+    await anns.until("the picture is decrypted after a reload", SHOWS_PICTURE)
     await photograph(bobs, "chat")
 
     for page in [anns, bobs]:
@@ -82,6 +84,41 @@ async def test_a_new_chat_is_encrypted_and_a_second_browser_needs_the_recovery_c
     await second.has(".security-banner", False)
     await anns.say("To all devices")
     await second.shows("To all devices", "article")
+    assert files_with(MARKER, stage.cluster.directory) == []
+
+    # Signing out a device that knew the secret offers new keys.
+    await anns.tap("summary", "Devices")
+    await anns.tap(".lines button", "Sign out")
+    await anns.shows("That device had your encryption keys")
+    await photograph(anns, "stolen")
+    await anns.tap("[role=status] button", "Create new keys")
+    await anns.tap("dialog .danger", "Create new keys")
+    await anns.until("a new recovery code", f"{SECRET} !== {json.dumps(code)}")
+    await anns.say("With new keys")
+    await bobs.shows("With new keys", "article")
+    await bobs.shows("The encryption keys of Ann have changed", ".notice")
+
+
+@pytest.mark.packages("firefox-esr")
+async def test_firefox_and_chromium_share_an_encrypted_chat(stage, tmp_path):
+    ann, bob = await stage.users("Ann", "Bob")
+    bobs = await bob.open()
+    async with firefox(tmp_path) as anns:
+        await anns.go(f"{stage.origin}/#token={stage.cluster.token(ann.id)}")
+        await anns.has(".side .search")
+        await start_chat(anns, bob)
+        await anns.shows("will be end-to-end encrypted")
+        await anns.say(f"Hello {MARKER}")
+        await bobs.chat("Ann")
+        await bobs.shows(f"Hello {MARKER}", "article")
+        await bobs.attach(picture(400, 300))
+        await bobs.click("Send")
+        await anns.until("the picture is decrypted", SHOWS_PICTURE)
+        await reload(anns, ann, "Bob")
+        await anns.shows(f"Hello {MARKER}", "article")
+        await anns.say("After a reload")
+        await bobs.shows("After a reload", "article")
+        assert await anns.run("problems") == []
     assert files_with(MARKER, stage.cluster.directory) == []
 
 
