@@ -40,7 +40,7 @@ function card(report) {
     "article",
     { className: "report" },
     el("p", {}, sender, " in ", place, note(date(report.sent_at))),
-    report.message_type !== "text" && note(`Message of type “${report.message_type}”:`),
+    !["text", "encrypted"].includes(report.message_type) && note(`Message of type “${report.message_type}”:`),
     quote(report.content + (report.truncated ? " […]" : "")),
     report.unverified_text !== null && el(
       "div",

@@ -141,8 +141,10 @@ extension JSONWriter {
         optional("hook_id", report.sender.hook?.description)
         field("sent_at", report.sentAt)
         field("message_type", report.type.rawValue)
-        field("content", report.content)
-        field("truncated", report.isTruncated)
+        // Ciphertext is of no use to a moderator.
+        let isReadable = report.type != .encrypted
+        field("content", isReadable ? report.content : "[encrypted]")
+        field("truncated", isReadable && report.isTruncated)
         optional("unverified_text", report.request.disclosedText)
     }
 
