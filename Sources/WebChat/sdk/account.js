@@ -3,8 +3,8 @@
 
 import { query, segment } from "./encoding.js";
 
-/** `chat.account`. @param {Request} request @returns {Account} */
-export function accountAPI(request) {
+/** `chat.account`. @param {Request} request @param {() => string} ownDevice @returns {Account} */
+export function accountAPI(request, ownDevice) {
   /** @type {Request} */
   const call = (method, path, body) => request(method, "/v1/users/me" + path, body);
   return {
@@ -13,7 +13,12 @@ export function accountAPI(request) {
     blocks: (options = {}) => call("GET", "/blocks" + query(options)),
     block: (user_id) => call("PUT", "/blocks/" + segment(user_id)),
     unblock: (user_id) => call("DELETE", "/blocks/" + segment(user_id)),
-    devices: () => call("GET", "/devices"),
+    devices: async () => {
+      const response = await call("GET", "/devices");
+      // The server cannot tell from a backend's token which device is asking.
+      for (const device of response.devices) device.current ||= device.device_id === ownDevice();
+      return response;
+    },
     revoke: (device_id) => call("DELETE", "/devices/" + segment(device_id)),
     approve: (code) => request("POST", `/v1/links/${segment(code)}/approve`),
     login: () => call("GET", "/account"),

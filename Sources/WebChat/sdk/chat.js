@@ -50,6 +50,7 @@ export class Chat {
   /** @type {MartletError | undefined} */
   error;
 
+  #deviceID = "";
   #nodes;
   #store;
   #emitter = new Emitter();
@@ -92,7 +93,7 @@ export class Chat {
     const encryption = this.#encryption = new Encryption({ self: this, options, request, store, places, host });
     this.encryption = encryption.api();
     this.groups = encryption.groups(groupsAPI(request));
-    this.account = encryption.account(accountAPI(request));
+    this.account = encryption.account(accountAPI(request, () => this.#deviceID));
     const upload = this.upload.bind(this);
     this.#outbox = new Outbox({ self: this, request, store, emitter, transport, people, places, encryption, upload });
   }
@@ -198,6 +199,7 @@ export class Chat {
   #welcome({ user_id, device_id, nodes }) {
     const wasUnknown = user_id !== this.user_id;
     this.user_id = user_id;
+    this.#deviceID = device_id;
     if (wasUnknown) this.#outbox.restore().then(() => this.#outbox.flush(), console.error);
     this.#credentials.rememberUser(user_id);
     this.#nodes.learn(nodes);
