@@ -34,7 +34,8 @@ export function ChatEncryption({ model, talk }) {
     ? t("No app that supports encryption: {people}", { people })
     : talk.kind === "group" && !rightsIn(model, talk).canEditInfo && t("Only admins can do this.");
   const turnOn = async () => {
-    const text = t("This can't be undone. Bots, webhooks and apps without encryption won't work in this chat.");
+    const text = t("This can't be undone. Bots, webhooks and apps without encryption won't work in this chat.") +
+      (partly_able.length ? " " + t("This affects: {people}", { people }) : "");
     if (!await confirm({ title: t("Turn on end-to-end encryption?"), text, action: t("Turn on") })) {
       return model.changed();
     }
@@ -57,7 +58,7 @@ export function ChatEncryption({ model, talk }) {
     `;
   return html`
     <${Switch} icon="lock" label=${t("End-to-end encryption")} note=${note} isOn=${!!talk.encrypted || isBusy}
-      isDisabled=${!!(talk.encrypted || obstacle || isBusy)} onPick=${turnOn} />
+      isDisabled=${!!(talk.encrypted || obstacle || isBusy) || state === undefined} onPick=${turnOn} />
     ${problem}
     ${others.length > 0 && html`
       <button type="button" class="item" onClick=${() => setDialog(talk.kind === "group" ? " " : others[0])}>

@@ -31,8 +31,8 @@ function noticeText(model, { kind, user_ids }) {
 }
 
 /** @param {string} text @param {string} key */
-export const Line = (text, key) =>
-  html`<div class="notice security" key=${key}><span><${Icon} name="lock" size="14" />${text}</span></div>`;
+export const Line = (text, key, icon = "lock") =>
+  html`<div class="notice security" key=${key}><span><${Icon} name=${icon} size="14" />${text}</span></div>`;
 
 /**
  * Returns a function that gives the notices after each message. New readers are left out if the chat shows them joining.
@@ -61,13 +61,12 @@ export function noticesOf(model, talk) {
 export function firstLine(model, talk) {
   if (talk.encrypted || !model.encryptsByDefault || talk.hasOlder && talk.messages.length) return undefined;
   if (model.keys === "unsupported") {
-    return Line(t("This chat is not end-to-end encrypted.") + "\n" + unsupportedText(), "plain");
+    return Line(t("This chat is not end-to-end encrypted.") + "\n" + unsupportedText(), "plain", "unlocked");
   }
   if (!talk.security) return undefined;
-  const text = talk.security.by_default
-    ? t("Messages in this chat will be end-to-end encrypted.")
-    : t("This chat is not end-to-end encrypted.");
-  return Line(text, "plain");
+  return talk.security.by_default
+    ? Line(t("Messages in this chat will be end-to-end encrypted."), "plain")
+    : Line(t("This chat is not end-to-end encrypted."), "plain", "unlocked");
 }
 
 /** @param {{ model: Model, talk: Talk }} props */

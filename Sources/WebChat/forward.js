@@ -5,7 +5,7 @@
 
 import { formatList, t } from "./i18n.js";
 import { matchesName } from "./names.js";
-import { toast, toastError } from "./overlays.js";
+import { confirm, toast, toastError } from "./overlays.js";
 import { Check, SearchField, usePeople, walk } from "./people.js";
 import { html, useState } from "./preact.js";
 import { rightsIn } from "./rights.js";
@@ -22,6 +22,23 @@ async function forwardAll(model, messages, talk) {
   }
 }
 
+/** Asks before an encrypted message goes to chats that the server can read. @param {Model} model @param {Talk[]} talks */
+async function confirmPlainChats(model, talks) {
+  /** @param {Talk} talk */
+  const isPlain = async (talk) => {
+    if (talk.encrypted) return false;
+    const state = await model.chat.encryption.conversation(talk).catch(() => undefined);
+    return !state?.encrypted && !state?.by_default;
+  };
+  const arePlain = await Promise.all(talks.map(isPlain));
+  const names = talks.filter((_, index) => arePlain[index]).map((talk) => model.title(talk));
+  return !names.length || confirm({
+    title: t("Forward without encryption?"),
+    text: t("Not end-to-end encrypted: {names}", { names: formatList(names) }),
+    action: t("Forward"),
+  });
+}
+
 /** @param {{ model: Model, messages: Message[], onSent: () => void, onOpen: (talk: Talk) => void, onClose: () => void }} props */
 export function Forward({ model, messages, onSent, onOpen, onClose }) {
   const [text, setText] = useState("");
@@ -36,7 +53,9 @@ export function Forward({ model, messages, onSent, onOpen, onClose }) {
   const toggle = (talk) =>
     setChosen(chosen.includes(talk) ? chosen.filter((other) => other !== talk) : [...chosen, talk]);
   const names = formatList(chosen.map((talk) => model.title(talk)));
-  const send = () => {
+  const isSecret = messages.some(({ encrypted }) => encrypted);
+  const send = async () => {
+    if (isSecret && !await confirmPlainChats(model, chosen)) return;
     for (const talk of chosen) forwardAll(model, messages, talk);
     onClose();
     onSent();

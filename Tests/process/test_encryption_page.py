@@ -88,6 +88,7 @@ async def test_a_new_chat_is_encrypted_and_a_second_browser_needs_the_recovery_c
 
     # Signing out a device that knew the secret offers new keys.
     await anns.tap("summary", "Devices")
+    await anns.shows("This device", ".lines")
     await anns.tap(".lines button", "Sign out")
     await anns.shows("That device had your encryption keys")
     await photograph(anns, "stolen")
@@ -97,6 +98,28 @@ async def test_a_new_chat_is_encrypted_and_a_second_browser_needs_the_recovery_c
     await anns.say("With new keys")
     await bobs.shows("With new keys", "article")
     await bobs.shows("The encryption keys of Ann have changed", ".notice")
+
+
+async def test_forwarding_to_a_plain_chat_asks_first(stage):
+    ann, bob, bot = await stage.users("Ann", "Bob", "Bot")
+    chat = (await bot.send(ann, "Hello"))["conversation_id"]
+    await bob.open()
+    anns = await ann.open()
+    await start_chat(anns, bob)
+    await anns.shows("will be end-to-end encrypted")
+    await anns.say("A secret")
+    await anns.tick("A secret", "sent")
+    await anns.menu("A secret")
+    await anns.tap("[role=menuitem]", "Forward")
+    await anns.tap('.chooser li[aria-label="Bot"] button')
+    await anns.tap(".chooser footer button")
+    await anns.shows("Not end-to-end encrypted: Bot", "dialog")
+    await photograph(anns, "forward")
+    assert len(await bot.history(chat)) == 1
+    await anns.tap("dialog .danger", "Forward")
+    await bot.sees(f"/conversations/{chat}/messages", lambda page: page["messages"][0]["content"] == "A secret")
+    await anns.shows("This chat is not end-to-end encrypted", ".notice")
+    await photograph(anns, "plain")
 
 
 @pytest.mark.packages("firefox-esr")
