@@ -3,6 +3,7 @@
 
 import { AccountNotices } from "./account.js";
 import { typingText } from "./chat-header.js";
+import { KeysBanner } from "./encryption.js";
 import { reason } from "./errors.js";
 import { formatList, formatNumber, isolate, plural, rich, t } from "./i18n.js";
 import { Hits, useHits } from "./message-search.js";
@@ -115,6 +116,7 @@ export function Chats({ model, open, isArchive, onOpen, onHit, onPanel, onClose,
         <${IconButton} icon="settings" label=${t("Settings")} onClick=${() => onPanel("settings")} />
       </header>
       <${AccountNotices} chat=${model.chat} server=${server} storage=${model.storage} />
+      <${KeysBanner} model=${model} />
       <${SearchField} value=${text} onText=${setText} onEnter=${first} />
       <div class="rows" onScroll=${({ target }) => target.scrollTop + target.clientHeight > target.scrollHeight - 400 && rows < talks.length &&
         setRows(rows + ROWS)}>

@@ -1,20 +1,17 @@
-// The screens of end-to-end encryption: a chat's switch, safety numbers, the recovery code, and unlocking a device.
+// The encryption screens of one chat: its switch, safety numbers, and what to do about unreadable messages.
 
+/** @import { Message } from "./martlet-types.d.ts" */
 /** @import { Model, Talk } from "./types/page.d.ts" */
 
-import { bind, copy, Pending, QR, submitting, Switch, useAction, useAnswer } from "./controls.js";
+import { Pending, Switch, useAction, useAnswer } from "./controls.js";
 import { namesOf } from "./encryption.js";
 import { unsupportedText } from "./errors.js";
 import { t } from "./i18n.js";
-import { confirm, toast } from "./overlays.js";
-import { html, useEffect, useState } from "./preact.js";
+import { confirm } from "./overlays.js";
+import { html, useState } from "./preact.js";
+import { Groups, RecoveryForm } from "./recovery-screens.js";
 import { rightsIn } from "./rights.js";
-import { linkWith } from "./site.js";
 import { Dialog, Icon, Name } from "./ui.js";
-
-/** @param {{ text: string }} props */
-const Groups = ({ text }) =>
-  html`<p class="secret" dir="ltr">${text.split(/[ -]/).map((group) => html`<span>${group + " "}</span>`)}</p>`;
 
 /** The switch and the safety numbers in a chat's info panel. @param {{ model: Model, talk: Talk }} props */
 export function ChatEncryption({ model, talk }) {
@@ -104,150 +101,20 @@ export function SafetyNumber({ model, user_id, onClose }) {
   `;
 }
 
-/** @param {Model} model @param {string} text Why. @returns {Promise<string | false>} The new recovery code. */
-const replaceKeys = async (model, text) =>
-  await confirm({ title: t("Create new keys?"), text, action: t("Create new keys") }) &&
-  model.chat.encryption.replaceKeys();
-
-/** @param {{ model: Model, onDone: () => void }} props */
-function RecoveryForm({ model, onDone }) {
-  const [code, setCode] = useState("");
-  const wrong = t("This recovery code is incorrect.");
-  const [run, isBusy, problem] = useAction({ invalid_recovery_code: wrong, wrong_recovery_code: wrong });
-  const restore = async () => {
-    await model.chat.encryption.restore(code);
-    toast(t("Your encrypted chats are unlocked."));
-    onDone();
+/** @param {{ model: Model, talk: Talk, message: Message, onClose: () => void }} props `message` is the first unreadable one. */
+export function MissingMessages({ model, talk, message, onClose }) {
+  const ask = () => {
+    model.send(talk, t("I couldn't read the messages from here on. Could you send them again?"), { reply_to: message });
+    onClose();
   };
   return html`
-    <form class="encryption" onSubmit=${submitting(() => run(restore))}>
-      <input class="field" type="text" dir="ltr" autocomplete="off" autocapitalize="characters" spellcheck=${false}
-        aria-label=${t("Recovery code")} placeholder=${t("Recovery code")} ...${bind(code, setCode)} />
-      ${problem}
-      <button type="submit" class="button" disabled=${isBusy || !code.trim()}>${t("Unlock")}</button>
-    </form>
-  `;
-}
-
-/** The three ways to get keys onto a device. @param {{ model: Model, onDone: () => void }} props */
-function Unlocking({ model, onDone }) {
-  const [code, setCode] = useState("");
-  const [run, isBusy, problem] = useAction();
-  useEffect(() => {
-    const controller = new AbortController();
-    model.chat.encryption.requestKeys(setCode, controller).then(onDone, () => setCode(""));
-    return () => controller.abort();
-  }, []);
-  const loss = t(
-    "You won't be able to read earlier encrypted messages. Your contacts will see that your keys have changed.",
-  );
-  return html`
-    <div class="encryption">
-      <p class="soft">${t("Scan this with a device that has your encrypted chats, or enter your recovery code.")}</p>
-      ${code && html`<${QR} text=${linkWith("link", code)} />`}
-      <${RecoveryForm} model=${model} onDone=${onDone} />
-      ${problem}
-      <button type="button" class="button bad" disabled=${isBusy}
-        onClick=${() => run(async () => await replaceKeys(model, loss) && onDone())}>${t("I have neither")}</button>
-    </div>
-  `;
-}
-
-/** @param {{ model: Model, onClose: () => void }} props */
-export const Unlock = ({ model, onClose }) =>
-  html`
-    <${Dialog} title=${t("Unlock encrypted chats")} onClose=${onClose}>
-      <${Unlocking} model=${model} onDone=${onClose} />
-      <//>
-  `;
-
-/** @param {{ code: string }} props */
-function RecoveryCode({ code }) {
-  const [isCopied, setCopied] = useState(false);
-  return html`
-    <${Groups} text=${code} />
-    <button type="button" class="button quiet" onClick=${() => copy(code).then(() => setCopied(true))}>${isCopied
-      ? t("Copied")
-      : t("Copy")}</button>
-  `;
-}
-
-const codeHint = () =>
-  t("Your recovery code unlocks your encrypted chats on a new device. Keep it somewhere safe: nobody can reset it for you.");
-
-const whyReplace = () =>
-  t("Do this if a device was lost or stolen. You'll get a new recovery code, and your other devices must be unlocked again.");
-
-/** Shown after signing out a device that knew the account's secret. @param {{ model: Model }} props */
-export function StolenDevice({ model }) {
-  const [code, setCode] = useState("");
-  const [run, isBusy, problem] = useAction();
-  const replace = () => run(async () => setCode(await replaceKeys(model, whyReplace()) || ""));
-  if (code) {
-    return html`
-      <div class="encryption">
-        <p class="soft">${codeHint()}</p>
-        <${RecoveryCode} code=${code} />
-      </div>
-    `;
-  }
-  return html`
-    <div class="encryption" role="status">
-      <p class="soft">${t("That device had your encryption keys. If it was lost or stolen, create new ones.")}</p>
-      <button type="button" class="button bad" disabled=${isBusy} onClick=${replace}>${t("Create new keys")}</button>
-      ${problem}
-    </div>
-  `;
-}
-
-/** @param {{ model: Model }} props */
-export function EncryptionSettings({ model }) {
-  const [code, setCode] = useState("");
-  const [isEntering, setEntering] = useState(false);
-  const [run, isBusy, problem] = useAction();
-  if (model.keys === "unsupported") return html`<p class="soft">${unsupportedText()}</p>`;
-  if (model.keys === "locked") return html`<${Unlocking} model=${model} onDone=${() => model.changed()} />`;
-  /** @param {string} label @param {() => unknown} action */
-  const button = (label, action, kind = "quiet") =>
-    html`<button type="button" class="button ${kind}" disabled=${isBusy} onClick=${() =>
-      run(action)}>${label}</button>`;
-  return html`
-    <div class="encryption">
-      <p class="soft">${codeHint()}</p>
-      ${code
-        ? html`<${RecoveryCode} key=${code} code=${code} />`
-        : button(t("Show recovery code"), () => model.chat.encryption.recoveryCode().then(setCode), "")}
-      ${isEntering
-        ? html`<${RecoveryForm} model=${model} onDone=${() => setEntering(false)} />`
-        : button(t("Enter an earlier recovery code"), () => setEntering(true))}
-      ${button(t("Create new keys"), async () => setCode(await replaceKeys(model, whyReplace()) || code), "bad")}
-      ${problem}
-    </div>
-  `;
-}
-
-/** Whether signing out would delete the only copy of the keys. @param {Model} model */
-export async function hasOnlyKeys({ chat, keys, talks, state }) {
-  if (keys !== "ready" || ![...talks.values()].some(({ encrypted }) => encrypted)) return false;
-  return state !== "online" || (await devicesWithKeys(chat)).length <= 1;
-}
-
-/** The IDs of the user's unlocked devices; none if the lookup fails. @param {Model["chat"]} chat @returns {Promise<string[]>} */
-export async function devicesWithKeys(chat) {
-  const response = await chat.request("POST", "/v1/encryption/devices", { user_ids: [chat.user_id] }).catch(() => {});
-  /** @type {{ device_id: string, certificate?: string }[]} */
-  const devices = response?.users[0]?.devices ?? [];
-  return devices.filter(({ certificate }) => certificate).map(({ device_id }) => device_id);
-}
-
-/** @param {{ model: Model, onSignOut: () => void, onClose: () => void }} props */
-export function KeepRecoveryCode({ model, onSignOut, onClose }) {
-  const [code] = useAnswer(() => model.chat.encryption.recoveryCode());
-  return html`
-    <${Dialog} title=${t("Recovery code")} onClose=${onClose}>
-      <p class="soft">${codeHint()}</p>
-      ${code ? html`<${RecoveryCode} code=${code} />` : html`<${Pending} response=${code} />`}
-      <button type="button" class="button bad" onClick=${() => onSignOut()}>${t("Sign out")}</button>
+    <${Dialog} title=${t("Unreadable messages")} onClose=${onClose}>
+      <p class="soft">${t("If your keys were replaced, your earlier recovery code opens the messages from before.")}</p>
+      <${RecoveryForm} model=${model} onDone=${onClose} />
+      ${!rightsIn(model, talk).readOnly && html`
+        <p class="soft">${t("Messages that never reached one of your unlocked devices can only be sent again.")}</p>
+        <button type="button" class="button quiet" onClick=${ask}>${t("Ask to send them again")}</button>
+      `}
     <//>
   `;
 }

@@ -1,4 +1,4 @@
-// What a conversation shows of its encryption: notices between the messages, and a banner if the user has to act.
+// What the page shows of encryption: notices between the messages, and banners if the user has to act.
 
 /** @import { Message, SecurityNotice } from "./martlet-types.d.ts" */
 /** @import { Model, Talk } from "./types/page.d.ts" */
@@ -8,11 +8,13 @@ import { formatList, plural, t } from "./i18n.js";
 import { lazy } from "./lazy.js";
 import { toastError } from "./overlays.js";
 import { html, useEffect, useState } from "./preact.js";
-import { Icon } from "./ui.js";
+import { Icon, IconButton } from "./ui.js";
 import { eventOf } from "./wording.js";
 
 const NAMED_MAX = 4;
-const Unlock = lazy("Unlock"), SafetyNumber = lazy("SafetyNumber");
+const Unlock = lazy("Unlock"), SafetyNumber = lazy("SafetyNumber"), KeepRecoveryCode = lazy("KeepRecoveryCode");
+/** Set once the user has seen or entered the recovery code, or has dismissed the reminder. */
+export const RECOVERY_SEEN_KEY = "martlet recovery seen";
 
 /** @param {Model} model @param {string[]} ids */
 export const namesOf = (model, ids) =>
@@ -31,7 +33,7 @@ function noticeText(model, { kind, user_ids }) {
 }
 
 /** @param {string} text @param {string} key */
-export const Line = (text, key, icon = "lock") =>
+const Line = (text, key, icon = "lock") =>
   html`<div class="notice security" key=${key}><span><${Icon} name=${icon} size="14" />${text}</span></div>`;
 
 /**
@@ -114,4 +116,34 @@ export function EncryptionBanner({ model, talk }) {
       ? html`<${Unlock} model=${model} onClose=${close} />`
       : dialog && html`<${SafetyNumber} model=${model} user_id=${dialog} onClose=${close} />`
   }`;
+}
+
+/** Above the list of chats: asks to unlock this device, or to save the recovery code. @param {{ model: Model }} props */
+export function KeysBanner({ model }) {
+  const [dialog, setDialog] = useState("");
+  const isUsed = [...model.talks.values()].some(({ encrypted }) => encrypted);
+  const close = () => setDialog("");
+  const dismiss = () => {
+    model.storage.setItem(RECOVERY_SEEN_KEY, "yes");
+    model.changed();
+  };
+  return html`
+    ${isUsed && model.keys === "locked" && html`
+      <div class="account-banner">
+        <p>
+          <button type="button" onClick=${() => setDialog("unlock")}>${t("Unlock encrypted chats")}</button>
+          <small>${t("Scan this device's QR code, or enter your recovery code.")}</small>
+        </p>
+      </div>
+    `} ${isUsed && model.keys === "ready" && !model.storage.getItem(RECOVERY_SEEN_KEY) && html`
+      <div class="account-banner can-wait">
+        <p>
+          <button type="button" onClick=${() => setDialog("code")}>${t("Save your recovery code")}</button>
+          <small>${t("It restores your encrypted chats if you lose this device.")}</small>
+        </p>
+        <${IconButton} icon="close" label=${t("Dismiss")} onClick=${dismiss} />
+      </div>
+    `} ${dialog === "unlock" && html`<${Unlock} model=${model} onClose=${close} />`} ${dialog === "code" &&
+      html`<${KeepRecoveryCode} model=${model} onClose=${close} />`}
+  `;
 }

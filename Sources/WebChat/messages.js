@@ -2,12 +2,13 @@
 // The messages of one conversation. What is being read never moves, whatever is put in above or below it.
 
 import { Bubble } from "./bubble.js";
-import { firstLine, Line, noticesOf } from "./encryption.js";
+import { firstLine, noticesOf } from "./encryption.js";
 import { formatNumber, locale, t } from "./i18n.js";
 import { keyOf } from "./model.js";
 import { Component, html } from "./preact.js";
 import { dayOf, dayText, Icon } from "./ui.js";
-import { eventOf, happened, unreadableText } from "./wording.js";
+import { lastReadable, Unreadable, unreadableText } from "./unreadable.js";
+import { eventOf, happened } from "./wording.js";
 
 /** Messages of one person within this time are drawn as one block. */
 const TOGETHER = 5 * 60_000;
@@ -120,7 +121,7 @@ export class Messages extends Component {
   seen = () => {
     const { talk, model } = this.props;
     if (!talk.unread_count && !talk.marked_unread || talk.isOpening || document.hidden || !this.box.clientHeight) return;
-    if (this.isAtEnd) return model.read(talk, talk.last_seq);
+    if (this.isAtEnd) return model.read(talk, lastReadable(talk));
     const bottom = this.box.getBoundingClientRect().bottom;
     const bubbles = [...this.box.querySelectorAll("article[data-seq]")];
     const last = bubbles.findLast((bubble) => bubble.getBoundingClientRect().top < bottom - 16);
@@ -152,7 +153,7 @@ export class Messages extends Component {
     const lines = [firstLine(model, talk)], noticesAfter = noticesOf(model, talk);
     let before, day, previous;
     for (const message of [...all, undefined]) {
-      const notices = previous?.seq ? noticesAfter(previous) : [], isRepeated = message?.unreadable && message.unreadable === previous?.unreadable;
+      const notices = previous?.seq ? noticesAfter(previous) : [], isRepeated = message?.unreadable && previous?.unreadable && unreadableText(message) === unreadableText(previous);
       lines.push(...notices);
       if (notices.length) before = undefined;
       if (!(previous = message)) break;
@@ -175,7 +176,7 @@ export class Messages extends Component {
         continue;
       }
       if (message.unreadable) {
-        lines.push(Line(unreadableText(message), "unreadable " + message.seq));
+        lines.push(html`<${Unreadable} key=${"unreadable " + message.seq} model=${model} talk=${talk} message=${message} />`);
         before = undefined;
         continue;
       }

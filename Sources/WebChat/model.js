@@ -398,6 +398,9 @@ export class Model {
   #encryption({ kind, status, conversation_id }) {
     const talk = this.talks.get(conversation_id);
     if (kind === "status") this.keys = status;
+    for (const { error, client_message_id } of status === "ready" ? this.chat.outgoing() : []) {
+      if (error?.code === "keys_locked") this.chat.retry(client_message_id).catch(() => {});
+    }
     if (talk) talk.securityChanges = (talk.securityChanges ?? 0) + 1;
     if (kind !== "readable" && status !== "ready") return;
     for (const each of conversation_id ? [talk] : this.talks.values()) {

@@ -4,11 +4,11 @@
 /** @import { Model } from "./types/page.d.ts" */
 
 import { bind, Pending, submitting, useAction, useAnswer } from "./controls.js";
-import { devicesWithKeys, StolenDevice } from "./encryption-screens.js";
 import { ExportButton } from "./export.js";
 import { portrait } from "./files.js";
 import { rich, t } from "./i18n.js";
 import { html, useEffect, useRef, useState } from "./preact.js";
+import { devicesWithKeys, StolenDevice } from "./recovery-screens.js";
 import { withKey } from "./site.js";
 import { Avatar, momentText, Name, Username } from "./ui.js";
 

@@ -159,5 +159,6 @@ function Link({ onSignIn }) {
   return html`
     <p class="soft">${rich("Scan this with your other device, or enter the code there in {settings}, {devices}.", places)}</p>
     ${code ? html`<${QR} text=${linkWith("link", code)} /><p class="code" dir="ltr">${code.split("#")[0]}</p>` : html`<p class="soft">…</p>`}
+    ${code.includes("#") && html`<p class="soft small">${t("Only scanning also brings your encrypted chats.")}</p>`}
   `;
 }

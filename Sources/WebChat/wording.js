@@ -32,13 +32,6 @@ export const textOf = (message) =>
   message.message_type === "text" ? message.text ?? message.content ?? "" : contentOf(message).text;
 
 /** @param {Message} message */
-export function unreadableText({ unreadable }) {
-  if (unreadable === "not_for_device") return t("Messages sent before this device joined the chat can't be shown.");
-  if (unreadable === "locked" || unreadable === "unsupported") return t("Encrypted message");
-  return t("A message that failed its security check is not shown.");
-}
-
-/** @param {Message} message */
 export function previewOf(message) {
   if (message.deleted) return t("This message was deleted.");
   const text = unformatted(textOf(message).slice(0, PREVIEW_LENGTH));

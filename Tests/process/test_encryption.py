@@ -139,6 +139,7 @@ async def test_new_keys_are_shown_and_stop_sends_to_a_verified_contact(js):
     verify = "ann.encryption.safetyNumber(bob.user_id).then(({ number }) => ann.encryption.verify(bob.user_id, number))"
     await js.run(verify)
     await js.link("stolen", "bob")
+    old_code = await js.run("bob.encryption.recoveryCode()")
     await js.run("bob.encryption.replaceKeys()")
     assert await js.refusal("ann.send(bob.me, 'held')") == "keys_changed"
     assert [(e["kind"], e["user_ids"]) for e in await js.run("ann.got.encryption")] == [("keys_changed", [bob])]
@@ -148,6 +149,7 @@ async def test_new_keys_are_shown_and_stop_sends_to_a_verified_contact(js):
     assert (await js.run("texts(stolen, ann.me)"))[-1].startswith("?")
     await js.until("stolen.encryption.status().then((status) => status === 'locked')")
     assert len(await js.run("ann.got.encryption")) == 1
+    assert await js.run(f"stolen.encryption.restore('{old_code}').catch((error) => error.was_replaced)") is True
     await js.run("stolen.encryption.requestKeys((code) => bob.account.approve(code))")
     assert await js.run("texts(stolen, ann.me)") == ["one", "two"]
 

@@ -67,13 +67,23 @@ async def test_a_new_chat_is_encrypted_and_a_second_browser_needs_the_recovery_c
         await anns.press("Escape")
     await anns.has("dialog", False)
 
+    await photograph(anns, "reminder")
+    await anns.tap(".account-banner button", "Save your recovery code")
+    reminded = await anns.until("the recovery code", SECRET)
+    await anns.press("Escape")
+    await anns.has(".account-banner", False)
     await anns.click("Settings")
     await anns.tap("summary", "End-to-end encryption")
     await anns.click("Show recovery code")
     code = await anns.until("the recovery code", SECRET)
+    assert code == reminded
     await photograph(anns, "settings")
     second = await ann.open("Bob", **PHONE)
-    await second.shows("Encrypted message", ".notice")
+    await second.shows("Encrypted messages", ".notice")
+    assert "Unlock encrypted chats" in await second.run("document.querySelector('.account-banner').textContent")
+    await second.fill("Message", "Typed while locked")
+    await second.click("Send")
+    await second.shows("Unlock encrypted chats", ".failed")
     await photograph(second, "locked")
     await second.tap(".security-banner button", "Unlock")
     await second.has("dialog .qr")
@@ -82,6 +92,7 @@ async def test_a_new_chat_is_encrypted_and_a_second_browser_needs_the_recovery_c
     await second.tap("dialog button[type=submit]")
     await second.shows(f"Hello {MARKER}", "article")
     await second.has(".security-banner", False)
+    await bobs.shows("Typed while locked", "article")
     await anns.say("To all devices")
     await second.shows("To all devices", "article")
     assert files_with(MARKER, stage.cluster.directory) == []
@@ -98,6 +109,34 @@ async def test_a_new_chat_is_encrypted_and_a_second_browser_needs_the_recovery_c
     await anns.say("With new keys")
     await bobs.shows("With new keys", "article")
     await bobs.shows("The encryption keys of Ann have changed", ".notice")
+
+
+async def test_a_message_that_reached_no_unlocked_device_is_not_shown_as_read(stage):
+    ann, bob = await stage.users("Ann", "Bob")
+    anns, lost = await ann.open(), await bob.open()
+    await start_chat(anns, bob)
+    await anns.shows("will be end-to-end encrypted")
+    await anns.say("Before")
+    await lost.chat("Ann")
+    await anns.tick("Before", "read")
+    await lost.tap(".account-banner button", "Save your recovery code")
+    code = await lost.until("the recovery code", SECRET)
+    await lost.go(stage.origin + "/v1/server")
+    await anns.say("Missed")
+    await anns.tick("Missed", "sent")
+
+    bobs = await bob.open("Ann", **PHONE)
+    await bobs.tap(".security-banner button", "Unlock")
+    await bobs.fill("Recovery code", code)
+    await bobs.tap("dialog button[type=submit]")
+    await bobs.shows("Before", "article")
+    await photograph(bobs, "missed")
+    await bobs.tap(".notice button", "What can I do?")
+    await bobs.shows("can only be sent again", "dialog")
+    await photograph(bobs, "help")
+    assert [row["unread_count"] for row in (await bob.call("GET", "/conversations"))["conversations"]] == [1]
+    await bobs.tap("dialog button", "Ask to send them again")
+    await anns.until("the request quotes the message", "articles().at(-1).innerText.match(/Missed[^]*send them again/)")
 
 
 async def test_forwarding_to_a_plain_chat_asks_first(stage):
@@ -182,6 +221,22 @@ async def test_a_group_is_encrypted_by_its_switch_and_joined_by_its_link(stage):
     await cleos.click("Link device")
     await tablet.chat("Club")
     await tablet.shows("Welcome", "article")
+
+    # A typed code signs a device in without keys. It gets them by another link.
+    laptop = await stage.open("/")
+    await laptop.click("I have an account")
+    typed = await laptop.until("the code is shown", "document.querySelector('.code')?.textContent")
+    await cleos.go(f"{stage.origin}/?link={typed}")
+    await cleos.click("Link device")
+    await laptop.chat("Club")
+    await laptop.run("(navigator.clipboard.writeText = async (text) => window.copied = text, 0)")
+    await laptop.tap(".account-banner button", "Unlock encrypted chats")
+    await laptop.tap("dialog button", "Copy link")
+    await cleos.go(await laptop.until("the link is copied", "window.copied"))
+    await cleos.shows("This gives another device")
+    await photograph(cleos, "share")
+    await cleos.click("Unlock the other device")
+    await laptop.shows("Thanks", "article")
 
 
 @pytest.mark.slow

@@ -135,8 +135,9 @@ export class Identity {
     return this.#change(async () => {
       const listing = await this.#listing();
       const isCurrent = encode((await this.#accountKeys(secret)).publicKey) === listing.account_key;
-      if (!isCurrent && !(this.proof && await this.#wasUsed(secret))) {
-        throw failure("wrong_recovery_code", "this is not the account's current recovery code");
+      const was_replaced = !isCurrent && await this.#wasUsed(secret);
+      if (!isCurrent && !(this.proof && was_replaced)) {
+        throw failure("wrong_recovery_code", "this is not the account's current recovery code", { was_replaced });
       }
       const former = isCurrent ? this.#saved.secret : secret;
       await this.#save({

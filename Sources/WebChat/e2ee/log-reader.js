@@ -5,6 +5,7 @@ import { describeGroup } from "../mls/group.js";
 import { describeMessage, processMessage } from "../mls/messages.js";
 import { loadGroup } from "../mls/storage.js";
 import { joinGroup } from "../mls/welcome.js";
+import { directConversation } from "../sdk/ids.js";
 import { decode, encode, listOf, parse } from "./encoding.js";
 import { ifInvalid, isRejection } from "./errors.js";
 import { rosterAfter, rosterAtJoin } from "./roster.js";
@@ -191,6 +192,7 @@ async function enter(session, commit, group, roster) {
   session.group = group;
   session.roster = roster;
   if (roster === before) return;
+  head.peer ??= [...roster.users.keys()].find((user) => directConversation(host.user_id, user) === session.id);
   head.distrusted = head.distrusted.filter((user) => roster.users.has(user));
   head.admitting = head.admitting.filter(([user]) => !roster.users.has(user));
 
