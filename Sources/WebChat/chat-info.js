@@ -221,8 +221,11 @@ function GroupSettings({ model, talk, group }) {
       "An admin must approve people who use an invite link.",
     )} isOn=${!!settings.approve_joins}
       onPick=${() => set({ approve_joins: !settings.approve_joins })} />
-    <${Choice} label=${t("Chat history for new members")} value=${settings
-      .history} options=${histories} onPick=${setHistory} />
+    ${talk.encrypted
+      ? html`<p class="soft small">${t("New members of an encrypted group can't read earlier messages.")}</p>`
+      : html`<${Choice} label=${
+        t("Chat history for new members")
+      } value=${settings.history} options=${histories} onPick=${setHistory} />`}
     ${problem}
   `;
 }

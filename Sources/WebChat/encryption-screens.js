@@ -118,3 +118,33 @@ export function MissingMessages({ model, talk, message, onClose }) {
     <//>
   `;
 }
+
+/** Lets members in one by one, since the server may have listed a stranger among them. @param {{ model: Model, talk: Talk, onClose: () => void }} props */
+export function WaitingMembers({ model, talk, onClose }) {
+  const { waiting = [], unable = [] } = talk.security ?? {};
+  const [run, isBusy, problem] = useAction();
+  /** @param {string} id */
+  const admit = async (id) => {
+    await model.chat.encryption.admit(talk, id);
+    await model.loadSecurity(talk);
+    if (!talk.security.waiting.length) onClose();
+  };
+  /** @param {string} id */
+  const row = (id) =>
+    html`
+      <li key=${id}>
+        <span><b><${Name} text=${model.name(id)} /></b>${unable.includes(id) &&
+          html`<small>${t("No app that supports encryption")}</small>`}</span>
+        ${!unable.includes(id) &&
+          html`<button type="button" class="button quiet" disabled=${isBusy} onClick=${() => run(() => admit(id))}>${
+            t("Let in")
+          }</button>`}
+      </li>
+    `;
+  return html`
+    <${Dialog} title=${t("Waiting to be let in")} onClose=${onClose}>
+      <ul class="lines">${waiting.map(row)}</ul>
+      ${problem}
+    <//>
+  `;
+}

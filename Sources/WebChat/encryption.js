@@ -12,7 +12,11 @@ import { Icon, IconButton } from "./ui.js";
 import { eventOf } from "./wording.js";
 
 const NAMED_MAX = 4;
+/** A commit this soon after a member joined belongs to that event. */
+const ARRIVAL_MS = 5_000;
+const WAITING_POLL_MS = 4_000;
 const Unlock = lazy("Unlock"), SafetyNumber = lazy("SafetyNumber"), KeepRecoveryCode = lazy("KeepRecoveryCode");
+const WaitingMembers = lazy("WaitingMembers");
 /** Set once the user has seen or entered the recovery code, or has dismissed the reminder. */
 export const RECOVERY_SEEN_KEY = "martlet recovery seen";
 
@@ -23,7 +27,9 @@ export const namesOf = (model, ids) =>
 /** @param {Model} model @param {SecurityNotice} notice */
 function noticeText(model, { kind, user_ids }) {
   const others = user_ids.filter((id) => id !== model.me), people = namesOf(model, others);
-  if (kind === "readers_added") return t("Can read new messages: {people}", { people });
+  if (kind === "readers_added") {
+    return t("End-to-end encrypted. New messages can also be read by: {people}", { people });
+  }
   if (kind === "rollback") return t("The server tried to turn off encryption. Nothing was sent.");
   if (kind === "commit_rejected") return t("An invalid change to this chat's encryption was rejected.");
   return [
@@ -37,25 +43,29 @@ const Line = (text, key, icon = "lock") =>
   html`<div class="notice security" key=${key}><span><${Icon} name=${icon} size="14" />${text}</span></div>`;
 
 /**
- * Returns a function that gives the notices after each message. New readers are left out if the chat shows them joining.
+ * Returns a function that gives the notices after each message. New readers are left out if the chat shows them joining
+ * at that time.
  * @param {Model} model
  * @param {Talk} talk
  */
 export function noticesOf(model, talk) {
   /** @type {SecurityNotice[]} */
   const notices = talk.security?.notices ?? [];
-  const events = notices.length
-    ? talk.messages.filter(({ message_type }) => message_type === "system").map(eventOf)
-    : [];
-  const shown = new Set(
-    events.filter(({ event }) => ["created", "added", "joined"].includes(event))
-      .flatMap(({ actor, user_ids = [] }) => [actor, ...user_ids]),
+  const arrivals = (notices.length ? talk.messages : []).filter((message) =>
+    message.message_type === "system" && ["created", "added", "joined"].includes(eventOf(message).event)
   );
+  /** @param {SecurityNotice} notice */
+  const isKnown = ({ kind, user_ids, timestamp }) => {
+    const shown = arrivals.filter((each) =>
+      eventOf(each).event === "created" || timestamp - each.timestamp < ARRIVAL_MS
+    )
+      .map(eventOf).flatMap(({ actor, user_ids = [] }) => [actor, ...user_ids]);
+    return kind === "readers_added" && user_ids.every((id) => shown.includes(id));
+  };
   return (/** @type {Message} */ { seq }) =>
     notices.flatMap((notice, index) => {
       const isHere = notice.seq === seq || notice.seq > seq && !talk.hasNewer && seq === talk.messages.at(-1)?.seq;
-      const isKnown = notice.kind === "readers_added" && notice.user_ids.every((id) => shown.has(id));
-      return isHere && !isKnown ? [Line(noticeText(model, notice), "security " + index)] : [];
+      return isHere && !isKnown(notice) ? [Line(noticeText(model, notice), "security " + index)] : [];
     });
 }
 
@@ -73,7 +83,7 @@ export function firstLine(model, talk) {
 
 /** @param {{ model: Model, talk: Talk }} props */
 export function EncryptionBanner({ model, talk }) {
-  const [dialog, setDialog] = useState("");
+  const [dialog, setDialog] = useState(/** @type {{ Screen: unknown, user_id?: string } | undefined} */ (undefined));
   const isOnline = model.state === "online";
   useEffect(() => void (isOnline && model.loadSecurity(talk)), [
     isOnline,
@@ -81,9 +91,17 @@ export function EncryptionBanner({ model, talk }) {
     talk.encrypted,
     model.keys,
   ]);
-  const { waiting = [], changed = [], by_default } = talk.security ?? {};
+  const { waiting = [], unable = [], changed = [], by_default } = talk.security ?? {};
+  // A commit causes no frame, so nothing announces that a member has let somebody in.
+  const isAwaited = isOnline && waiting.length > unable.length;
+  useEffect(() => {
+    const timer = isAwaited
+      ? setInterval(() => document.hidden || model.loadSecurity(talk), WAITING_POLL_MS)
+      : undefined;
+    return () => clearInterval(timer);
+  }, [isAwaited, talk]);
   const close = () => {
-    setDialog("");
+    setDialog(undefined);
     model.loadSecurity(talk);
   };
   /** @param {string} text @param {string} [action] @param {() => unknown} [onClick] */
@@ -97,24 +115,26 @@ export function EncryptionBanner({ model, talk }) {
       return banner(
         t("Unlock encrypted chats on this device to read and send messages."),
         t("Unlock"),
-        () => setDialog("unlock"),
+        () => setDialog({ Screen: Unlock }),
       );
     }
     if (changed.length) {
       const text = t("The encryption keys of {people} have changed.", { people: model.name(changed[0]) });
-      return banner(text, t("Review"), () => setDialog(changed[0]));
+      return banner(text, t("Review"), () => setDialog({ Screen: SafetyNumber, user_id: changed[0] }));
     }
     if (waiting.includes(model.me)) {
       return banner(t("A member has to let you in before you can read or send messages."));
     }
     const people = namesOf(model, waiting);
-    return waiting.length > 0 &&
-      banner(t("Waiting to read this encrypted chat: {people}", { people }), t("Let in"), admit);
+    if (!waiting.length) return undefined;
+    if (unable.length === waiting.length) return banner(t("No app that supports encryption: {people}", { people }));
+    const text = t("Waiting to read this encrypted chat: {people}", { people });
+    return waiting.length === 1
+      ? banner(text, t("Let in"), admit)
+      : banner(text, t("Review"), () => setDialog({ Screen: WaitingMembers }));
   };
   return html`${current()}${
-    dialog === "unlock"
-      ? html`<${Unlock} model=${model} onClose=${close} />`
-      : dialog && html`<${SafetyNumber} model=${model} user_id=${dialog} onClose=${close} />`
+    dialog && html`<${dialog.Screen} model=${model} talk=${talk} user_id=${dialog.user_id} onClose=${close} />`
   }`;
 }
 

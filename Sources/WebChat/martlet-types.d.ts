@@ -224,7 +224,7 @@ export interface ConversationEncryption {
   notices: SecurityNotice[];
   /** The first message will turn encryption on. */
   by_default?: boolean;
-  /** What prevents encryption: webhooks, and users without a device that supports it. */
+  /** What prevents encryption: webhooks, and users without a device that supports it. Once encrypted: such users among `waiting`. */
   hooks?: boolean;
   unable?: string[];
   /** Users who have a client that could not read encrypted messages. */

@@ -151,14 +151,16 @@ export class Messages extends Component {
     const all = [...talk.messages, ...talk.waiting.slice(-60)];
     const isGroup = talk.kind === "group";
     const lines = [firstLine(model, talk)], noticesAfter = noticesOf(model, talk);
-    let before, day, previous;
+    let before, day, previous, explained;
     for (const message of [...all, undefined]) {
-      const notices = previous?.seq ? noticesAfter(previous) : [], isRepeated = message?.unreadable && previous?.unreadable && unreadableText(message) === unreadableText(previous);
+      const notices = previous?.seq ? noticesAfter(previous) : [];
       lines.push(...notices);
       if (notices.length) before = undefined;
       if (!(previous = message)) break;
       // One line explains a run of unreadable messages.
-      if (isRepeated) continue;
+      const explanation = message.unreadable && unreadableText(message);
+      if (explanation && explanation === explained) continue;
+      if (message.message_type !== "system") explained = explanation;
       if (dayOf(message.timestamp) !== day) {
         day = dayOf(message.timestamp);
         lines.push(html`<div class="day" key=${"day " + day}><span>${dayText(day)}</span></div>`);

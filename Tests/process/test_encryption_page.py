@@ -129,6 +129,7 @@ async def test_a_message_that_reached_no_unlocked_device_is_not_shown_as_read(st
     await bobs.tap(".security-banner button", "Unlock")
     await bobs.fill("Recovery code", code)
     await bobs.tap("dialog button[type=submit]")
+    await bobs.has("dialog", False)
     await bobs.shows("Before", "article")
     await photograph(bobs, "missed")
     await bobs.tap(".notice button", "What can I do?")
@@ -137,6 +138,27 @@ async def test_a_message_that_reached_no_unlocked_device_is_not_shown_as_read(st
     assert [row["unread_count"] for row in (await bob.call("GET", "/conversations"))["conversations"]] == [1]
     await bobs.tap("dialog button", "Ask to send them again")
     await anns.until("the request quotes the message", "articles().at(-1).innerText.match(/Missed[^]*send them again/)")
+
+
+async def test_members_that_no_member_added_are_let_in_one_by_one(stage):
+    ann, bob, bot = await stage.users("Ann", "Bob", "Bot")
+    group = await ann.group("Club")
+    anns, bobs = await ann.open("Club"), await bob.open()
+    await anns.shows("will be end-to-end encrypted")
+    await anns.say("Alone")
+    await anns.has(LOCK)
+    await ann.call("POST", f"/groups/{group}/members", {"user_ids": [bob.id, bot.id]})
+    await bobs.chat("Club")
+    await bobs.shows("A member has to let you in", ".security-banner")
+    await anns.tap(".security-banner button", "Review")
+    await anns.shows("No app that supports encryption", "dialog")
+    await photograph(anns, "waiting")
+    await anns.tap("dialog button", "Let in")
+    await anns.shows("No app that supports encryption: Bot", ".security-banner")
+    await anns.press("Escape")
+    await bobs.shows("No app that supports encryption: Bot", ".security-banner")
+    await anns.say("Welcome")
+    await bobs.shows("Welcome", "article")
 
 
 async def test_forwarding_to_a_plain_chat_asks_first(stage):

@@ -117,7 +117,7 @@ export class Activation {
       };
     }
     await this.#conversations.readyIfLocked();
-    return this.#conversations.use(target, async (session) => {
+    const state = await this.#conversations.use(target, async (session) => {
       await synchronize(session, false).catch(() => {});
       await session.trySave();
       const { roster, group, head } = session,
@@ -128,5 +128,7 @@ export class Activation {
       const changed = readers.filter((_, index) => pins[index]?.needsApproval);
       return { encrypted: true, readers, waiting, changed, notices: head.notices };
     });
+    const { unable = [] } = state.waiting.length ? await this.#abilities(state.waiting) : {};
+    return { ...state, unable };
   }
 }
