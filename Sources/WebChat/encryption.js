@@ -83,7 +83,7 @@ export function firstLine(model, talk) {
 
 /** @param {{ model: Model, talk: Talk }} props */
 export function EncryptionBanner({ model, talk }) {
-  const [dialog, setDialog] = useState(/** @type {{ Screen: unknown, user_id?: string } | undefined} */ (undefined));
+  const [dialog, setDialog] = useState(/** @type {{ Screen: unknown, user_id?: string } | null} */ (null));
   const isOnline = model.state === "online";
   useEffect(() => void (isOnline && model.loadSecurity(talk)), [
     isOnline,
@@ -101,7 +101,7 @@ export function EncryptionBanner({ model, talk }) {
     return () => clearInterval(timer);
   }, [isAwaited, talk]);
   const close = () => {
-    setDialog(undefined);
+    setDialog(null);
     model.loadSecurity(talk);
   };
   /** @param {string} text @param {string} [action] @param {() => unknown} [onClick] */

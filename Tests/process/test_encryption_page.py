@@ -146,7 +146,7 @@ async def test_members_that_no_member_added_are_let_in_one_by_one(stage):
     anns, bobs = await ann.open("Club"), await bob.open()
     await anns.shows("will be end-to-end encrypted")
     await anns.say("Alone")
-    await anns.has(LOCK)
+    await anns.tick("Alone", "sent")
     await ann.call("POST", f"/groups/{group}/members", {"user_ids": [bob.id, bot.id]})
     await bobs.chat("Club")
     await bobs.shows("A member has to let you in", ".security-banner")
