@@ -97,6 +97,7 @@ final class ChatStrike {
     private let kind: ChatScenario
     private(set) var happened = 0
     private var nextAt: UInt64 = 6_000_000
+    private var lateResponses = LateResponses()
 
     init(_ kind: ChatScenario) { self.kind = kind }
 
@@ -228,6 +229,7 @@ final class ChatStrike {
     private func lets(
         _ frame: PeerFrame, from node: SimulatedNode, to: NodeID, _ simulation: Simulation
     ) -> Bool {
+        if kind == .f15AnswersToAProcessThatIsGone { lateResponses.observe(frame, from: node, to: to, simulation) }
         guard simulation.areFaultsOn, simulation.chat.isWarm else { return true }
         switch (kind, frame) {
         case (.f6PartitionMovesMidFanout, .fanout):

@@ -1,0 +1,34 @@
+import Model
+import PeerFrames
+import Vocabulary
+
+/// Delivers a copy of a response to a send at the worst moment: when a later process of the gateway has just made its
+/// request with the same count. Chance alone almost never produces that.
+struct LateResponses {
+    /// The bits of a request ID that count a process's operations.
+    private static let countMask: UInt64 = 1 << 40 - 1
+
+    private struct Request: Hashable {
+        var gateway: NodeID
+        var count: UInt64
+    }
+
+    /// The boot in which each send was last requested.
+    private var boots: [Request: Int] = [:]
+    private var responses: [Request: (leader: NodeID, frame: PeerFrame)] = [:]
+
+    mutating func observe(_ frame: PeerFrame, from node: SimulatedNode, to: NodeID, _ simulation: Simulation) {
+        switch frame {
+        case .request(let id, _, _, .conversation(_, .write(.send))):
+            let request = Request(gateway: node.id, count: id & Self.countMask)
+            guard boots.updateValue(node.boots, forKey: request) != node.boots,
+                let (leader, response) = responses.removeValue(forKey: request), simulation.areFaultsOn
+            else { return }
+            simulation.send(response, from: simulation.node(leader), to: node.id)
+        case .response(let id, .result):
+            let request = Request(gateway: to, count: id & Self.countMask)
+            if boots[request] != nil, responses[request] == nil { responses[request] = (node.id, frame) }
+        default: break
+        }
+    }
+}
