@@ -29,7 +29,7 @@ const FOLD_LETTERS = 1_500, FOLD_LINES = 24;
  * A bubble is drawn again only when one of these changes. That is why it also gets `names` and `locale`.
  * @typedef {object} BubbleProps
  * @property {Model} model
- * @property {Message & { error?: unknown }} message
+ * @property {Message & { error?: { code: string } }} message
  * @property {BubbleActions} actions
  * @property {boolean} isJoined Whether it continues the block of the message above.
  * @property {string} sender The name to show, if any.
@@ -158,14 +158,16 @@ function Reactions({ model, message, onOpen }) {
 }
 
 /** @param {{ model: Model, message: BubbleProps["message"] }} props */
-const Failure = ({ model: { chat }, message: { error, client_message_id } }) =>
-  html`
+function Failure({ model: { chat }, message: { error, client_message_id } }) {
+  const again = error?.code === "not_encrypted" ? t("Send without encryption") : t("Retry");
+  return html`
     <p class="failed" role="alert">
       <span>${reason(error)}</span>
-      <button type="button" onClick=${() => chat.retry(client_message_id).catch(() => {})}>${t("Retry")}</button>
+      <button type="button" onClick=${() => chat.retry(client_message_id).catch(() => {})}>${again}</button>
       <button type="button" onClick=${() => chat.discard(client_message_id)}>${t("Delete")}</button>
     </p>
   `;
+}
 
 /** The beginning of a long text, cut at a space where there is one. @param {string} text */
 function fold(text) {

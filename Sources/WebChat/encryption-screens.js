@@ -4,7 +4,7 @@
 /** @import { Model, Talk } from "./types/page.d.ts" */
 
 import { Pending, Switch, useAction, useAnswer } from "./controls.js";
-import { namesOf } from "./encryption.js";
+import { namesOf, whyPlain } from "./encryption.js";
 import { unsupportedText } from "./errors.js";
 import { t } from "./i18n.js";
 import { confirm } from "./overlays.js";
@@ -19,8 +19,7 @@ export function ChatEncryption({ model, talk }) {
   const [state, load] = useAnswer(() => chat.encryption.conversation(talk, { check: true }), [talk.encrypted]);
   const [run, isBusy, problem] = useAction();
   const [dialog, setDialog] = useState("");
-  const { unable = [], partly_able = [], readers = [], hooks } = state ?? {};
-  const people = namesOf(model, unable.length ? unable : partly_able);
+  const { unable = [], readers = [], hooks } = state ?? {};
   const obstacle = model.keys === "unsupported"
     ? unsupportedText()
     : model.keys === "locked"
@@ -28,11 +27,10 @@ export function ChatEncryption({ model, talk }) {
     : hooks
     ? t("Chats with webhooks can't be encrypted.")
     : unable.length
-    ? t("No app that supports encryption: {people}", { people })
+    ? t("No app that supports encryption: {people}", { people: namesOf(model, unable) })
     : talk.kind === "group" && !rightsIn(model, talk).canEditInfo && t("Only admins can do this.");
   const turnOn = async () => {
-    const text = t("This can't be undone. Bots, webhooks and apps without encryption won't work in this chat.") +
-      (partly_able.length ? " " + t("This affects: {people}", { people }) : "");
+    const text = t("This can't be undone. Bots, webhooks and apps without encryption won't work in this chat.");
     if (!await confirm({ title: t("Turn on end-to-end encryption?"), text, action: t("Turn on") })) {
       return model.changed();
     }
@@ -44,7 +42,7 @@ export function ChatEncryption({ model, talk }) {
   const others = readers.filter((/** @type {string} */ id) => id !== model.me);
   const note = talk.encrypted
     ? t("Only the people in this chat can read its messages.")
-    : obstacle || t("This chat is not end-to-end encrypted.");
+    : obstacle || whyPlain(model, state ?? {});
   /** @param {string} id */
   const row = (id) =>
     html`

@@ -69,6 +69,14 @@ export function noticesOf(model, talk) {
     });
 }
 
+/** Says that a chat is not encrypted, and why if that is known. @param {Model} model @param {{ hooks?: boolean, partly_able?: string[] }} state */
+export function whyPlain(model, { hooks, partly_able = [] }) {
+  const reason = hooks
+    ? t("Chats with webhooks can't be encrypted.")
+    : partly_able.length && t("Uses an app without encryption: {people}", { people: namesOf(model, partly_able) });
+  return [t("This chat is not end-to-end encrypted."), reason].filter(Boolean).join("\n");
+}
+
 /** The first line of a chat, where chats are encrypted by default. @param {Model} model @param {Talk} talk */
 export function firstLine(model, talk) {
   if (talk.encrypted || !model.encryptsByDefault || talk.hasOlder && talk.messages.length) return undefined;
@@ -78,7 +86,7 @@ export function firstLine(model, talk) {
   if (!talk.security) return undefined;
   return talk.security.by_default
     ? Line(t("Messages in this chat will be end-to-end encrypted."), "plain")
-    : Line(t("This chat is not end-to-end encrypted."), "plain", "unlocked");
+    : Line(whyPlain(model, talk.security), "plain", "unlocked");
 }
 
 /** @param {{ model: Model, talk: Talk }} props */
@@ -90,6 +98,8 @@ export function EncryptionBanner({ model, talk }) {
     talk.securityChanges,
     talk.encrypted,
     model.keys,
+    // Any message or event can end a promise of encryption.
+    talk.security?.by_default && talk.last_seq,
   ]);
   const { waiting = [], unable = [], changed = [], by_default } = talk.security ?? {};
   // A commit causes no frame, so nothing announces that a member has let somebody in.

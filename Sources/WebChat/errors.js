@@ -32,6 +32,7 @@ const REASONS = {
   media_unknown: () => t("This file is no longer available."),
   message_too_long: tooLong,
   not_admitted: () => t("A member has to let you in before you can read or send messages."),
+  not_encrypted: () => t("Not sent, because this chat can't be end-to-end encrypted after all."),
   not_found: missing,
   not_member: () => t("You're no longer a member of this group."),
   overloaded: unreachable,

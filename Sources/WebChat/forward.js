@@ -13,31 +13,38 @@ import { ChatAvatar, Dialog, Name, SendButton, Username } from "./ui.js";
 
 const ROWS_MAX = 60;
 
-/** @param {Model} model @param {Message[]} messages @param {Talk} talk */
-async function forwardAll(model, messages, talk) {
+/** @param {Model} model @param {Message[]} messages @param {Talk} talk @param {boolean} require_encryption */
+async function forwardAll(model, messages, talk, require_encryption) {
   for (const message of messages) {
-    const sent = model.chat.forward(message, talk.peer_id ?? talk.conversation_id).catch(toastError);
+    const sent = model.chat.forward(message, talk.peer_id ?? talk.conversation_id, { require_encryption }).catch(
+      toastError,
+    );
     // The outbox keeps texts in order, but a message joins it only once its files are copied.
     if (message.media?.length) await sent;
   }
 }
 
-/** Asks before an encrypted message goes to chats that the server can read. @param {Model} model @param {Talk[]} talks */
-async function confirmPlainChats(model, talks) {
+/** The chats that are not encrypted, and would not become so with a message. @param {Model} model @param {Talk[]} talks */
+async function plainAmong(model, talks) {
   /** @param {Talk} talk */
   const isPlain = async (talk) => {
     if (talk.encrypted) return false;
-    const state = await model.chat.encryption.conversation(talk).catch(() => undefined);
+    const state = await model.chat.encryption.conversation(talk.peer_id ? { user_id: talk.peer_id } : talk).catch(() =>
+      undefined
+    );
     return !state?.encrypted && !state?.by_default;
   };
   const arePlain = await Promise.all(talks.map(isPlain));
-  const names = talks.filter((_, index) => arePlain[index]).map((talk) => model.title(talk));
-  return !names.length || confirm({
+  return talks.filter((_, index) => arePlain[index]);
+}
+
+/** @param {Model} model @param {Talk[]} talks */
+const confirmPlain = (model, talks) =>
+  confirm({
     title: t("Forward without encryption?"),
-    text: t("Not end-to-end encrypted: {names}", { names: formatList(names) }),
+    text: t("Not end-to-end encrypted: {names}", { names: formatList(talks.map((talk) => model.title(talk))) }),
     action: t("Forward"),
   });
-}
 
 /** @param {{ model: Model, messages: Message[], onSent: () => void, onOpen: (talk: Talk) => void, onClose: () => void }} props */
 export function Forward({ model, messages, onSent, onOpen, onClose }) {
@@ -55,8 +62,9 @@ export function Forward({ model, messages, onSent, onOpen, onClose }) {
   const names = formatList(chosen.map((talk) => model.title(talk)));
   const isSecret = messages.some(({ encrypted }) => encrypted);
   const send = async () => {
-    if (isSecret && !await confirmPlainChats(model, chosen)) return;
-    for (const talk of chosen) forwardAll(model, messages, talk);
+    const plain = isSecret ? await plainAmong(model, chosen) : [];
+    if (plain.length && !await confirmPlain(model, plain)) return;
+    for (const talk of chosen) forwardAll(model, messages, talk, isSecret && !plain.includes(talk));
     onClose();
     onSent();
     if (chosen.length === 1) onOpen(chosen[0]);

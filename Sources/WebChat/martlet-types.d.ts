@@ -73,6 +73,7 @@ export interface Outgoing extends Omit<Partial<Message>, "status"> {
   /** Files that are uploaded with it, and how much of them is there: 0 to 1. */
   files?: Blob[];
   progress?: number;
+  require_encryption?: boolean;
   /** Why it `failed`: the server's code and message. */
   error?: { code: string; message: string };
 }
@@ -271,6 +272,8 @@ export interface SendOptions {
   client_message_id?: string;
   recipient_devices?: string[];
   forwarded?: boolean;
+  /** Fails with `not_encrypted` instead of sending plaintext. `retry` then sends it anyway. */
+  require_encryption?: boolean;
 }
 
 export interface PageOptions {
@@ -323,6 +326,8 @@ export interface Media {
 export interface UploadOptions {
   /** The conversation that the file is for. If that is encrypted, the server never sees the file. */
   to?: Place;
+  /** Fails with `not_encrypted` unless `to` is encrypted. */
+  require_encryption?: boolean;
   /** By default those of the file. */
   name?: string;
   type?: string;
@@ -470,7 +475,7 @@ export interface Chat {
    */
   send(to: Place, content: string | object, options?: SendOptions): Promise<Message>;
   /** Sends a copy of a message and its files, marked as `forwarded`. */
-  forward(message: Pick<Message, "content" | "message_type" | "media">, to: Place): Promise<Message>;
+  forward(message: Pick<Message, "content" | "message_type" | "media">, to: Place, options?: Pick<SendOptions, "require_encryption">): Promise<Message>;
   /** Own messages that wait or were refused, oldest first. */
   outgoing(): Outgoing[];
   /** Sends a refused message again. */

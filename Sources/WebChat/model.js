@@ -333,8 +333,10 @@ export class Model {
   send(talk, text, options) {
     talk.divider = talk.found = undefined;
     if (talk.hasNewer) this.newest(talk).catch(() => {});
+    // If the page has promised encryption, the user must agree before plaintext is sent.
+    const promised = !talk.encrypted && talk.security?.by_default && { require_encryption: true };
     // A refusal is shown at the bubble, by the `outgoing` event.
-    this.chat.send(talk.kind === "group" ? talk.conversation_id : talk.peer_id, text, options).catch(() => {});
+    this.chat.send(talk.kind === "group" ? talk.conversation_id : talk.peer_id, text, { ...options, ...promised }).catch(() => {});
   }
 
   read(talk, seq) {

@@ -204,6 +204,17 @@ async def test_new_chats_are_encrypted_by_default_only_if_everyone_can(js, tmp_p
     assert await js.refusal("ann.encrypt(g)") == "forbidden"
 
 
+async def test_a_message_that_requires_encryption_fails_in_a_plain_chat_until_it_is_retried(js, module_cluster):
+    await js.sign_up("ann", "bob")
+    for more in ["", f"files: [new Blob(['{MARKER}'])]"]:
+        send = f"ann.send(bob.me, '{MARKER}', {{ require_encryption: true, {more} }})"
+        assert await js.refusal(send) == "not_encrypted"
+    assert files_with(MARKER, module_cluster.directory) == []
+    options = "{ require_encryption: true, client_message_id: 'id' }"
+    await js.run(f"ann.send(bob.me, 'anyway', {options}).catch(() => ann.retry('id'))")
+    await js.received("bob", "anyway")
+
+
 async def test_a_server_cannot_insert_a_device_or_swap_a_key_unnoticed(js):
     await group(js, "eve")
     listing = "eve.request('POST', '/v1/encryption/devices', { user_ids: [eve.user_id] })"

@@ -161,6 +161,27 @@ async def test_members_that_no_member_added_are_let_in_one_by_one(stage):
     await bobs.shows("Welcome", "article")
 
 
+async def test_a_promise_of_encryption_is_never_broken_silently(stage):
+    ann, bob = await stage.users("Ann", "Bob")
+    await bob.open()
+    anns = await ann.open()
+    await start_chat(anns, bob)
+    await anns.shows("will be end-to-end encrypted")
+    await bob.call("GET", "/poll?device=script&wait_ms=0")
+    await anns.say(MARKER)
+    await anns.shows("Not sent", ".failed")
+    await anns.shows("Uses an app without encryption: Bob", ".notice")
+    await photograph(anns, "declined")
+    assert files_with(MARKER, stage.cluster.directory) == []
+    await anns.tap(".failed button", "Delete")
+
+    group = await ann.group("Club")
+    await anns.chat("Club")
+    await anns.shows("will be end-to-end encrypted")
+    await ann.call("POST", f"/groups/{group}/hooks", {"name": "Alerts"})
+    await anns.shows("Chats with webhooks can't be encrypted", ".notice")
+
+
 async def test_forwarding_to_a_plain_chat_asks_first(stage):
     ann, bob, bot = await stage.users("Ann", "Bob", "Bot")
     chat = (await bot.send(ann, "Hello"))["conversation_id"]

@@ -33,7 +33,7 @@ export class Activation {
       await this.encrypt(target);
     } catch (error) {
       // Only those who may edit a group can encrypt it.
-      if (isRejection(error) && ["forbidden", "blocked"].includes(/** @type {Json} */ (error).code)) return false;
+      if (isRejection(error) && /** @type {Json} */ (error).code === "forbidden") return false;
       throw error;
     }
     return true;

@@ -248,21 +248,16 @@ export class Chat {
   }
 
   /** @type {T.Chat["forward"]} */
-  async forward({ content, message_type, media = [] }, to) {
+  async forward({ content, message_type, media = [] }, to, { require_encryption } = {}) {
     if (!content) throw failure("gone", "a deleted message cannot be forwarded");
+    const options = { message_type, forwarded: true, require_encryption };
     const engine = media.length ? await this.#encryption.engineIfUsed() : undefined;
     const opened = engine ? await Promise.all(media.map((id) => engine.files.read(id))) : [];
-    if (opened[0]) {
-      return this.send(to, content, {
-        message_type,
-        forwarded: true,
-        files: opened.filter((file) => !!file),
-      });
-    }
+    if (opened[0]) return this.send(to, content, { ...options, files: opened.filter((file) => !!file) });
     // A file belongs to one message, so the new message gets copies.
     const copies = await Promise.all(media.map((id) => this.request("POST", `/v1/media/${segment(id)}/copy`)));
     const files = copies.length ? { media: copies.map(({ media_id }) => media_id) } : {};
-    return this.send(to, content, { message_type, forwarded: true, ...files });
+    return this.send(to, content, { ...options, ...files });
   }
 
   outgoing() {
@@ -447,8 +442,9 @@ export class Chat {
   // Files
 
   /** @type {T.Chat["upload"]} */
-  async upload(file, { to, ...options } = {}) {
-    const engine = to && await this.#encryption.engineFor(await this.#places.resolve(to), true);
+  async upload(file, { to, require_encryption, ...options } = {}) {
+    if (require_encryption && !to) throw failure("invalid_request", "require_encryption needs `to`");
+    const engine = to && await this.#encryption.engineForSend(await this.#places.resolve(to), require_encryption);
     return (engine ? engine.files : this.#uploader).upload(file, options);
   }
 

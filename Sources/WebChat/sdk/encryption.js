@@ -158,6 +158,14 @@ export class Encryption {
     return this.engine();
   }
 
+  /** Like `engineFor`, for a message or its files. @param {{ id: string, peer?: string }} target @param {boolean} [isRequired] */
+  async engineForSend(target, isRequired) {
+    if (isRequired) this.#plain.delete(target.id);
+    const engine = await this.engineFor(target, true);
+    if (!engine && isRequired) throw failure("not_encrypted", "the conversation is not encrypted; nothing was sent");
+    return engine;
+  }
+
   /** Whether a message can be sent as it is, without waiting. @param {string} id */
   isPlain(id) {
     return !this.#since.has(id) && (this.#plain.has(id) || !this.#opening && !this.#engine && !this.#encryptsNew);
@@ -165,7 +173,7 @@ export class Encryption {
 
   /** The fields to send instead of an outbox item's; undefined in a plain conversation. @param {Json} item */
   async seal(item) {
-    const target = this.#parts.places.target(item), engine = await this.engineFor(target, true);
+    const target = this.#parts.places.target(item), engine = await this.engineForSend(target, item.require_encryption);
     if (engine) item.encrypted = true;
     return engine?.sending.sealMessage(target, item);
   }

@@ -105,6 +105,7 @@ export class Outbox {
     const promise = this.#results.get(id)?.promise ?? this.#result(id);
     const { item, key } = entry;
     if (item.status === "failed") {
+      if (item.error?.code === "not_encrypted") item.require_encryption = undefined;
       Object.assign(item, { error: undefined, status: "waiting" });
       if (item.files) item.media = undefined;
       this.#publish(item, key);
@@ -220,7 +221,7 @@ export class Outbox {
 
   /** Returns the media IDs. @param {Outgoing} item @param {AbortSignal} signal */
   async #uploadFiles(item, signal) {
-    const { files = [], client_message_id } = item;
+    const { files = [], client_message_id, require_encryption } = item;
     const media = [];
     const to = item.recipient_type === "user" ? { user_id: item.recipient_id } : item.recipient_id;
     for (const [index, file] of [...files].entries()) {
@@ -228,7 +229,13 @@ export class Outbox {
         item.progress = (index + fraction) / files.length;
         this.#parts.emitter.emit("outgoing", item);
       };
-      const { media_id } = await this.#parts.upload(file, { id: client_message_id + index, signal, progress, to });
+      const { media_id } = await this.#parts.upload(file, {
+        id: client_message_id + index,
+        signal,
+        progress,
+        to,
+        require_encryption,
+      });
       media.push(media_id);
     }
     return media;

@@ -122,6 +122,11 @@ export class Sender {
     return sealed ? { type: "send", ...sealed } : sendFrame(entry.item);
   }
 
+  /** @param {Json} item */
+  #mayNeedSealing(item) {
+    return item.encrypted || item.require_encryption || !this.#encryption.isPlain(this.#places.target(item).id);
+  }
+
   /** @param {Lane} lane @param {OutboxEntry} entry */
   async #seal(lane, entry) {
     if (lane.isSealing) return;
@@ -154,10 +159,7 @@ export class Sender {
           this.#resolveRecipient(lane);
           break;
         }
-        if (
-          !this.#sealed.has(entry) &&
-          (item.encrypted || !this.#encryption.isPlain(this.#places.target(/** @type {Json} */ (item)).id))
-        ) {
+        if (!this.#sealed.has(entry) && this.#mayNeedSealing(item)) {
           this.#seal(lane, entry);
           break;
         }
