@@ -5,18 +5,15 @@
 import { filesOf, keepFiles } from "./files.js";
 import { t } from "./i18n.js";
 import { directConversation } from "./martlet.js";
+import { loadView, saveView } from "./saved-view.js";
 import { plain } from "./ui.js";
 
 /** How many messages of a conversation are kept, and so are on the page; scrolling fetches the others again. */
 const WINDOW = 220;
 const PAGE = 60;
 const RANK = { waiting: 0, sent: 1, delivered: 2, read: 3 };
-/** What a reload shows before any node has answered. */
-const SAVED_ROWS = 40, SAVED_MESSAGES = 30, SAVED_TEXT = 2_000;
 /** Larger groups offer only these members for mentions. */
 const MEMBERS_MAX = 2_000;
-/** Browsers keep five million characters for a page. */
-const SAVED_LETTERS = 1_500_000;
 
 const pause = (milliseconds) => new Promise((done) => setTimeout(done, milliseconds));
 
@@ -622,14 +619,9 @@ export class Model {
   // What a reload begins with
 
   #restore() {
-    try {
-      const saved = JSON.parse(this.storage.getItem("martlet view") ?? "{}");
-      if (saved.me !== this.me) return;
-      for (const { messages, members, ...row } of saved.talks) {
-        const talk = this.#row(row);
-        talk.messages = messages.map((message) => ({ ...message, sender: this.chat.person(message.sender_id) }));
-      }
-    } catch { /* An older page wrote it, or nobody did. */ }
+    for (const { messages, members, ...row } of loadView(this.storage, this.me)) {
+      this.#row(row).messages = messages.map((message) => ({ ...message, sender: this.chat.person(message.sender_id) }));
+    }
   }
 
   /** @type {any} */
@@ -643,18 +635,7 @@ export class Model {
     if (this.isOver) return;
     clearTimeout(this.#saving);
     this.#saving = 0;
-    let room = SAVED_LETTERS;
-    const talks = this.listed().slice(0, SAVED_ROWS).map((talk) => {
-      const { typists, waiting, late, loading, everyone, found, divider, isOpening, isFresh, isGroupFresh, hasNewer, isReadingUp, ...row } = talk;
-      if (row.group) row.group = { ...row.group, members: row.group.members.slice(0, 12) };
-      row.requests = undefined;
-      const messages = hasNewer ? [] : talk.messages.slice(-SAVED_MESSAGES);
-      const long = messages.findLastIndex((message) => message.text?.length > SAVED_TEXT || (room -= message.content?.length ?? 0) < 0);
-      return { ...row, messages: messages.slice(long + 1).map(({ sender, ...message }) => message) };
-    });
-    try {
-      this.storage.setItem("martlet view", JSON.stringify({ me: this.me, talks }));
-    } catch { /* No space: a reload waits for the server. */ }
+    saveView(this.storage, this.me, this.listed());
   };
 }
 

@@ -99,6 +99,15 @@ async def test_a_direct_chat_works_as_before_and_the_server_has_no_plaintext(js,
     assert files_with(MARKER, module_cluster.directory) == []
 
 
+async def test_timers_end_encrypted_messages(js):
+    await pair(js)
+    await js.run("ann.send(bob.me, 'brief', { expires_in_ms: 1_000 })")
+    for label, other in [("ann", "bob"), ("bob", "ann")]:
+        await js.until(f"texts({label}, {other}.me).then((all) => String(all.filter((t) => t !== '-')) === 'one')")
+    await js.run("ann.set(bob.me, { disappearing_ms: 86_400_000 })")
+    assert (await js.run("ann.send(bob.me, 'timed')"))["expires_in_ms"] == 86_400_000
+
+
 async def test_a_report_discloses_only_its_message(js, module_cluster):
     await pair(js)
     await js.run("ann.send(bob.me, 'abusive words').then((sent) => bob.report(sent.message_id, 'abuse'))")

@@ -182,6 +182,25 @@ async def test_a_promise_of_encryption_is_never_broken_silently(stage):
     await anns.shows("Chats with webhooks can't be encrypted", ".notice")
 
 
+async def test_disappearing_messages_are_not_saved_for_a_reload(stage):
+    ann, bob = await stage.users("Ann", "Bob")
+    await bob.open()
+    anns = await ann.open()
+    await start_chat(anns, bob)
+    await anns.shows("will be end-to-end encrypted")
+    await anns.say("Lasting")
+    await anns.tick("Lasting", "sent")
+    await anns.info()
+    await anns.pick("Disappearing messages", "24 hours")
+    await anns.shows("24 hours", ".notice")
+    await anns.press("Escape")
+    saved = "(dispatchEvent(new Event('pagehide')), JSON.stringify({ ...localStorage }))"
+    assert "Lasting" in await anns.run(saved)
+    await anns.say("Fleeting")
+    await anns.tick("Fleeting", "sent")
+    assert "Fleeting" not in await anns.run(saved)
+
+
 async def test_forwarding_to_a_plain_chat_asks_first(stage):
     ann, bob, bot = await stage.users("Ann", "Bob", "Bot")
     chat = (await bot.send(ann, "Hello"))["conversation_id"]

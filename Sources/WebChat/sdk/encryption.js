@@ -174,8 +174,12 @@ export class Encryption {
   /** The fields to send instead of an outbox item's; undefined in a plain conversation. @param {Json} item */
   async seal(item) {
     const target = this.#parts.places.target(item), engine = await this.engineForSend(target, item.require_encryption);
-    if (engine) item.encrypted = true;
-    return engine?.sending.sealMessage(target, item);
+    if (!engine) return undefined;
+    item.encrypted = true;
+    const sealed = await engine.sending.sealMessage(target, item);
+    // It can come from the conversation's timer.
+    if (sealed.expires_in_ms) item.expires_in_ms = sealed.expires_in_ms;
+    return sealed;
   }
 
   /** Returns true if the server's response means that the message must be encrypted again. @param {Json} item @param {Json} response */
