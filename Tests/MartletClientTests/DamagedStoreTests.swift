@@ -55,6 +55,16 @@ import Testing
         try await server.stop()
     }
 
+    @Test func aRecordUnderAnotherKeyIsKeptAside() async throws {
+        let (server, store) = (try await Self.server(), MemoryStore())
+        let record = try OutboxRecord(Draft(content: "a"), to: .user("bob"), from: "ann", number: 1)
+        try await store.save(record, for: .outbox("other"))
+        let client = try await connect(server, store: store)
+        #expect(await client.outgoing().isEmpty)
+        #expect(await client.damagedOutgoing().first?.message.contains("key 'damaged-outbox-") == true)
+        try await server.stop()
+    }
+
     @Test func aSessionThatCannotBeReplacedIsKeptAndNamed() async throws {
         let (server, store) = (try await Self.server(), try FileStore(directory: directory))
         try await store.setData(Data("{\"session\":{".utf8), forKey: "session")

@@ -49,6 +49,42 @@ import Testing
         try await server.stop()
     }
 
+    @Test(arguments: [true, false]) func changesInsideARepeatedMessageAreNotLost(restarts: Bool) async throws
+    {
+        let forms = [
+            #""content":"a","reactions":[{"emoji":"x","user_ids":["ann","bob"]}]"#,
+            #""content":"b","edited_at":5,"pinned":true,"reactions":[{"emoji":"x","user_ids":["ann"]}]"#,
+            #""content":"b","edited_at":5,"pinned":true,"reactions":[{"emoji":"x","user_ids":["ann"]}]"#,
+            #""deleted":true"#,
+        ]
+        let server = try await ScriptedServer.start { connection, frame in
+            let message = Self.message(1).replacing("}", with: ",\(forms[connection - 1])}")
+            let ok = #"{"type":"ok","ref":"\#(Self.field("ref", of: frame))"}"#
+            return .init(texts: frame.isEmpty ? [Self.welcome(), message, Self.done] : [ok])
+        }
+        let store = MemoryStore()
+        var client = try await connect(server, store: store)
+        var (messages, kinds) = (0, [[MessageChange.Kind]]())
+        for round in forms.indices {
+            kinds.append([])
+            for await update in client.updates {
+                if update == .caughtUp { break }
+                if case .message = update { messages += 1 }
+                if case .change(let change) = update { kinds[round].append(change.kind) }
+            }
+            await client.suspend()
+            guard round < forms.count - 1 else { break }
+            if restarts { client = try await connect(server, store: store) } else { await client.resume() }
+        }
+        #expect(messages == 1)
+        #expect(
+            kinds == [
+                [], [.edited(content: "b"), .pinned, .reaction(emoji: nil)], [],
+                [.deleted(forEveryone: true)],
+            ])
+        try await server.stop()
+    }
+
     @Test func resumeReplacesAConnectionThatDoesNotRespond() async throws {
         let server = try await ScriptedServer.start { connection, frame in
             .init(texts: !frame.isEmpty ? [] : [Self.welcome()] + (connection == 1 ? [] : [Self.done]))

@@ -13,7 +13,7 @@ final class Tour {
         let tour = try await Tour(url: url)
         let parts = [
             ("messages", tour.messages), ("groups", tour.groups), ("files", tour.files), ("mls", tour.mls),
-            ("account", tour.account),
+            ("changes", tour.changes), ("account", tour.account),
         ]
         for (name, part) in parts {
             do { try await part() } catch { tour.failures.append("\(name): \(error)") }
@@ -75,6 +75,31 @@ final class Tour {
             await refusal { try await ann.send(Draft(content: "x", replyTo: "no ID"), to: .user(bob.userID)) }
                 == "invalid_request")
         check(await refusal { _ = try await ann.conversation("../users/me") } != nil)
+    }
+
+    /// Each change arrives once, although the cursor trails it.
+    private func changes() async throws {
+        let cat = try await MartletClient.connect(url, as: .signUp(name: "Cat"))
+        let sent = try await ann.send(to: .user(cat.userID), text: "zero")
+        _ = await cat.updates.first { if case .message = $0 { true } else { false } }
+        let steps: [() async throws -> MessageChange] = [
+            { try await self.ann.edit(sent.messageID, text: "one") },
+            { try await self.ann.react(to: sent.messageID, with: "👍") },
+            { try await self.ann.react(to: sent.messageID, with: nil) },
+            { try await self.ann.setPinned(true, messageID: sent.messageID, in: sent.conversationID) },
+            { try await self.ann.setPinned(false, messageID: sent.messageID, in: sent.conversationID) },
+            { try await self.ann.delete(sent.messageID, forEveryone: true) },
+        ]
+        for step in steps {
+            let made = try await step()
+            for await case .change(let change) in cat.updates {
+                check(change.kind == made.kind)
+                break
+            }
+            await cat.suspend()
+            await cat.resume()
+            _ = await cat.states.contains(.connected)
+        }
     }
 
     private func groups() async throws {

@@ -60,7 +60,11 @@ def test_the_sdk_imports_no_other_target_and_documents_its_api():
 
 
 def test_our_chat_programs_use_no_package_api_of_the_sdk():
-    internals = re.compile(r"RESTConnection|RESTStream|RawConnection|FrameText|FrameScanner|ErrorBody|percentEncoded")
+    sdk = "".join(path.read_text() for path in (ROOT / "Sources/Clients/MartletClient").rglob("*.swift"))
+    types = re.findall(r"^package (?:final )?(?:struct|class|enum|protocol) (\w+)", sdk, re.MULTILINE)
+    members = ["percentEncoded", "basePath", "attemptTimeout", "isTransient", "writeJSONString", "writeDecimal"]
+    assert "RawConnection" in types
+    internals = re.compile("|".join(types + members))
     commands = ROOT / "Sources/Commands/DevCluster"
     people = [commands / name for name in ("Dev/DevPeople.swift", "Demo/DemoUser.swift", "Demo/DemoStory.swift")]
     for path in [*(ROOT / "Sources/Clients/TerminalChat").glob("*.swift"), *people]:

@@ -85,7 +85,9 @@ extension ClientCore: RawConnectionDelegate {
             if !cursor.isEmpty { self.cursor = cursor }
             give(event)
         case .message(let message):
-            if isNew(message.conversationID, message.seq) { give(event) }
+            if isNew(message.conversationID, message.seq) { return give(event) }
+            context.updates.append(repeated: message)
+            demandChanged()
         case .restored(let conversation, let seq):
             given[conversation] = min(given[conversation] ?? 0, seq)
             give(event)

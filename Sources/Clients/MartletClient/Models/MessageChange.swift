@@ -1,4 +1,7 @@
 /// An edit, deletion, reaction or pin.
+///
+/// After a broken connection, the client may derive one from a repeated message. Its ``timestamp`` is then the message's,
+/// a deletion counts as one for everyone, and ``userID`` is empty for deletions and pins.
 public struct MessageChange: Hashable, Sendable {
     /// The ways in which a message can change.
     public enum Kind: Hashable, Sendable {

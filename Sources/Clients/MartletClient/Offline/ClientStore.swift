@@ -60,10 +60,15 @@ enum StoredValue<Value> {
 
 extension ClientStore {
     /// Throws if the store fails, which says nothing about the value: a locked phone cannot read protected files.
-    func read<Value: Decodable>(_ key: StoreKey, as type: Value.Type) async throws -> StoredValue<Value> {
+    func read<Value: Decodable>(
+        _ key: StoreKey, as type: Value.Type, isValid: (Value) -> Bool = { _ in true }
+    ) async throws -> StoredValue<Value> {
         guard let data = try await explained("read '\(key.name)'", { try await data(forKey: key.name) })
         else { return .missing }
-        return (try? JSONDecoder().decode(type, from: data)).map { .found($0) } ?? .damaged(data)
+        guard let value = try? JSONDecoder().decode(type, from: data), isValid(value) else {
+            return .damaged(data)
+        }
+        return .found(value)
     }
 
     /// For values that the client can rebuild. A damaged one counts as missing, and the next save replaces it.

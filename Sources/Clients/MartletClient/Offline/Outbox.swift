@@ -63,10 +63,9 @@ actor Outbox {
     func restore(userID: String) async throws {
         var records: [OutboxRecord] = []
         for key in try await store.keys(withPrefix: StoreKey.outboxPrefix) {
-            switch try await store.read(key, as: OutboxRecord.self) {
-            // A copy under another key would never be removed.
-            case .found(let record) where record.senderID == userID && record.key.name == key.name:
-                records.append(record)
+            // A record whose ID does not match its key would never be removed.
+            switch try await store.read(key, as: OutboxRecord.self, isValid: { $0.key.name == key.name }) {
+            case .found(let record) where record.senderID == userID: records.append(record)
             case .damaged(let data):
                 damage.append(await store.setAside(data, from: key, holding: "a queued message"))
             case .found, .missing: break

@@ -10,18 +10,11 @@ struct ChangeLedger {
         fileprivate let value: String
     }
 
-    private static let generationSize = 5_000
+    private var values = RecentValues<String>()
 
-    private var recent: [String: String] = [:]
-    /// Dropped when `recent` is full again.
-    private var older: [String: String] = [:]
+    func contains(_ entry: Entry) -> Bool { values[entry.subject] == entry.value }
 
-    func contains(_ entry: Entry) -> Bool { (recent[entry.subject] ?? older[entry.subject]) == entry.value }
-
-    mutating func record(_ entry: Entry) {
-        if recent.count >= Self.generationSize { (older, recent) = (recent, [:]) }
-        recent[entry.subject] = entry.value
-    }
+    mutating func record(_ entry: Entry) { values[entry.subject] = entry.value }
 }
 
 extension ChangeLedger.Entry {

@@ -6,6 +6,8 @@ struct InboxPosition: Codable, Sendable {
     var handled: [String] = []
     /// The same for updates without a sequence number.
     var changes: [ChangeLedger.Entry]?
+    /// The states of those handled messages that have changes.
+    var states: [String: MessageState]?
 }
 
 /// Passes updates to the app. It acknowledges them and stores the position only after the app has handled them.
@@ -22,6 +24,10 @@ actor Inbox {
     private var position = InboxPosition()
     private var handledBeforeLaunch: Set<String> = []
     private var changes = ChangeLedger()
+    /// By message ID. Messages without changes are left out.
+    private var states = RecentValues<MessageState>()
+    /// A repeated message whose changes are being passed to the app.
+    private var repeated: Message?
     /// The update that the app is handling.
     private var current: Update?
     private var unsaved = 0
@@ -48,6 +54,7 @@ actor Inbox {
         position = stored
         handledBeforeLaunch = Set(stored.handled)
         for entry in stored.changes ?? [] { changes.record(entry) }
+        for (id, state) in stored.states ?? [:] { states[id] = state }
         return stored.cursor
     }
 
@@ -56,10 +63,17 @@ actor Inbox {
         if Task.isCancelled { return nil }
         if let update = current.take() { confirm(update) }
         while true {
+            if let message = repeated {
+                current = (states[message.id] ?? MessageState()).missedChange(in: message).map(Update.change)
+                if let current { return current }
+                repeated = nil
+                confirm(.message(message))
+            }
             if queue.isEmpty || unsaved >= Self.unsavedMax { await save() }
             switch await queue.next() {
             case nil: return nil
             case .local(let update): return update
+            case .repeated(let message): repeated = message
             case .event(let event):
                 if let cursor = event.cursor { await reached(cursor) }
                 guard let update = Update(event) else { continue }
@@ -67,7 +81,7 @@ actor Inbox {
                     current = update
                     return update
                 }
-                confirm(update)
+                if case .message(let message) = update { repeated = message } else { confirm(update) }
             }
         }
     }
@@ -86,6 +100,9 @@ actor Inbox {
         if unsaved > 0, isStoring {
             unsaved = 0
             position.owner = status.identity
+            position.states = Dictionary(position.handled.compactMap { id in states[id].map { (id, $0) } }) {
+                $1
+            }
             lastSave = Task { [store, position, lastSave] in
                 await lastSave?.value
                 try? await store.save(position, for: .position)
@@ -106,9 +123,18 @@ actor Inbox {
     }
 
     private func confirm(_ update: Update) {
-        if case .restored = update {
+        switch update {
+        case .restored:
             (changes, position.changes) = (ChangeLedger(), nil)
             unsaved += 1
+        case .message(let message):
+            let state = MessageState(message)
+            states[message.id] = state == MessageState() ? nil : state
+        case .change(let change):
+            var state = states[change.messageID] ?? MessageState()
+            state.apply(change)
+            states[change.messageID] = state
+        default: break
         }
         if let entry = ChangeLedger.Entry(update), !changes.contains(entry) {
             changes.record(entry)

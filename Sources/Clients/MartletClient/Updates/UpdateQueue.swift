@@ -8,6 +8,8 @@ import Synchronization
 final class UpdateQueue: Sendable {
     enum Item: Sendable {
         case event(Event)
+        /// A message that arrived before, in its current form.
+        case repeated(Message)
         /// Made by the client itself.
         case local(Update)
     }
@@ -44,10 +46,14 @@ final class UpdateQueue: Sendable {
         demandChanged()
     }
 
-    func append(_ event: Event) {
+    func append(_ event: Event) { append(fromServer: .event(event)) }
+
+    func append(repeated message: Message) { append(fromServer: .repeated(message)) }
+
+    private func append(fromServer item: Item) {
         change { state in
             guard !state.isFinished else { return }
-            state.items.append(.event(event))
+            state.items.append(item)
             state.eventCount += 1
             if state.eventCount >= EventLimits.high { state.isFull = true }
         }
@@ -72,7 +78,10 @@ final class UpdateQueue: Sendable {
             var waiter: Waiter<Void>?
             let item: Item? = state.withLock { state in
                 let item = state.items.popFirst()
-                if case .event = item { state.eventCount -= 1 }
+                switch item {
+                case .event, .repeated: state.eventCount -= 1
+                case .local, nil: break
+                }
                 hasNewDemand = !state.isRead || state.isFull && state.eventCount < EventLimits.low
                 state.isRead = true
                 if state.eventCount < EventLimits.low { state.isFull = false }

@@ -1,0 +1,48 @@
+/// The changes that the app knows a message to have.
+///
+/// If the connection breaks before a message is acknowledged, the server repeats it in its current form, and sends no
+/// `update` for what changed meanwhile. The client drops the repetition, so it derives those changes from this state.
+struct MessageState: Codable, Hashable, Sendable {
+    private var editedAt: Int64?
+    private var isDeleted = false
+    private var isPinned = false
+    /// Emoji by user ID.
+    private var reactions: [String: String] = [:]
+
+    /// A message without changes.
+    init() {}
+
+    init(_ message: Message) {
+        (editedAt, isDeleted, isPinned) = (message.editedAt, message.isDeleted, message.isPinned)
+        for reaction in message.reactions {
+            for user in reaction.userIDs { reactions[user] = reaction.emoji }
+        }
+    }
+
+    mutating func apply(_ change: MessageChange) {
+        switch change.kind {
+        case .edited: editedAt = change.timestamp
+        case .deleted, .expired: isDeleted = true
+        case .pinned, .unpinned: isPinned = change.kind == .pinned
+        case .reaction(let emoji): reactions[change.userID] = emoji
+        }
+    }
+
+    /// The next change on the way to the message's form; `nil` if there is none.
+    func missedChange(in message: Message) -> MessageChange? {
+        func change(_ kind: MessageChange.Kind, by user: String = "") -> MessageChange {
+            MessageChange(
+                conversationID: message.conversationID, messageID: message.messageID, seq: message.seq,
+                kind: kind, userID: user, timestamp: message.editedAt ?? message.timestamp)
+        }
+        if isDeleted { return nil }
+        if message.isDeleted { return change(.deleted(forEveryone: true)) }
+        if message.editedAt != nil, message.editedAt != editedAt {
+            return change(.edited(content: message.content), by: message.senderID)
+        }
+        if message.isPinned != isPinned { return change(message.isPinned ? .pinned : .unpinned) }
+        let current = MessageState(message).reactions
+        return Set(current.keys).union(reactions.keys).filter { current[$0] != reactions[$0] }.min()
+            .map { change(.reaction(emoji: current[$0]), by: $0) }
+    }
+}
