@@ -123,7 +123,8 @@ class Scenario:
             return None
         now = int(time.time())
         self.expiry = now + self.lifetime
-        return self.cluster.token(self.cat_id, iat=now, exp=self.expiry)
+        # As from a backend's cache: the token expires earlier than its lifetime suggests.
+        return self.cluster.token(self.cat_id, iat=now - 60, exp=self.expiry)
 
     def store(self, name):
         return str(self.folder / f"{self.sdk}-{name}.store")
@@ -212,7 +213,9 @@ class Scenario:
         self.lifetime = None
 
         async def is_cut_off():
-            return time.time() > self.expiry + 0.5 and self.cat.seen("state")[-1]["state"] == "connecting"
+            state = self.cat.seen("state")[-1]["state"]
+            assert state != "signed_out", "the client gave up while the backend was down"
+            return time.time() > self.expiry + 0.5 and state == "connecting"
 
         await poll("the token expires", PATIENCE, is_cut_off)
         queued = await self.say(self.cat, 3)

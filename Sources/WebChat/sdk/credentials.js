@@ -119,7 +119,9 @@ export class Credentials {
   /** A valid token other than `rejected`. Concurrent callers share one renewal. @param {string} [rejected] */
   token = (rejected) => {
     const access = this.#access;
-    if (access && access.token !== rejected && Date.now() < access.until) return Promise.resolve(access.token);
+    // If the renewal fails, later calls must not return to the rejected token.
+    if (access && access.token === rejected) access.until = 0;
+    if (access && Date.now() < access.until) return Promise.resolve(access.token);
     return this.#renewal ??= this.#renew(rejected).finally(() => this.#renewal = undefined);
   };
 
