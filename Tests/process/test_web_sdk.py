@@ -165,3 +165,38 @@ async def test_the_page_matches_names_as_the_server_does():
     async with Program(module=ROOT / "Sources" / "WebChat" / "names.js") as program:
         results = await program.run(f"{json.dumps(found + missed)}.filter(([name, query]) => matchesName(name, query))")
     assert [tuple(each) for each in results] == found
+
+
+async def test_changes_to_an_unacknowledged_message_survive_a_reconnect(shared_cluster, unique):
+    ann, bob = unique("ann"), unique("bob")
+    offline_on_demand = """(globalThis.WebSocket = class extends WebSocket {
+      constructor(...details) {
+        super(...details);
+        globalThis.socket = this;
+        if (globalThis.isOffline) this.close();
+      }
+    }, 0)"""
+
+    async def call(method, path, body=None):
+        response = await shared_cluster.rest(1, method, "/v1/messages" + path, body, user=ann)
+        assert response.status < 300, response
+        return response.json
+
+    async with Program() as program:
+        await program.run(offline_on_demand)
+        await program.connect(url=url(shared_cluster), token=shared_cluster.token(bob))
+        await program.run(
+            "(globalThis.got = [], chat.on('message', (m) => new Promise(() => got.push(m.text))), "
+            "chat.on('update', (u) => got.push(u.content ?? u.emoji ?? u.change)), 0)"
+        )
+        message = {"recipient_id": bob, "recipient_type": "user", "message_type": "text"}
+        one, two = [await call("POST", "", message | {"client_message_id": text, "content": text}) for text in "12"]
+        await poll("both arrive", 30, lambda: program.run("got.length === 2"))
+        await program.run("(globalThis.isOffline = true, socket.close())")
+        await poll("the client is offline", 30, lambda: program.run("chat.state === 'connecting'"))
+        await call("PATCH", "/" + one["message_id"], {"content": "edited"})
+        await call("PUT", f"/{one['message_id']}/reaction", {"emoji": "👍"})
+        await call("DELETE", f"/{two['message_id']}?for=everyone")
+        await program.run("globalThis.isOffline = false")
+        await poll("the changes arrive", 30, lambda: program.run("got.length >= 5"))
+        assert await program.run("got") == ["1", "2", "edited", "👍", "deleted"]

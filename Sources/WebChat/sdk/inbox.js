@@ -14,6 +14,22 @@
  * @property {Acknowledgements} acknowledgements
  */
 
+/**
+ * The server repeats an unacknowledged message in its current form, instead of sending the updates that led to it.
+ * @param {Json} message
+ * @returns {Json[]}
+ */
+function updatesIn({ conversation_id, message_id, seq, sender_id, deleted, content, edited_at, reactions = [] }) {
+  const update = { type: "update", conversation_id, message_id, seq };
+  if (deleted) return [{ ...update, change: "deleted", for: "everyone" }];
+  const updates = edited_at ? [{ ...update, change: "edited", user_id: sender_id, content, edited_at }] : [];
+  return updates.concat(
+    reactions.flatMap((/** @type {{ emoji: string, user_ids: string[] }} */ { emoji, user_ids }) =>
+      user_ids.map((user_id) => ({ ...update, change: "reaction", user_id, emoji }))
+    ),
+  );
+}
+
 /** Passes the server's events to the listeners: in order, once each, and with the profiles that they mention. */
 export class Inbox {
   /** Whether a message arrived before there was a listener. Nothing is acknowledged until it has come again. */
@@ -78,7 +94,7 @@ export class Inbox {
       return;
     }
     // A new connection can repeat events.
-    if (seq <= (this.#lastSeq.get(id) ?? 0)) return;
+    if (seq <= (this.#lastSeq.get(id) ?? 0)) return updatesIn(frame).forEach((update) => this.#dispatch(update));
     this.#lastSeq.set(id, seq);
     const emitted = emitter.emit(type, type === "message" ? people.annotate(frame) : frame);
     const handled = Promise.all([this.#handling.get(id), emitted]).then(() => {
