@@ -15,6 +15,7 @@ import os
 import pathlib
 import subprocess
 import sys
+import urllib.request
 
 from checks import Failed, check, equal, main, say
 from cluster import ROOT, Cluster
@@ -82,9 +83,24 @@ async def prepare(cluster):
         for kind in ("hooks", "revoked hooks"):
             hook = await ask("POST", f"/v1/groups/{group}/hooks", {"name": kind}, token=backend_as(cluster))
             things[kind].append({"id": group, "hook": hook["hook_id"], "key": hook["url"].rsplit("/", 1)[1]})
+    # In a conversation of its own, which no other call clears.
+    sent = await ask("POST", "/v1/messages", {
+        "client_message_id": "pinned", "recipient_type": "user", "recipient_id": "fuzz", "message_type": "text",
+        "content": "pinned"}, token=backend_as(cluster))
+    things["pins"] = [{"id": sent["conversation_id"], "message": sent["message_id"]}]
+    await ask("PUT", "/v1/conversations/{id}/pins/{message}".format(**things["pins"][0]), token=backend_as(cluster))
+    things["uploads"] = [begin_upload(cluster) for _ in range(30)]
     key = {"identity_key": "aWQ=", "signed_prekey": {"key_id": 1, "public_key": "c3A=", "signature": "c2ln"}}
     await ask("PUT", "/v1/users/me/devices/phone/keys", key, token=backend_as(cluster))
     return things
+
+
+def begin_upload(cluster):
+    request = urllib.request.Request(
+        f"http://127.0.0.1:{cluster.client_port(1)}/v1/media/uploads", method="POST",
+        headers={"Authorization": f"Bearer {backend_as(cluster)}", "Upload-Length": "1000"})
+    with urllib.request.urlopen(request) as response:
+        return response.headers["Location"].rsplit("/", 1)[1]
 
 
 def backend_as(cluster):
@@ -113,7 +129,7 @@ async def test():
         output, _ = await process.communicate()
         text = output.decode(errors="replace")
         if process.returncode != 0:
-            raise Failed(f"schemathesis found something:\n{text[-6000:]}")
+            raise Failed(f"schemathesis found something:\n{text[-12000:]}")
         say("\n".join(text.splitlines()[-12:]))
         answers = collections.defaultdict(collections.Counter)
         for line in notes.read_text().splitlines():

@@ -17,6 +17,8 @@ CHANCE = random.Random(1)
 # The token's own user must outlive the run.
 ENDS = {"deleteMe", "deleteUser"}
 
+schemathesis.serializer.alias("application/offset+octet-stream", "application/octet-stream")
+
 
 def chosen(kind):
     return CHANCE.choice(THINGS[kind])
@@ -28,6 +30,10 @@ def path_values(operation, path):
         return {"id": chosen("spare")}
     if operation in ("revokeHook", "postToHook"):
         return chosen("revoked hooks" if operation == "revokeHook" else "hooks")
+    if operation in ("continueUpload", "endUpload"):
+        return {"id": chosen("uploads")}
+    if operation == "unpin":
+        return chosen("pins")
     if path.startswith("/v1/messages/"):
         return {"id": chosen("messages")}
     if path.startswith("/v1/conversations/"):
@@ -60,6 +66,11 @@ def change_body(operation, body):
 @schemathesis.hook
 def before_call(context, case, **kwargs):
     operation = case.operation.definition.raw.get("operationId")
+    if operation == "readLink":
+        case.query = {"wait_ms": 0}
+    if case.operation.path == "/v1/media":
+        # Otherwise the download of an upload labelled as JSON or YAML would have to be valid JSON or YAML.
+        case.media_type = "application/octet-stream"
     with LOCK:
         if operation in ENDS:
             user = chosen("ending")
@@ -76,6 +87,8 @@ def before_call(context, case, **kwargs):
             for name in case.path_parameters:
                 if name in values:
                     case.path_parameters[name] = values[name]
+        if operation == "continueUpload":
+            case.headers = {"Upload-Offset": "0"}
         if isinstance(case.query, dict):
             for name in ("sender_id", "cursor", "around", "code"):
                 case.query.pop(name, None)

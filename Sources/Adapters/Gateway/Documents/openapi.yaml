@@ -730,6 +730,7 @@ paths:
       responses:
         '200': {description: The whole file, content: {'*/*': {schema: {type: string, format: binary}}}}
         '206': {description: The requested range, content: {'*/*': {schema: {type: string, format: binary}}}}
+        '416': {description: The range is outside the file}
         default: {$ref: '#/components/responses/Refusal'}
     head:
       operationId: describeMedia
