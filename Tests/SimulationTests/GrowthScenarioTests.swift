@@ -11,7 +11,7 @@ struct GrowthScenarioTests {
         #expect(runs.contains { $0.happened })
     }
 
-    /// Shows that the scenario reaches the case: with the earlier protocol, the group waits for the lost node for ever.
+    /// Shows that the scenario reaches the case: with the earlier protocol, the group waits for the lost node forever.
     @Test func belowTheFeatureLevelALostNewcomerBlocksItsMove() {
         let (result, happened) = LargeMoveScenario.newcomerLostInJoint.run(
             seed: 1, featureMax: Feature.checkedSends.level)

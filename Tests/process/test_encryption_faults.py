@@ -17,8 +17,6 @@ from push import configure, register
 from test_account_recovery import operator
 from test_events import receiver  # noqa: F401
 
-pytestmark = pytest.mark.slow
-
 MESSAGES = int(os.environ.get("MARTLET_TEST_MESSAGES", 450))
 BURST = 25
 
@@ -31,6 +29,7 @@ FAILING_STORAGE = """(() => {
 })()"""
 
 
+@pytest.mark.slow
 @pytest.mark.timeout(3600)
 async def test_no_message_is_unreadable_or_shown_twice(start_cluster, browser):
     """Three users with two tabs each send and commit at once, while tabs and nodes are killed and writes fail."""
@@ -135,6 +134,7 @@ async def test_chat_resumes_after_a_restore_and_the_backup_has_no_plaintext(star
     assert files_with(MARKER, tmp_path / "backup", tmp_path / "data") == []
 
 
+@pytest.mark.slow
 async def test_chat_resumes_after_an_absence_beyond_retention(start_cluster, tmp_path):
     cluster = await start_cluster(config={"limits.retention_ms": 3000, "insecure": True})
     async with Program() as program:

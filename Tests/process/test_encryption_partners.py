@@ -15,7 +15,7 @@ from cryptography.hazmat.primitives.hashes import SHA256, Hash
 from encrypted_clients import browser_clients
 from mls_partners import MlsRs, OpenMls
 
-pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=3, partitions=4)]
+pytestmark = pytest.mark.cluster(nodes=3, partitions=4)
 
 
 def encode(data):

@@ -48,7 +48,7 @@ extension ClientCore {
     }
 
     /// Reads while somebody wants events, and while a send waits for its answer: else a consumer that sends
-    /// from inside its loop would wait for ever.
+    /// from inside its loop would deadlock.
     func adjustReading() {
         guard case .live(let connection) = phase else { return }
         connection.setReading(areEventsWanted || !sends.isEmpty)

@@ -6,7 +6,7 @@ extension MartletClient {
     ///
     /// Throws ``ClientError`` when the credentials are refused, the arguments are not what a node takes, or
     /// ``Options/connectTimeout`` has passed. If the store knows the user, it returns after
-    /// ``Options/offlineStartDelay`` at the latest, and the client goes on connecting.
+    /// ``Options/offlineStartDelay`` at the latest, and the client keeps connecting.
     public static func connect(_ options: Options) async throws -> MartletClient {
         var options = options
         let transport = try APITransport(options.endpoints, retryFor: options.requestRetryTime)

@@ -30,7 +30,7 @@ final class Waiter<Value: Sendable>: Sendable {
 }
 
 extension Task {
-    /// Like `value`, but returns `nil` after the timeout, and throws if the caller is cancelled. The task goes on.
+    /// Like `value`, but returns `nil` after the timeout, and throws if the caller is cancelled. The task continues.
     func value(within timeout: Duration?) async throws -> Success? {
         let waiter = Waiter<Success>()
         Task<Void, Never> { waiter.resume(with: await result.mapError { $0 }) }
