@@ -61,7 +61,11 @@ function Unlocking({ model, onDone }) {
   const [run, isBusy, problem] = useAction();
   useEffect(() => {
     const controller = new AbortController();
-    model.chat.encryption.requestKeys(setCode, controller).then(onDone, () => setCode(""));
+    const unlocked = () => {
+      model.storage.setItem(RECOVERY_SEEN_KEY, "yes");
+      onDone();
+    };
+    model.chat.encryption.requestKeys(setCode, controller).then(unlocked, () => setCode(""));
     return () => controller.abort();
   }, []);
   const loss = t(

@@ -99,6 +99,12 @@ async def test_a_direct_chat_works_as_before_and_the_server_has_no_plaintext(js,
     assert files_with(MARKER, module_cluster.directory) == []
 
 
+async def test_the_store_keeps_no_plaintext_of_sent_messages(js, tmp_path):
+    await pair(js)
+    await js.run(f"ann.send(bob.me, '{MARKER}')")
+    assert files_with(MARKER, tmp_path) == []
+
+
 async def test_timers_end_encrypted_messages(js):
     await pair(js)
     await js.run("ann.send(bob.me, 'brief', { expires_in_ms: 1_000 })")
@@ -151,6 +157,8 @@ async def test_new_keys_are_shown_and_stop_sends_to_a_verified_contact(js):
     old_code = await js.run("bob.encryption.recoveryCode()")
     await js.run("bob.encryption.replaceKeys()")
     assert await js.refusal("ann.send(bob.me, 'held')") == "keys_changed"
+    await js.run("ann.groups.create('G', [bob.user_id]).then((group) => globalThis.g = group)")
+    assert await js.run("ann.encryption.conversation(g).then(({ changed }) => changed)") == [bob]
     assert [(e["kind"], e["user_ids"]) for e in await js.run("ann.got.encryption")] == [("keys_changed", [bob])]
     assert await js.refusal(f"ann.encryption.verify(bob.user_id, '{numbers[0]['number']}')") == "keys_changed"
     await js.run(verify + ".then(() => ann.send(bob.me, 'two'))")

@@ -200,3 +200,11 @@ async def test_changes_to_an_unacknowledged_message_survive_a_reconnect(shared_c
         await program.run("globalThis.isOffline = false")
         await poll("the changes arrive", 30, lambda: program.run("got.length >= 5"))
         assert await program.run("got") == ["1", "2", "edited", "👍", "deleted"]
+
+
+@pytest.mark.parametrize("runtime", ["node", "deno"])
+async def test_only_the_owner_can_read_the_store(shared_cluster, unique, tmp_path, runtime):
+    async with Program(runtime) as program:
+        await program.connect(url=url(shared_cluster), name=unique("Ann"), store=str(tmp_path / "store"))
+        await program.run("chat.send(chat.me, 'Hello')")
+    assert {file.stat().st_mode & 0o077 for file in tmp_path.iterdir() if file.suffix != ".lock"} == {0}

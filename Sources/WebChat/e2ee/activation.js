@@ -112,7 +112,7 @@ export class Activation {
         partly_able: partly,
         readers: [],
         waiting: [],
-        changed: [],
+        changed: await contacts.unapproved(members),
         notices: [],
       };
     }
@@ -121,11 +121,10 @@ export class Activation {
       await synchronize(session, false).catch(() => {});
       await session.trySave();
       const { roster, group, head } = session,
-        readers = [...roster?.users.keys() ?? []],
-        pins = await contacts.pins(readers);
+        readers = [...roster?.users.keys() ?? []];
       const isLeftOut = !group && !!session.unadmittedIn && !!view.active;
       const waiting = isLeftOut ? [host.user_id] : roster && group ? admission(session, roster, members).waiting : [];
-      const changed = readers.filter((_, index) => pins[index]?.needsApproval);
+      const changed = await contacts.unapproved([...new Set([...readers, ...members])]);
       return { encrypted: true, readers, waiting, changed, notices: head.notices };
     });
     const { unable = [] } = state.waiting.length ? await this.#abilities(state.waiting) : {};

@@ -48,6 +48,12 @@ export class Contacts {
     return this.#vault.get(user_ids.map((user) => "pin " + user));
   }
 
+  /** The verified contacts among these whose new keys have not been accepted. @param {string[]} user_ids */
+  async unapproved(user_ids) {
+    const pins = await this.pins(user_ids);
+    return user_ids.filter((_, index) => pins[index]?.needsApproval);
+  }
+
   /** Pins the directory's keys, and returns the users whose change awaits approval. @param {Map<string, Contact>} contacts */
   pin(contacts) {
     return this.#vault.lock("pins", async () => {

@@ -93,13 +93,15 @@ export async function fileStorage(path) {
   return {
     ...memory,
     write: async (changes, isDurable) => {
-      if (Date.now() - compactedAt > COMPACT_AFTER_MS) {
+      // Expired keys must leave the file at once.
+      const isPurge = [...changes].some(([key, value]) => key.startsWith("expiry ") && value === undefined);
+      write(path, "a", line(changes), isDurable);
+      await memory.write(changes, isDurable);
+      if (isPurge || Date.now() - compactedAt > COMPACT_AFTER_MS) {
         write(path + ".new", "w", [...map].map((entry) => line([entry])).join(""), true);
         fs.renameSync(path + ".new", path);
         compactedAt = Date.now();
       }
-      write(path, "a", line(changes), isDurable);
-      await memory.write(changes, isDurable);
     },
     destroy: () => Promise.resolve(fs.rmSync(path, { force: true })).finally(close),
     close,

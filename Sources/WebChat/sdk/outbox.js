@@ -182,6 +182,8 @@ export class Outbox {
     this.#parts.store.set(key, isKept ? saved : undefined);
     this.#parts.transport.shareOutgoing(saved);
     this.apply(item, key);
+    // The plaintext of encrypted messages must not stay on the disk.
+    if (item.encrypted && !isKept && !this.sender.isWaiting) this.#parts.store.compact?.().catch(() => {});
   }
 
   /** @param {Outgoing} item @param {string} key */

@@ -79,10 +79,12 @@ async function fileStore(path) {
     appended = 0;
   };
   compact();
-  return memoryStore(map, (key, value) => {
+  const store = memoryStore(map, (key, value) => {
     if (!key || ++appended > 1_000 + 2 * map.size) return compact();
-    fs.appendFileSync(path, JSON.stringify(value === undefined ? [key] : [key, value]) + "\n");
+    // Without a mode, Deno makes the file writable for everyone.
+    fs.appendFileSync(path, JSON.stringify(value === undefined ? [key] : [key, value]) + "\n", { mode: 0o600 });
   });
+  return { ...store, compact: () => new Promise((resolve) => resolve(compact())) };
 }
 
 /** @param {string} name @returns {Promise<IDBDatabase>} */

@@ -16,6 +16,8 @@ export interface Self {
 
 /** A persistent key-value store. */
 export interface Store {
+  /** Removes deleted values from a file. */
+  compact?(): Promise<void>;
   get(key: string): Promise<Json>;
   /** Deletes the key if there is no value. */
   set(key: string, value?: Json): Promise<void>;
