@@ -8,6 +8,8 @@ struct Command: Decodable, Sendable {
     var op: String
     var url, store, name, username, password, token, reset: String?
     var link, provider: Bool?
+    /// `connect` waits for the cluster even if the store knows the user.
+    var patient: Bool?
     var user, group, message, text, path, code: String?
     var members: [String]?
     var seq: UInt64?
@@ -23,7 +25,9 @@ struct Command: Decodable, Sendable {
         case "outbox": return await client.outgoing().filter { $0.status == .waiting }.map(\.draft.content)
         case "sendFile":
             let file = try FileUpload(contentsOf: URL(fileURLWithPath: path ?? ""))
-            return try await client.send(.file(file, caption: text), to: recipient).messageID
+            var draft = try Draft.file(file, caption: text)
+            draft.clientMessageID = code
+            return try await client.send(draft, to: recipient).messageID
         case "upload":
             let progress = Mutex<[Double]>([])
             _ = try await client.upload(FileUpload(contentsOf: URL(fileURLWithPath: path ?? ""))) { part in

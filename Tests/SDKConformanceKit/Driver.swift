@@ -72,8 +72,11 @@ import MartletClient
             } else {
                 .storedSession
             }
-        let client = try await MartletClient.connect(
-            command.url ?? "", as: authentication, store: command.store.map { try FileStore(path: $0) })
+        var options = MartletClient.Options(
+            endpoints: [Endpoint(command.url ?? "")].compactMap(\.self), authentication: authentication,
+            store: try command.store.map { try FileStore(path: $0) })
+        if command.patient == true { options.offlineStartDelay = nil }
+        let client = try await MartletClient.connect(options)
         connected = client
         Task {
             for await update in client.updates {

@@ -145,6 +145,33 @@ async def test_a_session_is_refreshed_and_a_revoked_one_is_forgotten(shared_clus
     assert not path.exists()
 
 
+async def test_signing_up_again_never_replaces_a_revoked_account_silently(shared_cluster, tmp_path):
+    for password in ["pass word", None]:
+        store = tmp_path / str(password)
+        options = {"url": address(shared_cluster), "store": str(store), "name": "Ann", "password": password}
+        async with driver() as device:
+            ann = await device.connect(**options)
+        stored = json.loads((store / "session.json").read_text())
+        await shared_cluster.rest(1, "DELETE", "/v1/sessions/current", token=stored["session"]["token"])
+        stored["obtainedAt"] = stored["session"]["expires_at"] = int(time.time() * 1000) - 60_000
+        (store / "session.json").write_text(json.dumps(stored))
+        async with driver() as device:
+            if password:
+                assert await device.connect(**options, patient=True) == ann
+            else:
+                assert await rejection(device.connect(**options, patient=True)) == "unauthenticated"
+
+
+async def test_a_repeated_draft_with_a_file_is_a_duplicate(shared_cluster, tmp_path):
+    (tmp_path / "file").write_text("content")
+    async with driver() as device:
+        ann = await device.connect(url=address(shared_cluster), name="Ann")
+        draft = {"user": ann, "path": str(tmp_path / "file"), "code": "one ID"}
+        assert await device.sendFile(**draft) == await device.sendFile(**draft)
+        assert await rejection(device.sendFile(**draft, text="Another caption")) == "duplicate_mismatch"
+        assert len(await device.history(user=ann)) == 1
+
+
 async def test_a_damaged_session_is_replaced_with_a_password_or_a_reset_link(shared_cluster, unique, tmp_path):
     path, options = tmp_path / "session.json", {"url": address(shared_cluster), "store": str(tmp_path)}
     login = {"username": unique("ann."), "password": "pass word"}

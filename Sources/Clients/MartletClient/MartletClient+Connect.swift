@@ -79,7 +79,16 @@ extension MartletClient {
                 // If the session has ended and left the store, these methods can get a new one.
                 guard try await signIn.resumed(method) == nil else { throw error }
                 switch method {
-                case .signUp, .password, .link: break
+                case .password, .link: break
+                case .signUp(_, _, _, let password?, _):
+                    let login = Authentication.Method.password(
+                        login: stored.session.userID, password: password)
+                    do {
+                        return try await open(signIn.newSession(login), isResumed: false)
+                    } catch let refusal as ClientError where refusal.refusal?.code == "wrong_credentials" {
+                        throw error
+                    }
+                // A new account must not silently take the place of the user's own.
                 default: throw error
                 }
             }

@@ -85,7 +85,7 @@ extension MartletClient {
     ///
     /// - Parameters:
     ///   - conversationID: The conversation.
-    ///   - mutedUntil: When notifications resume, in milliseconds since 1970.
+    ///   - mutedUntil: When notifications resume, in milliseconds since 1970. The maximum, `1 << 52`, means never.
     ///   - isPinned: Whether it stays at the top of the list.
     ///   - isArchived: Whether it is archived.
     ///   - isMarkedUnread: Whether it is marked as unread.

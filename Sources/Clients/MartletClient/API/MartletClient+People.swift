@@ -14,6 +14,7 @@ extension MartletClient {
         func folded(_ text: String) -> String {
             text.folding(options: [.caseInsensitive, .diacriticInsensitive, .widthInsensitive], locale: nil)
         }
+        if username.isEmpty { return nil }
         let found = try await searchUsers(username, limit: 100)
         if let owner = found.items.first(where: { $0.username.map(folded) == folded(username) }) {
             return owner
@@ -26,7 +27,8 @@ extension MartletClient {
     public func profiles(of userIDs: [String]) async throws -> [String: Profile] {
         var found: [String: Profile] = [:]
         for id in userIDs { found[id] = profileCache[id] }
-        for batch in Set(userIDs).subtracting(found.keys).sorted().batches(of: 100) {
+        // One malformed ID would fail its whole batch.
+        for batch in Set(userIDs).subtracting(found.keys).filter(\.isUserID).sorted().batches(of: 100) {
             let profiles: [Profile] = try await api.call(.POST, "/v1/users/query", json: ["user_ids": batch])
                 .read {
                     let deleted: [String] = try $0["deleted_user_ids", default: []]
@@ -67,6 +69,13 @@ extension MartletClient {
     /// The users whom this user has blocked.
     public func blockedUsers() -> Paged<BlockedUser> {
         api.paged("blocks") { APIRequest(.GET, "/v1/users/me/blocks", query: ["limit": 100, "cursor": $0]) }
+    }
+}
+
+extension String {
+    fileprivate var isUserID: Bool {
+        (1...64).contains(utf8.count)
+            && allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._@-|+:='~".contains($0)) }
     }
 }
 

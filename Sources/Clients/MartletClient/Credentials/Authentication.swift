@@ -16,7 +16,10 @@ public struct Authentication: Sendable {
 
     let method: Method
 
-    /// Creates an account, or resumes the session in the store if there is one.
+    /// Creates an account, or resumes the session in the store unless that has another `userID` or `username`.
+    ///
+    /// If the stored session has ended, it signs in with `password`. Failing that, it throws `unauthenticated`, and the
+    /// next call creates a new account.
     ///
     /// - Parameters:
     ///   - name: The name that others see.

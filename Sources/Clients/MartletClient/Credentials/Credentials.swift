@@ -91,8 +91,7 @@ actor Credentials {
             // A suspension can end, and the session may be the only way into the account.
             if refusal.code == "suspended" { throw ClientError.suspended }
             try await store.remove(.session)
-            throw ClientError(
-                .unauthenticated, "this device was signed out: \(refusal.message)", refusal: refusal)
+            throw ClientError(.unauthenticated, "the session has ended: \(refusal.message)", refusal: refusal)
         }
         // The first use of the new token invalidates the old session, so it must be stored before that.
         try await store.save(new, for: .session)

@@ -19,6 +19,9 @@ public struct Draft: Codable, Hashable, Sendable {
     /// The devices that a direct message was encrypted for; a stale list is rejected.
     public var recipientDevices: [String]?
     /// 1 to 64 bytes that make the send idempotent. Without one, a random ID is used.
+    ///
+    /// A repeated draft with `uploads` is recognized while the original is among the newest 1,000 messages. After that
+    /// it is refused with `duplicate_mismatch`.
     public var clientMessageID: String?
 
     /// Creates a value from its parts.

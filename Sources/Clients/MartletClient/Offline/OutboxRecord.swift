@@ -31,6 +31,8 @@ struct OutboxRecord: Codable, Sendable {
     var draft: Draft
     let timestamp: Int64
     var failure: Failure?
+    /// Whether the outbox uploads its files, so that a repetition of the draft gets other media IDs.
+    let hasOwnUploads: Bool?
 
     init(_ draft: Draft, to recipient: Recipient, from senderID: String, number: UInt64) throws {
         id = try Self.validated(draft.clientMessageID)
@@ -40,6 +42,7 @@ struct OutboxRecord: Codable, Sendable {
         self.draft = draft
         self.draft.clientMessageID = id
         timestamp = WallClock.milliseconds()
+        hasOwnUploads = draft.uploads.isEmpty ? nil : true
         guard draft.files.count + draft.uploads.count <= Self.filesMax else {
             throw ClientError(.invalid, "a message can have at most \(Self.filesMax) files")
         }
@@ -81,5 +84,12 @@ struct OutboxRecord: Codable, Sendable {
     func isSameMessage(as other: OutboxRecord) -> Bool {
         recipient == other.recipient && draft.messageType == other.draft.messageType
             && draft.content == other.draft.content && draft.replyTo == other.draft.replyTo
+    }
+
+    /// Whether a stored message with this record's ID was made from the same draft. An edit or a deletion hides that.
+    func matches(_ message: Message) -> Bool {
+        message.isDeleted || message.editedAt != nil
+            || message.messageType == draft.messageType && message.content == draft.content
+                && message.replyTo == draft.replyTo && message.files.count == draft.files.count
     }
 }

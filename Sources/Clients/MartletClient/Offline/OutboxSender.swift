@@ -4,6 +4,8 @@ import NIOHTTP1
 /// Makes one attempt to send a message of the outbox.
 struct OutboxSender: Sendable {
     private static let responseTimeout = TimeAmount.seconds(10)
+    /// How many of the newest messages are searched for the original of a repeated draft.
+    private static let searchedMax = 1_000
 
     let core: CoreHandle
     let api: API
@@ -23,9 +25,35 @@ struct OutboxSender: Sendable {
         if conversation?.isEncrypted == true { throw ClientError.encryptionRequired }
     }
 
+    func send(_ record: OutboxRecord) async throws -> Sent {
+        do {
+            return try await transmit(record)
+        } catch let error as ClientError where error.refusal?.code == "duplicate_mismatch" {
+            guard record.hasOwnUploads == true, let original = try await original(of: record) else {
+                throw error
+            }
+            return original
+        }
+    }
+
+    /// The cluster compares media IDs, so it cannot recognize a draft whose files were uploaded a second time.
+    private func original(of record: OutboxRecord) async throws -> Sent? {
+        let id = record.recipient.conversationID(for: record.senderID)
+        let history: Paged<Message> = api.paged("messages") {
+            APIRequest(.GET, "/v1/conversations/\(id)/messages", query: ["limit": 100, "cursor": $0])
+        }
+        let message = try await history.prefix(Self.searchedMax).first {
+            $0.senderID == record.senderID && $0.clientMessageID == record.id
+        }
+        guard let message, record.matches(message) else { return nil }
+        return Sent(
+            messageID: message.messageID, conversationID: id, seq: message.seq, timestamp: message.timestamp,
+            isDuplicate: true)
+    }
+
     /// Falls back to REST if the WebSocket gives no response. That happens if the server cannot read the frame's `ref`,
     /// or if the frame exceeds a limit that the operator has lowered.
-    func send(_ record: OutboxRecord) async throws -> Sent {
+    private func transmit(_ record: OutboxRecord) async throws -> Sent {
         let ref = core.nextRef()
         var frame = record.fields
         frame.add("type", "send")
