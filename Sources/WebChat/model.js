@@ -33,6 +33,7 @@ export class Model {
    * - `group`: the response of `groups.get`, or null if the user is not a member; `requests`: who waits for approval;
    * - `replyTo`, `mentioned`: the message that the draft answers, and the names and IDs that it mentions;
    * - `security`: the response of `encryption.conversation`; `securityChanges` counts the reasons to ask again;
+   * - `isPromised`: the page has announced encryption, and the user has not agreed to plaintext since;
    * - `mentionSeq`: the last message that mentioned the user.
    */
   talks = new Map();
@@ -166,8 +167,19 @@ export class Model {
   async loadSecurity(talk) {
     const number = talk.securityLoads = (talk.securityLoads ?? 0) + 1;
     const security = await this.chat.encryption.conversation(talk.kind === "group" ? talk : { user_id: talk.peer_id }).catch(() => {});
-    if (security && number === talk.securityLoads) Object.assign(talk, { security }, security.encrypted && { encrypted: true });
+    if (!security || number !== talk.securityLoads) return;
+    const before = talk.security;
+    Object.assign(talk, { security }, security.encrypted && { encrypted: true }, security.by_default && { isPromised: true });
+    if (before?.waiting.includes(this.me) && !security.waiting.includes(this.me)) this.#retry(talk.waiting, "not_admitted");
+    if (before?.changed.length && !security.changed.length) this.#retry(talk.waiting, "keys_changed");
     this.changed();
+  }
+
+  /** Sends the messages again that failed for a reason that has ended. */
+  #retry(items, code) {
+    for (const { error, client_message_id } of items) {
+      if (error?.code === code) this.chat.retry(client_message_id).catch(() => {});
+    }
   }
 
   async loadBlocks() {
@@ -330,8 +342,7 @@ export class Model {
   send(talk, text, options) {
     talk.divider = talk.found = undefined;
     if (talk.hasNewer) this.newest(talk).catch(() => {});
-    // If the page has promised encryption, the user must agree before plaintext is sent.
-    const promised = !talk.encrypted && talk.security?.by_default && { require_encryption: true };
+    const promised = !talk.encrypted && talk.isPromised && { require_encryption: true };
     // A refusal is shown at the bubble, by the `outgoing` event.
     this.chat.send(talk.kind === "group" ? talk.conversation_id : talk.peer_id, text, { ...options, ...promised }).catch(() => {});
   }
@@ -397,9 +408,7 @@ export class Model {
   #encryption({ kind, status, conversation_id }) {
     const talk = this.talks.get(conversation_id);
     if (kind === "status") this.keys = status;
-    for (const { error, client_message_id } of status === "ready" ? this.chat.outgoing() : []) {
-      if (error?.code === "keys_locked") this.chat.retry(client_message_id).catch(() => {});
-    }
+    if (status === "ready") this.#retry(this.chat.outgoing(), "keys_locked");
     if (talk) talk.securityChanges = (talk.securityChanges ?? 0) + 1;
     if (kind !== "readable" && status !== "ready") return;
     for (const each of conversation_id ? [talk] : this.talks.values()) {
@@ -530,6 +539,7 @@ export class Model {
     }
     if (at >= 0) talk.waiting = talk.waiting.toSpliced(at, 1);
     if (item.status === "discarded") return;
+    talk.isPromised = false;
     keepFiles(item);
     this.#place(talk, { ...message, files: undefined, conversation_id: talk.conversation_id });
     talk.unread_count = 0;

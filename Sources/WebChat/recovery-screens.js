@@ -35,13 +35,15 @@ export function RecoveryForm({ model, onDone }) {
   const wrong = t("This recovery code is incorrect.");
   const [run, isBusy, problem] = useAction({ invalid_recovery_code: wrong, wrong_recovery_code: wrong });
   const restore = async () => {
+    // An unlocked device takes only earlier codes, which do not replace saving the current one.
+    const isCurrent = model.keys === "locked";
     await model.chat.encryption.restore(code).catch((/** @type {{ was_replaced?: boolean }} */ error) => {
       if (!error.was_replaced) throw error;
       throw new Problem(
         t("This code has been replaced. The new one is in the settings of the device that created new keys."),
       );
     });
-    model.storage.setItem(RECOVERY_SEEN_KEY, "yes");
+    if (isCurrent) model.storage.setItem(RECOVERY_SEEN_KEY, "yes");
     toast(t("Your encrypted chats are unlocked."));
     onDone();
   };

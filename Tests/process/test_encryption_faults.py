@@ -165,11 +165,12 @@ async def test_a_reset_link_brings_no_history_and_contacts_see_new_keys(start_cl
         _, bob = await js.sign_up("ann", "bob")
         await js.run("ann.encrypt(bob.me).then(() => ann.send(bob.me, 'one'))")
         await js.received("bob", "one")
-        code = await js.run("bob.encryption.recoveryCode()")
+        # The second code also opens what the first one did.
+        code = await js.run("bob.encryption.replaceKeys()")
         await js.open("phone", reset=(await operator(cluster, "POST", f"/users/{bob}/reset"))["url"])
         await js.run("ann.send(bob.me, 'two')")
         assert await js.run("texts(phone, ann.me)") == ["?not_for_device", "two"]
-        assert [event["kind"] for event in await js.run("ann.got.encryption")] == ["keys_changed"]
+        assert [event["kind"] for event in await js.run("ann.got.encryption")] == ["keys_changed"] * 2
         await js.run(f"phone.encryption.restore('{code}')")
         assert await js.run("texts(phone, ann.me)") == ["one", "two"]
 

@@ -150,6 +150,8 @@ async def test_members_that_no_member_added_are_let_in_one_by_one(stage):
     await ann.call("POST", f"/groups/{group}/members", {"user_ids": [bob.id, bot.id]})
     await bobs.chat("Club")
     await bobs.shows("A member has to let you in", ".security-banner")
+    await bobs.say("Knock knock")
+    await bobs.has(".failed")
     await anns.tap(".security-banner button", "Review")
     await anns.shows("No app that supports encryption", "dialog")
     await photograph(anns, "waiting")
@@ -157,8 +159,7 @@ async def test_members_that_no_member_added_are_let_in_one_by_one(stage):
     await anns.shows("No app that supports encryption: Bot", ".security-banner")
     await anns.press("Escape")
     await bobs.shows("No app that supports encryption: Bot", ".security-banner")
-    await anns.say("Welcome")
-    await bobs.shows("Welcome", "article")
+    await anns.shows("Knock knock", "article")
 
 
 async def test_a_promise_of_encryption_is_never_broken_silently(stage):
@@ -172,8 +173,15 @@ async def test_a_promise_of_encryption_is_never_broken_silently(stage):
     await anns.shows("Not sent", ".failed")
     await anns.shows("Uses an app without encryption: Bob", ".notice")
     await photograph(anns, "declined")
+    await anns.say("Again " + MARKER)
+    await anns.until("both are held", "document.querySelectorAll('.failed').length === 2")
+    await anns.say("Harmless")
+    await anns.until("all three are held", "document.querySelectorAll('.failed').length === 3")
+    await anns.tap(".failed button", "Send without encryption")
+    await anns.tick("Harmless", "delivered")
+    await anns.say("Agreed")
+    await anns.tick("Agreed", "delivered")
     assert files_with(MARKER, stage.cluster.directory) == []
-    await anns.tap(".failed button", "Delete")
 
     group = await ann.group("Club")
     await anns.chat("Club")
@@ -189,7 +197,7 @@ async def test_disappearing_messages_are_not_saved_for_a_reload(stage):
     await start_chat(anns, bob)
     await anns.shows("will be end-to-end encrypted")
     await anns.say("Lasting")
-    await anns.tick("Lasting", "sent")
+    await anns.tick("Lasting", "delivered")
     await anns.info()
     await anns.pick("Disappearing messages", "24 hours")
     await anns.shows("24 hours", ".notice")
@@ -197,7 +205,7 @@ async def test_disappearing_messages_are_not_saved_for_a_reload(stage):
     saved = "(dispatchEvent(new Event('pagehide')), JSON.stringify({ ...localStorage }))"
     assert "Lasting" in await anns.run(saved)
     await anns.say("Fleeting")
-    await anns.tick("Fleeting", "sent")
+    await anns.tick("Fleeting", "delivered")
     assert "Fleeting" not in await anns.run(saved)
 
 
@@ -209,7 +217,7 @@ async def test_forwarding_to_a_plain_chat_asks_first(stage):
     await start_chat(anns, bob)
     await anns.shows("will be end-to-end encrypted")
     await anns.say("A secret")
-    await anns.tick("A secret", "sent")
+    await anns.tick("A secret", "delivered")
     await anns.menu("A secret")
     await anns.tap("[role=menuitem]", "Forward")
     await anns.tap('.chooser li[aria-label="Bot"] button')

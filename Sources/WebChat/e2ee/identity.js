@@ -17,6 +17,8 @@ const DAY_MS = 86_400_000;
 const PACKAGE_LIFETIME_MS = 365 * DAY_MS, RENEW_PACKAGES_AFTER_MS = 30 * DAY_MS;
 const PACKAGE_STOCK = 10;
 const EARLIER_KEYS_MAX = 200;
+/** With this many, a marker fits into an archive record. */
+const MARKER_KEYS_MAX = 24;
 
 /**
  * @typedef {object} Saved
@@ -135,13 +137,13 @@ export class Identity {
     return this.#change(async () => {
       const listing = await this.#listing();
       const isCurrent = encode((await this.#accountKeys(secret)).publicKey) === listing.account_key;
-      const was_replaced = !isCurrent && await this.#wasUsed(secret);
+      const marker = isCurrent ? undefined : await this.#marker(secret), was_replaced = !!marker;
       if (!isCurrent && !(this.proof && was_replaced)) {
         throw failure("wrong_recovery_code", "this is not the account's current recovery code", { was_replaced });
       }
       const former = isCurrent ? this.#saved.secret : secret;
       await this.#save({
-        earlier: await this.#earlierWith(former),
+        earlier: await this.#earlierWith(former, marker),
         ...(isCurrent && { secret, nextSecret: undefined }),
       });
       await this.#publish(listing);
@@ -169,10 +171,16 @@ export class Identity {
     return [...new Set([...this.#saved.earlier, ...more, ...added])].slice(-EARLIER_KEYS_MAX);
   }
 
-  /** Every secret leaves a marker in the archive. @param {Bytes} secret */
-  async #wasUsed(secret) {
+  /**
+   * Every secret leaves a marker in the archive, with the archive keys of the secrets before it. Unlike the account's
+   * backup, it outlasts a reset. Undefined if the secret was never used.
+   * @param {Bytes} secret
+   * @returns {Promise<string[] | undefined>}
+   */
+  async #marker(secret) {
     const ids = [encode(await this.derive(secret, "marker"))];
-    return (await this.#host.request("POST", "/v1/users/me/archive/lookup", { ids })).records.length > 0;
+    const { records: [record] } = await this.#host.request("POST", "/v1/users/me/archive/lookup", { ids });
+    return record && listOf(await openRecord([await this.derive(secret, "archive")], "marker", record.data));
   }
 
   /** @param {Json} listing */
@@ -213,8 +221,9 @@ export class Identity {
     const account_key = encode((await this.#accountKeys(secret)).publicKey), present = listing.account_key;
     const replaces = present === account_key ? undefined : present;
     if (replaces && !this.#saved.replaces.includes(replaces)) return listing;
-    const backup = await sealRecord(await this.derive(secret, "archive"), "backup", earlier);
-    const marker = { id: encode(await this.derive(secret, "marker")), data: "AA" };
+    const archiveKey = await this.derive(secret, "archive"), backup = await sealRecord(archiveKey, "backup", earlier);
+    const data = await sealRecord(archiveKey, "marker", earlier.slice(-MARKER_KEYS_MAX));
+    const marker = { id: encode(await this.derive(secret, "marker")), data };
     await this.#host.request("POST", "/v1/users/me/archive", { records: [marker] });
     return this.#host.request("PUT", "/v1/users/me/account-key", { account_key, replaces, backup }).catch((error) => {
       if (error.code !== "duplicate_mismatch") throw error;
