@@ -229,7 +229,9 @@ final class ChatStrike {
     private func lets(
         _ frame: PeerFrame, from node: SimulatedNode, to: NodeID, _ simulation: Simulation
     ) -> Bool {
-        if kind == .f15AnswersToAProcessThatIsGone { lateResponses.observe(frame, from: node, to: to, simulation) }
+        if kind == .f15AnswersToAProcessThatIsGone {
+            lateResponses.observe(frame, from: node, to: to, simulation)
+        }
         guard simulation.areFaultsOn, simulation.chat.isWarm else { return true }
         switch (kind, frame) {
         case (.f6PartitionMovesMidFanout, .fanout):

@@ -17,7 +17,8 @@ struct LateResponses {
     private var boots: [Request: Int] = [:]
     private var responses: [Request: (leader: NodeID, frame: PeerFrame)] = [:]
 
-    mutating func observe(_ frame: PeerFrame, from node: SimulatedNode, to: NodeID, _ simulation: Simulation) {
+    mutating func observe(_ frame: PeerFrame, from node: SimulatedNode, to: NodeID, _ simulation: Simulation)
+    {
         switch frame {
         case .request(let id, _, _, .conversation(_, .write(.send))):
             let request = Request(gateway: node.id, count: id & Self.countMask)
