@@ -7,7 +7,7 @@ import { RECOVERY_SEEN_KEY } from "./encryption.js";
 import { Problem, unsupportedText } from "./errors.js";
 import { t } from "./i18n.js";
 import { confirm, toast } from "./overlays.js";
-import { html, useEffect, useState } from "./preact.js";
+import { html, useEffect, useLayoutEffect, useState } from "./preact.js";
 import { linkWith, withKey } from "./site.js";
 import { Dialog } from "./ui.js";
 
@@ -115,7 +115,7 @@ export function ShareKeys({ model, code }) {
 
 /** @param {{ model: Model, code: string }} props */
 function RecoveryCode({ model, code }) {
-  useEffect(() => model.storage.setItem(RECOVERY_SEEN_KEY, "yes"), []);
+  useLayoutEffect(() => model.storage.setItem(RECOVERY_SEEN_KEY, "yes"), []);
   return html`
     <${Groups} text=${code} />
     <${Copy} text=${code} label=${t("Copy")} />
