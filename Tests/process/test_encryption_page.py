@@ -80,7 +80,7 @@ async def test_a_new_chat_is_encrypted_and_a_second_browser_needs_the_recovery_c
     await photograph(anns, "settings")
     second = await ann.open("Bob", **PHONE)
     await second.shows("Encrypted messages", ".notice")
-    await second.until("the list offers to unlock", "document.querySelector('.account-banner')?.textContent.includes('Unlock')")
+    await second.until("the list offers to unlock", "/Unlock/.test(document.querySelector('.side').textContent)")
     await second.fill("Message", "Typed while locked")
     await second.click("Send")
     await second.shows("Unlock encrypted chats", ".failed")
