@@ -105,6 +105,15 @@ async def test_the_store_keeps_no_plaintext_of_sent_messages(js, tmp_path):
     assert files_with(MARKER, tmp_path) == []
 
 
+async def test_a_send_waits_while_the_keys_are_replaced(js):
+    await pair(js)
+    await js.run(
+        "(ann.on('encryption', ({ status }) => status === 'locked' && void ann.send(bob.me, 'two').catch(() => {})), "
+        "ann.encryption.replaceKeys())"
+    )
+    await js.received("bob", "two")
+
+
 async def test_timers_end_encrypted_messages(js):
     await pair(js)
     await js.run("ann.send(bob.me, 'brief', { expires_in_ms: 1_000 })")

@@ -105,7 +105,7 @@ async def test_a_new_chat_is_encrypted_and_a_second_browser_needs_the_recovery_c
     await photograph(anns, "stolen")
     await anns.tap("[role=status] button", "Create new keys")
     await anns.tap("dialog .danger", "Create new keys")
-    await anns.until("a new recovery code", f"{SECRET} !== {json.dumps(code)}")
+    await anns.until("a new recovery code", f"![undefined, {json.dumps(code)}].includes({SECRET})")
     await anns.say("With new keys")
     await bobs.shows("With new keys", "article")
     await bobs.shows("The encryption keys of Ann have changed", ".notice")

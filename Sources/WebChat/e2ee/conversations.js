@@ -21,7 +21,11 @@ export class Conversations {
 
   /** A device that has its keys need not wait for its own partition. */
   async readyIfLocked() {
-    if (!this.#parts.identity.proof) await this.ready();
+    const { identity } = this.#parts;
+    if (identity.proof) return;
+    await this.ready();
+    // A device is also locked for a moment while it replaces its keys. This waits for that.
+    await identity.load();
   }
 
   /** Forgets what was learned from the server during a connection. */
