@@ -37,6 +37,8 @@ class Attack:
     environment: dict = dataclasses.field(default_factory=dict)
     # False where nodes die: the attack itself checks what is left of them.
     measured: bool = True
+    # Stores the data that the attack needs, before memory is measured.
+    prepare: object = None
     # What a node's memory may grow by, and the sends of the others may take (95th percentile).
     memory_mb: int = 60
     latency_ms: int = 50
@@ -152,6 +154,8 @@ async def run(attack, cluster, seconds, is_timed=True):
     scene = Scene(cluster, seconds, is_timed)
     if not attack.measured:
         return await attack.run(scene)
+    if attack.prepare:
+        await attack.prepare(scene)
     pids = {number: cluster.pid(number) for number in cluster.numbers}
     with Witness(cluster) as witness:
         before = await witness.quiet(2)

@@ -67,7 +67,8 @@ async def long_conversation(scene, count=50):
     return cluster.long_conversation
 
 
-@attack("H3", "1,000 reads on a WebSocket that is never read are not answered into memory")
+@attack("H3", "1,000 reads on a WebSocket that is never read are not answered into memory",
+        prepare=long_conversation)
 async def pipelined_history_frames(scene):
     conversation = await long_conversation(scene)
     text = json.dumps({"type": "history", "conversation_id": conversation, "limit": 50}).encode()
@@ -76,7 +77,8 @@ async def pipelined_history_frames(scene):
         sessions, scene.cluster.client_port(2), [opening], frame(1, text) * 1_000, scene.seconds)
 
 
-@attack("H3", "the same with requests, on one connection and on many")
+@attack("H3", "the same with requests, on one connection and on many",
+        prepare=long_conversation)
 async def pipelined_history_requests(scene):
     conversation = await long_conversation(scene)
     one = request(scene.cluster, "mallory", f"GET /v1/conversations/{conversation}/messages?limit=50")
@@ -87,7 +89,8 @@ async def pipelined_history_requests(scene):
         await scene.apart(flood, port, count, data, scene.seconds / 2)
 
 
-@attack("H3", "devices that never read what they have missed cost little")
+@attack("H3", "devices that never read what they have missed cost little",
+        prepare=long_conversation)
 async def event_streams_that_are_never_read(scene):
     await long_conversation(scene)
     openings = [request(scene.cluster, "trent", f"GET /v1/events?device=stream{n}") for n in range(10)]
