@@ -25,7 +25,7 @@ final class SearchIndexer: Sendable {
     private static let interval = Duration.seconds(1)
     /// After a crash, the state is behind the index until the log has been applied again.
     private static let startDelay = Duration.seconds(3)
-    /// A step takes a few milliseconds, so the indexer soon notices when it competes with the event loops.
+    /// Steps are small, so the indexer soon notices when it competes with the event loops.
     private static let (conversationsPerStep, messagesPerStep) = (16, 256)
 
     let folder: IndexFolder

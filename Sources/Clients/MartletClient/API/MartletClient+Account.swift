@@ -110,7 +110,7 @@ extension MartletClient {
         if credentials?.isExternal == false {
             _ = try? await api.call(.DELETE, "/v1/sessions/current")
         } else {
-            // The device stays registered, and would go on showing this user's messages.
+            // The device stays registered, so it would keep showing this user's notifications.
             let removal = Task { try await unregisterPush() }
             _ = try? await removal.value(within: .seconds(5))
             removal.cancel()

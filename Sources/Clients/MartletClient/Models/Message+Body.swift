@@ -22,7 +22,7 @@ extension Message {
     /// The name of the ``attachment``. The sender chose it, so do not use it as a path.
     public var fileName: String? { attachment?.name }
 
-    /// The content of a system message lacks the fields that the message itself has.
+    /// A system message's content omits the fields that are already in the message.
     private var event: GroupEvent? {
         guard var fields = try? JSONSerialization.jsonObject(with: Data(content.utf8)) as? [String: Any]
         else {
