@@ -5,13 +5,24 @@ import Vocabulary
 /// Answers and frames about a user's devices, keys and conversation settings.
 extension RestAnswer {
     /// - Parameter own: the device that the request's token is bound to, if any.
-    package static func devices(_ devices: [DeviceState], own: DeviceID?) -> [UInt8] {
+    package static func devices(
+        _ devices: [DeviceState], signedOut: [SignedOutDevice] = [], own: DeviceID?
+    ) -> [UInt8] {
         object { json in
             json.key("devices")
             json.beginArray()
             for device in devices {
                 json.beginObject()
                 json.deviceFields(device, isOwn: device.device == own)
+                json.endObject()
+            }
+            json.endArray()
+            if signedOut.isEmpty { return }
+            json.key("signed_out_devices")
+            json.beginArray()
+            for device in signedOut {
+                json.beginObject()
+                json.signedOutFields(device)
                 json.endObject()
             }
             json.endArray()
@@ -81,6 +92,8 @@ extension RestAnswer {
 }
 
 extension ServerFrame {
+    package static var devicesChanged: [UInt8] { frame("devices_changed") { _ in } }
+
     /// A row of the conversation list. A direct conversation has no title: clients show the other user's name.
     package static func conversation(_ row: InboxRow) -> [UInt8] {
         frame("conversation") { $0.rowFields(row, isNamed: row.kind == .group || !row.title.isEmpty) }
@@ -122,6 +135,11 @@ extension JSONWriter {
             endObject()
         }
         if let count = device.oneTimePrekeys { field("one_time_prekeys", count) }
+    }
+
+    mutating func signedOutFields(_ device: SignedOutDevice) {
+        field("device_id", device.id)
+        field("name", device.name)
     }
 
     fileprivate mutating func prekey(_ prekey: Prekey) {

@@ -31,6 +31,10 @@ package struct ExportLines: Sendable {
         line("device") { $0.deviceFields(device, isOwn: false) }
     }
 
+    package mutating func signedOutDevice(_ device: SignedOutDevice) {
+        line("signed_out_device") { $0.signedOutFields(device) }
+    }
+
     package mutating func conversation(_ row: InboxRow) { line("conversation") { $0.rowFields(row) } }
 
     package mutating func message(_ record: MessageRecord) {

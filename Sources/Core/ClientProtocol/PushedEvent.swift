@@ -18,6 +18,7 @@ package struct PushedEvent: Sendable {
         case .counts(let counts): frame = ServerFrame.receipts(counts)
         case .profile(let user, let version): frame = ServerFrame.profile(user, version: version)
         case .passwordChanged(let change): frame = ServerFrame.passwordChanged(change)
+        case .devicesChanged: frame = ServerFrame.devicesChanged
         case .typing(let event):
             frame = ServerFrame.typing(event.conversation, user: event.user, isTyping: event.isTyping)
         }

@@ -63,12 +63,13 @@ package struct SendBody: Hashable, Sendable {
         _ fields: ClientFields, recipient: Recipient, limits: Limits
     ) throws(Refusal) -> [DeviceID]? {
         guard let value = fields[.recipientDevices] else { return nil }
+        let countMax = max(4 * limits.devicesMax, limits.devicesMax + EncryptionLimits.signedOutDevicesMax)
         guard case .user = recipient else {
             throw ClientFields.bad(.recipientDevices, "is for messages to a user")
         }
-        guard case .array(let elements) = value, elements.count <= 4 * limits.devicesMax else {
+        guard case .array(let elements) = value, elements.count <= countMax else {
             throw ClientFields.bad(
-                .recipientDevices, "must be an array of at most \(4 * limits.devicesMax) device ids")
+                .recipientDevices, "must be an array of at most \(countMax) device ids")
         }
         var devices: [DeviceID] = []
         for element in elements {

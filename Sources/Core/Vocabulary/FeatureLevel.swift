@@ -17,6 +17,8 @@ package enum Feature: UInt32, Hashable, Sendable, CaseIterable {
     case checkedSends = 4
     /// Everything that the third release adds.
     case release3 = 5
+    /// Everything that the fourth release adds.
+    case release4 = 6
 
     /// The cluster's level from which on it may be used.
     package var level: UInt32 { rawValue }

@@ -51,11 +51,14 @@ package struct SessionIdentity: Hashable, Sendable {
     package var expires: Tick
     /// When the token was issued, if it is bound to the device.
     package var boundSince: Timestamp?
+    /// The client has asked for `devices_changed` frames.
+    package var wantsDeviceEvents: Bool
 
     package init(
         user: UserID, device: DeviceID, session: SessionKey, isServer: Bool, expires: Tick,
-        boundSince: Timestamp? = nil
+        boundSince: Timestamp? = nil, wantsDeviceEvents: Bool = false
     ) {
+        self.wantsDeviceEvents = wantsDeviceEvents
         self.boundSince = boundSince
         self.user = user
         self.device = device

@@ -36,6 +36,9 @@ struct SessionRequest: Sendable {
         self.head = head
     }
 
+    /// Whether the client has asked for `devices_changed` frames.
+    var wantsDeviceEvents: Bool { uri.queryParameters["device_events"] == "1" }
+
     /// The device's last cursor. A browser that reconnects sends it as `Last-Event-ID` (WHATWG HTML, 9.2.3); the URL
     /// then still has the cursor of the first request.
     func cursor() throws(Refusal) -> SyncCursor? {

@@ -68,7 +68,8 @@ struct UpgradeGate: Sendable {
                 session: SessionKey(
                     node: services.cluster.nodeID, number: services.cluster.nextSessionNumber()),
                 isServer: caller.isServer, expires: caller.sessionEnd,
-                boundSince: caller.device == nil ? nil : caller.issued)
+                boundSince: caller.device == nil ? nil : caller.issued,
+                wantsDeviceEvents: request.wantsDeviceEvents)
             cursor = try request.cursor()
             wait = try request.waitMilliseconds()
             if !caller.isServer,

@@ -6,14 +6,15 @@ info:
   description: >-
     The WebSocket API of Martlet. Each text frame holds one JSON object. The server copies the `ref` of a request to its
     response. It sends `welcome`, then missed events, then `sync_done`, then live events. Close codes: 4000 draining,
-    4001 replaced, 4002 token expired, 4003 revoked or suspended, 4008 rate limit abuse, 4009 protocol violation, 4010 slow consumer,
+    4001 replaced, 4002 token expired, 4003 signed out (reason revoked, session_ended or suspended),
+    4008 rate limit abuse, 4009 protocol violation, 4010 slow consumer,
     1001 large frames too slow or too many, 1009 frame too large. The same events are available as server-sent events
     (/v1/events) and by long polling (/v1/poll).
 channels:
   ws:
     address: /v1/ws
     description: The device parameter is required unless the token has a device claim. Browsers pass the token as access_token.
-    bindings: {ws: {method: GET, query: {type: object, properties: {device: {type: string}, cursor: {type: string}, access_token: {type: string}}}}}
+    bindings: {ws: {method: GET, query: {type: object, properties: {device: {type: string}, cursor: {type: string}, device_events: {type: integer, enum: [0, 1], description: 'With 1, the server sends devices_changed frames.'}, access_token: {type: string}}}}}
     messages:
       send: {$ref: '#/components/messages/send'}
       clientStatus: {$ref: '#/components/messages/clientStatus'}
@@ -38,6 +39,7 @@ channels:
       conversation: {$ref: '#/components/messages/conversation'}
       profile: {$ref: '#/components/messages/profile'}
       passwordChanged: {$ref: '#/components/messages/passwordChanged'}
+      devicesChanged: {$ref: '#/components/messages/devicesChanged'}
       historyPage: {$ref: '#/components/messages/historyPage'}
       syncDone: {$ref: '#/components/messages/syncDone'}
       cursor: {$ref: '#/components/messages/cursor'}
@@ -54,7 +56,7 @@ operations:
   read:
     action: send
     channel: {$ref: '#/channels/ws'}
-    messages: [{$ref: '#/channels/ws/messages/welcome'}, {$ref: '#/channels/ws/messages/sent'}, {$ref: '#/channels/ws/messages/ok'}, {$ref: '#/channels/ws/messages/pong'}, {$ref: '#/channels/ws/messages/message'}, {$ref: '#/channels/ws/messages/status'}, {$ref: '#/channels/ws/messages/receipts'}, {$ref: '#/channels/ws/messages/presence'}, {$ref: '#/channels/ws/messages/typing'}, {$ref: '#/channels/ws/messages/group'}, {$ref: '#/channels/ws/messages/update'}, {$ref: '#/channels/ws/messages/conversation'}, {$ref: '#/channels/ws/messages/profile'}, {$ref: '#/channels/ws/messages/passwordChanged'}, {$ref: '#/channels/ws/messages/historyPage'}, {$ref: '#/channels/ws/messages/syncDone'}, {$ref: '#/channels/ws/messages/cursor'}, {$ref: '#/channels/ws/messages/draining'}, {$ref: '#/channels/ws/messages/gone'}, {$ref: '#/channels/ws/messages/restored'}, {$ref: '#/channels/ws/messages/resync'}, {$ref: '#/channels/ws/messages/error'}]
+    messages: [{$ref: '#/channels/ws/messages/welcome'}, {$ref: '#/channels/ws/messages/sent'}, {$ref: '#/channels/ws/messages/ok'}, {$ref: '#/channels/ws/messages/pong'}, {$ref: '#/channels/ws/messages/message'}, {$ref: '#/channels/ws/messages/status'}, {$ref: '#/channels/ws/messages/receipts'}, {$ref: '#/channels/ws/messages/presence'}, {$ref: '#/channels/ws/messages/typing'}, {$ref: '#/channels/ws/messages/group'}, {$ref: '#/channels/ws/messages/update'}, {$ref: '#/channels/ws/messages/conversation'}, {$ref: '#/channels/ws/messages/profile'}, {$ref: '#/channels/ws/messages/passwordChanged'}, {$ref: '#/channels/ws/messages/devicesChanged'}, {$ref: '#/channels/ws/messages/historyPage'}, {$ref: '#/channels/ws/messages/syncDone'}, {$ref: '#/channels/ws/messages/cursor'}, {$ref: '#/channels/ws/messages/draining'}, {$ref: '#/channels/ws/messages/gone'}, {$ref: '#/channels/ws/messages/restored'}, {$ref: '#/channels/ws/messages/resync'}, {$ref: '#/channels/ws/messages/error'}]
 components:
   messages:
     send: {summary: 'Sends a message. The response is sent or error.', payload: {type: object, required: [type, client_message_id, recipient_id, recipient_type, message_type, content], properties: {type: {const: send}, ref: {type: string}, client_message_id: {type: string, minLength: 1, maxLength: 64}, recipient_id: {type: string}, recipient_type: {enum: [user, group]}, message_type: {$ref: '#/components/schemas/MessageType'}, content: {type: string, maxLength: 65536}, timestamp: {$ref: '#/components/schemas/Time'}, reply_to: {$ref: '#/components/schemas/ID'}, mentions: {type: array, items: {$ref: '#/components/schemas/UserID'}}, media: {type: array, maxItems: 10, items: {$ref: '#/components/schemas/ID'}}, expires_in_ms: {type: integer, minimum: 1}, forwarded: {type: boolean}, recipient_devices: {type: array, items: {type: string}}, sender_id: {$ref: '#/components/schemas/UserID'}}}}
@@ -78,6 +80,7 @@ components:
     group: {summary: 'A group changed. Apply every field that is present.', payload: {type: object, required: [type, group_id, conversation_id, event, seq], properties: {type: {const: group}, group_id: {$ref: '#/components/schemas/ID'}, conversation_id: {$ref: '#/components/schemas/ID'}, event: {type: string, examples: [created, added, removed, joined, left, role, owner, renamed, described, settings, changed, deleted, disappearing, pinned, unpinned, picture, encrypted]}, actor: {$ref: '#/components/schemas/UserID'}, user_ids: {type: array, description: The affected users; with event owner the new owner., items: {$ref: '#/components/schemas/UserID'}}, user_count: {type: integer, description: Replaces user_ids above 100 users.}, promoted: {type: string, description: The new owner after the owner left.}, role: {type: string}, name: {type: string}, description: {type: string}, settings: {type: object}, changed: {type: array, description: The names of the settings that changed., items: {type: string}}, avatar: {type: string, description: With event picture; absent if the picture was removed.}, disappearing_ms: {type: integer}, seq: {$ref: '#/components/schemas/Seq'}, message_id: {$ref: '#/components/schemas/ID'}, timestamp: {$ref: '#/components/schemas/Time'}}}}
     update: {summary: 'A message was edited, deleted, reacted to, pinned or unpinned.', payload: {allOf: [{type: object, required: [type], properties: {type: {const: update}}}, {$ref: '#/components/schemas/Update'}]}}
     conversation: {summary: 'The current settings of a conversation. With deleted, drop its messages up to cleared_seq.', payload: {type: object, required: [type, conversation_id], properties: {type: {const: conversation}, conversation_id: {$ref: '#/components/schemas/ID'}, unread_count: {type: integer}, marked_unread: {type: boolean}, muted_until: {$ref: '#/components/schemas/Time'}, pinned: {type: boolean}, archived: {type: boolean}, cleared_seq: {$ref: '#/components/schemas/Seq'}, deleted: {type: boolean}}}}
+    devicesChanged: {summary: 'The user has a new device, signature key, certificate or account key. Sent only with device_events=1, and not stored.', payload: {type: object, required: [type], properties: {type: {const: devices_changed}}}}
     passwordChanged: {summary: Another device has changed the user's password., payload: {type: object, required: [type, timestamp], properties: {type: {const: password_changed}, timestamp: {type: integer}, device_id: {type: string}}}}
     profile: {summary: 'A profile changed; fetch it again.', payload: {type: object, required: [type, user_id, version], properties: {type: {const: profile}, user_id: {$ref: '#/components/schemas/UserID'}, version: {type: integer}}}}
     historyPage: {name: history, summary: 'The response to history.', payload: {type: object, required: [type, messages, next_cursor], properties: {type: {const: history}, ref: {type: string}, messages: {type: array, items: {$ref: '#/components/schemas/Message'}}, next_cursor: {type: [string, 'null']}, prev_cursor: {type: [string, 'null']}, gone_up_to_seq: {type: integer}}}}

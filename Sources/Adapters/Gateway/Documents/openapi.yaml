@@ -176,7 +176,7 @@ paths:
     post:
       operationId: createGroup
       summary: Creates a group with the caller as its owner, and reports a result for each requested member.
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [name], properties: {request_id: {type: string, minLength: 1, maxLength: 64, description: Makes the request idempotent. Reusing it with a different body gets 409.}, name: {type: string, minLength: 1}, description: {type: string}, member_ids: {type: array, items: {$ref: '#/components/schemas/UserID'}}, settings: {$ref: '#/components/schemas/GroupSettings'}, sender_id: {$ref: '#/components/schemas/UserID'}}}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [name], properties: {request_id: {type: string, minLength: 1, maxLength: 64, description: Makes the request idempotent. Reusing it with a different body gets 409.}, encrypted: {type: boolean, description: 'With false, the group is not encrypted by default. An admin can still turn encryption on. true has no effect.'}, name: {type: string, minLength: 1}, description: {type: string}, member_ids: {type: array, items: {$ref: '#/components/schemas/UserID'}}, settings: {$ref: '#/components/schemas/GroupSettings'}, sender_id: {$ref: '#/components/schemas/UserID'}}}}}}
       responses:
         '201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/GroupResult'}}}}
         default: {$ref: '#/components/responses/Refusal'}
@@ -270,7 +270,7 @@ paths:
     parameters: [{name: id, in: path, required: true, schema: {$ref: '#/components/schemas/ID'}}]
     post:
       operationId: commit
-      summary: Stores an MLS commit with its welcome and group info. The first one turns encryption on for good. A commit for another epoch gets 409 stale_epoch.
+      summary: Stores an MLS commit with its welcome and group info. The first one turns encryption on for good. In a group that needs the right to edit its info, unless the group is new and encryption.default is on. A commit for another epoch gets 409 stale_epoch.
       parameters: [{$ref: '#/components/parameters/ActingFor'}]
       requestBody: {required: true, content: {application/json: {schema: {type: object, required: [generation, epoch, commit], properties: {generation: {type: integer, minimum: 0}, epoch: {type: integer, minimum: 0, description: 'The epoch that the commit ends. 0 starts the next generation.'}, commit: {$ref: '#/components/schemas/Bytes', description: 'Like welcome and group_info, at most 700,000 bytes.'}, welcome: {$ref: '#/components/schemas/Bytes'}, group_info: {$ref: '#/components/schemas/Bytes'}, proofs: {type: string, maxLength: 262144, description: Not read by the server.}, peer_id: {$ref: '#/components/schemas/UserID', description: 'Needed if the direct conversation does not exist yet.'}}}}}}
       responses:
@@ -337,7 +337,7 @@ paths:
       operationId: publishKeyPackages
       summary: Publishes a device's signature key and adds MLS key packages. A new signature_key or last_resort discards the older packages; the newest 100 are kept.
       parameters: [{$ref: '#/components/parameters/ActingFor'}]
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [signature_key], properties: {signature_key: {$ref: '#/components/schemas/Bytes', description: 'Like certificate, at most 256 bytes.'}, certificate: {$ref: '#/components/schemas/Bytes'}, temporary: {type: boolean, description: 'The device does not store its keys.'}, last_resort: {$ref: '#/components/schemas/Bytes'}, key_packages: {type: array, maxItems: 100, items: {$ref: '#/components/schemas/Bytes', description: 'At most 4,096 bytes.'}}}}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [signature_key], properties: {signature_key: {$ref: '#/components/schemas/Bytes', description: 'Like certificate, at most 256 bytes.'}, certificate: {$ref: '#/components/schemas/Bytes'}, temporary: {type: boolean, description: 'The device does not store its keys.'}, lasting: {type: boolean, description: 'The client keeps its keys when its session ends, so they stay published. Ignored until an upgrade is complete.'}, last_resort: {$ref: '#/components/schemas/Bytes'}, key_packages: {type: array, maxItems: 100, items: {$ref: '#/components/schemas/Bytes', description: 'At most 4,096 bytes.'}}}}}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/KeyListing'}}}}
         default: {$ref: '#/components/responses/Refusal'}
@@ -376,6 +376,15 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {type: object, required: [ids], properties: {ids: {type: array, maxItems: 200, items: {$ref: '#/components/schemas/Bytes'}}}}}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {type: object, required: [records], properties: {records: {type: array, maxItems: 200, items: {type: object, required: [id, data], properties: {id: {$ref: '#/components/schemas/Bytes', description: 'At most 64 bytes.'}, data: {$ref: '#/components/schemas/Bytes', description: 'At most 2,048 bytes.'}}}}}}}}}
+        default: {$ref: '#/components/responses/Refusal'}
+  /v1/users/me/archive/delete:
+    post:
+      operationId: deleteFromArchive
+      summary: Deletes those of the records that the caller's archive has. Gets 503 until an upgrade is complete.
+      parameters: [{$ref: '#/components/parameters/ActingFor'}]
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [ids], properties: {ids: {type: array, maxItems: 200, items: {$ref: '#/components/schemas/Bytes'}}}}}}}
+      responses:
+        '204': {description: Deleted}
         default: {$ref: '#/components/responses/Refusal'}
   /v1/groups/{id}/hooks:
     parameters: [{$ref: '#/components/parameters/GroupID'}]
@@ -501,7 +510,7 @@ paths:
   /v1/users/me/export:
     get:
       operationId: exportMe
-      summary: Exports the user's data as JSON lines of type profile, settings, block, device, conversation or message. A page ends with a line of type next (with a cursor) or end.
+      summary: Exports the user's data as JSON lines of type profile, settings, block, device, signed_out_device, conversation or message. A page ends with a line of type next (with a cursor) or end.
       parameters: [{$ref: '#/components/parameters/Cursor'}, {$ref: '#/components/parameters/ActingFor'}]
       responses:
         '200': {description: A page, content: {application/x-ndjson: {schema: {type: string}}}}
@@ -574,7 +583,7 @@ paths:
       summary: Lists the user's devices, oldest first.
       parameters: [{$ref: '#/components/parameters/ActingFor'}]
       responses:
-        '200': {description: The devices, content: {application/json: {schema: {type: object, required: [devices], properties: {devices: {type: array, items: {$ref: '#/components/schemas/DeviceState'}}}}}}}
+        '200': {description: The devices, content: {application/json: {schema: {type: object, required: [devices], properties: {devices: {type: array, items: {$ref: '#/components/schemas/DeviceState'}}, signed_out_devices: {type: array, maxItems: 10, description: 'Lasting devices whose sessions have ended. Absent if there are none.', items: {type: object, required: [device_id, name], properties: {device_id: {$ref: '#/components/schemas/DeviceID'}, name: {type: string}}}}}}}}}
         default: {$ref: '#/components/responses/Refusal'}
   /v1/users/me/devices/{id}:
     parameters: [{$ref: '#/components/parameters/DeviceID'}, {$ref: '#/components/parameters/ActingFor'}]
@@ -587,7 +596,7 @@ paths:
         default: {$ref: '#/components/responses/Refusal'}
     delete:
       operationId: revokeDevice
-      summary: Revokes a device and closes its connections within a second. A device that never connected gets 404, but its tokens are still revoked.
+      summary: Revokes a device and closes its connections within a second. Also removes the keys of a signed-out device. A device that never connected gets 404, but its tokens are still revoked.
       responses: *device
   /v1/users/me/devices/{id}/push:
     parameters: [{$ref: '#/components/parameters/DeviceID'}, {$ref: '#/components/parameters/ActingFor'}]
@@ -788,6 +797,7 @@ paths:
       parameters:
         - {$ref: '#/components/parameters/Device'}
         - {$ref: '#/components/parameters/SyncCursor'}
+        - {$ref: '#/components/parameters/DeviceEvents'}
         - {name: Last-Event-ID, in: header, schema: {type: string}}
       responses:
         '200': {description: An event stream, content: {text/event-stream: {schema: {type: string}}}}
@@ -799,6 +809,7 @@ paths:
       parameters:
         - {$ref: '#/components/parameters/Device'}
         - {$ref: '#/components/parameters/SyncCursor'}
+        - {$ref: '#/components/parameters/DeviceEvents'}
         - {name: wait_ms, in: query, schema: {type: integer, minimum: 0, maximum: 55000, default: 25000}}
       responses:
         '200': {description: Events in order, content: {application/json: {schema: {type: object, required: [events, cursor], properties: {events: {type: array, items: {type: object, required: [type]}}, cursor: {type: string}}}}}}
@@ -831,6 +842,7 @@ components:
     DeviceID: {name: id, in: path, required: true, schema: {$ref: '#/components/schemas/DeviceID'}}
     Device: {name: device, in: query, description: Required unless the token has a device claim., schema: {$ref: '#/components/schemas/DeviceID'}}
     Cursor: {name: cursor, in: query, description: The next_cursor of the previous page., schema: {type: string}}
+    DeviceEvents: {name: device_events, in: query, description: 'With 1, the server sends devices_changed frames.', schema: {type: integer}}
     SyncCursor: {name: cursor, in: query, description: The position from which to resume., schema: {type: string}}
     Limit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 100}}
     ActingFor: {name: sender_id, in: query, description: The user for whom a backend acts., schema: {$ref: '#/components/schemas/UserID'}}
@@ -978,7 +990,7 @@ components:
         disappearing_ms: {type: integer, minimum: 0, description: Lifetime of new messages; 0 means unlimited. Omitted in lists.}
         pins: {type: array, maxItems: 3, items: {$ref: '#/components/schemas/ID'}, description: The pinned messages. Omitted in lists.}
     Bytes: {type: string, minLength: 1, description: Base64. Responses use the URL alphabet without padding.}
-    KeyListing: {type: object, required: [user_id, devices], properties: {user_id: {$ref: '#/components/schemas/UserID'}, account_key: {$ref: '#/components/schemas/Bytes'}, backup: {$ref: '#/components/schemas/Bytes'}, devices: {type: array, items: {type: object, required: [device_id], properties: {device_id: {$ref: '#/components/schemas/DeviceID'}, signature_key: {$ref: '#/components/schemas/Bytes', description: 'Absent for a client without MLS.'}, certificate: {$ref: '#/components/schemas/Bytes'}, temporary: {type: boolean}, key_packages: {type: integer, minimum: 0, description: 'Only for the owner.'}}}}}}
+    KeyListing: {type: object, required: [user_id, devices], properties: {user_id: {$ref: '#/components/schemas/UserID'}, account_key: {$ref: '#/components/schemas/Bytes'}, backup: {$ref: '#/components/schemas/Bytes'}, devices: {type: array, items: {type: object, required: [device_id], properties: {device_id: {$ref: '#/components/schemas/DeviceID'}, signed_out: {type: boolean, description: 'The session has ended, but the device keeps its keys. Listed after the signed-in devices.'}, lasting: {type: boolean, description: 'Only the owner receives it.'}, signature_key: {$ref: '#/components/schemas/Bytes', description: 'Absent for a client without MLS.'}, certificate: {$ref: '#/components/schemas/Bytes'}, temporary: {type: boolean}, key_packages: {type: integer, minimum: 0, description: 'Only for the owner.'}}}}}}
     Encryption:
       type: object
       required: [encrypted, generation, epoch, position, entries, has_more]
@@ -993,7 +1005,7 @@ components:
         member_epoch: {type: integer, minimum: 0}
         disappearing_ms: {type: integer, minimum: 0}
         active: {type: boolean, description: 'The caller is a member, and the conversation is not closed.'}
-        new: {type: boolean, description: 'No user has sent a message yet.'}
+        new: {type: boolean, description: 'No user has sent a message yet, and the group was not created with encrypted set to false.'}
         hooks: {type: boolean, description: 'Webhooks prevent encryption.'}
         member_ids: {type: array, items: {$ref: '#/components/schemas/UserID'}}
         entries: {type: array, maxItems: 500, items: {type: object, required: [position, kind, generation, epoch], properties: {position: {type: integer, minimum: 0}, kind: {type: string, enum: [commit, application]}, generation: {type: integer, minimum: 0}, epoch: {type: integer, minimum: 0}, after_seq: {type: integer, minimum: 0}, timestamp: {$ref: '#/components/schemas/Time'}, message: {$ref: '#/components/schemas/Bytes'}, proofs: {type: string}, welcome: {type: boolean}}}}

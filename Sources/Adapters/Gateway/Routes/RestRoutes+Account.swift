@@ -55,10 +55,9 @@ private struct AccountExport {
         var place = cursor
         if cursor == nil {
             lines.profile(user, try? await context.profiles(of: [user]).first, at: GatewayClock.wall)
-            guard case .devices(let devices) = try await context.ask(user, .devices) else {
-                throw RestCluster.wrongKind
-            }
+            let (devices, signedOut) = try await context.devices(of: user)
             for device in devices { lines.device(device) }
+            for device in signedOut { lines.signedOutDevice(device) }
             try await privacy(into: &lines)
         }
         while lines.bytes.count < Self.bytesEnough {

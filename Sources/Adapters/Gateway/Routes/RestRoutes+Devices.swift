@@ -10,11 +10,9 @@ extension RestRoutes {
     func addDevices(to router: Router<RestContext>) {
         router.get("/v1/users/me/devices") { request, context in
             let user = try await context.own(request)
-            guard case .devices(let devices) = try await context.ask(user, .devices) else {
-                throw RestCluster.wrongKind
-            }
+            let (devices, signedOut) = try await context.devices(of: user)
             let own = user == context.caller.user ? context.caller.device : nil
-            return Self.json(.ok, RestAnswer.devices(devices, own: own))
+            return Self.json(.ok, RestAnswer.devices(devices, signedOut: signedOut, own: own))
         }
         router.patch("/v1/users/me/devices/:id") { request, context in
             let device = try context.device("id")
@@ -174,6 +172,14 @@ extension RestContext {
             throw RestCluster.wrongKind
         }
         return answer
+    }
+
+    func devices(of user: UserID) async throws(Refusal) -> ([DeviceState], signedOut: [SignedOutDevice]) {
+        switch try await ask(user, .devices) {
+        case .devices(let devices): return (devices, [])
+        case .allDevices(let devices, let signedOut): return (devices, signedOut)
+        default: throw RestCluster.wrongKind
+        }
     }
 
     func change(_ user: UserID, _ change: AccountChange) async throws(Refusal) -> AccountResult {

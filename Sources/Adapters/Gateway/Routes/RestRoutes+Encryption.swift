@@ -21,6 +21,19 @@ extension RestRoutes {
             let user = try await context.own(request, more: ids.count / 10)
             return try await context.respond(to: .read(.archive(of: user, ids: ids)), for: user)
         }
+        router.post("/v1/users/me/archive/delete") { request, context in
+            let ids = try context.object().archiveIDs()
+            let user = try await context.own(request, more: ids.count / 4)
+            // Clients delete in the background, which must not end the window for a rollback.
+            guard context.cluster.allows(.release4) else {
+                throw Refusal(
+                    .unavailable,
+                    "archive records cannot be deleted until the cluster's upgrade is complete; retry later",
+                    retryAfterMilliseconds: 60_000)
+            }
+            _ = try await context.cluster.encryption(.write(.deleteFromArchive(user, ids: ids)))
+            return Response(status: .noContent)
+        }
     }
 
     private func addEncryptionLog(to router: Router<RestContext>) {
@@ -57,7 +70,10 @@ extension RestRoutes {
         router.post("/v1/conversations/:id/encryption/commits") { request, context in
             let id: ConversationID = try context.identity("id")
             let user = try await context.own(request, more: 10)
-            let commit = try context.object().commit(in: id, by: user)
+            var commit = try context.object().commit(in: id, by: user)
+            commit.isByDefault =
+                commit.epoch == 0 && services.description.encryptsByDefault
+                && context.cluster.allows(.release4)
             if let peer = commit.peer, try await context.cluster.keyListing(of: peer) == nil {
                 throw Refusal(.recipientUnknown, "peer_id is not an existing user")
             }
@@ -81,7 +97,12 @@ extension RestRoutes {
         router.put("/v1/users/me/devices/:id/key-packages") { request, context in
             let device = try context.device("id")
             try context.authorize(device)
-            let upload = try context.object().keyPackageUpload()
+            let body = try context.object()
+            var upload = try body.keyPackageUpload()
+            // The page publishes at every start, so the flag must not raise the feature level.
+            if context.cluster.allows(.release4) {
+                upload.isLasting = try body.optionalBool("lasting") ?? false
+            }
             let user = try await context.own(request, more: 10)
             return try await context.respond(to: .write(.publish(user, device, upload)), for: user)
         }

@@ -44,7 +44,11 @@ extension RestRoutes {
     private func create(_ context: RestContext) async throws(Refusal) -> Response {
         let fields = try context.fields()
         var creation = try fields.groupCreation(limits)
-        let requestID = try BodyObject(Array(context.body.readableBytesView)).groupRequestID()
+        let body = try context.object()
+        let requestID = try body.groupRequestID()
+        if context.cluster.allows(.release4) {
+            creation.declinesEncryption = try body.optionalBool("encrypted") == false
+        }
         let actor = try await context.actor(try fields.optionalUser(.senderID))
         try context.admit(actor, isSend: true)
         try context.admit(actor, more: Self.cost(ofAdding: creation.members))

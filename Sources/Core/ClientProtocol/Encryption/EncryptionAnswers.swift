@@ -96,6 +96,8 @@ extension JSONWriter {
             json.field("signature_key", Base64.url(certificate.key))
             if let signature = certificate.signature { json.field("certificate", Base64.url(signature)) }
             if certificate.isTemporary { json.field("temporary", true) }
+            if device.isSignedOut { json.field("signed_out", true) }
+            if isOwn, device.isLasting { json.field("lasting", true) }
             if isOwn { json.field("key_packages", device.packageCount) }
         }
     }

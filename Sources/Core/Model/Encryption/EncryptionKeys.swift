@@ -53,6 +53,8 @@ package struct KeyPackageUpload: Hashable, Sendable {
     package var certificate: DeviceCertificate
     package var lastResort: [UInt8]?
     package var packages: [[UInt8]]
+    /// The client keeps its keys when its session ends. Encoded in the tag of `EncryptionChange`.
+    package var isLasting = false
 
     package init(certificate: DeviceCertificate, lastResort: [UInt8]?, packages: [[UInt8]]) {
         self.certificate = certificate
@@ -71,13 +73,17 @@ extension KeyPackageUpload: BinaryCodable {
     }
 }
 
-/// A signed-in device.
+/// A device in a user's key listing.
 package struct ListedDevice: Hashable, Sendable {
     package var id: DeviceID
     /// `nil` for a client without MLS.
     package var certificate: DeviceCertificate?
     /// The one-time key packages that are left.
     package var packageCount: Int
+    /// See `KeyPackageUpload.isLasting`. `EncryptionResult` encodes this and `isSignedOut`.
+    package var isLasting = false
+    /// The session of this lasting device has ended.
+    package var isSignedOut = false
 
     package init(id: DeviceID, certificate: DeviceCertificate?, packageCount: Int) {
         self.id = id

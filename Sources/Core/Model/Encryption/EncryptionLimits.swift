@@ -8,6 +8,8 @@ package enum EncryptionLimits {
     package static let proofsBytesMax = 262_144
     package static let keyPackageBytesMax = 4_096
     package static let keyPackagesMax = 100
+    /// The devices of one user whose keys are kept after their sessions have ended.
+    package static let signedOutDevicesMax = 10
     /// An account key, a device key or a certificate.
     package static let keyBytesMax = 256
     package static let backupBytesMax = 16_384

@@ -95,6 +95,9 @@ package struct NewCommit: Hashable, Sendable {
     package var welcome: [UInt8]?
     package var groupInfo: [UInt8]?
     package var proofs: String
+    /// The commit starts a generation while `encryption.default` is on, so any member may encrypt a new group with it.
+    /// Encoded in the tag of `EncryptionChange`.
+    package var isByDefault = false
 
     package init(
         conversation: ConversationID, actor: UserID, peer: UserID?, generation: UInt64, epoch: UInt64,
@@ -134,7 +137,7 @@ package struct EncryptionPage: Hashable, Sendable {
     package var memberEpoch: UInt64
     package var disappearingMilliseconds: UInt64
     package var isMember: Bool
-    /// No user has sent a message yet.
+    /// No user has sent a message yet, and the creator has not declined encryption.
     package var isNew: Bool
     package var hasHooks: Bool
     package var members: [UserID]

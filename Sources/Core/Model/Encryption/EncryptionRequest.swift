@@ -28,6 +28,20 @@ package enum EncryptionChange: Hashable, Sendable {
     case claim(UserID, [DeviceID], by: UserID?)
     /// Adds the records whose IDs are new.
     case archive(UserID, [ArchiveRecord])
+    /// Removes those of the records that exist.
+    case deleteFromArchive(UserID, ids: [[UInt8]])
+}
+
+extension EncryptionRequest {
+    /// The feature that every node must have before this may be sent.
+    package var feature: Feature {
+        switch self {
+        case .write(.commit(let commit)): commit.isByDefault ? .release4 : .release3
+        case .write(.publish(_, _, let upload)): upload.isLasting ? .release4 : .release3
+        case .write(.deleteFromArchive): .release4
+        case .read, .write(.setAccountKey), .write(.claim), .write(.archive): .release3
+        }
+    }
 }
 
 package enum EncryptionResult: Hashable, Sendable {
@@ -91,11 +105,13 @@ extension EncryptionQuery: BinaryCodable {
 extension EncryptionChange: BinaryCodable {
     package func write(into writer: inout ByteWriter) {
         switch self {
-        case .commit(let commit): writer.write(tag: 0, commit)
+        case .commit(let commit): writer.write(tag: commit.isByDefault ? 5 : 0, commit)
         case .setAccountKey(let user, let key, let replaced): writer.write(tag: 1, user, key, replaced)
-        case .publish(let user, let device, let upload): writer.write(tag: 2, user, device, upload)
+        case .publish(let user, let device, let upload):
+            writer.write(tag: upload.isLasting ? 6 : 2, user, device, upload)
         case .claim(let user, let devices, let person): writer.write(tag: 3, user, devices, person)
         case .archive(let user, let records): writer.write(tag: 4, user, records)
+        case .deleteFromArchive(let user, let ids): writer.write(tag: 7, user, ids)
         }
     }
 
@@ -106,6 +122,17 @@ extension EncryptionChange: BinaryCodable {
         case 2: self = try .publish(reader.read(), reader.read(), reader.read())
         case 3: self = try .claim(reader.read(), reader.read(), by: reader.read())
         case 4: self = try .archive(reader.read(), reader.read())
+        case 5:
+            var commit: NewCommit = try reader.read()
+            commit.isByDefault = true
+            self = .commit(commit)
+        case 6:
+            let user: UserID = try reader.read()
+            let device: DeviceID = try reader.read()
+            var upload: KeyPackageUpload = try reader.read()
+            upload.isLasting = true
+            self = .publish(user, device, upload)
+        case 7: self = try .deleteFromArchive(reader.read(), ids: reader.read())
         case let tag: throw .unknown(field: "encryption change", value: UInt64(tag))
         }
     }
@@ -118,6 +145,10 @@ extension EncryptionResult: BinaryCodable {
         case .handshake(let bytes, let position): writer.write(tag: 1, bytes, position)
         case .conversation(let id): writer.write(tag: 2, id)
         case .committed(let position): writer.write(tag: 3, position)
+        // Lasting devices exist only from `Feature.release4` on, so older nodes never get this form.
+        case .keys(let listing) where listing.devices.contains(where: \.isLasting):
+            writer.write(tag: 7, listing)
+            for device in listing.devices { writer.write(device.isLasting, device.isSignedOut) }
         case .keys(let listing): writer.write(tag: 4, listing)
         case .packages(let packages): writer.write(tag: 5, packages)
         case .records(let records): writer.write(tag: 6, records)
@@ -133,6 +164,13 @@ extension EncryptionResult: BinaryCodable {
         case 4: self = try .keys(reader.read())
         case 5: self = try .packages(reader.read())
         case 6: self = try .records(reader.read())
+        case 7:
+            var listing: KeyListing = try reader.read()
+            for index in listing.devices.indices {
+                listing.devices[index].isLasting = try reader.read()
+                listing.devices[index].isSignedOut = try reader.read()
+            }
+            self = .keys(listing)
         case let tag: throw .unknown(field: "encryption result", value: UInt64(tag))
         }
     }

@@ -64,6 +64,8 @@ package enum AccountChange: Hashable, Sendable {
 package enum AccountResult: Hashable, Sendable {
     case done
     case devices([DeviceState])
+    /// Replaces `devices` if the user has signed-out devices.
+    case allDevices([DeviceState], signedOut: [SignedOutDevice])
     case keyStock(KeyStock)
     case keys([DeviceKeyBundle])
     /// Devices that are missing from a sender's list, and listed devices that do not exist.

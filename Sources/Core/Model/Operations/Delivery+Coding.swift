@@ -107,6 +107,7 @@ extension SessionPush.Event: BinaryCodable {
         case .settings(let row): writer.write(tag: 90, row)
         case .profile(let user, let version): writer.write(tag: 100, user, version)
         case .passwordChanged(let change): writer.write(tag: 130, change)
+        case .devicesChanged: writer.write(tag: 180)
         case .counts(let counts): writer.write(tag: 220, counts)
         }
     }
@@ -125,6 +126,7 @@ extension SessionPush.Event: BinaryCodable {
         case 90: self = try .settings(reader.read())
         case 100: self = try .profile(reader.read(), version: reader.read())
         case 130: self = try .passwordChanged(reader.read())
+        case 180: self = .devicesChanged
         case 220: self = try .counts(reader.read())
         case let tag: throw .unknown(field: "session push", value: UInt64(tag))
         }

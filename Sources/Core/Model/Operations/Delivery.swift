@@ -137,6 +137,8 @@ package struct SessionPush: Hashable, Sendable {
         case profile(UserID, version: UInt64)
         /// Another device of the user has changed the password.
         case passwordChanged(PasswordChange)
+        /// The user has a new device or new keys. Sent from `Feature.release4` on.
+        case devicesChanged
     }
     package var addressees: [Addressee]
     package var event: Event

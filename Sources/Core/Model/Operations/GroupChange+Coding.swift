@@ -6,7 +6,9 @@ extension GroupChange: BinaryCodable {
     package func write(into writer: inout ByteWriter) {
         switch self {
         case .create(let creation):
-            if let idempotency = creation.idempotency {
+            if creation.declinesEncryption {
+                writer.write(tag: 13, creation, creation.idempotency)
+            } else if let idempotency = creation.idempotency {
                 writer.write(tag: 12, creation, idempotency)
             } else {
                 writer.write(tag: 1, creation)
@@ -44,6 +46,11 @@ extension GroupChange: BinaryCodable {
             var creation: GroupCreation = try reader.read()
             creation.idempotency = try reader.read(GroupCreation.Idempotency.self)
             self = .create(creation)
+        case 13:
+            var creation: GroupCreation = try reader.read()
+            creation.idempotency = try reader.read(GroupCreation.Idempotency?.self)
+            creation.declinesEncryption = true
+            self = .create(creation)
         case 100: self = try .offerSignUp(reader.read())
         case 101: self = try .signUp(reader.read())
         case 170: self = try .setPicture(reader.read())
@@ -52,7 +59,7 @@ extension GroupChange: BinaryCodable {
     }
 }
 
-/// Without `idempotency`, which only some creations have: see `GroupChange`.
+/// Without `idempotency` and `declinesEncryption`, which only some creations have: see `GroupChange`.
 extension GroupCreation: BinaryCodable {
     package func write(into writer: inout ByteWriter) { writer.write(name, description, settings, members) }
     package init(from reader: inout ByteReader) throws(DecodingFailure) {

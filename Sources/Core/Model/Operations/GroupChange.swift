@@ -39,6 +39,8 @@ package struct GroupCreation: Hashable, Sendable {
     package var members: [UserID]
     /// Set if the client gave a `request_id`. Sent to the leader from `Feature.release3` on.
     package var idempotency: Idempotency?
+    /// The group is not encrypted by default. `digest` leaves this out, because a retry may reach a node that ignores it.
+    package var declinesEncryption = false
 
     package init(
         name: String, description: String = "", settings: GroupSettingsEdit = GroupSettingsEdit(),
@@ -147,8 +149,8 @@ extension GroupChange {
         switch self {
         case .offerSignUp, .signUp: .release2
         case .setPicture: .release3
-        case .create, .add, .remove, .leave, .edit, .setRole, .close, .invite, .revokeInvites, .join, .decide:
-            .base
+        case .create(let creation): creation.declinesEncryption ? .release4 : .base
+        case .add, .remove, .leave, .edit, .setRole, .close, .invite, .revokeInvites, .join, .decide: .base
         }
     }
 }

@@ -33,8 +33,11 @@ extension StateTransaction {
             return .admin(.ok)
         case .account(let id, let change):
             guard let record = user(id), record.isActive else { return .refused(.noSuchUser) }
-            if case .revokeTokens(let device) = change, record.device(device) == nil {
-                return .refused(.noSuchDevice)
+            if case .revokeTokens(let device) = change {
+                let isSignedOut = signedOutDevices(of: id).contains { $0.id == device }
+                guard record.device(device) != nil || isSignedOut else { return .refused(.noSuchDevice) }
+                // Operators do not see signed-out devices, and a lost one may be among them. The named one goes below.
+                removeSignedOutDevices(of: id) { $0 != device }
             }
             return .account(apply(AccountCommand(user: id, change: change, at: at)))
         case .closeGroup(let group): return applyAsOperator(.close, to: group, at: at)

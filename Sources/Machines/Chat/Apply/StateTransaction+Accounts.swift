@@ -71,6 +71,8 @@ extension StateTransaction {
         outcome.revoked = apply(
             RegisterDevice(
                 user: command.user, device: device.id, devicesMax: device.devicesMax, at: command.at))
+        outcome.removal = .sessionEnded
+        outcome.hasNewDevice = true
         var details = deviceDetails(command.user, device.id) ?? DeviceDetails(createdAt: command.at)
         details.name = device.name
         set(Tables.device(command.user, device.id), details.encoded())
@@ -99,7 +101,7 @@ extension StateTransaction {
             if record != before { set(Tables.signIn(command.user, device), record.encoded()) }
             outcome.result = .success(.signedIn(SignInGrant(device: device, used: record.used)))
         case .stolen:
-            revoke(device, command, &outcome)
+            endSession(of: device, command, &outcome)
             outcome.result = .failure(.refreshTokenStolen)
         }
     }

@@ -88,7 +88,8 @@ extension StateTransaction {
         guard var record = user(command.user) else { return }
         guard record.device(device) != nil else {
             let wasRevoked = record.revoked.contains { $0.device == device }
-            outcome.result = wasRevoked ? .success(.done) : .failure(.noSuchDevice)
+            let wasSignedOut = removeSignedOutDevices(of: command.user) { $0 == device }
+            outcome.result = wasRevoked || wasSignedOut ? .success(.done) : .failure(.noSuchDevice)
             guard isLasting else { return }
             record.revoke(device, at: command.at, isLasting: true)
             return put(command.user, record)
@@ -99,12 +100,25 @@ extension StateTransaction {
         outcome.revoked = [device]
     }
 
+    /// Ends the session of a signed-in device that nobody has removed. Its tokens are revoked, but its keys may stay.
+    mutating func endSession(
+        of device: DeviceID, _ command: AccountCommand, _ outcome: inout AccountOutcome,
+        isLasting: Bool = false
+    ) {
+        guard var record = user(command.user) else { return }
+        record.revoke(device, at: command.at, isLasting: isLasting)
+        put(command.user, record)
+        sessionEnded(of: device, command.user)
+        outcome.revoked.append(device)
+        outcome.removal = .sessionEnded
+    }
+
     /// What belongs to a device that is no longer in its user's row. Its positions go too: should the id come
     /// back, it is a new device.
-    mutating func removeEverything(of device: DeviceID, _ user: UserID) {
+    mutating func removeEverything(of device: DeviceID, _ user: UserID, keepsMLSKeys: Bool = false) {
         remove(Tables.device(user, device))
         remove(Tables.deviceKeys(user, device))
-        removeMLSKeys(of: device, user)
+        if !keepsMLSKeys { removeMLSKeys(of: device, user) }
         // Devices of a backend's users have none, and the state's digest counts every removal.
         if signIn(user, device) != nil { remove(Tables.signIn(user, device)) }
         for pair in pairs(in: Tables.oneTimePrekeys(user, device)) { remove(pair.key) }
@@ -173,6 +187,10 @@ package struct AccountOutcome: Hashable, Sendable {
     package var result: Result<AccountResult, Refusal> = .success(.done)
     /// Devices that are no more: their sessions end.
     package var revoked: [DeviceID] = []
+    /// Why those devices are gone.
+    var removal = DeviceRemoval.revoked
+    /// A device has signed in.
+    var hasNewDevice = false
     /// Rows with new settings.
     package var changed: [InboxRow] = []
     /// The user's inbox version when a row changed.

@@ -21,6 +21,7 @@ extension StateTransaction {
         removeProfile(of: command.user)
         removeLogin(of: command.user)
         removeFiles(of: command.user)
+        removeSignedOutDevices(of: command.user) { _ in true }
         removeAccountKeyAndArchive(of: command.user)
         removeSuspension(of: command.user)
         if account(command.user) != nil { remove(Tables.account(command.user)) }

@@ -49,10 +49,10 @@ extension StateTransaction {
         record.begin(after: restoreNumber)
         record.settings = GroupSettings().applying(creation.settings)
         indexByMessage(command.group, record)
-        put(
-            command.group,
-            GroupProfile(
-                description: creation.description, creator: command.actor, createdAt: command.at))
+        var profile = GroupProfile(
+            description: creation.description, creator: command.actor, createdAt: command.at)
+        profile.declinesEncryption = creation.declinesEncryption
+        put(command.group, profile)
         var records = [ConversationMember(user: command.actor, role: .owner, joining: record)]
         records += others.map { ConversationMember(user: $0, role: .member, joining: record) }
         record.memberCount = records.count

@@ -91,7 +91,6 @@ extension StateTransaction {
     private mutating func signOut(
         _ devices: [DeviceID], _ command: AccountCommand, _ outcome: inout AccountOutcome
     ) {
-        for device in devices { revoke(device, command, &outcome, isLasting: true) }
-        outcome.revoked = devices
+        for device in devices { endSession(of: device, command, &outcome, isLasting: true) }
     }
 }

@@ -25,7 +25,8 @@ extension StateTransaction {
         }
         record.add(registration.device, at: registration.at)
         put(registration.user, record)
-        for device in evicted { removeEverything(of: device, registration.user) }
+        sessionResumed(of: registration.device, registration.user)
+        for device in evicted { sessionEnded(of: device, registration.user) }
         set(
             Tables.device(registration.user, registration.device),
             DeviceDetails(createdAt: registration.at).encoded())

@@ -48,7 +48,7 @@ extension ChatReader {
         guard let member = view.member(user, of: id, record) else { return .failure(.notMember) }
         page.state = record.encryption ?? view.unencryptedState
         page.head = member.lastVisible(head: record.head)
-        page.isNew = record.ordinal == .zero
+        page.isNew = view.isNew(id, record)
         page.isMember = member.isMember && !record.isClosed
         if member.isMember {
             page.memberEpoch = record.memberEpoch

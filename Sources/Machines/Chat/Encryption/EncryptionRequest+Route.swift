@@ -12,7 +12,8 @@ extension EncryptionRequest {
         case .write(.commit(let commit)): .of(commit.conversation, count: count)
         case .read(.conversation(let message, _)): .of(message, count: count)
         case .read(.keys(let user)), .read(.archive(let user, _)), .write(.setAccountKey(let user, _, _)),
-            .write(.publish(let user, _, _)), .write(.claim(let user, _, _)), .write(.archive(let user, _)):
+            .write(.publish(let user, _, _)), .write(.claim(let user, _, _)), .write(.archive(let user, _)),
+            .write(.deleteFromArchive(let user, _)):
             .of(user, count: count)
         }
     }

@@ -7,6 +7,8 @@ package struct EncryptionOutcome: Hashable, Sendable {
     package var result: Result<EncryptionResult, Refusal>
     /// The system message of a commit that turned encryption on.
     package var change: ConversationChange?
+    /// The user who has a new account key, signature key or certificate.
+    package var userWithNewKeys: UserID?
 }
 
 /// Orders the MLS messages of a conversation (RFC 9750, section 5.2.1). The first commit of an epoch wins, and every
@@ -17,14 +19,22 @@ extension StateTransaction {
 
     mutating func apply(_ change: EncryptionChange, at: Timestamp) -> EncryptionOutcome {
         switch change {
-        case .commit(let commit): apply(commit, at: at)
+        case .commit(let commit): return apply(commit, at: at)
         case .setAccountKey(let user, let key, let replaced):
-            EncryptionOutcome(result: setAccountKey(key, of: user, replacing: replaced))
+            let before = accountKey(of: user)?.key
+            var outcome = EncryptionOutcome(result: setAccountKey(key, of: user, replacing: replaced))
+            if accountKey(of: user)?.key != before { outcome.userWithNewKeys = user }
+            return outcome
         case .publish(let user, let device, let upload):
-            EncryptionOutcome(result: publish(upload, device, of: user))
+            let before = mlsDevice(device, of: user)?.certificate
+            var outcome = EncryptionOutcome(result: publish(upload, device, of: user))
+            if mlsDevice(device, of: user)?.certificate != before { outcome.userWithNewKeys = user }
+            return outcome
         case .claim(let user, let devices, _):
-            EncryptionOutcome(result: .success(.packages(devices.compactMap { claim($0, of: user) })))
-        case .archive(let user, let records): EncryptionOutcome(result: archive(records, of: user))
+            return EncryptionOutcome(result: .success(.packages(devices.compactMap { claim($0, of: user) })))
+        case .archive(let user, let records): return EncryptionOutcome(result: archive(records, of: user))
+        case .deleteFromArchive(let user, let ids):
+            return EncryptionOutcome(result: deleteFromArchive(ids, of: user))
         }
     }
 
@@ -60,7 +70,8 @@ extension StateTransaction {
         return EncryptionOutcome(result: .success(.committed(position: state.position)), change: change)
     }
 
-    /// Every member may commit, even where only admins may send. Turning encryption on needs the right to edit the group.
+    /// Every member may commit, even where only admins may send. Turning encryption on needs the right to edit the group,
+    /// unless the group is new and encryption is the default.
     private func refusal(to commit: NewCommit, _ record: ConversationRecord) -> Refusal? {
         guard let actor = member(commit.actor, of: commit.conversation, record), actor.isMember else {
             return .notMember
@@ -69,7 +80,8 @@ extension StateTransaction {
         guard record.encryption == nil else { return nil }
         if record.isBlocked { return .blocked }
         guard record.kind == .group else { return nil }
-        if !record.settings.lets(actor, record.settings.editInfo) { return .mayNotEdit }
+        let isDefault = commit.isByDefault && isNew(commit.conversation, record)
+        if !isDefault, !record.settings.lets(actor, record.settings.editInfo) { return .mayNotEdit }
         return hasHooks(commit.conversation) ? .hooksPreventEncryption : nil
     }
 
@@ -168,6 +180,11 @@ extension StateTransaction {
 }
 
 extension StateView {
+    /// Whether `encryption.default` applies: no user has sent a message, and the creator has not declined encryption.
+    func isNew(_ id: ConversationID, _ record: ConversationRecord) -> Bool {
+        record.ordinal == .zero && (record.kind != .group || groupProfile(id)?.declinesEncryption != true)
+    }
+
     /// Devices may know an encrypted conversation that a restore has lost, so counting starts above that.
     var unencryptedState: EncryptionState {
         let floor = restoreNumber.floor(Rev.self).raw

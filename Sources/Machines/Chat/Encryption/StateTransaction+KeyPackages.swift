@@ -24,7 +24,8 @@ extension StateTransaction {
             $0.certificate.key == upload.certificate.key ? $0 : nil
         }
         let record = MLSDeviceRecord(
-            certificate: upload.certificate, lastResort: upload.lastResort ?? earlier?.lastResort)
+            certificate: upload.certificate, lastResort: upload.lastResort ?? earlier?.lastResort,
+            isLasting: upload.isLasting)
         var packages =
             earlier != nil && earlier?.lastResort == record.lastResort ? keyPackages(device, of: user) : []
         for package in upload.packages where !packages.contains(package) { packages.append(package) }
@@ -32,6 +33,7 @@ extension StateTransaction {
         set(
             Tables.encryption(.keyPackages, user, device),
             Array(packages.suffix(EncryptionLimits.keyPackagesMax)).encoded())
+        removeSignedOutDevices(withKey: upload.certificate.key, of: user)
         return keyListing(of: user)
     }
 
@@ -58,6 +60,19 @@ extension StateTransaction {
         return .success(.records([]))
     }
 
+    mutating func deleteFromArchive(_ ids: [[UInt8]], of user: UserID) -> Result<EncryptionResult, Refusal> {
+        if let refusal = absence(of: user) { return .failure(refusal) }
+        let before: Int = record(Tables.encryption(.archiveSizes, user)) ?? 0
+        var count = before
+        let prefix = Tables.encryption(.archive, user)
+        for id in ids where value(of: prefix + id) != nil {
+            remove(prefix + id)
+            count -= 1
+        }
+        if count != before { set(Tables.encryption(.archiveSizes, user), count.encoded()) }
+        return .success(.records([]))
+    }
+
     /// Removes only rows that exist, because the state's digest counts every removal, and older releases make none.
     mutating func removeMLSKeys(of device: DeviceID, _ user: UserID) {
         for table in [Tables.EncryptionTable.mlsDevices, .keyPackages] {
@@ -76,12 +91,18 @@ extension StateTransaction {
 extension StateView {
     func keyListing(of user: UserID) -> Result<EncryptionResult, Refusal> {
         if let refusal = absence(of: user) { return .failure(refusal) }
-        let devices = (self.user(user)?.devices ?? []).map { device in
-            ListedDevice(
-                id: device.id, certificate: mlsDevice(device.id, of: user)?.certificate,
-                packageCount: keyPackages(device.id, of: user).count)
-        }
+        var devices = (self.user(user)?.devices ?? []).map { listed($0.id, of: user, isSignedOut: false) }
+        devices += signedOutDevices(of: user).map { listed($0.id, of: user, isSignedOut: true) }
         return .success(.keys(KeyListing(user: user, account: accountKey(of: user), devices: devices)))
+    }
+
+    private func listed(_ id: DeviceID, of user: UserID, isSignedOut: Bool) -> ListedDevice {
+        let keys = mlsDevice(id, of: user)
+        var device = ListedDevice(
+            id: id, certificate: keys?.certificate, packageCount: keyPackages(id, of: user).count)
+        device.isLasting = keys?.isLasting == true
+        device.isSignedOut = isSignedOut
+        return device
     }
 
     func lastResort(_ device: DeviceID, of user: UserID) -> ClaimedPackage? {
@@ -93,11 +114,11 @@ extension StateView {
         return record.erased == nil ? nil : .accountErased
     }
 
-    fileprivate func accountKey(of user: UserID) -> AccountKey? {
+    func accountKey(of user: UserID) -> AccountKey? {
         record(Tables.encryption(.accountKeys, user))
     }
 
-    fileprivate func mlsDevice(_ device: DeviceID, of user: UserID) -> MLSDeviceRecord? {
+    func mlsDevice(_ device: DeviceID, of user: UserID) -> MLSDeviceRecord? {
         record(Tables.encryption(.mlsDevices, user, device))
     }
 

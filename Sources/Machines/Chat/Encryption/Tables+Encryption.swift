@@ -15,10 +15,12 @@ import Vocabulary
 /// | 0xBA key packages | user, 0, device | the one-time key packages, oldest first |
 /// | 0xBB archive | user, 0, id | the encrypted record |
 /// | 0xBC archive sizes | user, 0 | the number of records |
+/// | 0xBD signed-out devices | user, 0 | `[SignedOutDevice]`, oldest first |
 extension Tables {
     enum EncryptionTable: UInt8 {
         case encryptionLog = 0xB4
         case proofs, welcomes, groupInfos, accountKeys, mlsDevices, keyPackages, archive, archiveSizes
+        case signedOutDevices
     }
 
     static func encryption(_ table: EncryptionTable, _ id: ConversationID, _ position: UInt64? = nil)
@@ -50,11 +52,24 @@ struct MLSDeviceRecord: Hashable, Sendable {
     var certificate: DeviceCertificate
     /// Handed out when no one-time key package is available.
     var lastResort: [UInt8]?
+    /// The record and the key packages stay when the device's session ends.
+    var isLasting = false
 }
 
 extension MLSDeviceRecord: BinaryCodable {
-    func write(into writer: inout ByteWriter) { writer.write(certificate, lastResort) }
+    func write(into writer: inout ByteWriter) {
+        writer.write(certificate, lastResort)
+        // Added later: other records keep their old bytes.
+        if isLasting { writer.write(tag: 1) }
+    }
+
     init(from reader: inout ByteReader) throws(DecodingFailure) {
         try self.init(certificate: reader.read(), lastResort: reader.read())
+        while !reader.isAtEnd {
+            switch try reader.u8() {
+            case 1: isLasting = true
+            case let tag: throw .unknown(field: "MLS device part", value: UInt64(tag))
+            }
+        }
     }
 }

@@ -17,7 +17,8 @@ extension UserMachine {
     /// A change of the account was applied. Ends the sessions of revoked devices, and tells the others about new
     /// settings.
     package mutating func applied(_ outcome: AccountOutcome, now: Moment) -> [ChatDirective] {
-        var directives = outcome.revoked.flatMap { end($0, now: now) }
+        var directives = outcome.revoked.flatMap { end($0, reason: outcome.removal.rawValue, now: now) }
+        if outcome.hasNewDevice { directives += devicesChanged(now: now) }
         if outcome.isSuspended {
             directives += sessions.map(\.device).flatMap { end($0, reason: "suspended", now: now) }
         }
@@ -35,8 +36,13 @@ extension UserMachine {
         return directives
     }
 
+    /// Tells all sessions that the user has a new device or new keys. Older nodes could not decode the event.
+    func devicesChanged(now: Moment) -> [ChatDirective] {
+        now.allows(.release4) ? tell(.devicesChanged).merged : []
+    }
+
     /// Ends the sessions of a removed device (close code 4003).
-    mutating func end(_ device: DeviceID, reason: String = "revoked", now: Moment) -> [ChatDirective] {
+    mutating func end(_ device: DeviceID, reason: String, now: Moment) -> [ChatDirective] {
         let ended = sessions.filter { $0.device == device }
         let closes = ended.map { session in
             ChatDirective.push(

@@ -93,7 +93,8 @@ package struct UserMachine: Sendable {
     ) -> [ChatDirective] {
         let ready = opening.filter { $0.request.device == device }
         opening.removeAll { $0.request.device == device }
-        var directives = evicted.flatMap { end($0, now: now) }
+        var directives = evicted.flatMap { end($0, reason: DeviceRemoval.sessionEnded.rawValue, now: now) }
+        directives += devicesChanged(now: now)
         if reader.isErased(user) {
             return directives + ready.map { .reply($0.token, .refused(.accountErased)) }
         }

@@ -182,15 +182,16 @@ package struct UserPartition<Home: MachineHome>: Sendable {
         case .account(let outcome):
             return applied(outcome, for: tokens.first, now, reader)
                 + (outcome.profile.map { tell($0, reader) } ?? [])
+        case .encryption(let outcome):
+            guard let user = outcome.userWithNewKeys else { return [] }
+            return users[user]?.read { $0.devicesChanged(now: now) } ?? []
         case .admin(let result): return tokens.map { .reply($0, result) }
         case .privacy(let outcome): return changed(outcome, for: tokens.first, now)
         case .pushed(let marks, let left):
             push.applied(marks, left: left, now: now.tick, reader: reader)
             return []
         case .message, .receipts, .group, .fanoutProgressed, .lastSeen, .messageChanged, .messagesExpired,
-            .disappearingSet, .memberFlags, .memberErased, .cleared, .webhook, .encryption, .forgotten,
-            .redated,
-            .media:
+            .disappearingSet, .memberFlags, .memberErased, .cleared, .webhook, .forgotten, .redated, .media:
             return []
         }
     }

@@ -42,7 +42,11 @@ extension ChatReader {
         if isErased(user), !query.isOfStranger { return .refused(.accountErased) }
         if query.needsGoodStanding, view.isSuspended(user) { return .refused(.suspended) }
         switch query {
-        case .devices: return .account(.devices(connected(devices(of: user))))
+        case .devices:
+            let signedIn = connected(devices(of: user))
+            let signedOut = view.signedOutDevices(of: user)
+            return .account(
+                signedOut.isEmpty ? .devices(signedIn) : .allDevices(signedIn, signedOut: signedOut))
         case .keyStock(let device):
             guard let keys = view.deviceKeys(user, device) else {
                 return .refused(Refusal(.notFound, "this device has uploaded no keys"))

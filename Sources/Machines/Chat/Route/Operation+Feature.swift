@@ -27,7 +27,7 @@ extension Operation {
             case .receipt, .disappearing, .typing, .clear, .eraseMember: .base
             }
         case .media: .release2
-        case .encryption: .release3
+        case .encryption(let request): request.feature
         case .admin(let request): request.isWrite ? .release3 : .base
         case .message(_, .read(.info)), .message(_, .write(.receipt)): .base
         case .message(_, .write(.change(let request))): request.change.feature

@@ -11,6 +11,8 @@ package struct GroupProfile: Hashable, Sendable {
     /// How many people wait to be accepted.
     package var requestCount: Int = 0
     var picture: Picture?
+    /// The creator has decided against encryption by default.
+    var declinesEncryption = false
 
     struct Picture: Hashable, Sendable {
         var media: MediaID
@@ -23,6 +25,7 @@ extension GroupProfile: BinaryCodable {
         writer.write(description, creator, createdAt, requestCount)
         // Added later: a profile without a picture keeps its old bytes.
         if let picture { writer.write(tag: 1, picture.media, picture.owner) }
+        if declinesEncryption { writer.write(tag: 2) }
     }
 
     package init(from reader: inout ByteReader) throws(DecodingFailure) {
@@ -33,6 +36,7 @@ extension GroupProfile: BinaryCodable {
         while !reader.isAtEnd {
             switch try reader.u8() {
             case 1: picture = try Picture(media: reader.read(), owner: reader.read())
+            case 2: declinesEncryption = true
             case let tag: throw .unknown(field: "group profile part", value: UInt64(tag))
             }
         }

@@ -38,7 +38,7 @@ import Vocabulary
 /// | 0x40 to 0x47 | see `Tables+Media` | |
 /// | 0x8C to 0x90 | see `Tables+Admin` | |
 /// | 0xA0 to 0xA3 | see `Tables+Webhooks` | |
-/// | 0xB4 to 0xBC | see `Tables+Encryption` | |
+/// | 0xB4 to 0xBD | see `Tables+Encryption` | |
 enum Tables {
     enum Table: UInt8 {
         case conversations = 0x01
