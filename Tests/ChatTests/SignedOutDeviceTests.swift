@@ -1,0 +1,187 @@
+import Model
+import Testing
+import Vocabulary
+
+@testable import Chat
+
+/// A session can end without its device losing its keys.
+@Suite struct SignedOutDeviceTests {
+    enum Ending: CaseIterable { case deviceLimit, reusedToken, expiry, lapse }
+
+    private let cluster = TestCluster()
+    private let tablet = DeviceID(unchecked: "tablet")
+    private let hour: UInt64 = 3_600_000
+
+    /// Ann has signed on with her phone.
+    init() {
+        let proof = SignOnProof(
+            identity: .alias(hashing: "ann"), token: [1], renewAt: cluster.now.wall.advanced(by: hour),
+            ageMaxMilliseconds: 10 * hour)
+        let device = NewDevice(id: phone, name: "Phone", devicesMax: 9, address: 0)
+        _ = cluster.call(.login(ann, .signOn(proof, ProfileChange(name: "Ann"), device)))
+    }
+
+    @discardableResult
+    private func change(_ change: AccountChange) -> OperationResult? { cluster.call(.account(ann, change)) }
+
+    private func signIn(_ device: DeviceID, devicesMax: Int = 9) {
+        change(.signIn(NewDevice(id: device, name: "", devicesMax: devicesMax, address: 0)))
+    }
+
+    private func publish(_ device: DeviceID, key: UInt8 = 1, isLasting: Bool = true, of user: UserID = ann) {
+        var upload = KeyPackageUpload(
+            certificate: DeviceCertificate(key: [key], signature: [2], isTemporary: false), lastResort: [3],
+            packages: [[4]])
+        upload.isLasting = isLasting
+        _ = cluster.call(.encryption(.write(.publish(user, device, upload))))
+    }
+
+    private func endPhonesSession(by ending: Ending) {
+        switch ending {
+        case .deviceLimit: signIn(laptop, devicesMax: 1)
+        case .reusedToken:
+            change(.refresh(phone, number: 3))
+            change(.refresh(phone, number: 1))
+        case .expiry:
+            cluster.now.wall = cluster.now.wall.advanced(by: 11 * hour)
+            change(.login(.takeRenewal(ageMaxMilliseconds: 10 * hour)))
+        case .lapse: change(.login(.lapse(lease: 1)))
+        }
+    }
+
+    private func listing(of user: UserID = ann) -> [ListedDevice] {
+        let result = cluster.call(.encryption(.read(.keys(of: user))))
+        guard case .encryption(.keys(let listing))? = result else { return [] }
+        return listing.devices
+    }
+
+    private var signedOut: [DeviceID] { listing().filter(\.isSignedOut).map(\.id) }
+    private var keyRows: [StatePair] {
+        cluster.store(of: ann).pairs(from: [0xB4], to: [0xBE], limit: .max, reverse: false)
+    }
+
+    @Test(arguments: Ending.allCases) func aLastingDeviceKeepsItsKeys(_ ending: Ending) {
+        publish(phone)
+        let socket = cluster.connected(ann)
+        endPhonesSession(by: ending)
+        #expect(socket.events.last == .close(code: 4003, reason: "session_ended"))
+        #expect(signedOut == [phone])
+        #expect(listing().last?.certificate?.key == [1])
+        #expect(cluster.call(.account(ann, .signedIn(phone))) == .refused(.signedOut))
+        let claimed = cluster.call(.encryption(.write(.claim(ann, [phone], by: bob))))
+        #expect(claimed == .encryption(.packages([ClaimedPackage(device: phone, message: [4])])))
+        let signedIn = cluster.store(of: ann).reader.devices(of: ann)
+        let expected = AccountResult.allDevices(
+            signedIn, signedOut: [SignedOutDevice(id: phone, name: "Phone")])
+        #expect(cluster.call(.account(ann, AccountQuery.devices)) == .account(expected))
+    }
+
+    @Test(arguments: Ending.allCases) func anotherDeviceLosesThem(_ ending: Ending) {
+        publish(phone)
+        publish(phone, isLasting: false)
+        endPhonesSession(by: ending)
+        #expect(keyRows.isEmpty)
+    }
+
+    @Test func aRemovalDeletesTheKeysOfALastingDevice() {
+        publish(phone)
+        let socket = cluster.connected(ann)
+        change(.revokeDevice(phone))
+        #expect(socket.events.last == .close(code: 4003, reason: "revoked"))
+        #expect(keyRows.isEmpty)
+    }
+
+    @Test(arguments: [AccountChange.revokeDevice(phone), .erase])
+    func theUserCanRemoveASignedOutDevice(_ removal: AccountChange) {
+        publish(phone)
+        endPhonesSession(by: .deviceLimit)
+        for _ in 1...2 { #expect(change(removal) == .account(.done)) }
+        #expect(keyRows.isEmpty)
+    }
+
+    @Test(arguments: [phone, laptop]) func anOperatorsSignOutRemovesAllSignedOutDevices(_ named: DeviceID) {
+        publish(phone)
+        signIn(tablet, devicesMax: 1)
+        publish(tablet, key: 2)
+        signIn(laptop, devicesMax: 1)
+        let unknown = AdminChange.account(ann, .revokeTokens(DeviceID(unchecked: "unknown")))
+        #expect(cluster.call(.admin(.write(unknown, nil))) == .refused(.noSuchDevice))
+        #expect(signedOut == [phone, tablet])
+        #expect(cluster.call(.admin(.write(.account(ann, .revokeTokens(named)), nil))) == .account(.done))
+        #expect(keyRows.isEmpty)
+    }
+
+    @Test func theSameKeyUnderANewIDReplacesTheDevice() {
+        publish(phone)
+        endPhonesSession(by: .deviceLimit)
+        publish(laptop, key: 2)
+        #expect(signedOut == [phone])
+        publish(laptop, key: 1)
+        #expect(listing().map(\.id) == [laptop])
+        #expect(keyRows.count == 2)
+    }
+
+    @Test func aKeyThatASignedInDeviceHasIsNotKeptTwice() {
+        publish(phone)
+        signIn(laptop)
+        publish(laptop)
+        endPhonesSession(by: .reusedToken)
+        #expect(listing().map(\.id) == [laptop])
+    }
+
+    @Test func onlyTheLatestTenAreKept() {
+        let devices = (0...12).map { DeviceID(unchecked: "d\($0)") }
+        for (number, device) in devices.enumerated() {
+            signIn(device, devicesMax: 1)
+            publish(device, key: UInt8(number))
+        }
+        #expect(signedOut == Array(devices[2...11]))
+        #expect(keyRows.count == 2 * 11 + 1)
+    }
+
+    @Test func aBackendsDeviceComesBackWithItsKeys() throws {
+        func register(_ device: DeviceID) throws {
+            let registration = RegisterDevice(user: bob, device: device, devicesMax: 1, at: Timestamp(1))
+            try cluster.store(of: bob).apply(.registerDevice(registration))
+        }
+        try register(phone)
+        publish(phone, of: bob)
+        try register(laptop)
+        #expect(listing(of: bob).map(\.isSignedOut) == [false, true])
+        try register(phone)
+        #expect(listing(of: bob).map(\.isSignedOut) == [false])
+        #expect(listing(of: bob).first?.certificate?.key == [1])
+    }
+
+    @Test func aRestoreKeepsTheDeviceAndItsLastResortPackage() {
+        publish(phone)
+        endPhonesSession(by: .lapse)
+        var state = StateTransaction(base: cluster.store(of: ann))
+        let restoration = Restoration(number: RestoreNumber(1), partitionCount: 1, begun: Timestamp(4))
+        for stage in Restoration.Stage.allCases { _ = restoration.step(stage, from: nil, in: &state) }
+        let claimed = state.claim(phone, of: ann)
+        let kept = state.signedOutDevices(of: ann)
+        #expect(claimed?.message == [3])
+        #expect(kept.map(\.id) == [phone])
+    }
+
+    @Test(arguments: [Feature.release3, .release4]) func sessionsHearOfNewDevicesAndKeys(_ feature: Feature) {
+        cluster.now.featureLevel = feature.level
+        let socket = cluster.connected(ann)
+        var counts: [Int] = []
+        func count() { counts.append(socket.events.filter { $0 == .devicesChanged }.count) }
+        // A repetition changes nothing, so each step causes one event.
+        for _ in 1...2 { signIn(laptop) }
+        count()
+        for _ in 1...2 { publish(laptop, isLasting: false) }
+        count()
+        let key = AccountKey(key: [1], backup: [])
+        for _ in 1...2 { _ = cluster.call(.encryption(.write(.setAccountKey(ann, key, replacing: nil)))) }
+        count()
+        TestDevice(cluster, ann, tablet).connect()
+        cluster.settle()
+        count()
+        let expected: [Int] = feature == .release4 ? [1, 2, 3, 4] : [0, 0, 0, 0]
+        #expect(counts == expected)
+    }
+}
