@@ -12,6 +12,7 @@ import Vocabulary
 /// The client port's cluster: one `FuzzNode`, on the port's own event loop.
 final class FuzzClusterAccess: ClusterAccess {
     let nodeID = FuzzNode.gateway
+    let clusterID = ClusterID(high: 0, low: 9)
     let isReady = true
     let isDraining = false
     let clientOrigins: [String] = []

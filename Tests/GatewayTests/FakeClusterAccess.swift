@@ -21,6 +21,7 @@ final class FakeClusterAccess: ClusterAccess {
     }
     let state = NIOLockedValueBox(State())
     let nodeID = NodeID(high: 0, low: 9)
+    let clusterID = ClusterID(high: 0, low: 9)
 
     var isReady: Bool { state.withLockedValue { $0.isReady } }
     var isDraining: Bool { state.withLockedValue { $0.isDraining } }

@@ -10,6 +10,9 @@ import Vocabulary
 package protocol ClusterAccess: AnyObject, Sendable {
     var nodeID: NodeID { get }
 
+    /// Changes only when the cluster is restored from a backup.
+    var clusterID: ClusterID { get }
+
     /// False until every partition that this node leads is ready. New connections and requests then get 503
     /// `unavailable`.
     var isReady: Bool { get }

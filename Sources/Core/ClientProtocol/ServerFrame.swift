@@ -16,11 +16,14 @@ package enum ServerFrame {
         package var serverTime: Timestamp
         /// WebSocket URLs of every node that accepts clients.
         package var nodes: [String]
+        /// Every restore from a backup creates a cluster with a new ID.
+        package var cluster: ClusterID?
 
         package init(
             user: UserID, device: DeviceID, session: SessionKey, heartbeatMilliseconds: UInt64,
-            serverTime: Timestamp, nodes: [String]
+            serverTime: Timestamp, nodes: [String], cluster: ClusterID? = nil
         ) {
+            self.cluster = cluster
             self.nodes = nodes
             self.user = user
             self.device = device
@@ -39,6 +42,7 @@ package enum ServerFrame {
             json.field("heartbeat_interval_ms", Int(welcome.heartbeatMilliseconds))
             json.field("server_time", welcome.serverTime)
             json.texts("nodes", welcome.nodes)
+            if let cluster = welcome.cluster { json.field("cluster_id", cluster) }
         }
     }
 

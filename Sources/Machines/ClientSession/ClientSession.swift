@@ -122,7 +122,8 @@ package struct ClientSession: Sendable {
     ///
     /// - Parameter nodes: where the client can connect if this node fails.
     package mutating func opened(
-        now: Tick, serverTime: Timestamp, nodes: [String] = [], out: inout [SessionDirective]
+        now: Tick, serverTime: Timestamp, nodes: [String] = [], cluster: ClusterID? = nil,
+        out: inout [SessionDirective]
     ) {
         out.append(
             .write(
@@ -130,7 +131,7 @@ package struct ClientSession: Sendable {
                     ServerFrame.Welcome(
                         user: identity.user, device: identity.device, session: identity.session,
                         heartbeatMilliseconds: rules.limits.heartbeatMilliseconds, serverTime: serverTime,
-                        nodes: nodes))))
+                        nodes: nodes, cluster: cluster))))
         for mark in openingCursor?.marks ?? [] {
             // Positions that the device has never acknowledged come only from its cursor, so every later cursor must
             // repeat them.

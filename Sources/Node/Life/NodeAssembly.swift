@@ -237,7 +237,8 @@ final class NodeAssembly: Sendable {
             ports: ports, shards: shards, indexer: searchIndexer(ports, shards, store, disk), clock: clock,
             limits: configuration.limits)
         let clusterAccess = NodeClusterAccess(
-            ports: ports, state: state, hosts: hosts, ready: { readiness.isFormed }, origins: origins,
+            cluster: cluster, ports: ports, state: state, hosts: hosts, ready: { readiness.isFormed },
+            origins: origins,
             surveyor: Surveyor(responder: responder, ports: ports, roster: roster, loops: loops))
         let push = try await pushService(clusterAccess, ports: ports)
         let events = try EventService(configuration, secrets, metrics: metrics, logger: logger)

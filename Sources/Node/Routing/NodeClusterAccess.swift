@@ -10,6 +10,7 @@ import Vocabulary
 /// Passes operations from the client port to the `NodeHostActor` of the same event loop.
 package final class NodeClusterAccess: ClusterAccess {
     package let nodeID: NodeID
+    package let clusterID: ClusterID
     private let ports: NodePorts
     private let state: NodeState
     private let hosts: [NodeHostActor]
@@ -19,10 +20,12 @@ package final class NodeClusterAccess: ClusterAccess {
     private let isOver = Atomic<Bool>(false)
 
     init(
-        ports: NodePorts, state: NodeState, hosts: [NodeHostActor], ready: @escaping @Sendable () -> Bool,
+        cluster: ClusterID, ports: NodePorts, state: NodeState, hosts: [NodeHostActor],
+        ready: @escaping @Sendable () -> Bool,
         origins: ClientOrigins, surveyor: Surveyor
     ) {
         nodeID = ports.node
+        clusterID = cluster
         self.ports = ports
         self.state = state
         self.hosts = hosts

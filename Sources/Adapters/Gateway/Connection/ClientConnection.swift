@@ -54,8 +54,9 @@ actor ClientConnection {
                 user: identity.user, device: identity.device, session: identity.session, loop: schedule.loop,
                 sink: self))
         let nodes = services.cluster.clientOrigins.map(\.webSocketURL)
+        let cluster = services.cluster.clusterID
         step { machine, now, out in
-            machine.opened(now: now, serverTime: GatewayClock.wall, nodes: nodes, out: &out)
+            machine.opened(now: now, serverTime: GatewayClock.wall, nodes: nodes, cluster: cluster, out: &out)
         }
     }
 

@@ -44,9 +44,22 @@ struct SessionRequest: Sendable {
     func cursor() throws(Refusal) -> SyncCursor? {
         let header = kind == .events ? head.headers.first(name: "last-event-id") : nil
         guard let text = header ?? uri.queryParameters["cursor"].map({ String($0) }), !text.isEmpty else {
-            return nil
+            return try cursorOfRestore()
         }
         return try CursorText.syncCursor(text)
+    }
+
+    /// A device that has messages but no cursor names their restore number. The first cursor with that number skips
+    /// nothing, and makes the session report any later restore.
+    private func cursorOfRestore() throws(Refusal) -> SyncCursor? {
+        guard let text = uri.queryParameters["restore"], !text.isEmpty else { return nil }
+        let greatest = RestoreNumber.greatest.raw
+        guard let number = UInt16(text), number <= greatest else {
+            throw Refusal(
+                .invalidRequest, "restore must be 0 to \(greatest)",
+                details: [.init("field", .text("restore")), .init("max", .number(Int64(greatest)))])
+        }
+        return SyncCursor(version: RestoreNumber(number).floor(), marks: [])
     }
 
     /// How long a poll waits for an event.

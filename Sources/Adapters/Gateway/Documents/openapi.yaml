@@ -797,6 +797,7 @@ paths:
       parameters:
         - {$ref: '#/components/parameters/Device'}
         - {$ref: '#/components/parameters/SyncCursor'}
+        - {$ref: '#/components/parameters/Restore'}
         - {$ref: '#/components/parameters/DeviceEvents'}
         - {name: Last-Event-ID, in: header, schema: {type: string}}
       responses:
@@ -809,6 +810,7 @@ paths:
       parameters:
         - {$ref: '#/components/parameters/Device'}
         - {$ref: '#/components/parameters/SyncCursor'}
+        - {$ref: '#/components/parameters/Restore'}
         - {$ref: '#/components/parameters/DeviceEvents'}
         - {name: wait_ms, in: query, schema: {type: integer, minimum: 0, maximum: 55000, default: 25000}}
       responses:
@@ -844,6 +846,7 @@ components:
     Cursor: {name: cursor, in: query, description: The next_cursor of the previous page., schema: {type: string}}
     DeviceEvents: {name: device_events, in: query, description: 'With 1, the server sends devices_changed frames.', schema: {type: integer}}
     SyncCursor: {name: cursor, in: query, description: The position from which to resume., schema: {type: string}}
+    Restore: {name: restore, in: query, description: Used without a cursor. The highest restore number (the lowest 14 bits) among the message IDs that the client has., schema: {type: integer, minimum: 0, maximum: 16383}}
     Limit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 100}}
     ActingFor: {name: sender_id, in: query, description: The user for whom a backend acts., schema: {$ref: '#/components/schemas/UserID'}}
   responses:
