@@ -42,6 +42,17 @@ import Testing
         #expect(screen.talks["auth0|5be0c1d2"]?.entries.map(\.text) == ["one"])
     }
 
+    @Test func aRestoreTakesBackTicksAndUnreadCounts() {
+        var screen = ChatScreen(user: "ann")
+        let peer = "auth0|5be0c1d2"
+        for seq: UInt64 in 1...3 { _ = screen.take(message("old", seq: seq), now: 0) }
+        screen.talks[peer]?.delivered = 3
+        screen.talks[peer]?.read = 3
+        _ = screen.take(.restored(conversationID: "c", upToSeq: 1), now: 0)
+        let talk = screen.talks[peer]
+        #expect(talk?.delivered == 1 && talk?.read == 1 && talk?.unread == 1)
+    }
+
     @Test func editsAndDeletionsAreShown() {
         var screen = ChatScreen(user: "ann")
         for seq: UInt64 in 1...2 { _ = screen.take(message("old", seq: seq), now: 0) }

@@ -21,11 +21,19 @@ final class ScriptedServer: Sendable {
     let endpoint: Endpoint
     private let channel: any Channel
     private let received: NIOLockedValueBox<[String]>
+    private let requested: NIOLockedValueBox<[String]>
+
+    /// The path and query of every connection.
+    var targets: [String] { requested.withLockedValue { $0 } }
 
     /// Every frame that came, over all connections.
     var frames: [String] { received.withLockedValue { $0 } }
 
-    private init(channel: any Channel, port: Int, received: NIOLockedValueBox<[String]>) {
+    private init(
+        channel: any Channel, port: Int, received: NIOLockedValueBox<[String]>,
+        requested: NIOLockedValueBox<[String]>
+    ) {
+        self.requested = requested
         self.channel = channel
         self.received = received
         endpoint = Endpoint(host: "127.0.0.1", port: port)
@@ -33,12 +41,14 @@ final class ScriptedServer: Sendable {
 
     static func start(_ script: @escaping Script) async throws -> ScriptedServer {
         let received = NIOLockedValueBox<[String]>([])
+        let requested = NIOLockedValueBox<[String]>([])
         let connections = NIOLockedValueBox(0)
         let upgrader = NIOWebSocketServerUpgrader(
             maxFrameSize: 1 << 20,
             shouldUpgrade: { channel, _ in channel.eventLoop.makeSucceededFuture([:]) },
-            upgradePipelineHandler: { channel, _ in
-                channel.eventLoop.makeCompletedFuture {
+            upgradePipelineHandler: { channel, head in
+                requested.withLockedValue { $0.append(head.uri) }
+                return channel.eventLoop.makeCompletedFuture {
                     let number = connections.withLockedValue { count in
                         count += 1
                         return count
@@ -55,7 +65,8 @@ final class ScriptedServer: Sendable {
                 }
             }
             .bind(host: "127.0.0.1", port: 0).get()
-        return ScriptedServer(channel: channel, port: channel.localAddress?.port ?? 0, received: received)
+        return ScriptedServer(
+            channel: channel, port: channel.localAddress?.port ?? 0, received: received, requested: requested)
     }
 
     func stop() async throws { try await channel.close() }

@@ -15,8 +15,9 @@ extension ClientCore {
     }
 
     func open(_ endpoint: Endpoint, token: String, device: String) {
-        let target = RawConnection.Target(
+        var target = RawConnection.Target(
             endpoint: endpoint, token: token, device: device, cursor: cursor, prepare: options.prepareChannel)
+        target.restoreNumber = restores.number
         let connection = RawConnection(to: target, on: loop.nonisolated(), delegate: self)
         phase = .connecting(connection)
         attemptTimer = loop.scheduleTask(in: options.attemptTimeout) {
@@ -74,6 +75,7 @@ extension ClientCore {
         pings = loop.nonisolated().scheduleRepeatedTask(
             initialDelay: options.pingInterval, delay: options.pingInterval
         ) { _ in bound.value.ping() }
+        if restores.welcomed(clusterID: welcome.clusterID) { receipts = ReceiptLedger() }
         receiptsDue = receipts.isEmpty ? nil : .now()
         if !watched.isEmpty {
             connection.send(FrameText.presence(subscribe: true, userIDs: watched.sorted()))

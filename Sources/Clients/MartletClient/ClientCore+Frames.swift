@@ -14,6 +14,7 @@ extension ClientCore: RawConnectionDelegate {
             guard let number = ref.flatMap({ UInt64($0) }), sends.received(sent: number) == .settled else {
                 return
             }
+            restores.sent(messageID: sent.messageID)
             settle(number, .success(sent))
         case .error(let ref, _, let refusal): received(refusal, ref: ref)
         case .ok(let ref): if let ref { _ = receipts.answered(ref: ref) }
@@ -83,15 +84,23 @@ extension ClientCore: RawConnectionDelegate {
         case .connected(let welcome): welcomed(welcome, on: connection)
         case .caughtUp(let cursor), .cursor(let cursor):
             if !cursor.isEmpty { self.cursor = cursor }
+            if case .caughtUp = event { restores.caughtUp() }
             give(event)
         case .message(let message):
+            restores.received(messageID: message.messageID)
             if isNew(message.conversationID, message.seq) { return give(event) }
             context.updates.append(repeated: message)
             demandChanged()
         case .restored(let conversation, let seq):
+            guard restores.restored(conversation, upTo: seq, hasCursor: cursor != nil) else { return }
+            receipts.limit(conversation, to: seq)
+            if receipts.hasUnwritten { receiptsDue = receiptsDue ?? .now() }
             given[conversation] = min(given[conversation] ?? 0, seq)
             give(event)
         case .group(let change):
+            if case .group(let typed) = Update(event), let id = typed.messageID {
+                restores.received(messageID: id)
+            }
             if isNew(change.groupID, change.seq) { give(event) }
         case .other("profile", _):
             if case .profile(let userID) = Update(event) { context.profiles.remove(userID) }

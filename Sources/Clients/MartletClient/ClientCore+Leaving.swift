@@ -52,7 +52,7 @@ extension ClientCore {
         case .waiting, .authorizing, .closed: break
         }
         guard let open else { return }
-        guard open.isOpen, !receipts.isEmpty else { return open.close() }
+        guard open.isOpen, !receipts.isEmpty, !restores.holdsReceipts else { return open.close() }
         endDeparture()
         let timer = loop.scheduleTask(in: Self.departureTimeout) { self.endDeparture() }
         departing = (open, timer, loop.nonisolated().makePromise())

@@ -28,6 +28,7 @@ final class ClientCore {
         let profiles: ProfileCache
         /// The position in the store, used unless the options name a cursor.
         let storedCursor: String?
+        let storedRestoreNumber: UInt16?
         /// Whether `connect` returns without a connection, because the user is known.
         let canStartOffline: Bool
         let onEnd: @Sendable (ClientError) -> Void
@@ -43,6 +44,7 @@ final class ClientCore {
     var answers: [SendLedger.Ref: EventLoopPromise<Sent>] = [:]
     var wake: (at: NIODeadline, task: Scheduled<Void>)?
     var cursor: String?
+    var restores: RestoreWatch
     /// The highest seq given out, by conversation: what arrives again after a reconnect is not given out again.
     var given: [String: UInt64] = [:]
     /// The users whose presence is subscribed on every connection.
@@ -96,6 +98,7 @@ final class ClientCore {
         loop = eventLoop.assumeIsolated()
         self.events = events
         cursor = options.cursor ?? context.storedCursor
+        restores = RestoreWatch(storedNumber: context.storedRestoreNumber)
         backoff = Backoff(
             endpoints: context.nodes.all, firstMilliseconds: options.backoffFirst.milliseconds,
             longestMilliseconds: options.backoffLongest.milliseconds)
@@ -127,8 +130,10 @@ final class ClientCore {
         answers.removeValue(forKey: ref)?.fail(CancellationError())
     }
 
-    func mark(_ status: Receipt.Status, conversationID: String, upTo seq: UInt64) {
-        receipts.mark(status, conversationID: conversationID, upTo: seq)
+    func mark(_ status: Receipt.Status, conversationID: String, upTo seq: UInt64, messageID: String? = nil) {
+        let surviving = restores.receiptSeq(seq, in: conversationID, messageID: messageID)
+        guard surviving > 0 else { return }
+        receipts.mark(status, conversationID: conversationID, upTo: surviving)
         if receiptsDue == nil { receiptsDue = .now() + options.receiptDelay }
         scheduleWake()
     }
@@ -169,7 +174,7 @@ final class ClientCore {
         }
         if case .live(let connection) = phase {
             for frame in sends.due(now: now.uptimeNanoseconds) { connection.send(frame) }
-            if let due = receiptsDue, due <= now {
+            if let due = receiptsDue, due <= now, !restores.holdsReceipts {
                 receiptsDue = nil
                 for frame in receipts.due() { connection.send(frame) }
             }
@@ -180,7 +185,7 @@ final class ClientCore {
 
     func scheduleWake() {
         var next = sends.nextWake.map { NIODeadline.uptimeNanoseconds($0) }
-        if let due = receiptsDue, case .live = phase { next = min(next ?? due, due) }
+        if let due = receiptsDue, !restores.holdsReceipts, case .live = phase { next = min(next ?? due, due) }
         guard let next else { return }
         if let wake, wake.at <= next { return }
         wake?.task.cancel()

@@ -46,6 +46,8 @@ public struct Welcome: Hashable, Sendable {
     public var serverTime: Int64
     /// The addresses to try if this node fails.
     public var nodes: [String]
+    /// Changes when the cluster is restored from a backup. Older nodes do not send it.
+    public var clusterID: String?
 
     /// Creates a value from its parts.
     public init(

@@ -98,7 +98,7 @@ extension MartletClient {
 
     private func open(canStartOffline: Bool) async throws {
         let delay = canStartOffline ? options.offlineStartDelay : nil
-        let welcome = start(storedCursor: try await inbox.restore(), canStartOffline: delay != nil)
+        let welcome = start(from: try await inbox.restore(), canStartOffline: delay != nil)
         do {
             _ = try await welcome.value(within: delay.map { .nanoseconds($0.nanoseconds) })
             try await outbox.restore(userID: userID)

@@ -92,12 +92,13 @@ public final class MartletClient: Sendable {
     }
 
     /// Starts to connect. The result is the first `welcome`, or the error that ends the client.
-    func start(storedCursor: String?, canStartOffline: Bool) -> Waiter<Void> {
+    func start(from stored: InboxPosition?, canStartOffline: Bool) -> Waiter<Void> {
         let welcome = Waiter<Void>()
         let context = ClientCore.Context(
             credentials: credentials, status: status, nodes: api.transport.nodes, updates: queue,
             profiles: profileCache,
-            storedCursor: storedCursor, canStartOffline: canStartOffline
+            storedCursor: stored?.cursor, storedRestoreNumber: stored?.restoreNumber,
+            canStartOffline: canStartOffline
         ) { [weak outbox] error in Task { [outbox] in await outbox?.close(error) } }
         core.eventLoop.execute { [core, demand, options, source] in
             let made = ClientCore(

@@ -35,6 +35,8 @@ package final class RawConnection: ChannelInboundHandler {
         package var token: String
         package var device: String
         package var cursor: String?
+        /// Sent if there is no cursor; see ``RestoreWatch``.
+        package var restoreNumber: UInt16?
         /// The local address to connect from; `nil` leaves it to the system.
         package var source: SocketAddress?
         /// Runs on the new channel before anything is written, as to add a TLS handler.
@@ -54,7 +56,8 @@ package final class RawConnection: ChannelInboundHandler {
 
         var path: String {
             "\(endpoint.basePath)/v1/ws?device=\(device.percentEncoded)"
-                + (cursor.map { "&cursor=\($0.percentEncoded)" } ?? "")
+                + (cursor.map { "&cursor=\($0.percentEncoded)" } ?? restoreNumber.map { "&restore=\($0)" }
+                    ?? "")
         }
     }
 

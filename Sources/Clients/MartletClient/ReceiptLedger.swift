@@ -35,6 +35,13 @@ package struct ReceiptLedger: Sendable {
         }
     }
 
+    /// A restore from backup has lost the conversation's messages above `seq`, so no receipt may name them.
+    package mutating func limit(_ conversationID: String, to seq: UInt64) {
+        for (key, mark) in marks where key.conversationID == conversationID && mark.seq > seq {
+            marks[key] = seq > 0 ? Mark(seq: seq) : nil
+        }
+    }
+
     /// The frames to write now, by conversation.
     package mutating func due() -> [ByteBuffer] {
         let keys = marks.filter { $0.value.seq > $0.value.writtenSeq }.keys.sorted {

@@ -136,6 +136,7 @@ extension Welcome {
             sessionID: fields.text("session_id") ?? "",
             heartbeatMilliseconds: Int(fields.integer("heartbeat_interval_ms") ?? 10_000),
             serverTime: fields.integer("server_time") ?? 0, nodes: fields.texts("nodes"))
+        clusterID = fields.text("cluster_id")
     }
 }
 

@@ -162,7 +162,13 @@ struct ChatScreen {
             talks[key]?.entries[place].apply(change)
         case .restored(let conversation, let last):
             for key in order where talks[key]?.conversationID == conversation {
-                talks[key]?.entries.removeAll { $0.seq.map { $0 > last } ?? false }
+                guard var talk = talks[key] else { continue }
+                let lost = talk.entries.count { $0.sender != user && ($0.seq ?? 0) > last }
+                talk.entries.removeAll { $0.seq.map { $0 > last } ?? false }
+                talk.unread = max(0, talk.unread - lost)
+                // New messages reuse the seqs, and nobody has received those yet.
+                (talk.delivered, talk.read) = (min(talk.delivered, last), min(talk.read, last))
+                talks[key] = talk
             }
         default: break
         }

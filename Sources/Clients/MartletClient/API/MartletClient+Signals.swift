@@ -2,12 +2,20 @@
 extension MartletClient {
     /// Tells the cluster that this device has everything of the conversation up to this message.
     public func markDelivered(_ message: Message) {
-        mark(.delivered, conversationID: message.conversationID, upTo: message.seq)
+        mark(.delivered, upTo: message)
     }
 
     /// Tells the cluster, and the senders, that the user has read everything up to this message.
     public func markRead(_ message: Message) {
-        mark(.read, conversationID: message.conversationID, upTo: message.seq)
+        mark(.read, upTo: message)
+    }
+
+    private func mark(_ status: Receipt.Status, upTo message: Message) {
+        core.run {
+            $0.mark(
+                status, conversationID: message.conversationID, upTo: message.seq,
+                messageID: message.messageID)
+        }
     }
 
     /// Marks all messages of a row of the conversation list as read.

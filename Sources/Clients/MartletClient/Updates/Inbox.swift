@@ -8,6 +8,8 @@ struct InboxPosition: Codable, Sendable {
     var changes: [ChangeLedger.Entry]?
     /// The states of those handled messages that have changes.
     var states: [String: MessageState]?
+    /// The highest restore number among all handled messages.
+    var restoreNumber: UInt16?
 }
 
 /// Passes updates to the app. It acknowledges them and stores the position only after the app has handled them.
@@ -44,8 +46,8 @@ actor Inbox {
         self.acknowledges = acknowledges
     }
 
-    /// Returns the stored cursor, if it belongs to this device.
-    func restore() async throws -> String? {
+    /// Returns the stored position, if it belongs to this device.
+    func restore() async throws -> InboxPosition? {
         guard let stored: InboxPosition = try await store.value(for: .position),
             stored.owner == status.identity
         else {
@@ -55,7 +57,10 @@ actor Inbox {
         handledBeforeLaunch = Set(stored.handled)
         for entry in stored.changes ?? [] { changes.record(entry) }
         for (id, state) in stored.states ?? [:] { states[id] = state }
-        return stored.cursor
+        // Earlier releases stored no number.
+        position.restoreNumber =
+            stored.restoreNumber ?? stored.handled.compactMap(RestoreWatch.number(of:)).max()
+        return position
     }
 
     func next() async -> Update? {
@@ -143,10 +148,16 @@ actor Inbox {
         }
         guard let place = update.place else { return }
         if acknowledges {
-            core.run { $0.mark(.delivered, conversationID: place.conversationID, upTo: place.seq) }
+            core.run {
+                $0.mark(
+                    .delivered, conversationID: place.conversationID, upTo: place.seq, messageID: place.id)
+            }
         }
         guard let id = place.id else { return }
         position.handled.append(id)
+        if let number = RestoreWatch.number(of: id) {
+            position.restoreNumber = max(position.restoreNumber ?? 0, number)
+        }
         if position.handled.count > Self.handledMax { position.handled.removeFirst() }
         unsaved += 1
     }
