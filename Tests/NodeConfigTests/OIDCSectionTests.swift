@@ -18,6 +18,30 @@ import Testing
         #expect(accounts.hasDirectory && accounts.signUp == .off)
     }
 
+    private func load(accounts: [String: String]) throws(ConfigurationFailure) -> NodeConfiguration {
+        var flags = ["data_dir": "data", "cluster.gossip_key_file": "key"]
+        let oidc = [
+            "oidc.issuer": "https://id.example", "oidc.client_id": "c", "oidc.required_group": "staff",
+        ]
+        for (key, value) in oidc.merging(accounts, uniquingKeysWith: { $1 }) {
+            flags["accounts.\(key)"] = value
+        }
+        return try NodeConfiguration.load(file: nil, flags: flags)
+    }
+
+    @Test func groupLinksCreateAccountsOnlyOnRequest() throws {
+        let plain = ["data_dir": "data", "cluster.gossip_key_file": "key", "accounts.sign_up": "invite"]
+        #expect(try NodeConfiguration.load(file: nil, flags: plain).accounts.allowsMemberInvites)
+        #expect(try !load(accounts: ["sign_up": "invite"]).accounts.allowsMemberInvites)
+        #expect(
+            try load(accounts: ["sign_up": "invite", "member_invites": "true"]).accounts.allowsMemberInvites)
+    }
+
+    @Test(arguments: ["off", "invite", "open"]) func openSignUpGetsAWarning(signUp: String) throws {
+        let warnings = try load(accounts: ["sign_up": signUp]).warnings
+        #expect(warnings.contains { $0.contains("required_group") } == (signUp == "open"))
+    }
+
     @Test(arguments: [
         (["issuer": "https://id.example"], "client_id"), (["client_id": "c"], "issuer"),
         (["required_group": "staff"], "issuer"), (["issuer": "id.example", "client_id": "c"], "issuer"),

@@ -11,7 +11,7 @@ import pytest
 
 import glewlwyd
 from account_steps import open_account_settings, operator, shows
-from administration import Operator
+from administration import Operator, create_group, sign_up
 from checks import poll
 from client import Client
 from cluster import ExtraNode, martlet, node_file
@@ -93,6 +93,15 @@ async def test_the_request_to_the_provider(site):
     assert removed == ["martlet_oidc_0=; Max-Age=0", "martlet_oidc_1=; Max-Age=0"]
     assert cookie.endswith("HttpOnly; SameSite=Lax; Secure") and query["nonce"] not in cookie
     assert (await site.cluster.rest(1, "GET", "/v1/server")).json["oidc"] == {"url": PUBLIC_URL + "/v1/oidc/start"}
+
+
+async def test_a_group_link_does_not_bypass_the_provider(site, start_cluster):
+    node = await start_cluster(partitions=2, config=site.provider.config | {"accounts.sign_up": "invite"})
+    ann = await sign_up(Operator(node), "Ann")
+    group = await create_group(node, ann["token"], "Staff", [])
+    code = (await node.rest(1, "POST", f"/v1/groups/{group}/invites", token=ann["token"])).json["code"]
+    refused = await node.rest(1, "POST", "/v1/accounts", {"request_id": "r", "name": "Eve", "invite": code})
+    assert (refused.status, refused.code) == (403, "sign_up_closed")
 
 
 async def test_only_issuer_and_subject_identify_a_person(site):

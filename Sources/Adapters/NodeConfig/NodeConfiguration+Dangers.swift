@@ -58,6 +58,11 @@ extension NodeConfiguration {
                 "auth.audience is not set, so the identity provider's tokens are rejected if they have an 'aud' claim"
             )
         }
+        if accounts.oidc?.requiredGroup != nil, accounts.signUp == .open {
+            warnings.append(
+                "accounts.sign_up is open, so anyone can create an account without being in accounts.oidc.required_group"
+            )
+        }
         if !hasTokenKey {
             warnings.append("no key to verify tokens with is set, so only existing accounts can connect")
         }

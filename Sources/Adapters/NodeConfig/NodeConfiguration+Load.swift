@@ -58,7 +58,8 @@ extension NodeConfiguration {
             signUp: signUp, hasDirectory: reader.flag("accounts.directory") ?? (signUp != .off || oidc != nil)
         )
         accounts.oidc = oidc
-        accounts.allowsMemberInvites = reader.flag("accounts.member_invites") ?? true
+        // With single sign-on, any member's link would let strangers bypass the identity provider.
+        accounts.allowsMemberInvites = reader.flag("accounts.member_invites") ?? (oidc == nil)
         hasSearch = reader.flag("search.enabled") ?? true
         encryptsByDefault = reader.flag("encryption.default") ?? false
         tls = TLSSection(

@@ -11,7 +11,9 @@ extension RestCluster {
         {
             throw Refusal(
                 .signUpClosed,
-                "group links do not create accounts on this server; ask the operator for an invite")
+                "group links do not create accounts on this server; "
+                    + (services.accounts.provider == nil
+                        ? "ask the operator for an invite" : "use single sign-on, then open the link again"))
         }
         guard allows(.release3),
             case .groupAnswer(.invites(let invites))? = try await ask(code, .invite(code.secret), by: user),
