@@ -116,6 +116,31 @@ import Vocabulary
         #expect(!isIndexed())
     }
 
+    @Test(arguments: [false, true]) func aNewPasswordCancelsTheResetLink(isUsed: Bool) {
+        let (one, two) = (PasswordHash(salt: [1], hash: [1]), PasswordHash(salt: [2], hash: [2]))
+        signUp(ann)
+        let changes: [AccountChange] = [
+            .login(.setPassword(one, by: phone)), .setPassword(two, replacing: one),
+        ]
+        for (place, newPassword) in changes.enumerated() {
+            let digest = [UInt8(place)]
+            change(ann, .offerReset(digest: digest))
+            if isUsed { #expect(change(ann, .useReset(digest: digest, device(laptop))) == nil) }
+            #expect(perform(.account(ann, newPassword)) == nil)
+            #expect(change(ann, .useReset(digest: digest, device(laptop))) == .gone)
+        }
+        change(ann, .offerReset(digest: [9]))
+        #expect(change(ann, .useReset(digest: [9], device(tablet))) == nil)
+    }
+
+    @Test func aSuspensionCancelsTheResetLink() {
+        signUp(ann)
+        change(ann, .offerReset(digest: [1]))
+        #expect(perform(.admin(.write(.suspend(ann, reason: "stolen"), nil))) == nil)
+        #expect(perform(.admin(.write(.unsuspend(ann), nil))) == nil)
+        #expect(change(ann, .useReset(digest: [1], device(laptop))) == .gone)
+    }
+
     @Test func aResetLinkSignsInOneDeviceWithinADay() {
         #expect(change(ann, .offerReset(digest: [1])) == .notFound)
         signUp(ann)

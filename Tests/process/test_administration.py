@@ -241,6 +241,15 @@ async def test_the_commands(node, admin):
     ]
 
 
+async def test_a_new_password_cancels_the_reset_link(shared_cluster):
+    node, admin = shared_cluster, Operator(shared_cluster)
+    ann = await sign_up(admin, "Ann")
+    code = (await admin.ok("POST", "/users/{}/reset", ann["user_id"]))["url"].split("#reset=")[1]
+    changed = await node.rest(1, "PUT", "/v1/users/me/password", {"new": "correct horse"}, token=ann["token"])
+    assert changed.status == 204
+    assert (await node.rest(1, "POST", "/v1/sessions/reset", {"code": code})).status == 410
+
+
 async def test_group_links_can_be_kept_from_creating_accounts(start_cluster):
     node = await start_cluster(partitions=2, config={"accounts.sign_up": "invite", "accounts.member_invites": False})
     admin = Operator(node)

@@ -635,7 +635,7 @@ paths:
   /v1/sessions/reset:
     post:
       operationId: useResetLink
-      summary: Signs in one device with the code of an operator's reset link. Repeating a request_id returns the same device; any other use gets 410.
+      summary: Signs in one device with the code of an operator's reset link. Repeating a request_id returns the same device; any other use gets 410, as does a link from before a password change or a suspension.
       security: []
       requestBody: {required: true, content: {application/json: {schema: {type: object, required: [code], properties: {code: {type: string, maxLength: 256}, request_id: {type: string, maxLength: 64}, device_name: {type: string}}}}}}
       responses: *signedIn

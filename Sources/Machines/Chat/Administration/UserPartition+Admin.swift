@@ -13,7 +13,9 @@ extension UserPartition {
         switch request {
         case .read(let query): [.reply(token, answer(query, now, reader))]
         case .write(let change, let audit):
-            [.propose(.admin(AdminCommand(change, audit: audit, at: now.wall)), for: [token])]
+            reader.cancelResetLink(before: change, audit: audit, now: now) + [
+                .propose(.admin(AdminCommand(change, audit: audit, at: now.wall)), for: [token])
+            ]
         }
     }
 

@@ -92,7 +92,9 @@ package struct UserPartition<Home: MachineHome>: Sendable {
         case .deviceAcks(let batch):
             for ack in batch { acks.acknowledge(ack) }
             return [.reply(token, .ok)]
-        case .account(let change): return propose(token, change, of: user, now)
+        case .account(let change):
+            return reader.cancelResetLink(before: change, of: user, now: now)
+                + propose(token, change, of: user, now)
         case .fetchKeys(let id, let person): return fetchKeys(token, id, of: user, by: person, now, reader)
         case .privacy(let change): return privacy.propose(token, change, of: user, now: now)
         case .link(let change): return [.reply(token, links.take(change, now: now))]
