@@ -30,7 +30,8 @@ import Testing
             let head = try await ask(rig, "GET / HTTP/1.1")
             let policy =
                 "default-src 'self'; connect-src 'self' http: https: ws: wss:; "
-                + "img-src 'self' http: https: data: blob:; media-src 'self' http: https: blob:"
+                + "img-src 'self' http: https: data: blob:; media-src 'self' http: https: blob:; "
+                + "frame-ancestors 'self'; base-uri 'none'; form-action 'none'"
             #expect(head.contains("\r\ncontent-security-policy: \(policy)\r\n"))
             #expect(head.contains("\r\nx-content-type-options: nosniff\r\n"))
             #expect(head.contains("\r\ncontent-type: text/html; charset=utf-8\r\n"))

@@ -87,5 +87,6 @@ extension WebChatPages.Page {
 
     private static let policy =
         "default-src 'self'; connect-src 'self' http: https: ws: wss:; "
-        + "img-src 'self' http: https: data: blob:; media-src 'self' http: https: blob:"
+        + "img-src 'self' http: https: data: blob:; media-src 'self' http: https: blob:; "
+        + "frame-ancestors 'self'; base-uri 'none'; form-action 'none'"
 }
