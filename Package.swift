@@ -210,7 +210,7 @@ let package = Package(
         target(
             "Commands/Bench",
             [
-                "Codec", "CommandKit", "Consensus", "MartletClient", "Vocabulary", arguments,
+                "Codec", "CommandKit", "Consensus", "MartletClient", "NodeConfig", "Vocabulary", arguments,
                 .product(name: "Histogram", package: "hdrhistogram-swift"),
             ] + nio + nioHTTP),
         target(

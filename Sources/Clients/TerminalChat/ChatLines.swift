@@ -18,6 +18,9 @@ struct ChatLines {
         var upToSeq: UInt64?
     }
 
+    private static let outputLost =
+        "cannot write to standard output; check its reader, or the free space on its disk"
+
     /// Runs until the input ends or the server ends the session. Throws in the second case, or if a request failed.
     func run() async throws {
         let failure = await withTaskGroup(of: String?.self) { group -> String? in
@@ -28,7 +31,7 @@ struct ChatLines {
                 // One after the other: a script's lines keep their order.
                 for await line in StandardInput.lines() where !line.allSatisfy(\.isWhitespace) {
                     let response = await respond(to: line, userIDs: &userIDs)
-                    response?.write()
+                    if response?.write() == false { return Self.outputLost }
                     requests += 1
                     if response?.type == "error" { failures += 1 }
                 }
@@ -45,7 +48,8 @@ struct ChatLines {
     private func printEvents() async -> String? {
         var ending: String?
         for await event in client.events {
-            ChatLine(event)?.write()
+            // A message that nobody could read must not be acknowledged.
+            if ChatLine(event)?.write() == false { return Self.outputLost }
             switch event {
             case .message(let message): client.markDelivered(message)
             case .group(let change): client.mark(.delivered, conversationID: change.groupID, upTo: change.seq)
@@ -211,12 +215,12 @@ struct ChatLine: Encodable {
         }
     }
 
-    func write() {
+    /// Returns false if standard output does not take the line.
+    func write() -> Bool {
         let encoder = JSONEncoder()
         encoder.keyEncodingStrategy = .convertToSnakeCase
         encoder.outputFormatting = [.withoutEscapingSlashes]
-        guard var data = frame.map({ Data($0.utf8) }) ?? (try? encoder.encode(self)) else { return }
-        data.append(UInt8(ascii: "\n"))
-        FileHandle.standardOutput.write(data)
+        guard let data = frame.map({ Data($0.utf8) }) ?? (try? encoder.encode(self)) else { return true }
+        return StandardStream.output.write(String(decoding: data, as: UTF8.self) + "\n")
     }
 }

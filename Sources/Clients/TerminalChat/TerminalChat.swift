@@ -102,7 +102,7 @@ package struct TerminalChat: AsyncParsableCommand {
             throw CommandFailure(isUnreachable ? .unavailable : .failed, error.message)
         }
         for damage in await client.damagedOutgoing() {
-            FileHandle.standardError.write(Data("warning: \(damage)\n".utf8))
+            StandardStream.error.write("warning: \(damage)\n")
         }
         do {
             try await json ? ChatLines(client: client).run() : ChatWindow(client: client, peer: peer).run()

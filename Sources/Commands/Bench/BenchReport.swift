@@ -1,4 +1,5 @@
 import Foundation
+import NodeConfig
 
 /// One figure of a report.
 enum BenchValue {
@@ -114,5 +115,5 @@ struct BenchReport {
 
 /// Progress goes to standard error, so that standard output ends in one JSON line.
 func benchProgress(_ line: String) {
-    FileHandle.standardError.write(Data((line + "\n").utf8))
+    StandardStream.error.write(line + "\n")
 }

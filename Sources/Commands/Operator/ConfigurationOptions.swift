@@ -65,8 +65,9 @@ struct CheckConfiguration: AsyncParsableCommand {
             try DataDirectory.check(configuration)
         }
         for warning in warnings {
-            FileHandle.standardError.write(Data("\(file): warning: \(warning)\n".utf8))
+            StandardStream.error.write("\(file): warning: \(warning)\n")
         }
-        print("\(file): fine")
+        // The systemd unit runs this command before the node, so a log that cannot be written must not fail it.
+        StandardStream.output.write("\(file): fine\n")
     }
 }

@@ -66,7 +66,8 @@ struct Initialise: AsyncParsableCommand {
         LogOutput.start(configuration.log)
         try NodeProcess.initialise(
             configuration: configuration, expectNodes: expectNodes ?? configuration.cluster.expectNodes ?? 1)
-        print("formed the cluster '\(configuration.cluster.name)' in \(configuration.dataDirectory)")
+        StandardStream.output.write(
+            "formed the cluster '\(configuration.cluster.name)' in \(configuration.dataDirectory)\n")
     }
 }
 
@@ -85,6 +86,7 @@ enum LogOutput {
     }
 
     @Sendable private static func write(_ line: String) {
-        FileHandle.standardError.write(Data(line.utf8))
+        // A line that cannot be written is dropped: serving matters more than the log.
+        StandardStream.error.write(line)
     }
 }

@@ -130,6 +130,6 @@ private struct RecoverySummary {
                 "NO SURVIVING REPLICA of partitions " + plan.hopeless.map(String.init).joined(separator: ", ")
                     + ": they remain unavailable")
         }
-        FileHandle.standardError.write(Data((lines.joined(separator: "\n") + "\n").utf8))
+        StandardStream.error.write(lines.joined(separator: "\n") + "\n")
     }
 }

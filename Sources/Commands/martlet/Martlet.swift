@@ -25,6 +25,7 @@ struct Martlet: AsyncParsableCommand {
     func run() throws { throw CommandFailure(.usage, "missing subcommand\n\n" + Martlet.helpMessage()) }
 
     static func main() async {
+        StandardStream.prepare()
         // Several commands open the state store, which keeps all its tables open.
         raiseFileLimit()
         do {
@@ -34,6 +35,10 @@ struct Martlet: AsyncParsableCommand {
                 try await asynchronous.run()
             } else {
                 try command.run()
+            }
+            if let reason = StandardStream.flushPrinted() {
+                throw CommandFailure(
+                    .failed, "the command has finished, but its output could not be written: \(reason)")
             }
         } catch {
             end(with: error)
@@ -57,6 +62,6 @@ struct Martlet: AsyncParsableCommand {
     }
 
     private static func complain(_ text: String) {
-        FileHandle.standardError.write(Data((text + "\n").utf8))
+        StandardStream.error.write(text + "\n")
     }
 }

@@ -58,7 +58,7 @@ package struct StorageEnding: Sendable {
     }
 
     private func end(_ failure: NodeFailure) -> Never {
-        FileHandle.standardError.write(Data("martlet: \(failure)\n".utf8))
+        StandardStream.error.write("martlet: \(failure)\n")
         _exit(failure.exit.rawValue)
     }
 }

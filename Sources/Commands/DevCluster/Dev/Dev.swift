@@ -131,7 +131,7 @@ package struct Dev: AsyncParsableCommand {
     }
 
     /// Written at once, also into a pipe.
-    private func say(_ text: String) { FileHandle.standardOutput.write(Data((text + "\n").utf8)) }
+    private func say(_ text: String) { StandardStream.output.write(text + "\n") }
 }
 
 /// What happens while `martlet dev` runs, in one line for one reader.

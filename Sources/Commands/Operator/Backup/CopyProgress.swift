@@ -1,4 +1,5 @@
 import Foundation
+import NodeConfig
 import Synchronization
 
 /// Says on standard error how far a backup or restore has come: one line that is rewritten on a terminal, else a line every
@@ -55,7 +56,7 @@ final class CopyProgress: Sendable {
             line = "\r" + line.padding(toLength: max(width, state.width), withPad: " ", startingAt: 0)
         }
         state.width = width
-        FileHandle.standardError.write(Data((line + (isTerminal && !isLast ? "" : "\n")).utf8))
+        StandardStream.error.write(line + (isTerminal && !isLast ? "" : "\n"))
     }
 
     static func size(_ bytes: Int) -> String {

@@ -57,12 +57,11 @@ struct RestoreCommand: ParsableCommand {
         ) { bytes, partitions in progress.add(bytes: bytes, done: partitions) }
         progress.finish()
         if !outcome.isNumberNoted {
-            FileHandle.standardError.write(
-                Data(
-                    """
-                    warning: \(directory) is read-only, so this restore was not recorded. Before you restore this backup \
-                    again, copy it to a writable location; otherwise message IDs may be reused.\n
-                    """.utf8))
+            StandardStream.error.write(
+                """
+                warning: \(directory) is read-only, so this restore was not recorded. Before you restore this backup \
+                again, copy it to a writable location; otherwise message IDs may be reused.\n
+                """)
         }
         if json {
             return try CommandJSON.show(
