@@ -106,12 +106,19 @@ package final class DataDirectory: Sendable {
         do {
             try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
         } catch {
+            // A full disk is no mistake in the configuration, so the service manager must try again.
+            if (error as? CocoaError)?.code == .fileWriteOutOfSpace {
+                throw .cannotWrite(path: path, reason: String(cString: strerror(ENOSPC)))
+            }
             throw .cannotCreate(path: path, reason: error.localizedDescription)
         }
         Self.makePrivate(path)
         let descriptor = open(path + "/LOCK", O_CREAT | O_RDWR | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else {
-            throw .cannotCreate(path: path, reason: String(cString: strerror(errno)))
+            let code = errno
+            let reason = String(cString: strerror(code))
+            if code == ENOSPC || code == EDQUOT { throw .cannotWrite(path: path + "/LOCK", reason: reason) }
+            throw .cannotCreate(path: path, reason: reason)
         }
         guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
             close(descriptor)
