@@ -142,6 +142,36 @@ struct FormatTests {
         }
     }
 
+    @Test func aDamagedPieceIsWrittenAgainAndNeverFinishesARun() throws {
+        try withFolder { path in
+            let name = BackupPiece.name(of: [1, 2, 3])
+            do {
+                let folder = try BackupFolder(path: path, isNew: true)
+                _ = try folder.write([1, 2, 3])
+                try folder.settle()
+            }
+            try Data([1]).write(to: URL(fileURLWithPath: "\(path)/pieces/\(name.prefix(2))/\(name)"))
+            let folder = try BackupFolder(path: path, isNew: true)
+            var manifest = Self.manifest([name])
+            manifest.settings.hash = name
+            #expect(throws: BackupFailure.self) { try folder.finish(manifest) }
+            _ = try folder.write([1, 2, 3])
+            try folder.finish(manifest)
+            #expect(try folder.read(name) == [1, 2, 3])
+        }
+    }
+
+    @Test func aDamagedNoteOfAnInterruptedRunIsIgnored() throws {
+        try withFolder { path in
+            let folder = try BackupFolder(path: path, isNew: true)
+            try folder.note(Self.manifest(["abc"]).partitions[0], of: "c")
+            let text = try String(contentsOfFile: path + "/unfinished", encoding: .utf8)
+            try text.replacing("\"index\":", with: "\"index\":1").write(
+                toFile: path + "/unfinished", atomically: false, encoding: .utf8)
+            #expect(folder.readUnfinished(of: "c").isEmpty)
+        }
+    }
+
     @Test func oneProcessAtATimeWrites() throws {
         try withFolder { path in
             let folder = try BackupFolder(path: path, isNew: true)

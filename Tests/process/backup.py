@@ -49,7 +49,8 @@ async def run(*arguments, seconds=300):
 async def succeed(*arguments, seconds=300):
     result = await run(*arguments, seconds=seconds)
     if result.returncode != 0:
-        raise Failed(f"martlet {' '.join(arguments)} exited with {result.returncode}\n{result.stderr[-2000:]}")
+        command = " ".join(map(str, arguments))
+        raise Failed(f"martlet {command} exited with {result.returncode}\n{result.stderr[-2000:]}")
     return json.loads(result.stdout) if "--json" in arguments else result.stdout
 
 

@@ -26,6 +26,8 @@ package final class BackupFolder: Sendable {
     private let state = Mutex(State())
     /// The pieces that were not here when the directory was opened.
     private let added = Mutex<Set<String>>([])
+    /// The pieces that this process has verified or written.
+    private let intact = Mutex<Set<String>>([])
 
     private static let manifest = BackupManifest.fileName
     private static let unfinished = "unfinished"
@@ -90,6 +92,14 @@ package final class BackupFolder: Sendable {
         BackupPiece.isName(name) && FileManager.default.fileExists(atPath: file(name))
     }
 
+    /// Whether a piece is there and matches its checksum. An intact piece is read only the first time.
+    package func isIntact(_ name: String) -> Bool {
+        if intact.withLock({ $0.contains(name) }) { return true }
+        guard (try? read(name)) != nil else { return false }
+        intact.withLock { _ = $0.insert(name) }
+        return true
+    }
+
     package func size(of name: String) -> Int {
         var status = stat()
         return stat(file(name), &status) == 0 ? Int(status.st_size) : 0
@@ -128,10 +138,12 @@ package final class BackupFolder: Sendable {
 
     // MARK: Writing
 
-    /// Writes a piece, unless it is there; on the disk only after `settle`.
+    /// Writes a piece, unless it is there and intact; on the disk only after `settle`.
     package func write(_ bytes: [UInt8]) throws -> String {
         let name = BackupPiece.name(of: bytes)
-        guard !has(name), !state.withLock({ $0.pending.contains { $0.name == name } }) else { return name }
+        guard !isIntact(name), !state.withLock({ $0.pending.contains { $0.name == name } }) else {
+            return name
+        }
         let directory = "\(path)/pieces/\(name.prefix(2))"
         try Self.makeDirectory(directory)
         let aside = file(name) + ".new"
@@ -179,6 +191,7 @@ package final class BackupFolder: Sendable {
             guard rename(file.aside, self.file(file.name)) == 0 else {
                 throw BackupFailure.failed("cannot rename \(file.aside): \(Self.reason)")
             }
+            intact.withLock { _ = $0.insert(file.name) }
         }
         for directory in directories.sorted() { try Self.syncDirectory(directory) }
     }
@@ -205,10 +218,13 @@ package final class BackupFolder: Sendable {
     /// Ends a run: from now on this is the backup, and what it does not need goes.
     package func finish(_ manifest: BackupManifest) throws {
         try settle()
+        // Throws the reason. A manifest must never name a piece that cannot be restored.
+        for name in manifest.files where !isIntact(name) { _ = try read(name) }
         try Self.syncDirectory(path + "/pieces")
         try replace(Self.manifest, try manifest.sealed())
         unlink("\(path)/\(Self.unfinished)")
         removeAllBut(Set(manifest.files))
+        intact.withLock { $0.formIntersection(manifest.files) }
     }
 
     private func removeAllBut(_ needed: Set<String>) {
@@ -231,9 +247,11 @@ package final class BackupFolder: Sendable {
         }
         let lines = text.split(separator: "\n")
         guard lines.first.map(String.init) == clusterID else { return [] }
-        // A line that was cut is the last one, and says nothing.
-        return lines.dropFirst().compactMap {
-            try? JSONDecoder().decode(BackupManifest.Partition.self, from: Data($0.utf8))
+        // A line is a checksum, a space and JSON. If it was cut or damaged, its partition is read again.
+        return lines.dropFirst().compactMap { line in
+            let parts = line.split(separator: " ", maxSplits: 1)
+            guard parts.count == 2, BackupPiece.name(of: Array(parts[1].utf8)) == parts[0] else { return nil }
+            return try? JSONDecoder().decode(BackupManifest.Partition.self, from: Data(parts[1].utf8))
         }
     }
 
@@ -245,7 +263,8 @@ package final class BackupFolder: Sendable {
         guard descriptor >= 0 else { throw BackupFailure.failed("cannot write \(file): \(Self.reason)") }
         defer { close(descriptor) }
         var line = isNew ? clusterID + "\n" : ""
-        line += String(decoding: try JSONEncoder().encode(partition), as: UTF8.self) + "\n"
+        let json = Array(try JSONEncoder().encode(partition))
+        line += BackupPiece.name(of: json) + " " + String(decoding: json, as: UTF8.self) + "\n"
         guard Glibc.write(descriptor, line, line.utf8.count) == line.utf8.count else {
             throw BackupFailure.failed("cannot write \(file): \(Self.reason)")
         }

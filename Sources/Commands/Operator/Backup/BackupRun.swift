@@ -8,7 +8,8 @@ import Vocabulary
 /// One run of `martlet backup`.
 ///
 /// What nodes still have in their logs of the time since the last run is copied from there. The rows of the other
-/// partitions are read anew, and only pieces that are new are copied.
+/// partitions are read anew, and only pieces that are new are copied. A piece of an earlier run counts only if it
+/// matches its checksum, so a run also repairs the backup.
 struct BackupRun {
     struct Summary: Encodable {
         var cluster: String
@@ -45,7 +46,7 @@ struct BackupRun {
 
     init(folder: BackupFolder, first: BackupNode, token: String?, isSilent: Bool) async throws {
         self.folder = folder
-        manifest = try folder.readManifest()
+        manifest = try Self.lastManifest(in: folder)
         begun = Date()
         overview = try await first.overview()
         if let manifest, manifest.clusterID != overview.clusterID {
@@ -60,6 +61,17 @@ struct BackupRun {
         changes = manifest?.changes ?? []
         partitions = Dictionary((manifest?.partitions ?? []).map { ($0.id, $0) }) { $1 }
         for partition in folder.readUnfinished(of: overview.clusterID) { resume(partition) }
+    }
+
+    /// A damaged manifest is not replaced unasked, because only it says whose backup this is.
+    private static func lastManifest(in folder: BackupFolder) throws -> BackupManifest? {
+        do { return try folder.readManifest() } catch var failure as BackupFailure
+            where failure.exit == .storageCorrupt
+        {
+            failure.description +=
+                "; to repair the backup, delete \(folder.path)/\(BackupManifest.fileName) and run this command again"
+            throw failure
+        }
     }
 
     /// The admin ports that can be reached from here. An address that is a host's own loopback leads to another node.
@@ -86,7 +98,8 @@ struct BackupRun {
     private mutating func resume(_ partition: BackupManifest.Partition) {
         if partition.index == 0 {
             spare[partition.id] = partition.hashes
-        } else {
+        } else if partition.index >= partitions[partition.id]?.index ?? 0 {
+            // An older note was left by a run that died just after it had written the manifest.
             partitions[partition.id] = partition
         }
     }
@@ -94,7 +107,10 @@ struct BackupRun {
     // MARK: The run
 
     mutating func run() async throws -> Summary {
-        let known = hasManyChanges ? [] : overview.partitions.filter { isComplete(PartitionID($0.partition)) }
+        warnOfDamage()
+        // The nodes' logs may no longer have the lost changes, so new rows must replace them.
+        let keepsChanges = !hasManyChanges && changes.allSatisfy { folder.isIntact($0.hash) }
+        let known = !keepsChanges ? [] : overview.partitions.filter { isComplete(PartitionID($0.partition)) }
         let outdated = try await copyChanges(of: known)
         let current = Set(known.map { PartitionID($0.partition) }).subtracting(outdated)
         let missing = overview.partitions.filter { !current.contains(PartitionID($0.partition)) }
@@ -111,9 +127,17 @@ struct BackupRun {
         return try finish(media)
     }
 
+    private func warnOfDamage() {
+        let count = manifest?.files.count { !folder.isIntact($0) } ?? 0
+        guard count > 0 else { return }
+        StandardStream.error.write(
+            "warning: missing or damaged files in \(folder.path): \(count). Their data is copied again; check the disk.\n"
+        )
+    }
+
     /// Each replica may lack a chunk for a while, so all nodes are asked: what one has sent the next need not send.
     private func copyMedia() async throws -> [BackupManifest.Media] {
-        var chunks = Set((manifest?.media ?? []).flatMap(\.hashes).filter { folder.has($0) })
+        var chunks = Set((manifest?.media ?? []).flatMap(\.hashes).filter { folder.isIntact($0) })
         var files: [String: BackupManifest.Media] = [:]
         var unsettled = 0
         for node in nodes.values.sorted(by: { $0.id < $1.id }) {
@@ -146,7 +170,7 @@ struct BackupRun {
 
     private func isComplete(_ id: PartitionID) -> Bool {
         guard let known = partitions[id], known.index > 0 else { return false }
-        return known.hashes.allSatisfy { folder.has($0) }
+        return known.hashes.allSatisfy { folder.isIntact($0) }
     }
 
     private func finish(_ media: [BackupManifest.Media]) throws -> Summary {
@@ -222,7 +246,7 @@ struct BackupRun {
 
     private mutating func copyRows(of partition: BackupOverview.Partition) async throws {
         let id = PartitionID(partition.partition)
-        var known = ((partitions[id]?.hashes ?? []) + (spare[id] ?? [])).filter { folder.has($0) }
+        var known = ((partitions[id]?.hashes ?? []) + (spare[id] ?? [])).filter { folder.isIntact($0) }
         var attempt = 0
         while true {
             let holders = try holders(of: partition)
