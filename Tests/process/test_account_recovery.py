@@ -92,16 +92,18 @@ async def test_a_device_replaces_a_forgotten_password_and_the_others_are_told(no
     assert [(await sign_in(node, user, each)).status for each in (PASSWORD, "a new one")] == [401, 201]
 
 
-async def test_suspension_closes_every_way_in_and_keeps_the_reset_link(node):
+async def test_suspension_closes_every_way_in_and_cancels_the_earlier_reset_link(node):
     session = await sign_up(node, password=PASSWORD)
     user = session["user_id"]
     await rename(node, session, "leaver")
+    earlier = (await operator(node, "POST", f"/users/{user}/reset"))["url"].split("#reset=")[1]
+    await operator(node, "POST", f"/users/{user}/suspend", {"reason": "left"})
+    assert (await node.rest(1, "POST", "/v1/sessions/reset", {"code": earlier})).status == 410
     code = (await operator(node, "POST", f"/users/{user}/reset"))["url"].split("#reset=")[1]
 
     def reset(code=code, **more):
         return node.rest(1, "POST", "/v1/sessions/reset", {"code": code} | more)
 
-    await operator(node, "POST", f"/users/{user}/suspend", {"reason": "left"})
     assert (await sign_in(node, "leaver")).code == (await reset()).code == "suspended"
     assert (await sign_in(node, "leaver", "wrong")).code == "wrong_credentials"
     assert (await rename(node, await sign_up(node), "leaver")).code == "user_exists"
