@@ -17,6 +17,7 @@ import subprocess
 import tempfile
 import time
 
+import page_server
 from checks import Failed, poll, say
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -78,6 +79,7 @@ class Cluster:
         self.directory = directory
         self.base_port = free_base_port()
         self._secret = None
+        self._page_servers = {}
 
     # Commands
 
@@ -117,6 +119,8 @@ class Cluster:
         await asyncio.gather(*(self.tool("kill", str(n), may_fail=True) for n in numbers))
 
     async def wipe(self):
+        while self._page_servers:
+            self._page_servers.popitem()[1].close()
         await self.tool("wipe", may_fail=True)
         if self.parent:
             shutil.rmtree(self.parent, ignore_errors=True)
@@ -150,6 +154,14 @@ class Cluster:
 
     def client_port(self, number):
         return self.base_port + 10 * number
+
+    def page_port(self, number):
+        """The port at which a browser opens this node's page. See page_server.py."""
+        if not page_server.IS_ENABLED:
+            return self.client_port(number)
+        if number not in self._page_servers:
+            self._page_servers[number] = page_server.PageServer(self.client_port(number))
+        return self._page_servers[number].port
 
     def admin_port(self, number):
         return self.base_port + 10 * number + 2

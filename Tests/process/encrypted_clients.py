@@ -85,6 +85,6 @@ def files_with(text, *folders):
 
 async def browser_clients(browser, cluster, context=None):
     """Clients in a new tab. Tabs of one context share their storage."""
-    tab = await Window.open(browser, urls(cluster)[0] + "/v1/server", context=context)
+    tab = await Window.open(browser, f"http://127.0.0.1:{cluster.page_port(1)}/v1/server", context=context)
     await tab.run("import('/martlet.js').then((module) => void Object.assign(globalThis, module))")
     return await Clients(tab, urls(cluster)).start()

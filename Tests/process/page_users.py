@@ -139,7 +139,7 @@ class Stage:
 
     def __init__(self, cluster, browser):
         self.cluster, self.browser, self.pages = cluster, browser, []
-        self.origin = f"http://127.0.0.1:{cluster.client_port(1)}"
+        self.origin = f"http://127.0.0.1:{cluster.page_port(1)}"
 
     async def users(self, *names):
         users = [User(self, name) for name in names]

@@ -315,7 +315,7 @@ async def test_glewlwyd_in_chromium(start_cluster, browser, tmp_path):
     config = {"issuer": provider.issuer, "client_id": "martlet", "client_secret_file": tmp_path / "secret"}
     config |= {"label": "Glewlwyd", "renew_ms": 1000}
     cluster = await start_cluster(config={"accounts.oidc." + key: value for key, value in config.items()})
-    origin = f"http://127.0.0.1:{cluster.client_port(1)}"
+    origin = f"http://127.0.0.1:{cluster.page_port(1)}"
 
     ann = await Window.open(browser, origin)
     await ann.click("Sign in with Glewlwyd")

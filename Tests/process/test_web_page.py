@@ -53,7 +53,7 @@ async def sign_up(browser, url, name, **options):
 
 
 async def test_the_page_under_a_path_prefix(node, browser):
-    async with PrefixProxy({"/chat": node.client_port(1)}) as proxy:
+    async with PrefixProxy({"/chat": node.page_port(1)}) as proxy:
         base = proxy.origin + "/chat/"
         ann = await sign_up(browser, base, "Ann")
         await ann.click("New chat")
@@ -87,7 +87,7 @@ async def test_the_page_under_a_path_prefix(node, browser):
 
 
 async def test_two_installations_on_one_origin(node, browser):
-    async with PrefixProxy({"": node.client_port(1), "/chat": node.client_port(1)}) as proxy:
+    async with PrefixProxy({"": node.page_port(1), "/chat": node.page_port(1)}) as proxy:
         inner = await sign_up(browser, proxy.origin + "/chat/", "Inner")
         outer = await sign_up(browser, proxy.origin + "/", "Outer", context=inner.context)
         names = await outer.run("indexedDB.databases().then((all) => all.map(({ name }) => name).sort())")
@@ -107,7 +107,7 @@ async def test_two_installations_on_one_origin(node, browser):
 
 
 async def test_user_ids_of_identity_providers(node, browser):
-    origin = f"http://127.0.0.1:{node.client_port(1)}"
+    origin = f"http://127.0.0.1:{node.page_port(1)}"
     ann = await Window.open(browser, f"{origin}/#token={node.token('a+b@example.org')}")
     await ann.until("Ann is signed in", "!!find('button', 'New chat')")
     bob = await Window.open(browser, f"{origin}/#token={node.token('auth0|5be0c1d2')}")
@@ -121,7 +121,7 @@ async def test_user_ids_of_identity_providers(node, browser):
 
 
 async def test_notifications(node, browser):
-    origin = f"http://127.0.0.1:{node.client_port(1)}"
+    origin = f"http://127.0.0.1:{node.page_port(1)}"
     cleo = await sign_up(browser, origin + "/", "Cleo")
     await browser.call(
         "Browser.grantPermissions", permissions=["notifications"], origin=origin, browserContextId=cleo.context

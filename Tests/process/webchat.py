@@ -35,7 +35,7 @@ HOSTILE_NAME = "<img src=x onerror=problems.push(1)>\u202egnp"
 
 
 def address(cluster, number, path="/"):
-    return f"http://{cluster.client_host(number)}:{cluster.client_port(number)}{path}"
+    return f"http://{cluster.client_host(number)}:{cluster.page_port(number)}{path}"
 
 
 async def sign_up(browser, cluster, number, name, path="/", **options):
