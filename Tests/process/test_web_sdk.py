@@ -22,10 +22,10 @@ def url(cluster):
 
 
 def test_the_node_serves_the_bundled_files_within_their_limits(shared_cluster):
-    pages = bundle().parent
+    pages, origin = bundle().parent, f"http://127.0.0.1:{shared_cluster.page_port(1)}"
     sizes = {}
     for path in pages.iterdir():
-        request = urllib.request.Request(f"{url(shared_cluster)}/{path.name}", headers={"accept-encoding": "gzip"})
+        request = urllib.request.Request(f"{origin}/{path.name}", headers={"accept-encoding": "gzip"})
         with urllib.request.urlopen(request) as response:
             body, is_packed = response.read(), response.headers["content-encoding"] == "gzip"
         assert (gzip.decompress(body) if is_packed else body) == path.read_bytes(), path.name
