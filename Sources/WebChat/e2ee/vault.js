@@ -1,5 +1,6 @@
 // The device's keys. Unlike the store of martlet.js, it reports failed writes, and has locks that all tabs respect.
 
+import { Database } from "../sdk/database.js";
 import { failure } from "./errors.js";
 import { fileStorage, memoryStorage } from "./file-storage.js";
 
@@ -82,47 +83,24 @@ export class Vault {
 
 /** @param {string} name @returns {Promise<Storage>} */
 async function databaseStorage(name) {
-  /** @type {IDBDatabase} */
-  const database = await new Promise((resolve, reject) => {
-    const request = indexedDB.open(name, 1);
-    request.onupgradeneeded = () => request.result.createObjectStore("keys");
-    request.onsuccess = () => resolve(request.result);
-    request.onerror = () => reject(request.error);
-  });
-  /** @type {(mode: IDBTransactionMode, work: (store: IDBObjectStore) => IDBRequest[], isDurable?: boolean) => Promise<Json[]>} */
-  const transact = (mode, work, isDurable) =>
-    new Promise((resolve, reject) => {
-      const transaction = database.transaction("keys", mode, { durability: isDurable ? "strict" : "relaxed" });
-      transaction.onabort = () => reject(transaction.error);
-      try {
-        const requests = work(transaction.objectStore("keys"));
-        transaction.oncomplete = () => resolve(requests.map(({ result }) => result));
-        transaction.commit();
-      } catch (error) {
-        // Otherwise the requests made so far would be committed.
-        reject(error);
-        transaction.abort();
-      }
-    });
+  const database = await Database.open(name, "keys");
   return {
-    get: (keys) => transact("readonly", (store) => keys.map((key) => store.get(key))),
+    get: (keys) => database.read((store) => keys.map((key) => store.get(key))),
     range: async (lower, upper, limit) => {
       const range = IDBKeyRange.bound(lower, upper, false, true);
-      const [keys, values] = await transact("readonly", (store) => [
-        store.getAllKeys(range, limit),
-        store.getAll(range, limit),
-      ]);
+      const [keys, values] = await database.read((
+        store,
+      ) => [store.getAllKeys(range, limit), store.getAll(range, limit)]);
       return keys.map((/** @type {string} */ key, /** @type {number} */ index) => [key, values[index]]);
     },
     write: async (changes, isDurable) => {
       /** @param {IDBObjectStore} store */
       const work = (store) =>
         [...changes].map(([key, value]) => value === undefined ? store.delete(key) : store.put(value, key));
-      await transact("readwrite", work, isDurable);
+      await database.write(work, isDurable);
     },
     destroy: async () => {
-      await transact("readwrite", (store) => [store.clear()], true);
-      database.close();
+      await database.write((store) => [store.clear()], true).finally(() => database.close());
     },
     close: () => database.close(),
   };

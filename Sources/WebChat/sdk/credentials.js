@@ -34,6 +34,9 @@ function withRenewalTime(session) {
   return { ...session, until: Date.now() + seconds * 800 };
 }
 
+/** Whether the access token is old or was rejected. @param {StoredSession} session */
+const isDue = ({ until }) => Date.now() >= until;
+
 /** Whether the options ask for the stored session, and not for a new sign-in. @param {ConnectOptions} options @param {StoredSession} stored */
 export function canResume({ name, username, user_id = username, password, reset, oidc }, stored) {
   if (reset || oidc) return false;
@@ -116,13 +119,18 @@ export class Credentials {
     return !!this.#options.token;
   }
 
+  /** The user and device of the session, which no later response can change. Undefined for an application's tokens. */
+  get pinned() {
+    return this.#session && { user_id: this.#session.user_id, device_id: this.#session.device_id };
+  }
+
   /** A valid token other than `rejected`. Concurrent callers share one renewal. @param {string} [rejected] */
   token = (rejected) => {
     const access = this.#access;
     // If the renewal fails, later calls must not return to the rejected token.
     if (access && access.token === rejected) access.until = 0;
     if (access && Date.now() < access.until) return Promise.resolve(access.token);
-    return this.#renewal ??= this.#renew(rejected).finally(() => this.#renewal = undefined);
+    return this.#renewal ??= this.#renew().finally(() => this.#renewal = undefined);
   };
 
   /**
@@ -151,11 +159,16 @@ export class Credentials {
   }
 
   async forgetSession() {
-    if (this.#session) await this.#store.set("session");
+    if (!this.#session) return;
+    await this.#store.update("session", (stored) => this.#isOwn(stored) ? undefined : stored).catch(() => {});
   }
 
-  /** @param {string} [rejected] */
-  async #renew(rejected) {
+  /** Another tab may have signed in again, as any user. @param {StoredSession | undefined} stored */
+  #isOwn(stored) {
+    return !!stored && stored.user_id === this.#session?.user_id && stored.device_id === this.#session.device_id;
+  }
+
+  async #renew() {
     const { getToken, token = "" } = this.#options;
     if (getToken) {
       try {
@@ -164,27 +177,38 @@ export class Credentials {
         throw failure("token_unavailable", "getToken failed: " + error);
       }
     } else if (this.#session) {
-      this.#access = this.#session = await this.#refresh(this.#session, rejected);
+      this.#access = this.#session = await this.#currentSession(this.#session);
     } else {
       this.#access = { token, until: Infinity };
     }
     return this.#access.token;
   }
 
-  /** @param {StoredSession} known @param {string} [rejected] @returns {Promise<StoredSession>} */
-  async #refresh(known, rejected) {
+  /** @param {StoredSession} known @returns {Promise<StoredSession>} */
+  async #currentSession(known) {
+    if (!isDue(known)) return known;
     // Another tab may have refreshed the session. Reusing the old refresh token would sign the device out.
-    let session = await this.#store.get("session").catch(() => {}) ?? known;
-    if (session.token !== rejected && !(Date.now() >= session.until)) return session;
-    try {
-      const body = { refresh_token: session.refresh_token };
-      session = withRenewalTime({ ...session, ...await this.#nodes.call("POST", "/v1/sessions/refresh", { body }) });
-    } catch (error) {
-      if (isRejection(error)) await this.#onRevoked(/** @type {MartletError} */ (error));
-      throw error;
-    }
-    // The first use of the new token invalidates the old session, so it must be stored before that.
-    await this.#store.set("session", session);
-    return session;
+    const stored = await this.#store.get("session").catch((error) => {
+      throw failure("unavailable", "the session cannot be renewed now: " + error.message);
+    });
+    if (!this.#isOwn(stored)) return this.#refresh(known);
+    return stored.expires_at > known.expires_at && !isDue(stored) ? stored : this.#refresh(stored);
+  }
+
+  /** @param {StoredSession} session @returns {Promise<StoredSession>} */
+  async #refresh(session) {
+    const used = session.refresh_token;
+    const { token, expires_at, refresh_token = used } = await this.#nodes
+      .call("POST", "/v1/sessions/refresh", { body: { refresh_token: used } })
+      .catch(async (error) => {
+        if (isRejection(error)) await this.#onRevoked(error);
+        throw error;
+      });
+    const next = withRenewalTime({ ...session, token, expires_at, refresh_token });
+    const stored = await this.#store.update("session", (old) => old?.refresh_token === used ? next : old)
+      .catch(() => {});
+    // A refresh token stays valid until its successor is used. The next start begins with the stored one, so a
+    // successor that is not stored must never be used.
+    return stored?.refresh_token === refresh_token ? next : { ...next, refresh_token: used };
   }
 }

@@ -4,6 +4,8 @@
 /** @import { Json, Store } from "./types.d.ts" */
 
 import { isBrowser } from "./clock.js";
+import { Database } from "./database.js";
+import { failure } from "./errors.js";
 
 /**
  * Opens the store that the options name. By default, browsers have one for each `name` and path prefix.
@@ -26,9 +28,9 @@ export async function openStore({ store: chosen, name = "" }, nodes) {
   return { store: await open("martlet " + scope), scope, storeName: "martlet " + scope };
 }
 
-/** Falls back to memory without IndexedDB, and ignores failed writes. @param {string | null | undefined} name */
+/** Ignores the failures of `set`. @param {string | null | undefined} name */
 async function open(name) {
-  const persistent = name && await (isBrowser ? databaseStore(name).catch(() => {}) : fileStore(name));
+  const persistent = name && await (isBrowser ? databaseStoreIfAllowed(name) : fileStore(name));
   const store = persistent || memoryStore(new Map());
   return /** @type {Store} */ ({ ...store, set: (key, value) => store.set(key, value).catch(() => {}) });
 }
@@ -50,6 +52,18 @@ function memoryStore(map, onChange) {
       run(() => {
         assign(map, key, value);
         onChange?.(key, value);
+      }),
+    update: (key, change) =>
+      run(() => {
+        const old = map.get(key), value = change(old);
+        assign(map, key, value);
+        try {
+          onChange?.(key, value);
+        } catch (error) {
+          assign(map, key, old);
+          throw error;
+        }
+        return value;
       }),
     clear: () =>
       run(() => {
@@ -81,62 +95,108 @@ async function fileStore(path) {
   compact();
   const store = memoryStore(map, (key, value) => {
     if (!key || ++appended > 1_000 + 2 * map.size) return compact();
-    // Without a mode, Deno makes the file writable for everyone.
-    fs.appendFileSync(path, JSON.stringify(value === undefined ? [key] : [key, value]) + "\n", { mode: 0o600 });
+    try {
+      // Without a mode, Deno makes the file writable for everyone.
+      fs.appendFileSync(path, JSON.stringify(value === undefined ? [key] : [key, value]) + "\n", { mode: 0o600 });
+    } catch (error) {
+      // An incomplete line would also spoil the next one, so the next change rewrites the file.
+      appended = Infinity;
+      throw error;
+    }
   });
   return { ...store, compact: () => new Promise((resolve) => resolve(compact())) };
 }
 
-/** @param {string} name @returns {Promise<IDBDatabase>} */
-const openDatabase = (name) =>
-  new Promise((resolve, reject) => {
-    const request = indexedDB.open(name, 1);
-    request.onupgradeneeded = () => request.result.createObjectStore("martlet");
-    request.onsuccess = () => resolve(request.result);
-    request.onerror = () => reject(request.error);
-    setTimeout(reject, 2_000);
-  });
+/** @param {unknown} error @returns {never} */
+function storageFailed(error) {
+  throw failure("storage_failed", `the browser's database failed (${error}): try again, or reload the page`);
+}
 
-/** @param {string} name @returns {Promise<Store>} */
-async function databaseStore(name) {
-  const database = await openDatabase(name);
-  /** @type {(mode: IDBTransactionMode, work: (store: IDBObjectStore) => IDBRequest | void) => Promise<Json>} */
-  const transact = (mode, work) =>
-    new Promise((resolve, reject) => {
-      const transaction = database.transaction("martlet", mode);
-      const request = work(transaction.objectStore("martlet"));
-      transaction.oncomplete = () => resolve(request?.result);
-      transaction.onabort = transaction.onerror = () => reject(transaction.error);
-      transaction.commit();
-    });
-  /** @param {[string, Json][]} changes */
-  const write = (changes) =>
-    transact("readwrite", (store) => {
-      for (const [key, value] of changes) value ? store.put(value, key) : store.delete(key);
-    });
+/**
+ * Undefined if the browser lets this page store nothing. Any other failure is an error, because the database may hold
+ * a session, and an empty store would look like a sign-out.
+ * @param {string} name
+ */
+async function databaseStoreIfAllowed(name) {
+  try {
+    if (!indexedDB || !localStorage) return undefined;
+  } catch {
+    return undefined;
+  }
+  // Firefox before version 115 reports a private window as InvalidStateError.
+  const database = await Database.open(name, "martlet")
+    .catch((error) => /^(Security|InvalidState)Error$/.test(error.name) ? undefined : storageFailed(error));
+  return database && databaseStore(database, "martlet rest " + name);
+}
+
+/** @param {IDBObjectStore} store @param {string} key @param {Json} value */
+const put = (store, key, value) => value ? store.put(value, key) : store.delete(key);
+
+/** @param {IDBObjectStore} store @param {string} key @param {(value: Json) => Json} change */
+function update(store, key, change) {
+  const request = store.get(key);
+  request.onsuccess = () => put(store, key, change(request.result));
+  return request;
+}
+
+/** @param {string} key @returns {[string, Json][]} */
+function readJournal(key) {
+  try {
+    return [...JSON.parse(localStorage.getItem(key) ?? "[]")];
+  } catch {
+    return [];
+  }
+}
+
+/**
+ * Another tab may have refreshed the session since the journal was written. The server would take the older refresh
+ * token for a stolen one.
+ * @param {IDBObjectStore} store
+ * @param {[string, Json][]} journal
+ */
+function replay(store, journal) {
+  const requests = journal.filter(([key]) => key !== "session").map(([key, value]) => put(store, key, value));
+  const sessions = journal.filter(([key, value]) => key === "session" && value).map(([, value]) => value);
+  /** @type {(kept: Json, other: Json) => Json} */
+  const newer = (kept, other) => !kept || other.expires_at > kept.expires_at ? other : kept;
+  return [...requests, update(store, "session", (stored) => sessions.reduce(newer, stored))];
+}
+
+/** @param {Database} database @param {string} journalKey @returns {Promise<Store>} */
+async function databaseStore(database, journalKey) {
+  /** @type {(work: (store: IDBObjectStore) => IDBRequest) => Promise<Json>} */
+  const read = (work) => database.read((store) => [work(store)]).then(([result]) => result, storageFailed);
+  /** @type {Database["write"]} */
+  const write = (work, isDurable) => database.write(work, isDurable).catch(storageFailed);
 
   // IndexedDB drops the writes that are pending when a page closes. They go to localStorage, which is synchronous,
   // and the next page replays them.
-  const pending = new Map(), journalKey = "martlet rest " + name;
-  const journal = () => JSON.parse(localStorage.getItem(journalKey) ?? "[]");
+  const pending = new Map(), journal = readJournal(journalKey);
+  if (journal.length) await write((store) => replay(store, journal));
+  localStorage.removeItem(journalKey);
   addEventListener("pagehide", () => {
     const withoutFiles = [...pending].filter(([, value]) => !value?.item?.files);
-    if (withoutFiles.length) localStorage.setItem(journalKey, JSON.stringify([...journal(), ...withoutFiles]));
+    if (!withoutFiles.length) return;
+    localStorage.setItem(journalKey, JSON.stringify([...readJournal(journalKey), ...withoutFiles]));
   });
-  await write(journal());
-  localStorage.removeItem(journalKey);
 
   return {
-    get: (key) => transact("readonly", (store) => store.get(key)),
+    get: (key) => read((store) => store.get(key)),
     set: async (key, value) => {
       pending.set(key, value);
-      await write([[key, value]]);
+      await write((store) => [put(store, key, value)]);
       if (pending.get(key) === value) pending.delete(key);
     },
-    clear: () => {
-      localStorage.removeItem(journalKey);
-      return transact("readwrite", (store) => store.clear());
+    update: async (key, change) => {
+      let value;
+      await write((store) => [update(store, key, (old) => value = change(old))], true);
+      return value;
     },
-    all: (prefix) => transact("readonly", (store) => store.getAll(IDBKeyRange.bound(prefix, prefix + "\uffff"))),
+    clear: async () => {
+      pending.clear();
+      localStorage.removeItem(journalKey);
+      await write((store) => [store.clear()]);
+    },
+    all: (prefix) => read((store) => store.getAll(IDBKeyRange.bound(prefix, prefix + "\uffff"))),
   };
 }

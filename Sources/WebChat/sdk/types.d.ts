@@ -19,8 +19,13 @@ export interface Store {
   /** Removes deleted values from a file. */
   compact?(): Promise<void>;
   get(key: string): Promise<Json>;
-  /** Deletes the key if there is no value. */
+  /** Deletes the key if there is no value. Resolves even if the write fails. */
   set(key: string, value?: Json): Promise<void>;
+  /**
+   * Replaces a value atomically, and resolves with the new one. Rejects if the write fails.
+   * `change` can run more than once.
+   */
+  update(key: string, change: (value: Json) => Json): Promise<Json>;
   clear(): Promise<void>;
   /** The values of all keys with this prefix, sorted by key. */
   all(prefix: string): Promise<Json[]>;
