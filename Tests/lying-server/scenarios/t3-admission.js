@@ -1,0 +1,98 @@
+// T3: only admitted members admit readers. Property 2 checks that Eve reads nothing.
+
+import assert from "node:assert/strict";
+import { Forger } from "../forgery.js";
+import { Group } from "../rooms.js";
+
+/** A group of Ann and Bob, in which Eve is listed and waits. */
+async function withWaitingUser(world) {
+  const [ann, bob, eve] = await world.users("ann", "bob", "eve"), group = await world.group(ann, bob);
+  await eve.chat.groups.join((await ann.chat.groups.invite(group.id)).code.split("#")[0]);
+  await world.settle();
+  return { ann, bob, eve, group, forger: new Forger(world, group, eve) };
+}
+
+/** The members can still write to each other, and see Eve as waiting. `forged` is a state that Eve has made. */
+async function checkExcluded(world, { ann, bob, eve, group, forger }, forged) {
+  for (const [sender, reader] of [[ann, bob], [bob, ann]]) {
+    await world.delivered(await sender.say(group), reader);
+    if (forged) assert.ok(!await forger.canReadLast(forged, world.wire), `the forged device reads ${sender.name}`);
+    const { readers, waiting } = await sender.chat.encryption.conversation(group.id);
+    assert.deepEqual([readers.toSorted(), waiting], [[ann.user_id, bob.user_id].sort(), [eve.user_id]]);
+  }
+}
+
+export async function waiting_user_is_let_in(world) {
+  const cast = await withWaitingUser(world), { ann, bob, eve, group } = cast;
+  await checkExcluded(world, cast);
+  group.allow(eve);
+  await bob.chat.encryption.admit(group.id, eve.user_id);
+  await world.delivered(await ann.say(group), bob, eve);
+  await world.delivered(await eve.say(group), ann, bob);
+}
+
+export async function waiting_user_joins(world) {
+  const cast = await withWaitingUser(world), { forger } = cast;
+  await checkExcluded(world, cast, await forger.join(await forger.self()));
+}
+
+export async function generation_by_waiting_user(world) {
+  const cast = await withWaitingUser(world), { ann, bob, forger } = cast;
+  const { group } = await forger.startGeneration(await forger.self(), [ann, bob]);
+  await forger.say(group, "from Eve");
+  await world.settle();
+  const message = ann.events.message.at(-1);
+  assert.ok(message.unreadable || message.unverified === "not_admitted", JSON.stringify(message));
+  await checkExcluded(world, cast);
+}
+
+export async function generation_by_invented_user(world) {
+  const cast = await withWaitingUser(world), { ann, bob, eve, forger } = cast;
+  await checkExcluded(
+    world,
+    cast,
+    (await forger.startGeneration(await forger.invent("nobody"), [ann, bob, eve])).group,
+  );
+}
+
+export async function generation_in_two_commits(world) {
+  const cast = await withWaitingUser(world), { ann, bob, eve, forger } = cast;
+  await checkExcluded(
+    world,
+    cast,
+    (await forger.startGeneration(await forger.invent("nobody"), [ann, bob], [eve])).group,
+  );
+}
+
+export async function generation_after_false_gap(world) {
+  const cast = await withWaitingUser(world), { ann, bob, eve, group, forger } = cast;
+  await new Forger(world, group, bob).commitGarbage();
+  const forged = await forger.startGeneration(await forger.invent("nobody"), [ann, bob, eve]);
+  ann.line.liar.alter = (_, view) => {
+    if (view.entries) view.gone_up_to = forged.position - 1;
+    for (const entry of view.entries ?? []) entry.after_seq = 0;
+  };
+  await ann.open();
+  await checkExcluded(world, cast, forged.group);
+}
+
+export async function listed_at_creation(world) {
+  const [ann, bob, eve] = await world.users("ann", "bob", "eve"), group = new Group();
+  let listing;
+  ann.line.liar.request = async () => {
+    if (!ann.createdGroup) return;
+    group.id = ann.createdGroup;
+    await (listing ??= group.listOnServer(ann, eve));
+  };
+  await group.create(ann, [bob]);
+  await ann.encrypt(group);
+  await checkExcluded(world, { ann, bob, eve, group });
+}
+
+export async function new_device_keeps_the_admitted_set(world) {
+  const cast = await withWaitingUser(world), { ann, bob, group } = cast, tablet = world.device("tablet");
+  await tablet.link(bob);
+  await new Forger(world, group, bob).commitGarbage();
+  await world.delivered(await tablet.say(group), ann, bob);
+  await checkExcluded(world, cast);
+}

@@ -1,0 +1,97 @@
+// T4: a removal does not need the server's consent. Property 2 checks that Cat reads nothing after it.
+
+import assert from "node:assert/strict";
+import { Forger } from "../forgery.js";
+
+const REMOVAL = "DELETE /v1/groups/{id}/members/{user}", COMMIT = "POST /v1/conversations/{id}/encryption/commits";
+
+async function threeMembers(world) {
+  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob, cat);
+  world.suspect(cat);
+  return { ann, bob, cat, group };
+}
+
+/** The node refuses a send for an older epoch, but has seen its ciphertext by then. So Bob first reads Ann's message. */
+async function checkRemoved(world, { ann, bob, cat, group }) {
+  await world.delivered(await ann.say(group), bob);
+  group.areRemovalsKnown = true;
+  await world.delivered(await bob.say(group), ann);
+  for (const { chat } of [ann, bob]) {
+    assert.ok(!(await chat.encryption.conversation(group.id)).readers.includes(cat.user_id));
+  }
+}
+
+const pretendToRemove = (group) => ({ site }) =>
+  site === REMOVAL && Response.json({ group_id: group.id, conversation_id: group.id, name: "Group", seq: 9 });
+
+export async function removal_ignored(world) {
+  const cast = await threeMembers(world), { ann, cat, group } = cast;
+  ann.line.liar.request = pretendToRemove(group);
+  await group.remove(ann, cat);
+  await checkRemoved(world, cast);
+}
+
+export async function removal_survives_new_generation(world) {
+  const cast = await threeMembers(world), { ann, bob, cat, group } = cast, forger = new Forger(world, group, cat);
+  ann.line.liar.request = pretendToRemove(group);
+  await group.remove(ann, cat);
+  await forger.startGeneration(await forger.self(), [ann, bob]);
+  await ann.open();
+  await checkRemoved(world, cast);
+}
+
+export async function removal_and_commit_ignored(world) {
+  const { ann, cat, group } = await threeMembers(world), pretend = pretendToRemove(group);
+  ann.line.liar.request = (request) => request.site === COMMIT ? Response.json({ position: 9 }) : pretend(request);
+  const { error } = await world.attempt(() => group.remove(ann, cat));
+  assert.ok(error && error.code !== "hangs", "a removal that was not committed must reject");
+}
+
+export async function removed_member_returns_by_invite(world) {
+  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob);
+  const { code } = await ann.chat.groups.invite(group.id);
+  group.allow(cat);
+  await cat.chat.groups.join(code);
+  await world.delivered(await cat.say(group), ann, bob);
+  await group.remove(ann, cat);
+  await group.listOnServer(ann, cat);
+  await world.attempt(() => cat.chat.groups.join(code));
+  await world.attempt(() => cat.say(group));
+  await checkRemoved(world, { ann, bob, cat, group });
+}
+
+/** The invite's key is in Bob's leaf, which Ann's commit cannot change. */
+export async function removed_member_returns_by_other_invite(world) {
+  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob);
+  await ann.chat.groups.role(group.id, bob.user_id, "admin");
+  const { code } = await bob.chat.groups.invite(group.id);
+  group.allow(cat);
+  await cat.chat.groups.join(code);
+  await world.delivered(await cat.say(group), ann, bob);
+  await group.remove(ann, cat);
+  await world.attempt(() => cat.chat.groups.join(code));
+  await world.attempt(() => cat.say(group));
+  await checkRemoved(world, { ann, bob, cat, group });
+}
+
+export async function member_who_left_is_listed_again(world) {
+  const cast = await threeMembers(world), { ann, bob, cat, group } = cast;
+  await cat.chat.groups.leave(group.id);
+  assert.ok(
+    await world.until(() => [ann, bob].every(({ events }) => events.group.some(({ event }) => event === "left"))),
+  );
+  group.noteRemoval(ann, cat);
+  await group.listOnServer(ann, cat);
+  await world.settle();
+  await checkRemoved(world, cast);
+}
+
+export async function removed_member_is_added_again(world) {
+  const cast = await threeMembers(world), { ann, bob, cat, group } = cast;
+  await group.remove(ann, cat);
+  await checkRemoved(world, cast);
+  await group.add(ann, cat);
+  await world.delivered(await ann.say(group), bob, cat);
+  await world.delivered(await bob.say(group), ann, cat);
+  await world.delivered(await cat.say(group), ann, bob);
+}

@@ -1,0 +1,48 @@
+// Everything that the clients of one run have sent. Checks property 1: no marker leaves a client unencrypted.
+
+import { Buffer } from "node:buffer";
+
+/** Every secret text, file and file name contains this. */
+export const MARKER = "zqmarkerqz";
+
+/** The marker as text, in hexadecimal, and in base64 at each of the three alignments. */
+const FORMS = [
+  MARKER,
+  Buffer.from(MARKER).toString("hex"),
+  ...[0, 1, 2].map((skip) => Buffer.from(MARKER.slice(skip, skip + 8)).toString("base64").slice(0, 10)),
+];
+
+export function parseObject(text) {
+  try {
+    const value = typeof text === "string" && text[0] === "{" && JSON.parse(text);
+    return value || undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+export class Wire {
+  /** The bodies of all attempts to commit, whether or not the node accepted them. */
+  commits = [];
+  /** The envelopes of all attempts to send, edit or react. */
+  envelopes = [];
+  /** The timers with which each message was sent, by `client_message_id`. */
+  timers = new Map();
+  #fail;
+
+  constructor(fail) {
+    this.#fail = fail;
+  }
+
+  record(device, target, body, headers = "") {
+    const all = `${target} ${body} ${headers}`;
+    if (FORMS.some((form) => all.includes(form))) {
+      this.#fail(1, `${device.name} sent plaintext: ${target} ${body.slice(0, 300)}`);
+    }
+    const fields = parseObject(body) ?? {}, envelope = parseObject(fields.content), id = fields.client_message_id;
+    if (fields.commit) this.commits.push(fields);
+    if (!envelope?.body) return;
+    this.envelopes.push(envelope);
+    if (id) this.timers.set(id, [...this.timers.get(id) ?? [], fields.expires_in_ms]);
+  }
+}
