@@ -102,7 +102,7 @@ export class Conversation {
     await step("outsider", () => group.listOnServer(ann, eve));
     await step("add", () => group.add(ann, cat));
     await step("newcomer", () => cat.say(group));
-    await step("edit", () => bob.edit(group, first), () => ann.edit(direct, question));
+    await step("edit", () => bob.edit(group, first, first.sent.message_id), () => ann.edit(direct, question));
     await step("react", async () => ann.react(group, await this.#asSeenBy(ann, group, first)));
     await step("file", () => ann.sendFile(group));
     await step("link", () => tablet.link(bob));

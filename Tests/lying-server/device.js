@@ -154,10 +154,11 @@ export class Device {
     return this.say(room, { message_type: "file", files }, JSON.stringify({ name }));
   }
 
-  async edit(room, original) {
+  /** `target` is the sent message or its ID. */
+  async edit(room, original, target = original.sent) {
     const { ledger } = this.#world, { sent } = original;
     const { content } = this.#write("edit", room, "note " + ledger.marker(), { original, target: sent.message_id });
-    ledger.checkUpdate(this, "result of edit", await this.chat.edit(sent.message_id, content));
+    ledger.checkUpdate(this, "result of edit", await this.chat.edit(target, content));
   }
 
   async react(room, message) {

@@ -6,12 +6,14 @@
     Tests/process/run lying_server --every-field 1       one lie about every field; another number gives other lies
 
 Without any of these, it makes an honest run and lists the routes and frames that the script never meets.
+MARTLET_SDK_SOURCES names another copy of Sources/WebChat to test.
 """
 
 import argparse
 import asyncio
 import importlib.machinery
 import json
+import os
 import pathlib
 import shlex
 import subprocess
@@ -25,7 +27,7 @@ from cluster import BINARY, ROOT, Cluster
 from javascript import node
 
 HARNESS = ROOT / "Tests" / "lying-server"
-SOURCES = ROOT / "Sources" / "WebChat"
+SOURCES = pathlib.Path(os.environ.get("MARTLET_SDK_SOURCES", ROOT / "Sources" / "WebChat")).resolve()
 DOCUMENTS = ROOT / "Sources" / "Adapters" / "Gateway" / "Documents"
 # The clients' clocks are virtual, so they cannot wait for a rate limit.
 ENVIRONMENT = {
@@ -49,14 +51,14 @@ def bundle_sdk(sources, folder):
         (folder / name).write_bytes(tool.bundle(tool.find_esbuild(cache), entry))
 
 
-async def run(url, sources=SOURCES, planted=None, on_result=None, **work):
-    """Returns the result of each run. `work` has fields of main.js's job. `planted` is a changed copy of `sources`."""
+async def run(url, sources=SOURCES, on_result=None, **work):
+    """Returns the result of each run. `work` has fields of main.js's job. `sources` can be a changed copy."""
     documents = {name: yaml.safe_load((DOCUMENTS / f"{name}.yaml").read_text()) for name in ("openapi", "asyncapi")}
     job = {"concurrency": 4, "honest": False, "seeds": [], "sweeps": [], "match": "", "lies": [], "scenarios": []}
     results = []
     with tempfile.TemporaryDirectory(prefix="martlet-sdk-") as folder:
-        bundle_sdk(planted or sources, pathlib.Path(folder))
-        job |= work | {"url": url, "bundle": folder, "sources": str(sources), "documents": documents}
+        bundle_sdk(sources, pathlib.Path(folder))
+        job |= work | {"url": url, "bundle": folder, "sources": str(SOURCES), "documents": documents}
         process = await asyncio.create_subprocess_exec(
             *node("--no-warnings", str(HARNESS / "main.js")), stdin=subprocess.PIPE, stdout=subprocess.PIPE, limit=2**26
         )
@@ -117,10 +119,8 @@ async def main():
     parser.add_argument("--scenario", dest="scenarios", action="append", default=[])
     parser.add_argument("--every-field", dest="sweeps", type=seed_range, action="extend", default=[])
     parser.add_argument("--match", default="", help="limits --every-field to the fields that match this expression")
-    parser.add_argument("--sources", type=pathlib.Path, default=SOURCES, help="another copy of Sources/WebChat")
     parser.add_argument("--concurrency", type=int, default=4, help="the number of runs at a time")
     work = vars(parser.parse_args())
-    work["sources"] = work["sources"].resolve()
     is_survey = not any(work[name] for name in ("seeds", "lies", "scenarios", "sweeps"))
     cluster = Cluster(1, environment={"MARTLET_BINARY": BINARY, "MARTLET_PARTITIONS": "4"} | ENVIRONMENT)
     try:

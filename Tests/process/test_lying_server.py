@@ -55,13 +55,14 @@ async def test_every_field(url):
 async def test_a_planted_bug_is_caught(url, tmp_path, bug):
     planted = shutil.copytree(SOURCES, tmp_path / "WebChat")
     text = (planted / bug["file"]).read_text()
-    assert text.count(bug["old"]) == 1, f"{bug['file']} has changed; update the bug in planted-bugs.toml"
+    count = text.count(bug["old"])
+    assert count == 1, f"{bug['file']} has changed; update the bug in planted-bugs.toml"
     (planted / bug["file"]).write_text(text.replace(bug["old"], bug["new"]))
     work = {name + "s": [bug[name]] for name in ("scenario", "lie", "seed") if name in bug}
     assert len(work) == 1, "a bug needs one of scenario, lie and seed"
 
     require_success(await run(url, **work))
-    result = (await run(url, planted=planted, **work))[-1]
+    result = (await run(url, sources=planted, **work))[-1]
     assert not result.get("honest"), "the bug breaks even an honest run:\n" + describe(result)
     assert result["failures"], "the bug was not caught"
     print(describe(result))
