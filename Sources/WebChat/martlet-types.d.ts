@@ -54,6 +54,17 @@ export interface Message {
    * and is not in the archive. `invalid`, `replayed` and `not_encrypted` mean that the server or the sender misbehaved.
    */
   unreadable?: "not_for_device" | "locked" | "unsupported" | "invalid" | "replayed" | "not_encrypted";
+  /** In an encrypted conversation: it is older than the encryption, so only the server vouches for it. */
+  before_encryption?: true;
+  /**
+   * It was encrypted, but somebody other than its sender may have written it. `keys_changed`: with an account key that
+   * the user has not accepted. `retired_key`: with or under one that has been replaced. `not_admitted`: by a user whom
+   * no member has admitted.
+   */
+  unverified?: "keys_changed" | "retired_key" | "not_admitted";
+  /** Of an encrypted message. Show a quote only if its `fingerprint` is the reply's `reply_fingerprint`. */
+  fingerprint?: string;
+  reply_fingerprint?: string;
   deleted?: boolean;
   reactions?: { emoji: string; user_ids: string[] }[];
   /** Of own messages: the tick. */
@@ -92,6 +103,7 @@ export interface Conversation {
   last_seq: number;
   last_message_at: number;
   last_message_preview: string;
+  last_message_unverified?: Message["unverified"];
   unread_count: number;
   marked_unread?: boolean;
   muted_until?: number;
@@ -126,6 +138,8 @@ export interface Update {
   edited_at?: number;
   emoji?: string | null;
   for?: "everyone" | "me";
+  /** Its content or emoji was end-to-end encrypted. */
+  encrypted?: true;
   /** It disappeared by itself. */
   expired?: boolean;
   user_id?: string;
@@ -201,6 +215,8 @@ export interface Events {
   encryption:
     | SecurityNotice & { conversation_id: string }
     | { kind: "status"; status: "ready" | "locked" }
+    /** The account has another device. `newDevices` lists it until it is acknowledged. */
+    | { kind: "device_added"; device_id: string; has_keys: boolean }
     /** Messages that were unreadable may be readable now; without an ID, in any conversation. */
     | { kind: "readable"; conversation_id?: string };
   state: State;
@@ -208,7 +224,11 @@ export interface Events {
 
 /** Something about an encrypted conversation that its users should be shown, after the message `seq`. */
 export interface SecurityNotice {
-  kind: "keys_changed" | "readers_added" | "commit_rejected" | "rollback";
+  /** `readers_refused`: users got into the group without a member's admission. Nothing is sent to them. */
+  kind: "keys_changed" | "readers_added" | "readers_refused" | "commit_rejected" | "rollback";
+  id?: number;
+  /** The user has not acknowledged it. Show it wherever `seq` puts it, because the server chooses that. */
+  pending?: true;
   user_ids: string[];
   seq: number;
   timestamp: number;
@@ -237,6 +257,11 @@ export interface Encryption {
   status(): Promise<"ready" | "locked" | "unsupported">;
   /** With `check`, also finds the users who prevent encryption. */
   conversation(place: Place, options?: { check?: boolean }): Promise<ConversationEncryption>;
+  /** Acknowledges these notices, or all. That accepts the new keys of contacts who were not verified. */
+  acknowledge(place: Place, notice_ids?: number[]): Promise<void>;
+  /** The account's devices that this one has seen appear, until they are acknowledged. */
+  newDevices(): Promise<{ device_id: string; has_keys: boolean; timestamp: number }[]>;
+  acknowledgeDevices(device_ids?: string[]): Promise<void>;
   /** Lets members read who were added without `groups.add` or an invite's key. */
   admit(place: Place, user_ids: string | string[]): Promise<void>;
   /** Adds `#key=...` to the code of an existing invite, if the group needs it. `groups.invite` does this itself. */
@@ -244,8 +269,8 @@ export interface Encryption {
   recoveryCode(): Promise<string>;
   /** Restores the account's keys and history on this device. */
   restore(recovery_code: string): Promise<void>;
-  /** Resolves when another device has passed the shown code to `account.approve`. */
-  requestKeys(show: (code: string) => void, options?: { signal?: AbortSignal }): Promise<void>;
+  /** Resolves when another device has passed the shown code to `account.approve`. `confirmation` is for typing there. */
+  requestKeys(show: (code: string, confirmation: string) => void, options?: { signal?: AbortSignal }): Promise<void>;
   /** After a theft, or without a recovery code. Locks the other devices, and resolves to the new code. */
   replaceKeys(): Promise<string>;
   safetyNumber(user_id: string): Promise<{ number: string; verified: boolean; changed: boolean }>;
@@ -388,13 +413,17 @@ export interface Hook {
 }
 
 export interface Groups {
-  /** Retried safely after a lost response. Pass your own `request_id` to retry across calls or restarts too. */
-  create(name: string, member_ids?: string[], more?: { description?: string; settings?: object; request_id?: string }): Promise<any>;
+  /**
+   * Retried safely after a lost response. Pass your own `request_id` to retry across calls or restarts too.
+   * `encrypted` turns encryption on at once or, if false, keeps it from being turned on by default.
+   */
+  create(name: string, member_ids?: string[], more?: { description?: string; settings?: object; request_id?: string; encrypted?: boolean }): Promise<any>;
   get(group: Place): Promise<any>;
   change(group: Place, changes: { name?: string; description?: string; avatar?: string | null; settings?: object }): Promise<any>;
   delete(group: Place): Promise<any>;
   members(group: Place, options?: PageOptions): Promise<any>;
   add(group: Place, user_ids: string[]): Promise<any>;
+  /** In an encrypted group, rejects with `removal_pending` if the other members could not be told yet. */
   remove(group: Place, user_id: string): Promise<any>;
   role(group: Place, user_id: string, role: "member" | "admin" | "owner"): Promise<any>;
   leave(group: Place): Promise<any>;
@@ -433,10 +462,13 @@ export interface Account {
   block(user_id: string): Promise<any>;
   unblock(user_id: string): Promise<any>;
   devices(): Promise<any>;
-  /** Signs another device out. */
+  /** Signs another device out. If it had the encryption keys, they are replaced, and the result has the new `recovery_code`. */
   revoke(device_id: string): Promise<any>;
-  /** Lets a new device in that shows this code. A `qr_code` also gives it the encryption keys. */
-  approve(code: string): Promise<any>;
+  /**
+   * Lets a new device in that shows this code. A `qr_code` also gives it the encryption keys. If the code came by a link,
+   * ask the user for the short code on the new device and pass that as `confirmation`.
+   */
+  approve(code: string, options?: { confirmation?: string }): Promise<any>;
   /** How the user can sign in. */
   login(): Promise<LoginState>;
   /** Links the account to the identity in the provider's response. */
@@ -458,7 +490,7 @@ export interface Chat {
   readonly me: Person;
   readonly state: State;
   /** Why the state is final. */
-  readonly error?: Error & { code: string };
+  readonly error?: Error & { code: string; removed?: boolean };
   /** The node that the connection is to; empty in a tab that shares another one's. */
   readonly node: string;
 

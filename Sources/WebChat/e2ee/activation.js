@@ -1,12 +1,15 @@
 // Whether a conversation is encrypted or can be, and turning encryption on.
 
-import { admission, DEVICES_MAX, synchronize } from "./commits.js";
+import { synchronize } from "./commits.js";
+import { standingOf } from "./contacts.js";
 import { listOf } from "./encoding.js";
 import { failure, isRejection } from "./errors.js";
+import { acknowledged, shown } from "./notices.js";
+import { admission, DEVICES_MAX } from "./plan.js";
 import { prepare } from "./sealer.js";
 
 /** @import { Conversations } from "./conversations.js" */
-/** @import { Parts } from "./session.js" */
+/** @import { Parts, Session } from "./session.js" */
 /** @import { Json, Target } from "./types.d.ts" */
 
 export class Activation {
@@ -41,7 +44,7 @@ export class Activation {
 
   /** Empty for a user who is not a member. @param {string} id @param {boolean} withMembers */
   async #view(id, withMembers) {
-    const view = await this.#conversations.session(id).get("", { members: withMembers ? 1 : undefined }).catch(
+    const view = await this.#conversations.session(id).readView({ members: withMembers ? 1 : undefined }).catch(
       (error) => {
         if (!isRejection(error) || error.code === "unauthenticated") throw error;
         return {};
@@ -86,7 +89,7 @@ export class Activation {
 
   /** @param {Target} target */
   async encrypt(target) {
-    const view = await this.#conversations.session(target.id).get("", { members: 1 }),
+    const view = await this.#conversations.session(target.id).readView({ members: 1 }),
       members = this.#members(target, view);
     if (!members.length) throw failure("not_found", "there is no such conversation");
     if (view.encrypted) await this.#conversations.readyIfLocked();
@@ -119,15 +122,44 @@ export class Activation {
     await this.#conversations.readyIfLocked();
     const state = await this.#conversations.use(target, async (session) => {
       await synchronize(session, false).catch(() => {});
+      await this.#settleNotices(session);
       await session.trySave();
-      const { roster, group, head } = session,
-        readers = [...roster?.users.keys() ?? []];
-      const isLeftOut = !group && !!session.unadmittedIn && !!view.active;
-      const waiting = isLeftOut ? [host.user_id] : roster && group ? admission(session, roster, members).waiting : [];
+      const { roster, admissions, group, head } = session;
+      const readers = admission(session, admissions, [...roster?.users.keys() ?? []]).admitted;
+      const isLeftOut = !!session.unadmittedIn && !!view.active && !session.isInEpoch();
+      const waiting = isLeftOut ? [host.user_id] : group ? admission(session, admissions, members).waiting : [];
       const changed = await contacts.unapproved([...new Set([...readers, ...members])]);
-      return { encrypted: true, readers, waiting, changed, notices: head.notices };
+      return { encrypted: true, readers, waiting, changed, notices: head.notices.map(shown) };
     });
     const { unable = [] } = state.waiting.length ? await this.#abilities(state.waiting) : {};
     return { ...state, unable };
+  }
+
+  /** A change of keys that the user has accepted elsewhere needs no second acknowledgement. @param {Session} session */
+  async #settleNotices({ head }) {
+    const users = [
+      ...new Set(head.notices.flatMap(({ pending, keys = [] }) => pending ? keys.map(([user]) => user) : [])),
+    ];
+    const pins = await this.#parts.contacts.pins(users);
+    /** @param {[string, string]} change */
+    const isAccepted = ([user, key]) => {
+      const pin = pins[users.indexOf(user)];
+      return (pin?.isSelf || pin?.former?.length) && standingOf(pin, key) === "current";
+    };
+    head.notices = acknowledged(head.notices, ({ keys }) => keys?.every(isAccepted));
+  }
+
+  /** Also accepts the new keys of contacts who were not verified. @param {Target} target @param {number[]} [ids] All notices if undefined. */
+  acknowledge(target, ids) {
+    const { contacts } = this.#parts;
+    return this.#conversations.use(target, async (session) => {
+      const { head } = session;
+      const chosen = head.notices.filter(({ id = 0, pending }) => pending && (ids?.includes(id) ?? true));
+      const keys = chosen.flatMap(({ keys = [] }) => keys);
+      if (keys.length) await contacts.pin(await contacts.lookUp([...new Set(keys.map(([user]) => user))]));
+      for (const [user, key] of keys) await contacts.confirm(user, key);
+      head.notices = acknowledged(head.notices, (notice) => chosen.includes(notice));
+      await session.save(true);
+    });
   }
 }

@@ -42,3 +42,9 @@ export async function safetyNumber(accounts) {
   }));
   return halves.sort().join(" ");
 }
+
+/** What a locked device shows beside its QR code, to be typed on the device that unlocks it. @param {string} key Its link key. */
+export async function confirmationCode(key) {
+  const digest = await hash(jsonBytes(["martlet confirmation", key]));
+  return regroup(digest.slice(0, 5), 8, 5).map((value) => DIGITS[value]).join("").replace(/.{4}/, "$&-");
+}

@@ -1,13 +1,16 @@
-// Other users' keys. An account key is pinned when it is first seen. If a verified one changes, nothing is sent to
-// that user until this user has accepted the change.
+// Other users' keys. An account key is pinned when it is first seen, and changes only with the server's directory. If a
+// verified one changes, or a message arrives under another, nothing is sent to that user until this user accepts it.
 
-import { batches, listOf } from "./encoding.js";
+import { batches } from "./encoding.js";
+import { listKeys } from "./responses.js";
 import { isCertified } from "./roster.js";
 
-/** @import { DeviceProof, Host, Json } from "./types.d.ts" */
+/** @import { Identity } from "./identity.js" */
+/** @import { BodyKey, DeviceProof, Host, Json } from "./types.d.ts" */
 /** @import { Vault } from "./vault.js" */
 
 const LOOKUP_MAX = 200;
+const FORMER_MAX = 32;
 
 /**
  * @typedef {object} Contact
@@ -17,14 +20,46 @@ const LOOKUP_MAX = 200;
  * @property {boolean} isCapable No device is without MLS, and a certified one keeps its keys.
  */
 
-/** @typedef {{ key: string, isVerified?: boolean, needsApproval?: boolean }} Pin */
+/**
+ * @typedef {object} Pin
+ * @property {string} key
+ * @property {boolean} [isVerified]
+ * @property {boolean} [needsApproval] It was verified before something changed.
+ * @property {boolean} [isUnconfirmed] It has replaced another key, and the user has not acknowledged that.
+ * @property {string[]} [former] The keys that the user accepted before.
+ * @property {boolean} [isSelf]
+ */
+
+/**
+ * How an account key compares with a pin. A `former` key is `retired` once the user has accepted its successor.
+ * @typedef {"current" | "unconfirmed" | "former" | "retired" | "unknown"} Standing
+ */
+
+/** @param {Pin | undefined} pin @param {string} key @returns {Standing} */
+export function standingOf(pin, key) {
+  if (!pin) return "current";
+  const isUnconfirmed = pin.isUnconfirmed ?? pin.needsApproval;
+  if (pin.key === key) return isUnconfirmed ? "unconfirmed" : "current";
+  if (!pin.former?.includes(key)) return "unknown";
+  return isUnconfirmed || pin.isSelf ? "former" : "retired";
+}
+
+/** @param {Pin | undefined} pin @param {string} key @returns {Pin} */
+function changedTo(pin, key) {
+  if (!pin) return { key };
+  const former = [...pin.former ?? [], ...standingOf(pin, pin.key) === "current" ? [pin.key] : []];
+  const needsApproval = !!(pin.isVerified || pin.needsApproval);
+  return { key, needsApproval, isUnconfirmed: true, former: former.filter((each) => each !== key).slice(-FORMER_MAX) };
+}
 
 export class Contacts {
   #host;
   #vault;
+  #identity;
 
-  /** @param {Host} host @param {Vault} vault */
-  constructor(host, vault) {
+  /** @param {Host} host @param {Vault} vault @param {Identity} identity */
+  constructor(host, vault, identity) {
+    this.#identity = identity;
     this.#host = host;
     this.#vault = vault;
   }
@@ -34,8 +69,7 @@ export class Contacts {
     /** @type {Map<string, Contact>} */
     const contacts = new Map();
     for (const batch of batches(user_ids, LOOKUP_MAX)) {
-      const { users } = await this.#host.request("POST", "/v1/encryption/devices", { user_ids: batch });
-      const asked = listOf(users).filter(({ user_id }) => batch.includes(user_id));
+      const asked = await listKeys(this.#host, batch);
       for (const [index, contact] of (await Promise.all(asked.map(contactOf))).entries()) {
         contacts.set(asked[index].user_id, contact);
       }
@@ -44,8 +78,54 @@ export class Contacts {
   }
 
   /** @param {string[]} user_ids @returns {Promise<(Pin | undefined)[]>} */
-  pins(user_ids) {
-    return this.#vault.get(user_ids.map((user) => "pin " + user));
+  async pins(user_ids) {
+    const { accountKey: key, formerAccountKeys: former } = this.#identity;
+    const pins = await this.#vault.get(user_ids.map((user) => "pin " + user));
+    return pins.map((pin, at) => user_ids[at] === this.#host.user_id ? key && { key, former, isSelf: true } : pin);
+  }
+
+  /** @param {string} user_id @param {string} key */
+  async standing(user_id, key) {
+    return standingOf((await this.pins([user_id]))[0], key);
+  }
+
+  /** Whether a device's decisions count as its user's. Anyone can certify a device under a made-up account key. @param {DeviceProof} proof */
+  async speaksFor({ user_id, account_key }) {
+    let [pin] = await this.pins([user_id]);
+    if (!pin || standingOf(pin, account_key) === "unknown") {
+      await this.pin(await this.lookUp([user_id]));
+      [pin] = await this.pins([user_id]);
+    }
+    const standing = pin && standingOf(pin, account_key);
+    return standing === "current" || standing === "former" || standing === "unconfirmed" && !pin?.needsApproval;
+  }
+
+  /** The doubt about a message's sender ends when the user accepts the key that it came with. @param {BodyKey} key */
+  async remainingDoubt({ doubt, sender, account }) {
+    if (doubt !== "keys_changed") return doubt;
+    const [pin] = await this.pins([sender]);
+    return pin && ["current", "former", "retired"].includes(standingOf(pin, String(account))) ? undefined : doubt;
+  }
+
+  /** @param {string} user_id @param {(pin: Pin) => Pin | false | undefined} change */
+  #update(user_id, change) {
+    return this.#vault.lock("pins", async () => {
+      const [pin] = await this.#vault.get(["pin " + user_id]), changed = pin && change(pin);
+      if (changed) await this.#vault.write([["pin " + user_id, changed]], true);
+    });
+  }
+
+  /** A message has come from this user under another key. @param {string} user_id */
+  unverify(user_id) {
+    return this.#update(
+      user_id,
+      (pin) => pin.isVerified && { ...pin, isVerified: false, needsApproval: true, isUnconfirmed: false },
+    );
+  }
+
+  /** The user has seen that a contact has this key now. A verified contact needs `mark`. @param {string} user_id @param {string} key */
+  confirm(user_id, key) {
+    return this.#update(user_id, (pin) => pin.key === key && !pin.needsApproval && { ...pin, isUnconfirmed: false });
   }
 
   /** The verified contacts among these whose new keys have not been accepted. @param {string[]} user_ids */
@@ -62,9 +142,7 @@ export class Contacts {
       for (const [index, user] of users.entries()) {
         const key = contacts.get(user)?.account_key;
         let pin = pins[index];
-        if (key && key !== pin?.key) {
-          changes.set("pin " + user, pin = { key, needsApproval: !!(pin?.isVerified || pin?.needsApproval) });
-        }
+        if (key && key !== pin?.key) changes.set("pin " + user, pin = changedTo(pin, key));
         if (pin?.needsApproval) unapproved.push(user);
       }
       if (changes.size) await this.#vault.write(changes);
@@ -83,7 +161,7 @@ export class Contacts {
 
   /** Also accepts a change. @param {string} user_id @param {string} key @param {boolean} isVerified */
   mark(user_id, key, isVerified) {
-    return this.#vault.lock("pins", () => this.#vault.write([["pin " + user_id, { key, isVerified }]], true));
+    return this.#update(user_id, (pin) => pin.key === key && { key, isVerified, former: pin.former });
   }
 }
 
@@ -91,17 +169,17 @@ export class Contacts {
 async function contactOf({ user_id, account_key, devices: listed }) {
   const devices = [];
   let keepsKeys = false;
-  for (const { device_id, signature_key, certificate, temporary } of listOf(listed)) {
+  for (const { device_id, signature_key, certificate, temporary } of listed) {
     const proof = { user_id, device_id, signature_key, account_key, certificate };
     if (!await isCertified(proof)) continue;
     devices.push(proof);
     keepsKeys ||= !temporary;
   }
-  const isCapable = keepsKeys && listOf(listed).every(({ signature_key }) => signature_key);
+  const isCapable = keepsKeys && listed.every((/** @type {Json} */ { signature_key }) => signature_key);
   return {
     account_key,
     devices,
-    device_ids: listOf(listed).filter(({ certificate }) => certificate).map(({ device_id }) => device_id),
+    device_ids: listed.flatMap((/** @type {Json} */ { certificate, device_id }) => certificate ? [device_id] : []),
     isCapable,
   };
 }

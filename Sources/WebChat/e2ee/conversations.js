@@ -1,19 +1,23 @@
 // The encrypted conversations of one device: their sessions, and keeping the device in their groups.
 
+import { checkPage, checkRow } from "../sdk/claims.js";
 import { query } from "../sdk/encoding.js";
-import { directConversation } from "../sdk/ids.js";
-import { synchronize } from "./commits.js";
+import { isPeerOf } from "../sdk/ids.js";
+import { isRenewalDue, synchronize } from "./commits.js";
+import { listOf } from "./encoding.js";
 import { Session } from "./session.js";
 
 /** @import { Parts } from "./session.js" */
 /** @import { Json, Target } from "./types.d.ts" */
+
+const RENEWAL_RETRY_MS = 3_600_000;
 
 export class Conversations {
   #parts;
   /** @type {Map<string, Session>} */
   #sessions = new Map();
 
-  /** @param {Parts} parts @param {() => Promise<void>} ready Resolves when the server has this device's keys. */
+  /** @param {Parts} parts @param {(isAgain?: boolean) => Promise<void>} ready Resolves when the server has this device's keys. */
   constructor(parts, ready) {
     this.#parts = parts;
     this.ready = ready;
@@ -26,14 +30,22 @@ export class Conversations {
     await this.ready();
     // A device is also locked for a moment while it replaces its keys. This waits for that.
     await identity.load();
+    // The account's key may be this device's after all.
+    if (!identity.proof && identity.accountKey) await this.ready(true);
   }
 
   /** Forgets what was learned from the server during a connection. */
   reset() {
+    this.recheck();
     for (const session of this.#sessions.values()) {
-      session.checked = undefined;
       session.ownSeqs.clear();
+      session.unadmittedIn = "";
     }
+  }
+
+  /** Makes the next message in every conversation compare the group with the directory. */
+  recheck() {
+    for (const session of this.#sessions.values()) session.checked = undefined;
   }
 
   /** @param {string} id */
@@ -52,21 +64,24 @@ export class Conversations {
 
   /** The user's conversations, with `encrypted` set from this device's memory too. @returns {Promise<Json[]>} */
   async rows() {
-    const { host } = this.#parts, rows = [];
+    const { host } = this.#parts, rows = new Map();
     let cursor;
     do {
       /** @type {Json} */
       const page = await host.request("GET", "/v1/conversations" + query({ limit: 100, cursor }));
-      rows.push(...page.conversations);
-      cursor = page.next_cursor;
+      const checked = listOf(page.conversations).map((raw) => checkRow(raw, host.user_id));
+      const added = checked.filter((row) => row && !rows.has(row.conversation_id));
+      for (const row of added) rows.set(row.conversation_id, row);
+      cursor = added.length && checkPage(page).next_cursor;
     } while (cursor);
-    return rows.map((row) => ({ ...row, encrypted: row.encrypted || host.since(row.conversation_id) !== undefined }));
+    for (const row of rows.values()) if (row.encrypted) host.remember(row.conversation_id);
+    return [...rows.values()].map((row) => ({ ...row, encrypted: host.since(row.conversation_id) !== undefined }));
   }
 
   /** The conversation of a row or message. A peer counts only if the ID follows from it. @param {Json} row @returns {Target} */
   target({ conversation_id: id, peer_id, sender_id, recipient_id }) {
     const { user_id } = this.#parts.host, peer = peer_id ?? (sender_id === user_id ? recipient_id : sender_id);
-    return { id, peer: peer && id[14] === "8" && directConversation(user_id, peer) === id ? peer : undefined };
+    return { id, peer: isPeerOf(id, user_id, peer) ? peer : undefined };
   }
 
   /** Reads every encrypted conversation's log, joins its group, and archives the keys. @param {boolean} isCommitting Also updates the groups' devices. */
@@ -81,17 +96,25 @@ export class Conversations {
       )
         .catch((error) => ["unavailable", "unknown", "storage_failed"].includes(error.code) && (problem = error));
     }
-    await keyring.archive();
+    await keyring.archive().catch((error) => error.code === "storage_full" || Promise.reject(error));
     if (problem) throw problem;
     if (!identity.hasJoinedAll) await identity.markJoined(proof.certificate);
   }
 
+  /** A device that only reads must replace its keys too. @param {Session} session */
+  renewIfDue(session) {
+    if (!session.group || !isRenewalDue(session) || Date.now() - session.renewalTriedAt < RENEWAL_RETRY_MS) return;
+    session.renewalTriedAt = Date.now();
+    session.use(() => synchronize(session, true).finally(() => session.trySave())).catch(() => {});
+  }
+
   /** Joins the group, and publishes invites that were made before it was encrypted. @param {Target} target */
-  async maintain(target, isBehind = false) {
+  async maintain(target) {
     await this.readyIfLocked();
     await this.use(target, async (session) => {
-      const { invites, admitting } = session.head, hasWork = invites.length > 0 || admitting.length > 0;
-      if (hasWork || isBehind || !session.group) await synchronize(session, hasWork).finally(() => session.trySave());
+      const { invites, admitting, removing = [] } = session.head;
+      const hasWork = invites.length + admitting.length + removing.length > 0;
+      await synchronize(session, hasWork).finally(() => session.trySave());
     });
   }
 }

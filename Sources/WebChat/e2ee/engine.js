@@ -11,8 +11,11 @@ import { Identity } from "./identity.js";
 import { Keyring } from "./keyring.js";
 import { Keys } from "./keys.js";
 import { Members } from "./members.js";
+import { MessageRecords } from "./message-records.js";
+import { PUBLISHING_MS } from "./own-devices.js";
 import { Reading } from "./reading.js";
 import { Sending } from "./sending.js";
+import { Timers } from "./timers.js";
 import { Vault } from "./vault.js";
 
 /** @import { Host } from "./types.d.ts" */
@@ -25,18 +28,30 @@ export class Engine {
   #purging;
   /** @type {Promise<void> | undefined} */
   #setUp;
+  #isSettingUp = false;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #deviceCheck;
 
   /** @param {Host} host @param {Vault} vault */
   constructor(host, vault) {
     const identity = new Identity(host, vault), keyring = new Keyring(host, vault, identity);
-    const parts = this.#parts = { host, vault, identity, keyring, contacts: new Contacts(host, vault) };
-    const conversations = this.#conversations = new Conversations(parts, () => this.ready());
-    this.files = new Files(host, vault);
-    this.keys = new Keys(parts, () => conversations.joinAll());
-    this.activation = new Activation(parts, conversations);
-    this.members = new Members(parts, conversations, this.activation);
-    this.reading = new Reading(parts, conversations, this.activation, this.files);
-    this.sending = new Sending(parts, conversations, this.files, this.reading);
+    const ownDevices = this.ownDevices = identity.ownDevices, contacts = new Contacts(host, vault, identity);
+    const parts = this.#parts = {
+      host,
+      vault,
+      identity,
+      ownDevices,
+      keyring,
+      records: new MessageRecords(vault),
+      contacts,
+    };
+    const conversations = this.#conversations = new Conversations(parts, (isAgain) => this.ready(isAgain));
+    const files = this.files = new Files(host, vault), timers = this.timers = new Timers(conversations);
+    this.keys = new Keys(parts, (isCommitting) => conversations.joinAll(isCommitting));
+    const activation = this.activation = new Activation(parts, conversations);
+    const members = this.members = new Members(parts, conversations, activation);
+    this.reading = new Reading(parts, { conversations, activation, members, timers, files });
+    this.sending = new Sending(parts, conversations, files, this.reading);
     this.#purging = setInterval(() => keyring.purge().catch(() => {}), PURGE_MS);
   }
 
@@ -60,32 +75,50 @@ export class Engine {
     return engine;
   }
 
-  /** Resolves when the server has this device's keys. A failed attempt is repeated by the next call. @returns {Promise<void>} */
-  ready() {
-    return this.#setUp ??= this.keys.setUp().then(() => this.#parts.keyring.scheduleArchive(), (error) => {
+  /**
+   * Resolves when the server has this device's keys. A failed attempt is repeated by the next call.
+   * @param {boolean} isAgain Also repeats one that succeeded.
+   * @returns {Promise<void>}
+   */
+  ready(isAgain = false) {
+    const { keyring } = this.#parts;
+    if (this.#setUp && (!isAgain || this.#isSettingUp)) return this.#setUp;
+    this.#isSettingUp = true;
+    return this.#setUp = this.keys.setUp().then(() => {
+      keyring.scheduleArchive();
+      keyring.prune();
+    }, (error) => {
       this.#setUp = undefined;
       throw error;
-    });
+    }).finally(() => this.#isSettingUp = false);
   }
 
   /** Anything may have happened while there was no connection, even a restore from a backup. */
   connected() {
     this.#conversations.reset();
     this.reading.forget();
-    const earlier = this.#setUp;
-    this.#setUp = undefined;
-    return Promise.allSettled([earlier]).then(() => this.ready());
+    return this.#checkDevices();
+  }
+
+  /** Another device of the user has signed in, or has published keys. */
+  devicesChanged() {
+    this.#conversations.recheck();
+    this.#checkDevices().catch(() => {});
+  }
+
+  async #checkDevices() {
+    await Promise.allSettled([this.#setUp]);
+    await this.ready(true);
+    clearTimeout(this.#deviceCheck);
+    const isUndecided = (await this.ownDevices.all()).some(({ state }) => state === "unidentified");
+    if (isUndecided) this.#deviceCheck = setTimeout(() => this.devicesChanged(), PUBLISHING_MS);
   }
 
   async status() {
-    await this.#parts.identity.load();
-    await this.ready();
-    return this.#parts.identity.proof ? "ready" : "locked";
-  }
-
-  /** Removes revoked devices from every group. */
-  revoked() {
-    return this.#conversations.joinAll(true);
+    const { identity } = this.#parts;
+    await identity.load();
+    await this.ready(!identity.proof);
+    return identity.proof ? "ready" : "locked";
   }
 
   /** Archives what the user's other devices may still need. */
@@ -96,6 +129,7 @@ export class Engine {
   /** @param {boolean} forgets Also deletes the keys. */
   async close(forgets) {
     clearInterval(this.#purging);
+    clearTimeout(this.#deviceCheck);
     for (const part of [this.#parts.keyring, this.reading, this.files]) part.close();
     await this.#parts.vault.close(forgets);
   }

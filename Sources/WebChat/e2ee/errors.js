@@ -1,5 +1,3 @@
-import { MlsError } from "../mls/errors.js";
-
 /** @import { Host, Json } from "./types.d.ts" */
 
 /** @type {Host["MartletError"]} */
@@ -14,8 +12,5 @@ export const failure = (code, message, fields) => new ErrorClass({ code, message
 /** Whether the server rejected the request itself, so that it had no effect. @param {Json} error */
 export const isRejection = (error) => error?.status < 429;
 
-/** For `catch`: invalid MLS input gives undefined, and other errors pass. @param {unknown} error */
-export function ifInvalid(error) {
-  if (!(error instanceof MlsError)) throw error;
-  return undefined;
-}
+/** For `catch` around checks of others' bytes, which do no I/O: whatever goes wrong there, the input is invalid. */
+export const invalid = () => undefined;

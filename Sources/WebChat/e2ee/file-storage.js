@@ -93,8 +93,8 @@ export async function fileStorage(path) {
   return {
     ...memory,
     write: async (changes, isDurable) => {
-      // Expired keys must leave the file at once.
-      const isPurge = [...changes].some(([key, value]) => key.startsWith("expiry ") && value === undefined);
+      // Expired and deleted keys must leave the file at once.
+      const isPurge = [...changes].some(([key, value]) => /^(expiry|key) /.test(key) && value === undefined);
       write(path, "a", line(changes), isDurable);
       await memory.write(changes, isDurable);
       if (isPurge || Date.now() - compactedAt > COMPACT_AFTER_MS) {

@@ -38,6 +38,10 @@ export class Files {
     if (!this.#sealed.has(file)) this.#sealed.set(file, sealFile(new Blob([file])));
     const { blob, key, hash } = await /** @type {ReturnType<typeof sealFile>} */ (this.#sealed.get(file));
     const { media_id } = await this.#host.upload(blob, { ...options, id: id && `${id} ${hash}` });
+    const [known] = await this.keys([media_id]);
+    if (!media_id || known && known.hash !== hash) {
+      throw failure("unavailable", "the server gave the file another one's ID");
+    }
     await this.#vault.write([["file " + media_id, { media_id, key, hash, name, type: type ?? "" }]], true);
     this.#sealed.delete(file);
     return { media_id, size: file.size ?? file.length, name, content_type: type };
@@ -55,25 +59,22 @@ export class Files {
   }
 
   /**
-   * Stores the keys in a received message, and returns their media IDs.
-   * @param {Json[]} files
-   * @param {string[]} attached The files that belong to the message on the server. Keys for others are ignored.
+   * Stores the keys of a received message's files. Returns false if a media ID already stands for another file.
+   * @param {(Pick<FileKey, "media_id" | "key" | "hash"> & Partial<FileKey>)[]} files
    * @param {number | undefined} expiresAt
    */
-  async remember(files, attached, expiresAt) {
-    /** @type {FileKey[]} */
-    const keys = files.filter((file) => attached.includes(file?.media_id)).map((
-      { media_id, key, hash, name, type },
-    ) => (
-      { media_id, key: String(key), hash: String(hash), name: String(name ?? ""), type: String(type ?? "") }
-    ));
-    const media = keys.map(({ media_id }) => media_id), known = await this.keys(media);
-    const changed = keys.filter((_, index) => !known[index]);
-    if (changed.length) {
-      await this.#vault.write(changed.flatMap((key) => expiring("file " + key.media_id, key, expiresAt)))
-        .catch(() => changed.forEach((key) => this.#unsaved.set(key.media_id, key)));
-    }
-    return media;
+  remember(files, expiresAt) {
+    return this.#vault.lock("files", async () => {
+      const known = await this.keys(files.map(({ media_id }) => media_id));
+      if (known.some((key, index) => key && (key.hash !== files[index].hash || key.key !== files[index].key))) {
+        return false;
+      }
+      const added = files.filter((_, index) => !known[index]).map((file) => ({ name: "", type: "", ...file }));
+      if (!added.length) return true;
+      await this.#vault.write(added.flatMap((key) => expiring("file " + key.media_id, key, expiresAt)))
+        .catch(() => added.forEach((key) => this.#unsaved.set(key.media_id, key)));
+      return true;
+    });
   }
 
   /** Makes the keys of an own message's files expire with it. @param {FileKey[]} keys @param {number} expiresAt */

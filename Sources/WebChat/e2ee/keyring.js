@@ -1,10 +1,13 @@
 // The keys of message bodies. MLS erases its own keys, so these keep the server's history readable: on this device,
-// and through the archive on the user's future devices. The keys of disappearing messages are deleted with them.
+// and through the archive on the user's future devices. Keys are deleted with their messages.
 
 import { openRecord, sealRecord } from "./ciphers.js";
 import { batches } from "./encoding.js";
+import { lookUpRecords } from "./responses.js";
 
+/** @import { MessageRecord } from "../sdk/types.d.ts" */
 /** @import { Identity } from "./identity.js" */
+/** @import { Session } from "./session.js" */
 /** @import { BodyKey, Host, Json } from "./types.d.ts" */
 /** @import { Vault } from "./vault.js" */
 
@@ -67,20 +70,75 @@ export class Keyring {
     }
   }
 
+  /**
+   * Notes which message a key is for, in case that is deleted before this device has seen it. An edit or a reaction
+   * names its target. Otherwise the last log entry before a seq has the key of the message at that seq.
+   * @param {Session} session
+   * @param {number} seq
+   * @param {BodyKey | undefined} key
+   */
+  async index({ id, changes }, seq, key) {
+    if (key?.expiresAt) return void changes.set(`body ${id} ${seq}`, undefined);
+    if (!key?.target) return void changes.set(`body ${id} ${seq}`, key && [key.id]);
+    const name = `changes ${id} ${key.target}`, earlier = changes.get(name) ?? (await this.#vault.get([name]))[0];
+    changes.set(name, [...earlier ?? [], key.id].slice(-BATCH_MAX));
+  }
+
+  /**
+   * Deletes the keys of deleted messages, with those of their edits, reactions and files.
+   * @param {string} id The conversation.
+   * @param {{ message_id: string, seq: number, record?: MessageRecord }[]} messages
+   */
+  async delete(id, messages) {
+    const names = messages.flatMap(({ message_id, seq }) => [`body ${id} ${seq}`, `changes ${id} ${message_id}`]);
+    const indexes = await this.#vault.get(names);
+    const ids = messages.flatMap((
+      { record },
+      at,
+    ) => [...record?.bodies ?? indexes[2 * at] ?? [], ...indexes[2 * at + 1] ?? []]);
+    const files = messages.flatMap(({ record }) => record?.media ?? []).map((media_id) => "file " + media_id);
+    if (!ids.length) return;
+    /** @type {Map<string, Json>} */
+    const changes = new Map([...names, ...files].map((name) => [name, undefined]));
+    for (const each of ids) {
+      this.#cache.delete(each);
+      changes.set("key " + each, undefined).set("unarchived " + each, undefined).set("unwanted " + each, each);
+    }
+    await this.#vault.write(changes, true);
+    this.prune();
+  }
+
+  /** Deletes the keys of deleted messages from the archive. After a failure, the next call tries again. */
+  prune() {
+    return this.#vault.lock("pruning", async () => {
+      for (let unwanted; (unwanted = await this.#vault.list("unwanted ", BATCH_MAX)).length;) {
+        // An upload that is under way may have one of them.
+        await this.#vault.lock("archive", () => Promise.resolve());
+        await this.#host.request("POST", "/v1/users/me/archive/delete", { ids: unwanted.map(([, id]) => id) });
+        await this.#vault.write(unwanted.map(([name]) => [name, undefined]));
+      }
+    }).catch(() => {});
+  }
+
   /** The keys that the archive has. @param {string[]} ids */
   async fetch(ids) {
-    const archiveKeys = await this.#identity.archiveKeys();
+    const archiveKeys = await this.#identity.archiveKeys(),
+      current = archiveKeys.slice(0, this.#identity.proof ? 1 : 0);
     /** @type {Map<string, BodyKey>} */
     const found = new Map();
     for (const batch of archiveKeys.length ? batches(ids, BATCH_MAX) : []) {
-      const { records } = await this.#host.request("POST", "/v1/users/me/archive/lookup", { ids: batch });
-      for (const { id, data } of records) {
-        const key = await openRecord(archiveKeys, id, data);
+      for (const { id, data } of await lookUpRecords(this.#host, batch)) {
+        const key = await openRecord(current, id, data),
+          retired = key ? undefined : await openRecord(archiveKeys, id, data);
         if (key) found.set(id, { ...key, id });
+        // A revoked device has the earlier archive keys too, so they prove nothing about the sender.
+        if (retired) found.set(id, { ...retired, id, doubt: "retired_key", isFromRetiredArchive: true });
       }
     }
-    for (const key of found.values()) this.#remember(key);
-    if (found.size) this.#vault.write([...found].map(([id, key]) => ["key " + id, key])).catch(() => {});
+    // The others must not take the place of a key that MLS may still bring.
+    const trusted = [...found].filter(([, key]) => !key.isFromRetiredArchive);
+    for (const [, key] of trusted) this.#remember(key);
+    if (trusted.length) this.#vault.write(trusted.map(([id, key]) => ["key " + id, key])).catch(() => {});
     return found;
   }
 

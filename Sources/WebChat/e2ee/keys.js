@@ -1,11 +1,11 @@
 // What users do with their keys: set up, recover, link, replace and verify.
 
-import { recoveryCode, safetyNumber, secretOf } from "./codes.js";
-import { failure } from "./errors.js";
-import { collect, createLinkKeys, handOver } from "./linking.js";
+import { confirmationCode, recoveryCode, safetyNumber, secretOf } from "./codes.js";
+import { failure, isRejection } from "./errors.js";
+import { collect, createLinkKeys, sealForLink } from "./linking.js";
 
 /** @import { Parts } from "./session.js" */
-/** @import { Bytes } from "./types.d.ts" */
+/** @import { Bytes, Json, KeyPair } from "./types.d.ts" */
 
 const POLL_MS = 1_000, REQUEST_LIFETIME_MS = 600_000;
 
@@ -13,7 +13,7 @@ export class Keys {
   #parts;
   #joinAll;
 
-  /** @param {Parts} parts @param {() => Promise<void>} joinAll Brings this device up to date in every encrypted conversation. */
+  /** @param {Parts} parts @param {(isCommitting?: boolean) => Promise<void>} joinAll Brings this device up to date in every encrypted conversation. */
   constructor(parts, joinAll) {
     this.#parts = parts;
     this.#joinAll = joinAll;
@@ -24,14 +24,20 @@ export class Keys {
     const { host, identity } = this.#parts;
     await identity.publish();
     if (!identity.proof && host.linkKeys) {
-      const secret = await collect(host, host.linkKeys);
+      const secret = await this.#collect(host.linkKeys);
       if (secret) await identity.restore(secret);
     }
     // A user who needs a reset link has no device to get the keys from. The old recovery code still opens the history.
     if (!identity.proof && host.wasReset) await identity.replace();
-    host.linkKeys = undefined;
+    if (identity.proof) host.linkKeys = undefined;
     host.wasReset = false;
     if (!identity.hasJoinedAll) await this.#joinAll().catch(() => {});
+  }
+
+  /** @param {KeyPair} keys */
+  async #collect(keys) {
+    const { host, identity } = this.#parts;
+    return collect(host, keys, (await identity.listing()).backup);
   }
 
   async recoveryCode() {
@@ -62,15 +68,51 @@ export class Keys {
     return this.recoveryCode();
   }
 
-  /** @param {(code: string) => void} show @param {{ signal?: AbortSignal }} options */
+  /**
+   * Signs out another device. If it has the account's secret, the secret is replaced on all the others.
+   * @param {string} device_id
+   * @param {() => Promise<Json>} request
+   */
+  async revoke(device_id, request) {
+    const { identity, ownDevices } = this.#parts;
+    /** @param {boolean} isRevoked */
+    const mark = (isRevoked) =>
+      ownDevices.update((known) =>
+        known?.map((each) => each.device_id === device_id ? { ...each, isRevoked, state: undefined } : each)
+      );
+    await identity.publish();
+    const account = identity.proof?.account_key;
+    const hasKeys = !!account &&
+      (await ownDevices.all()).some((each) => each.device_id === device_id && each.account === account);
+    // Once this is stored, the secret is replaced even if the program ends now.
+    await mark(hasKeys);
+    const result = await request().catch(async (error) => {
+      // The server may only pretend not to know the device.
+      if (hasKeys && error.code === "not_found") return { device_id };
+      if (isRejection(error)) await mark(false);
+      throw error;
+    });
+    if (!hasKeys) return result;
+    await identity.publish();
+    if (identity.accountKey === account) throw failure("unavailable", "the device's keys are not replaced yet; retry");
+    await this.#joinAll(true).catch(() => {});
+    return { ...result, recovery_code: await this.recoveryCode() };
+  }
+
+  /** @param {string} key */
+  confirmationOf(key) {
+    return confirmationCode(key);
+  }
+
+  /** @param {(code: string, confirmation: string) => void} show @param {{ signal?: AbortSignal }} options */
   async requestKeys(show, { signal } = {}) {
     const { keys, key } = await createLinkKeys();
-    show("keys#key=" + key);
+    show("keys#key=" + key, await confirmationCode(key));
     for (const deadline = Date.now() + REQUEST_LIFETIME_MS; Date.now() < deadline;) {
       await new Promise((resolve) => setTimeout(resolve, POLL_MS));
       signal?.throwIfAborted();
       if (this.#parts.vault.isClosed) break;
-      const secret = await collect(this.#parts.host, keys);
+      const secret = await this.#collect(keys);
       if (secret) return this.#restore(secret);
     }
     throw failure("gone", "no device has approved the request in time");
@@ -81,8 +123,9 @@ export class Keys {
     const { host, identity } = this.#parts;
     await identity.load();
     const { secret } = identity.unlocked();
-    await this.#joinAll().catch(() => {});
-    await handOver(host, key, secret);
+    const parcel = await sealForLink(host, key, secret);
+    await this.#joinAll(true).catch(() => {});
+    await identity.leave(parcel);
   }
 
   /** @param {string} user_id */

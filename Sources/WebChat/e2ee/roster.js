@@ -1,16 +1,17 @@
-// Decides who may be in a conversation's MLS group. Every member reaches the same result from the same commit.
+// Decides whether a commit is valid, and who is in the MLS group after it. Every member reaches the same result.
 //
-// A device needs a certificate from its account key. A user is admitted by a member's commit that adds one of its
-// devices, or by an invite key in a member's leaf. The two users of a direct conversation need no admission.
+// A device needs a certificate from its account key. A user enters by a member's commit that adds one of its devices,
+// or by an invite key in a member's leaf. Whether that user may stay is for admissions.js to say.
 
 import { equal } from "../mls/bytes.js";
 import { findExtension } from "../mls/extensions.js";
 import { roster as leavesOf } from "../mls/group.js";
 import { signWithLabel, verifyWithLabel } from "../mls/labeled.js";
-import { directConversation } from "../sdk/ids.js";
-import { decode, encode, jsonBytes, listOf } from "./encoding.js";
+import { isDirectID, isPeerOf } from "../sdk/ids.js";
+import { decode, encode, jsonBytes } from "./encoding.js";
 
-/** @import { Changes, DeviceProof, Group, Json, KeyPair, Member, Proofs, Roster } from "./types.d.ts" */
+/** @import { Contact } from "./contacts.js" */
+/** @import { Changes, DeviceProof, Group, KeyPair, LoggedCommit, Member, Proofs, Roster } from "./types.d.ts" */
 
 /** A leaf extension with the 32-byte public keys of its device's invites. */
 export const INVITES_EXTENSION = 0xf001;
@@ -19,14 +20,14 @@ const VERIFIED_MAX = 20_000;
 /** @typedef {{ id: string, self: string, peer?: string, generation: number }} Place A conversation's MLS group. */
 
 /** @param {KeyPair} keys @param {string} label @param {unknown[]} statement */
-const sign = async (keys, label, statement) =>
+export const sign = async (keys, label, statement) =>
   encode(await signWithLabel(keys.privateKey, label, jsonBytes(statement)));
 
 /** @type {Set<string>} */
 const verified = new Set();
 
 /** @param {string} key @param {string} label @param {unknown[]} statement @param {string} signature */
-async function verify(key, label, statement, signature) {
+export async function verify(key, label, statement, signature) {
   const name = JSON.stringify([key, label, statement, signature]);
   if (verified.has(name)) return true;
   if (!await verifyWithLabel(decode(key), label, jsonBytes(statement), decode(signature)).catch(() => false)) {
@@ -50,6 +51,15 @@ export async function isCertified(proof) {
   if (!account_key || !certificate || !statement.every((field) => typeof field === "string")) return false;
   return await verify(account_key, "martlet device", statement, certificate);
 }
+
+/** Compares keys, because one statement can have many valid signatures. @param {DeviceProof | undefined} one @param {DeviceProof | undefined} other */
+export const isSameDevice = (one, other) =>
+  !!one && one.user_id === other?.user_id && one.signature_key === other.signature_key &&
+  one.account_key === other.account_key;
+
+/** @param {Place} place @param {{ key: string, signature: string }} invite @param {DeviceProof} joiner */
+export const isInviteProven = ({ id }, { key, signature }, { user_id, account_key }) =>
+  verify(key, "martlet invite", [id, user_id, account_key], signature);
 
 /** @param {KeyPair} invite @param {Place} place @param {DeviceProof} joiner */
 export const proveInvite = async (invite, { id }, { user_id, account_key }) => ({
@@ -78,16 +88,12 @@ export function invitesOf(leaves) {
 async function absentUsers({ absent }, { id, generation }, epoch, maySign) {
   const isSigned = absent && maySign(absent.by) &&
     await verify(absent.by, "martlet absent", [id, generation, epoch, absent.users], absent.signature);
-  /** @param {Json} pair */
-  const isPair = (pair) => typeof pair?.[0] === "string" && typeof pair[1] === "string";
-  return /** @type {[string, string][]} */ (isSigned ? listOf(absent.users).filter(isPair) : []);
+  return isSigned ? absent.users.filter((pair) => pair.length === 2) : [];
 }
 
 /** Nobody else is in a direct conversation, whose ID follows from its two users. @param {Place} place @param {string[]} users */
-function fitsConversation({ id, self, peer }, users) {
-  if (!peer && id[14] === "8") peer = users.find((user) => directConversation(self, user) === id);
-  return !peer || users.every((user) => user === self || user === peer);
-}
+const fitsConversation = ({ id, self }, users) =>
+  !isDirectID(id) || users.every((user) => user === self || isPeerOf(id, self, user));
 
 /** @type {(place: Place, devices: Map<string, DeviceProof>, absent: Iterable<[string, string]>) => Roster | undefined} */
 function complete(place, devices, absent) {
@@ -96,27 +102,33 @@ function complete(place, devices, absent) {
   return fitsConversation(place, [...users.keys()]) ? { devices, users } : undefined;
 }
 
-/** Undefined unless every leaf is certified. @param {Member[]} leaves @param {Proofs[]} history Later proofs win. */
-async function certified(leaves, history) {
-  const all = history.flatMap((proofs) => listOf(proofs.devices));
-  const byKey = new Map(all.map((proof) => [proof?.signature_key, proof]));
-  /** @type {DeviceProof[]} */
-  const proofs = leaves.map(({ signatureKey }) => byKey.get(encode(signatureKey)));
-  return (await Promise.all(proofs.map(isCertified))).every(Boolean) ? proofs : undefined;
-}
-
 /**
- * The roster of a group that this device joins; undefined if it is invalid.
+ * The roster of a group that this device joins; undefined unless every leaf is certified.
  * @param {Place} place
  * @param {Member[]} leaves
- * @param {{ epoch: number, proofs: Proofs }[]} commits Those of the generation so far.
+ * @param {LoggedCommit[]} commits Those of the generation so far.
+ * @param {(users: string[]) => Promise<Map<string, Contact>>} lookUp Asks the server's directory.
  */
-export async function rosterAtJoin(place, leaves, commits) {
-  const proofs = await certified(leaves, commits.map((commit) => commit.proofs));
-  if (!proofs) return undefined;
-  const devices = new Map(proofs.map((proof) => [proof.signature_key, proof]));
-  const last = commits.findLast((commit) => !commit.proofs.external);
-  const absent = last ? await absentUsers(last.proofs, place, last.epoch + 1, (key) => devices.has(key)) : [];
+export async function rosterAtJoin(place, leaves, commits, lookUp) {
+  /** Latest first. @type {Map<string, DeviceProof[]>} */
+  const claims = new Map(leaves.map(({ signatureKey }) => [encode(signatureKey), []]));
+  for (const proof of commits.flatMap(({ proofs }) => proofs?.devices ?? [])) {
+    claims.get(proof.signature_key)?.unshift(proof);
+  }
+  const candidates = await Promise.all([...claims.values()].map(async (proofs) => {
+    const areCertified = await Promise.all(proofs.map(isCertified));
+    return proofs.filter((_, index) => areCertified[index]);
+  }));
+  if (candidates.some((proofs) => !proofs.length)) return undefined;
+  // Any member can publish a certificate for another's key. The directory then says whose it is.
+  const disputed = candidates.filter((proofs) => proofs.some((proof) => !isSameDevice(proof, proofs[0]))).flat();
+  const contacts = await lookUp([...new Set(disputed.map(({ user_id }) => user_id))]);
+  /** @param {DeviceProof} proof */
+  const isListed = (proof) => contacts.get(proof.user_id)?.devices.some((listed) => isSameDevice(listed, proof));
+  const chosen = candidates.map((proofs) => proofs.findLast(isListed) ?? proofs[0]);
+  const devices = new Map(chosen.map((proof) => [proof.signature_key, proof]));
+  const last = commits.findLast(({ proofs }) => !proofs?.external);
+  const absent = last?.proofs ? await absentUsers(last.proofs, place, last.epoch + 1, (key) => devices.has(key)) : [];
   return complete(place, devices, absent);
 }
 
@@ -132,19 +144,19 @@ export async function rosterAtJoin(place, leaves, commits) {
 export async function rosterAfter(place, before, changes, proofs, group) {
   const { kind, added, removed, updated, committer } = changes;
   if (changes.extensions || !updated.every((leaf) => equal(leaf.before.signatureKey, leaf.after.signatureKey))) return;
-  const joiners = await certified(added, [proofs]);
-  if (!joiners) return;
+  const byKey = new Map(proofs.devices?.map((proof) => [proof.signature_key, proof]));
+  const joiners = /** @type {DeviceProof[]} */ (added.map(({ signatureKey }) => byKey.get(encode(signatureKey))));
+  if (!(await Promise.all(joiners.map(isCertified))).every(Boolean)) return;
   /** @type {Iterable<[string, string]>} */
   let absent = before.users;
   if (kind === "externalCommit") {
     // MLS lets a joiner replace any leaf whose identity it claims.
     if (!removed.every((leaf) => equal(leaf.signatureKey, committer.signatureKey))) return;
-    const [{ user_id, account_key }] = joiners, { invite } = proofs;
-    const isPeer = directConversation(place.self, user_id) === place.id || user_id === place.self && !!place.peer;
+    const [joiner] = joiners, { invite } = proofs;
     const isInvited = async () =>
       invite && invitesOf(Array.isArray(group) ? group : leavesOf(group)).includes(invite.key) &&
-      await verify(invite.key, "martlet invite", [place.id, user_id, account_key], invite.signature);
-    if (!before.users.has(user_id) && !isPeer && !await isInvited()) return;
+      await isInviteProven(place, invite, joiner);
+    if (!before.users.has(joiner.user_id) && !isDirectID(place.id) && !await isInvited()) return;
   } else {
     absent = await absentUsers(proofs, place, changes.epoch, (key) => key === encode(committer.signatureKey));
   }

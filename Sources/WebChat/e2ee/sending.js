@@ -1,16 +1,17 @@
 // Checks and encrypts outgoing messages, edits and reactions. The server cannot check their content.
 
+import { fingerprintOf, MESSAGE_TYPES } from "../sdk/boundary.js";
 import { segment } from "../sdk/encoding.js";
+import { isIDOfSeq } from "../sdk/ids.js";
 import { parse } from "./encoding.js";
 import { failure } from "./errors.js";
-import { MESSAGE_TYPES } from "./opener.js";
 import { seal } from "./sealer.js";
 
 /** @import { Conversations } from "./conversations.js" */
 /** @import { Files } from "./files.js" */
 /** @import { Reading } from "./reading.js" */
 /** @import { Parts } from "./session.js" */
-/** @import { Json, Target } from "./types.d.ts" */
+/** @import { BodyKey, Json, Target } from "./types.d.ts" */
 
 const CHANGE_ATTEMPTS_MAX = 10;
 
@@ -19,6 +20,8 @@ export class Sending {
   #conversations;
   #files;
   #reading;
+  /** The keys of each attempt to send an outbox item. @type {WeakMap<object, BodyKey[]>} */
+  #attempts = new WeakMap();
 
   /** @param {Parts} parts @param {Conversations} conversations @param {Files} files @param {Reading} reading */
   constructor(parts, conversations, files, reading) {
@@ -60,11 +63,12 @@ export class Sending {
       message_type,
       content,
       reply_to,
+      reply_fingerprint: await this.#fingerprint(id, reply_to),
       mentions,
       forwarded,
       expires_in_ms,
     };
-    const sealed = await seal(
+    const { fields: sealed, key } = await seal(
       this.#conversations.session(id),
       { ...payload, files: files.length ? files : undefined },
       {
@@ -72,6 +76,7 @@ export class Sending {
         usesTimer: true,
       },
     );
+    this.#attempts.set(item, [...this.#attempts.get(item) ?? [], key]);
     if (sealed.expires_in_ms) await this.#files.expire(files, Date.now() + sealed.expires_in_ms);
     const { recipient_id, recipient_type, media } = item;
     return {
@@ -87,9 +92,25 @@ export class Sending {
     };
   }
 
-  /** @param {Json} sent The server's response. */
-  sent({ conversation_id, seq, duplicate }) {
+  /** That of the message which this device has seen under an ID. @param {string} id @param {string | undefined} message_id */
+  async #fingerprint(id, message_id) {
+    const { records } = this.#parts;
+    await records.load({ ids: [message_id] });
+    return records.get(message_id)?.conversation_id === id ? records.get(message_id)?.fingerprint : undefined;
+  }
+
+  /** @param {string} conversation_id @param {Json} item @param {Json} response The server's `sent`. */
+  sent(conversation_id, item, { message_id, seq, duplicate }) {
+    const { records, host: { user_id: sender } } = this.#parts, keys = this.#attempts.get(item) ?? [];
     if (!duplicate) this.#conversations.session(conversation_id).ownSeqs.add(seq);
+    // A duplicate can be an earlier message with the same `client_message_id`, which has another fingerprint.
+    const fingerprint = duplicate ? undefined : fingerprintOf(conversation_id, sender, item);
+    const record = { conversation_id, sender, fingerprint, bodies: keys.map(({ id }) => id), media: item.media ?? [] };
+    records.load({ ids: [message_id] }).then(() => {
+      if (records.get(message_id) || !isIDOfSeq(message_id, seq)) return;
+      records.add(message_id, record, keys.at(-1) ?? {});
+      return records.save();
+    }).catch(() => {});
   }
 
   /** The server has refused a send because the epoch, the members or their devices have changed. @param {string} id */
@@ -99,12 +120,15 @@ export class Sending {
 
   /** An edit repeats the whole message. @param {Target} target @param {string} message_id @param {{ content?: string, caption?: string }} change */
   async edit(target, message_id, { content, caption }) {
-    const { message_type, reply_to, mentions, forwarded, expires_in_ms, media = [], ...original } = await this.#reading
-      .message(
-        target.id,
-        message_id,
-      );
+    const { records, host } = this.#parts, original = await this.#reading.message(target.id, message_id);
+    const { message_type, reply_to, reply_fingerprint, mentions, forwarded, expires_in_ms, media = [] } = original;
     if (original.unreadable) throw failure("forbidden", "this device cannot read the message");
+    // An edit signs all of these, so none may come from anybody else.
+    if (original.sender_id !== host.user_id) throw failure("forbidden", "only the sender can edit a message");
+    if (!original.encrypted) throw failure("invalid_request", "a message from before encryption cannot be edited");
+    if (original.unverified === "keys_changed") {
+      throw failure("forbidden", "the message was not sent with this account's keys");
+    }
     if (caption === undefined ? message_type !== "text" : !["image", "video", "file"].includes(message_type)) {
       throw failure(
         "invalid_request",
@@ -117,9 +141,13 @@ export class Sending {
     return this.#change(target, {
       kind: "edit",
       target: message_id,
+      ...original.fingerprint &&
+        { client_message_id: original.client_message_id, timestamp: original.client_timestamp },
+      revision: (records.get(message_id)?.revision ?? 0) + 1,
       message_type,
       content,
       reply_to,
+      reply_fingerprint,
       mentions,
       forwarded,
       expires_in_ms,
@@ -128,25 +156,31 @@ export class Sending {
   }
 
   /** @param {Target} target @param {string} message_id @param {string} emoji */
-  react(target, message_id, emoji) {
+  async react(target, message_id, emoji) {
     const max = this.#parts.host.limits.reaction_bytes_max;
     if (typeof emoji !== "string" || /[\s\p{Cc}]/u.test(emoji) || new Blob([emoji]).size > max) {
       throw failure("invalid_request", `emoji must be one emoji of at most ${max} bytes`, { field: "emoji", max });
     }
-    return this.#change(target, { kind: "reaction", target: message_id, emoji });
+    const fingerprint = await this.#fingerprint(target.id, message_id);
+    return this.#change(target, { kind: "reaction", target: message_id, emoji, fingerprint });
   }
 
   /** @param {Target} target @param {Json} payload */
   async #change({ id, peer }, payload) {
     await this.#conversations.readyIfLocked();
     for (let attempts = 1;; attempts++) {
-      const { content } = await seal(this.#conversations.session(id), payload, { peer });
+      const { fields: { content } } = await seal(this.#conversations.session(id), payload, { peer });
       try {
         const path = `/v1/messages/${segment(payload.target)}/encrypted`;
         const update = await this.#parts.host.request("POST", path, { change: payload.kind, content });
         this.#reading.forget(id);
         return {
           ...update,
+          conversation_id: id,
+          message_id: payload.target,
+          user_id: this.#parts.host.user_id,
+          content: undefined,
+          emoji: undefined,
           encrypted: true,
           ...(payload.emoji ? { emoji: payload.emoji } : { content: payload.content }),
         };

@@ -42,6 +42,10 @@ export class Acknowledgements {
     for (const status of ["delivered", "read"]) this.#watermarks.delete(status + conversation_id);
   }
 
+  forgetAll() {
+    this.#watermarks.clear();
+  }
+
   /** Sends recent watermarks again after a reconnect, because they may have been lost. */
   resend() {
     for (const watermark of this.#watermarks.values()) {

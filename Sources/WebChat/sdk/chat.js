@@ -7,21 +7,26 @@
 
 import { accountAPI } from "./account.js";
 import { Acknowledgements } from "./acknowledgements.js";
+import { checkFrame, checkPage, checkRow } from "./claims.js";
 import { sleep } from "./clock.js";
 import { canResume, Credentials, signIn } from "./credentials.js";
 import { Emitter } from "./emitter.js";
 import { query, segment } from "./encoding.js";
-import { Encryption } from "./encryption.js";
+import { EncryptedConversations } from "./encrypted-conversations.js";
+import { encryptingAccount, encryptingGroups, encryptionAPI } from "./encryption-api.js";
+import { canRetry, Encryption } from "./encryption.js";
 import { failure, isTransient } from "./errors.js";
 import { groupsAPI } from "./groups.js";
 import { looksLikeUUID, messageID } from "./ids.js";
 import { Inbox } from "./inbox.js";
+import { Incoming } from "./incoming.js";
 import { Nodes, resolveAddress } from "./nodes.js";
 import { Outbox } from "./outbox.js";
 import { People } from "./people.js";
 import { Places } from "./places.js";
 import { Presence, Typing } from "./presence.js";
 import { Receipts } from "./receipts.js";
+import { Restores } from "./restores.js";
 import { findMessages } from "./search.js";
 import { openStore } from "./store.js";
 import { Transport } from "./transport.js";
@@ -51,6 +56,8 @@ export class Chat {
   error;
 
   #deviceID = "";
+  /** Whether `user_id` is more than a prediction. */
+  #isIdentified = false;
   #nodes;
   #store;
   #emitter = new Emitter();
@@ -65,7 +72,10 @@ export class Chat {
   #inbox;
   #uploader;
   #outbox;
+  #restores;
+  #encrypted;
   #encryption;
+  #incoming;
   /** Resolves when this device's keys are published. @type {Promise<void> | undefined} */
   #keysPublished;
 
@@ -78,22 +88,26 @@ export class Chat {
     this.#nodes = nodes;
     this.#store = store;
     this.#credentials = new Credentials({ options, nodes, store, session, onRevoked });
+    const restores = this.#restores = new Restores(store);
+    const encrypted = this.#encrypted = new EncryptedConversations(store);
     const transport = this.#transport = this.#makeTransport();
     const people = this.#people = new People(this, request, emitter);
-    const places = this.#places = new Places(this, request);
+    const places = this.#places = new Places(this, request, encrypted);
     const receipts = this.#receipts = new Receipts(this, emitter, (id) => this.info(id));
-    const acknowledgements = this.#acknowledgements = new Acknowledgements(transport, () => this.state === "online");
+    const mayAcknowledge = () => this.state === "online" && !restores.isCatchingUp;
+    const acknowledgements = this.#acknowledgements = new Acknowledgements(transport, mayAcknowledge);
     const uploader = this.#uploader = new Uploader(nodes, this.#credentials, store);
     this.#presence = new Presence(transport);
     this.#typing = new Typing(transport);
-    this.#inbox = new Inbox({ emitter, people, places, receipts, acknowledgements });
+    this.#inbox = new Inbox({ self: this, emitter, people, places, receipts, acknowledgements });
     host.upload = uploader.upload.bind(uploader);
     host.download = (/** @type {string} */ id) => this.#download(id);
     host.emit = (/** @type {Json} */ event) => emitter.emit("encryption", event);
-    const encryption = this.#encryption = new Encryption({ self: this, options, request, store, places, host });
-    this.encryption = encryption.api();
-    this.groups = encryption.groups(groupsAPI(request));
-    this.account = encryption.account(accountAPI(request, () => this.#deviceID));
+    const encryption = this.#encryption = new Encryption({ self: this, options, request, encrypted, places, host });
+    const incoming = this.#incoming = new Incoming(this, encrypted, encryption);
+    this.encryption = encryptionAPI(encryption, places);
+    this.groups = encryptingGroups(groupsAPI(request), { self: this, encryption, places });
+    this.account = encryptingAccount(accountAPI(request, () => this.#deviceID), { encryption, incoming });
     const upload = this.upload.bind(this);
     this.#outbox = new Outbox({ self: this, request, store, emitter, transport, people, places, encryption, upload });
   }
@@ -127,13 +141,15 @@ export class Chat {
 
   /** @returns {Transport} */
   #makeTransport() {
-    return new Transport(this.#nodes, this.#credentials, {
+    return new Transport(this.#nodes, this.#credentials, this.#restores, {
       state: () => this.state,
       isWaiting: () => this.#outbox.sender.isWaiting,
       onState: (state, error) => this.#setState(state, error),
       onSignedOut: (error) => this.#signedOut(error),
       onOpen: (node) => this.node = node,
       onLost: (wasTooLarge) => this.#outbox.sender.connectionLost(wasTooLarge),
+      onTick: () => this.#outbox.sender.checkResponses(),
+      check: (raw) => this.#check(raw),
       onFrame: (frame) => this.#receive(frame),
       onOutgoing: (item, key) => this.#outbox.apply(item, key),
       onUnwatched: (ids) => this.#presence.resubscribe(ids),
@@ -148,8 +164,9 @@ export class Chat {
   async #start(scope, patience) {
     const { subject, user_id, isReliable } = await this.#credentials.identify();
     this.user_id = user_id;
+    this.#isIdentified = isReliable && !!user_id;
     if (!isReliable) patience = undefined;
-    await Promise.all([this.#outbox.restore(), this.#encryption.restore()]);
+    await Promise.all([this.#outbox.restore(), this.#encrypted.load(), this.#restores.load()]);
     await new Promise((resolve, reject) => {
       const stop = this.on("state", (state) => {
         if (state === "connecting") return;
@@ -175,7 +192,7 @@ export class Chat {
     if (state === "connecting" || state === "online") return;
     this.#transport.stop(state);
     this.#outbox.close(state);
-    this.#encryption.close(error?.code === "signed_out");
+    this.#encryption.close(!!error?.removed);
   }
 
   /** @param {MartletError} error */
@@ -185,14 +202,36 @@ export class Chat {
     this.#setState("signed_out", error);
   }
 
+  /** The IDs of direct conversations follow from the user's own, so the server must not be able to change it. @param {Json} raw */
+  #check(raw) {
+    const frame = checkFrame(raw, this.user_id), { pinned } = this.#credentials;
+    if (frame?.type !== "welcome") return frame;
+    const isOwn = pinned
+      ? frame.user_id === pinned.user_id && frame.device_id === pinned.device_id
+      : frame.user_id === this.user_id || !this.#isIdentified || this.#encrypted.isEmpty;
+    return isOwn ? frame : undefined;
+  }
+
   /** @param {Json} frame */
   #receive(frame) {
-    if (frame.type === "welcome") return this.#welcome(frame);
-    if (frame.type !== "sent" && frame.type !== "error") {
-      return this.#encryption.receive(frame, (opened) => this.#inbox.receive(opened));
+    const { isCatchingUp } = this.#restores;
+    this.#restores.observe(frame);
+    switch (frame.type) {
+      case "welcome":
+        return this.#welcome(frame);
+      case "cursor":
+      case "sync_done":
+        return isCatchingUp && this.#acknowledgements.resend();
+      case "devices_changed":
+        return this.#encryption.devicesChanged();
+      case "sent":
+      case "error":
+        this.#outbox.sender.receive(frame);
+        return isTransient(frame.code) && this.#acknowledgements.retry(frame.ref);
+      case "restored":
+        this.#acknowledgements.forget(frame.conversation_id);
     }
-    this.#outbox.sender.receive(frame);
-    if (isTransient(frame.code)) this.#acknowledgements.retry(frame.ref);
+    this.#incoming.frame(frame, this.#inbox.receiver());
   }
 
   /** @param {Json} frame */
@@ -200,6 +239,8 @@ export class Chat {
     const wasUnknown = user_id !== this.user_id;
     this.user_id = user_id;
     this.#deviceID = device_id;
+    this.#isIdentified = true;
+    if (this.#restores.isNew) this.#inbox.restored();
     if (wasUnknown) this.#outbox.restore().then(() => this.#outbox.flush(), console.error);
     this.#credentials.rememberUser(user_id);
     this.#nodes.learn(nodes);
@@ -232,7 +273,7 @@ export class Chat {
     await this.request("DELETE", "/v1/sessions/current").catch(() => {});
     await this.#encryption.close(true);
     await this.#store.clear();
-    await this.#signedOut(failure("signed_out", "this device was signed out"));
+    await this.#signedOut(Object.assign(failure("signed_out", "this device was signed out"), { removed: true }));
   }
 
   close() {
@@ -278,21 +319,20 @@ export class Chat {
 
   /** @type {T.Chat["conversations"]} */
   async conversations(options = {}) {
-    const { conversations, ...page } = await this.request("GET", "/v1/conversations" + query(options));
-    for (const row of conversations) this.#places.remember(row);
-    await this.#encryption.openRows(conversations);
-    return Object.assign(conversations, page);
+    const page = await this.request("GET", "/v1/conversations" + query(options));
+    const checked = [page.conversations].flat().map((raw) => checkRow(raw, this.user_id)).filter(Boolean);
+    const rows = await Promise.all(checked.map((row) => this.#incoming.row(this.#places.remember(row))));
+    return Object.assign(rows, checkPage(page));
   }
 
   /** @type {T.Chat["conversation"]} */
   async conversation(place) {
-    return this.#row(await this.request("GET", this.#places.path(place)));
+    return this.#row(place, await this.request("GET", this.#places.path(place)));
   }
 
-  /** @param {Json} row */
-  async #row(row) {
-    await this.#encryption.openRows([this.#places.remember(row)]);
-    return row;
+  /** @param {T.Place} place @param {Json} raw */
+  #row(place, raw) {
+    return this.#incoming.row(this.#places.row(this.#places.conversationID(place), raw));
   }
 
   /** @type {T.Chat["encrypt"]} */
@@ -305,18 +345,18 @@ export class Chat {
   async history(place, options = {}) {
     const id = this.#places.conversationID(place);
     const path = `${this.#places.path(place)}/messages${query(options)}`;
-    const { messages, ...page } = await this.request("GET", path).catch((error) => {
+    const page = await this.request("GET", path).catch((error) => {
       // A direct conversation does not exist until its first message.
       if (error.code !== "not_found" || looksLikeUUID(place)) throw error;
       return { messages: [], next_cursor: null, has_more: false };
     });
-    await this.#encryption.openHistory(id, messages);
+    const messages = await this.#incoming.history(id, page.messages);
     for (const message of messages) this.#people.annotate(message);
     // Receipts and profiles that take longer arrive as events.
     const senders = messages.map((/** @type {T.Message} */ message) => message.sender_id);
     await Promise.race([sleep(500), this.#receipts.discover(id, messages).then(() => this.#people.ready(senders))]);
     for (const message of messages) if (message.mine) message.status = this.#receipts.status(id, message.seq);
-    return Object.assign(messages, page);
+    return Object.assign(messages, checkPage(page));
   }
 
   /** @type {T.Chat["search"]} */
@@ -341,6 +381,7 @@ export class Chat {
       people: this.#people,
       places: this.#places,
       encryption: this.#encryption,
+      incoming: this.#incoming,
     };
     return findMessages(parts, path, fields, scope);
   }
@@ -357,9 +398,12 @@ export class Chat {
 
   /** @type {T.Chat["set"]} */
   async set(place, settings) {
-    const row = await this.#row(await this.request("PATCH", this.#places.path(place) + "/settings", settings));
-    if (row.encrypted) (await this.#encryption.engineIfUsed())?.sending.outdated(row.conversation_id);
-    return row;
+    const request = () => this.request("PATCH", this.#places.path(place) + "/settings", settings);
+    const { disappearing_ms } = settings, target = this.#places.target(this.#places.recipient(place));
+    // A client without MLS can only ask the server.
+    const engine = disappearing_ms !== undefined &&
+      await this.#encryption.engineFor(target).catch((error) => canRetry(error) && Promise.reject(error));
+    return this.#row(place, await (engine ? engine.timers.set(target, disappearing_ms ?? 0, request) : request()));
   }
 
   /** @type {T.Chat["clear"]} */

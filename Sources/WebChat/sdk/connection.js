@@ -2,6 +2,7 @@
 
 /** @import { Credentials } from "./credentials.js" */
 /** @import { Nodes } from "./nodes.js" */
+/** @import { Restores } from "./restores.js" */
 /** @import { Json } from "./types.d.ts" */
 
 import { backoff, now, sleep } from "./clock.js";
@@ -13,11 +14,13 @@ const PING_WHEN_IDLE_MS = 10_000;
 const PING_WHEN_WAITING_MS = 2_000;
 const PONG_TIMEOUT_MS = 5_000;
 const TOKEN_REJECTIONS_MAX = 3;
+const CURSOR_REJECTIONS_MAX = 3;
 
 /**
  * @typedef {object} ConnectionEvents
  * @property {() => void} onStart
  * @property {(node: string) => void} onOpen
+ * @property {(raw: Json) => Json} check Returns the frame to act on; undefined for an invalid one.
  * @property {(frame: Json) => void} onFrame
  * @property {(wasTooLarge: boolean) => void} onLost Frames that had no response must be sent again.
  * @property {() => void} onReplaced Another connection took over this device.
@@ -32,6 +35,7 @@ export class Connection {
 
   #nodes;
   #credentials;
+  #restores;
   #events;
   /** Set once the server has sent `welcome`. @type {WebSocket | undefined} */
   #socket;
@@ -44,8 +48,9 @@ export class Connection {
   #closeSocket = () => {};
   #endBackoff = () => {};
 
-  /** @param {Nodes} nodes @param {Credentials} credentials @param {ConnectionEvents} events */
-  constructor(nodes, credentials, events) {
+  /** @param {Nodes} nodes @param {Credentials} credentials @param {Restores} restores @param {ConnectionEvents} events */
+  constructor(nodes, credentials, restores, events) {
+    this.#restores = restores;
     this.#nodes = nodes;
     this.#credentials = credentials;
     this.#events = events;
@@ -101,7 +106,7 @@ export class Connection {
 
   /** @param {() => boolean} isStopped */
   async #run(isStopped) {
-    let failures = 0, rejections = 0;
+    let failures = 0, rejections = 0, refusals = 0;
     while (!isStopped()) {
       const node = this.#nodes.current;
       let token, outcome = { code: 0, reason: "", wasOpen: false };
@@ -113,7 +118,7 @@ export class Connection {
       } catch { /* No token is available now; back off and try again. */ }
       if (isStopped()) return;
       this.#events.onLost(outcome.code === CLOSE_CODE.tooLarge);
-      if (outcome.wasOpen) failures = rejections = 0;
+      if (outcome.wasOpen) failures = rejections = refusals = 0;
       if (outcome.code === CLOSE_CODE.replaced) {
         this.isRunning = false;
         return this.#events.onReplaced();
@@ -122,7 +127,10 @@ export class Connection {
         return this.#events.onSignedOut(failure("suspended", "this account is suspended"));
       }
       if (outcome.code === CLOSE_CODE.signedOut) {
-        return this.#events.onSignedOut(failure("signed_out", "this device was signed out"));
+        // A session that has only expired has another reason.
+        const removed = outcome.reason === "revoked";
+        const message = removed ? "this device was signed out" : "the session has ended; sign in again";
+        return this.#events.onSignedOut(new MartletError({ code: "signed_out", message, removed }));
       }
       if (token && (outcome.code === CLOSE_CODE.tokenExpired || !outcome.wasOpen)) {
         const { isValid, error } = await checkToken(node, token);
@@ -133,8 +141,8 @@ export class Connection {
           await this.#credentials.token(token).catch(() => {});
           if (rejections === 1) continue;
         }
-        // With a valid token, the server may have rejected the cursor.
-        if (isValid) this.cursor = undefined;
+        // The cursor may be the cause, but more often the node is shutting down.
+        if (isValid && ++refusals >= CURSOR_REJECTIONS_MAX) this.cursor = undefined;
       }
       this.#nodes.failed(node);
       if (outcome.code !== CLOSE_CODE.draining) await this.#backOff(failures++);
@@ -156,7 +164,8 @@ export class Connection {
    * @returns {Promise<{ code: number, reason: string, wasOpen: boolean }>}
    */
   #connect(node, token, device, timeout) {
-    const parameters = query({ device, cursor: this.cursor, access_token: token });
+    const restore = this.cursor ? undefined : this.#restores.parameter;
+    const parameters = query({ device, cursor: this.cursor, restore, device_events: 1, access_token: token });
     const socket = new WebSocket(node.replace(/^http/, "ws") + "/v1/ws" + parameters);
     return new Promise((resolve) => {
       let wasOpen = false;
@@ -172,9 +181,11 @@ export class Connection {
       this.#closeSocket = close;
       socket.onclose = ({ code, reason }) => close(code, reason);
       socket.onmessage = ({ data }) => {
-        const frame = JSON.parse(data);
+        const raw = JSON.parse(data), frame = this.#events.check(raw);
         this.#receivedAt = now();
         this.#pingedAt = 0;
+        if (raw?.type === "welcome" && (!frame || device && frame.device_id !== device)) return close();
+        if (!frame) return;
         if (frame.type === "draining") {
           this.#nodes.learn(frame.reconnect_to, true);
           return close(CLOSE_CODE.draining);
@@ -186,7 +197,9 @@ export class Connection {
           this.#sentAt = now();
           this.#events.onOpen(node);
         }
-        this.#events.onFrame(frame);
+        // The parameter can also recall a restore that the client has already handled.
+        const isKnown = frame.type === "restored" && restore !== undefined && !this.#restores.isNew;
+        if (wasOpen && !isKnown) this.#events.onFrame(frame);
       };
     });
   }

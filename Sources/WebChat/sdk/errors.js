@@ -4,8 +4,10 @@ export class MartletError extends Error {
   status;
   /** @type {number | undefined} */
   retry_after_ms;
+  /** With `signed_out`: somebody removed the device, so its keys are deleted. @type {boolean | undefined} */
+  removed;
 
-  /** @param {{ code: string, message: string, status?: number }} error */
+  /** @param {{ code: string, message: string, status?: number, removed?: boolean }} error */
   constructor(error) {
     super(error.message);
     this.name = "MartletError";

@@ -3,10 +3,13 @@
 /** @import { People } from "./people.js" */
 /** @import { Places } from "./places.js" */
 /** @import { Receipts } from "./receipts.js" */
-/** @import { Json } from "./types.d.ts" */
+/** @import { Json, Self } from "./types.d.ts" */
+
+import { Repeats } from "./repeats.js";
 
 /**
  * @typedef {object} InboxParts
+ * @property {Self} self
  * @property {Emitter} emitter
  * @property {People} people
  * @property {Places} places
@@ -19,9 +22,12 @@
  * @param {Json} message
  * @returns {Json[]}
  */
-function updatesIn({ conversation_id, message_id, seq, sender_id, deleted, content, edited_at, reactions = [] }) {
-  const update = { type: "update", conversation_id, message_id, seq };
-  if (deleted) return [{ ...update, change: "deleted", for: "everyone" }];
+function updatesIn(message) {
+  const { conversation_id, message_id, seq, sender_id, deleted, content, edited_at, reactions = [] } = message;
+  const place = { type: "update", conversation_id, message_id, seq };
+  if (deleted) return [{ ...place, change: "deleted", for: "everyone" }];
+  if (message.before_encryption || message.unverified) return [];
+  const update = message.encrypted ? { ...place, encrypted: true } : place;
   const updates = edited_at ? [{ ...update, change: "edited", user_id: sender_id, content, edited_at }] : [];
   return updates.concat(
     reactions.flatMap((/** @type {{ emoji: string, user_ids: string[] }} */ { emoji, user_ids }) =>
@@ -37,8 +43,9 @@ export class Inbox {
 
   #parts;
   #previous = Promise.resolve();
-  /** The last seq passed on in each conversation. @type {Map<string, number>} */
-  #lastSeq = new Map();
+  #repeats = new Repeats();
+  /** Counts the restores that the connection has met. A frame from before one is not acknowledged after it. */
+  #restores = 0;
   /** Resolves when a conversation's listeners have finished. @type {Map<string, Promise<void>>} */
   #handling = new Map();
 
@@ -47,14 +54,27 @@ export class Inbox {
     this.#parts = parts;
   }
 
-  /** @param {Json} frame */
-  receive(frame) {
-    const profiles = this.#parts.people.ready([frame.sender_id, frame.user_id, frame.actor].filter(Boolean));
-    this.#previous = this.#previous.then(() => profiles).then(() => this.#dispatch(frame)).catch(console.error);
+  /** Returns the function that takes a frame which has just arrived, once it is decrypted. */
+  receiver() {
+    const restores = this.#restores;
+    return (/** @type {Json} */ frame) => this.#receive(frame, restores);
   }
 
-  /** @param {Json} frame */
-  #dispatch(frame) {
+  /** @param {Json} frame @param {number} restores */
+  #receive(frame, restores) {
+    const profiles = this.#parts.people.ready([frame.sender_id, frame.user_id, frame.actor].filter(Boolean));
+    this.#previous = this.#previous.then(() => profiles).then(() => this.#dispatch(frame, restores))
+      .catch(console.error);
+  }
+
+  /** The cluster has lost messages. Their seqs, which unsent acknowledgements name, will belong to other messages. */
+  restored() {
+    this.#restores++;
+    this.#parts.acknowledgements.forgetAll();
+  }
+
+  /** @param {Json} frame @param {number} [restores] */
+  #dispatch(frame, restores) {
     const { emitter, people, receipts } = this.#parts;
     const subject = frame.user_id ?? frame.actor;
     if (subject) frame.person = people.get(subject);
@@ -62,10 +82,11 @@ export class Inbox {
       case "message":
       case "group":
       case "gone":
-        return this.#deliver(frame);
+        return this.#deliver(frame, restores);
       case "restored":
         // The seqs after this one will be used again.
-        this.#lastSeq.delete(frame.conversation_id);
+        this.#repeats.rewind(frame.conversation_id, frame.up_to_seq);
+        receipts.rewind(frame.conversation_id, frame.up_to_seq);
         this.#parts.acknowledgements.forget(frame.conversation_id);
         return void emitter.emit(frame.type, frame);
       case "status":
@@ -83,9 +104,9 @@ export class Inbox {
     }
   }
 
-  /** Emits an event that has a seq, and acknowledges it when the listeners have finished. @param {Json} frame */
-  #deliver(frame) {
-    const { emitter, people, places, acknowledgements } = this.#parts;
+  /** Emits an event that has a seq, and acknowledges it when the listeners have finished. @param {Json} frame @param {number} [restores] */
+  #deliver(frame, restores) {
+    const { self, emitter, people, places, acknowledgements } = this.#parts;
     const { type, conversation_id: id } = frame;
     const seq = frame.up_to_seq ?? frame.seq;
     places.remember(frame);
@@ -93,13 +114,19 @@ export class Inbox {
       this.hasSkipped = true;
       return;
     }
-    // A new connection can repeat events.
-    if (seq <= (this.#lastSeq.get(id) ?? 0)) return updatesIn(frame).forEach((update) => this.#dispatch(update));
-    this.#lastSeq.set(id, seq);
+    if (this.#repeats.revealsRestore(frame)) {
+      this.#dispatch({ type: "restored", conversation_id: id, up_to_seq: seq - 1 });
+    }
+    if (!this.#repeats.add(frame, self.user_id)) {
+      updatesIn(frame).forEach((update) => this.#dispatch(update));
+      // The first acknowledgement was lost, or a restore has undone it.
+      if (this.#handling.has(id) || this.hasSkipped || restores !== this.#restores) return;
+      return acknowledgements.advance("delivered", id, seq);
+    }
     const emitted = emitter.emit(type, type === "message" ? people.annotate(frame) : frame);
     const handled = Promise.all([this.#handling.get(id), emitted]).then(() => {
       if (this.#handling.get(id) === handled) this.#handling.delete(id);
-      if (!this.hasSkipped) acknowledgements.advance("delivered", id, seq);
+      if (!this.hasSkipped && restores === this.#restores) acknowledgements.advance("delivered", id, seq);
     });
     this.#handling.set(id, handled);
   }

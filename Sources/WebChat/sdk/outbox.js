@@ -225,7 +225,8 @@ export class Outbox {
   async #uploadFiles(item, signal) {
     const { files = [], client_message_id, require_encryption } = item;
     const media = [];
-    const to = item.recipient_type === "user" ? { user_id: item.recipient_id } : item.recipient_id;
+    const { recipient_type: type, recipient_id: id } = item;
+    const to = type === "user" ? { user_id: id } : type === "group" ? { group_id: id } : id;
     for (const [index, file] of [...files].entries()) {
       const progress = (/** @type {number} */ fraction) => {
         item.progress = (index + fraction) / files.length;

@@ -2,10 +2,15 @@
 /** @import { Emitter } from "./emitter.js" */
 /** @import { Json, Request, Self } from "./types.d.ts" */
 
+import { PROFILE } from "./claims.js";
 import { sleep } from "./clock.js";
 import { query } from "./encoding.js";
+import { conform, list, name } from "./schema.js";
 
 const BATCH_MAX = 100;
+
+/** @param {Json} users @returns {Person[]} */
+const checked = (users) => conform(list(PROFILE), users) ?? [];
 
 /** A cache of profiles. Each user has one object, which is updated in place. */
 export class People {
@@ -45,7 +50,7 @@ export class People {
   /** @param {string} text @param {object} options @returns {Promise<Person[]>} */
   async search(text, options) {
     const { users, partial } = await this.#request("GET", "/v1/users" + query({ query: text, ...options }));
-    const people = users.map((/** @type {Person} */ user) => this.#update(user));
+    const people = checked(users).map((user) => this.#update(user));
     // Not enumerable, so that the result still compares equal to a plain array.
     return Object.defineProperty(people, "partial", { value: !!partial });
   }
@@ -88,8 +93,8 @@ export class People {
     for (let at = 0; at < ids.length; at += BATCH_MAX) {
       const user_ids = ids.slice(at, at + BATCH_MAX);
       const response = await this.#request("POST", "/v1/users/query", { user_ids }).catch(() => {});
-      for (const user of response?.users ?? []) this.#update(user);
-      for (const user_id of response?.deleted_user_ids ?? []) {
+      for (const user of checked(response?.users)) this.#update(user);
+      for (const user_id of conform(list(name), response?.deleted_user_ids) ?? []) {
         this.#update({ user_id, name: user_id, version: Number.MAX_SAFE_INTEGER, deleted: true });
       }
     }

@@ -30,6 +30,12 @@ export class Receipts {
     return seq <= read ? "read" : seq <= delivered ? "delivered" : "sent";
   }
 
+  /** The seqs after `seq` will be used again. @param {string} conversation_id @param {number} seq */
+  rewind(conversation_id, seq) {
+    const { read, delivered } = this.#watermarksOf(conversation_id);
+    this.#watermarks.set(conversation_id, { read: Math.min(read, seq), delivered: Math.min(delivered, seq) });
+  }
+
   /** Handles a `receipts` frame: the totals of a large group. @param {Json} frame */
   receiveTotals({ conversation_id, seq, read_count, delivered_count, member_count }) {
     if (delivered_count >= member_count) {

@@ -6,6 +6,7 @@
 /** @import { Places } from "./places.js" */
 /** @import { Json, OutboxEntry, Request } from "./types.d.ts" */
 
+import { checkFrame } from "./claims.js";
 import { backoff, now, sleep } from "./clock.js";
 import { toJSON } from "./encoding.js";
 import { canRetry } from "./encryption.js";
@@ -16,6 +17,8 @@ const WINDOW_MAX = 20;
 /** A token bucket that stays below the server's default rate limit. */
 const BURST = 40, SENDS_PER_MS = 0.015;
 const RESPONSE_GRACE_MS = 2_000;
+/** The server responds sooner than this, even if the outcome is unknown. */
+const RESPONSE_TIMEOUT_MS = 15_000;
 /** A message fails after the key store has failed this often in a row. */
 const STORAGE_ATTEMPTS_MAX = 8;
 
@@ -50,6 +53,8 @@ export class Sender {
   #sealed = new WeakMap();
   #bucket = { tokens: BURST, filledAt: 0 };
   #recovery = Promise.resolve();
+  /** When each message was last written. @type {WeakMap<OutboxEntry, number>} */
+  #writtenAt = new WeakMap();
 
   /**
    * @param {object} parts
@@ -159,6 +164,9 @@ export class Sender {
           this.#resolveRecipient(lane);
           break;
         }
+        if (!this.#sealed.get(entry) && this.#encryption.isEncrypted(this.#places.target(item).id)) {
+          this.#sealed.delete(entry);
+        }
         if (!this.#sealed.has(entry) && this.#mayNeedSealing(item)) {
           this.#seal(lane, entry);
           break;
@@ -171,10 +179,20 @@ export class Sender {
         }
         this.#inFlight.set(id, entry);
         this.#attempted.set(id, entry);
+        this.#writtenAt.set(entry, now());
         if (this.#needsHTTP.has(entry)) this.#post(entry);
         else this.#connection.send(text);
       }
     }
+  }
+
+  /** Call this every second. A response can be lost or invalid while the connection stays open. */
+  checkResponses() {
+    const isOverdue = (/** @type {OutboxEntry} */ entry) =>
+      !this.#needsHTTP.has(entry) && now() - Number(this.#writtenAt.get(entry)) > RESPONSE_TIMEOUT_MS;
+    if (![...this.#inFlight.values()].some(isOverdue)) return;
+    this.connectionLost(false);
+    this.flush();
   }
 
   /** Handles a `sent` or `error` frame. @param {Json} frame */
@@ -201,7 +219,7 @@ export class Sender {
     const lane = /** @type {Lane} */ (this.#lanes.get(entry.to));
     const isOutdated = this.#encryption.settled(item, response);
     if (response.type === "sent") {
-      const { message_id, conversation_id, seq, timestamp } = response;
+      const { message_id, seq, timestamp } = response, conversation_id = this.#places.target(item).id;
       Object.assign(item, { message_id, conversation_id, seq, timestamp, status: "sent" });
       // HTTP requests can overtake each other, so they go one at a time.
       if (!this.#needsHTTP.has(entry)) lane.window = Math.min(lane.window + 1, WINDOW_MAX);
@@ -237,7 +255,9 @@ export class Sender {
 
   /** Sends a message over HTTP. @param {OutboxEntry} entry */
   async #post(entry) {
-    const response = await this.#request("POST", "/v1/messages", this.#frame(entry)).catch((error) => ({
+    const checked = (/** @type {Json} */ sent) =>
+      checkFrame({ ...sent, type: "sent" }, "") ?? { code: "unknown", message: "the server's response was invalid" };
+    const response = await this.#request("POST", "/v1/messages", this.#frame(entry)).then(checked, (error) => ({
       code: isRejection(error) && error.code !== "unauthenticated" ? error.code : "unavailable",
       message: error.message,
     }));
@@ -250,8 +270,10 @@ export class Sender {
     try {
       const recipient = await this.#places.lookUp(lane.entries[0].to);
       for (const { item } of lane.entries) Object.assign(item, recipient);
-    } catch {
-      await sleep(1_000);
+    } catch (/** @type {Json} */ error) {
+      const isFinal = isRejection(error) && error.code !== "unauthenticated" && lane.entries.length > 0;
+      if (isFinal) this.#settle(lane.entries[0], { code: error.code, message: error.message });
+      else await sleep(1_000);
     }
     lane.pausedUntil = 0;
     this.flush();

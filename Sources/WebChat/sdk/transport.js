@@ -4,6 +4,7 @@
 /** @import { Credentials } from "./credentials.js" */
 /** @import { MartletError } from "./errors.js" */
 /** @import { Nodes } from "./nodes.js" */
+/** @import { Restores } from "./restores.js" */
 /** @import { Json } from "./types.d.ts" */
 
 import { isBrowser, startClock } from "./clock.js";
@@ -22,6 +23,8 @@ const FIRST_ELECTION_MS = 80;
  * @property {(error: MartletError) => void} onSignedOut
  * @property {(node: string) => void} onOpen
  * @property {(wasTooLarge: boolean) => void} onLost The argument tells whether a frame exceeded the server's limit.
+ * @property {() => void} onTick Called every second.
+ * @property {(raw: Json) => Json} check Returns the frame to act on; undefined for an invalid one.
  * @property {(frame: Json) => void} onFrame
  * @property {(item: Outgoing, key: string) => void} onOutgoing Another tab changed a message in the outbox.
  * @property {(user_ids: string[]) => void} onUnwatched Another tab ended a presence subscription.
@@ -36,16 +39,17 @@ export class Transport {
   #stopClock = () => {};
   #pageListeners = new AbortController();
 
-  /** @param {Nodes} nodes @param {Credentials} credentials @param {TransportEvents} events */
-  constructor(nodes, credentials, events) {
+  /** @param {Nodes} nodes @param {Credentials} credentials @param {Restores} restores @param {TransportEvents} events */
+  constructor(nodes, credentials, restores, events) {
     this.#events = events;
     /** Runs only in the leader. */
-    this.connection = new Connection(nodes, credentials, {
+    this.connection = new Connection(nodes, credentials, restores, {
       onStart: () => {
         events.onState("connecting");
         this.#tabs?.announce();
       },
       onOpen: events.onOpen,
+      check: events.check,
       onFrame: (frame) => {
         // Followers learn of a sent message from `shareOutgoing`.
         if (frame.type !== "sent") this.#tabs?.post({ frame });
@@ -71,7 +75,11 @@ export class Transport {
     this.#tabs = new Tabs(channel, this.connection, {
       status: () => ({ state: this.#events.state(), welcome: this.#welcome }),
       onState: this.#events.onState,
-      onFrame: (frame) => this.#receive(frame),
+      onFrame: (raw) => {
+        // The leader may be of an earlier release, which checks nothing.
+        const frame = this.#events.check(raw);
+        if (frame) this.#receive(frame);
+      },
       onWrite: (frame) => this.#relay(frame),
       onOutgoing: this.#events.onOutgoing,
     });
@@ -108,7 +116,7 @@ export class Transport {
   #receive(frame) {
     if (frame.type === "welcome") this.#welcome = frame;
     if (frame.type === "cursor" || frame.type === "sync_done") this.connection.cursor = frame.cursor;
-    else this.#events.onFrame(frame);
+    this.#events.onFrame(frame);
     if (frame.type !== "welcome" || !this.connection.isRunning) return;
     this.#tabs?.announce();
     if (isBrowser && document.hidden) this.write({ type: "away" });
@@ -124,6 +132,7 @@ export class Transport {
   #tick() {
     if (this.connection.isRunning) this.connection.checkHealth(this.#events.isWaiting());
     else this.#tabs?.checkLeader();
+    this.#events.onTick();
   }
 
   #observePage() {

@@ -1,0 +1,142 @@
+// Who may read a conversation, as this device knows it. Only the decisions of admitted members add to it: the server's
+// member list can take readers away, but never add one. The functions are pure, and states are never modified.
+
+/** @import { Admissions, CommitFacts, Decisions, Head } from "./types.d.ts" */
+
+/** The times that a conversation's timer can have, besides 0. */
+export const TIMERS = [1, 7, 90].map((days) => days * 86_400_000);
+const DEAD_INVITES_MAX = 1_024, RESTATED_MAX = 256;
+
+/** The shortest of the timers that are on; 0 if none is. @param {(number | undefined)[]} timers */
+export const shortestTimer = (timers) => TIMERS.find((timer) => timers.includes(timer)) ?? 0;
+
+/** The state of a device that has no earlier knowledge. @param {Iterable<string>} users @param {number} seq @returns {Admissions} */
+export const founded = (users, seq) => ({
+  members: new Map([...users].map((user) => [user, seq])),
+  former: new Map(),
+  unsigned: [],
+  deadInvites: [],
+  timer: 0,
+  listedIn: 0,
+  generation: 0,
+  epoch: 0,
+});
+
+/** @param {Admissions} state @returns {Admissions} */
+const copy = (state) => ({ ...state, members: new Map(state.members), former: new Map(state.former) });
+
+/** Overrides a departure, unless the server reported that one after this commit. @param {Admissions} state @param {string} user @param {number} seq */
+function admit(state, user, seq) {
+  if (Number(state.former.get(user)?.reportedAt) > seq) return;
+  state.former.delete(user);
+  state.members.set(user, seq);
+}
+
+/** Never overrides a departure, which the member who vouches may have missed. @param {Admissions} state @param {string} user @param {number} seq */
+function keep(state, user, seq) {
+  if (!state.former.has(user) && !state.members.has(user)) state.members.set(user, seq);
+}
+
+/** @type {(state: Admissions, user: string, wasRemoved: boolean, facts: CommitFacts) => void} */
+function dismiss(state, user, wasRemoved, { seq, isOwn }) {
+  const earlier = state.former.get(user), isLater = !isOwn && Number(earlier?.reportedAt) > seq;
+  state.members.delete(user);
+  if (isLater) return;
+  state.former.delete(user);
+  state.former.set(user, { wasRemoved: wasRemoved || !!earlier?.wasRemoved });
+}
+
+/** @type {(state: Admissions, self: string, decisions: Decisions, facts: CommitFacts) => void} */
+function decide(state, self, decisions, facts) {
+  const { keep: kept = [], admit: admitted = [], remove = [], leave = [], invites = [], all, timer } = decisions;
+  for (const user of kept) keep(state, user, facts.seq);
+  for (const user of admitted) {
+    if (facts.isOwn) state.former.delete(user);
+    admit(state, user, facts.seq);
+  }
+  // A member who removes everybody must not also make them forget each other.
+  for (const user of remove.includes(self) ? [self] : remove) dismiss(state, user, true, facts);
+  for (const user of leave.includes(self) ? [self] : leave) dismiss(state, user, false, facts);
+  const signed = new Set([...kept, ...admitted]);
+  state.unsigned = state.unsigned.filter((user) => !signed.has(user));
+  state.deadInvites = [...new Set([...state.deadInvites, ...invites])].slice(-DEAD_INVITES_MAX);
+  state.timer = timer ?? shortestTimer([state.timer, decisions.known_timer]);
+  if (all) state.listedIn = facts.generation;
+}
+
+/** Whether this invite key still admits this user. @param {Admissions} state @param {string} user @param {string} key */
+export const mayUseInvite = (state, user, key) =>
+  !state.deadInvites.includes(key) && !state.former.get(user)?.wasRemoved;
+
+/** Whether a user's commits count. @param {Admissions} state @param {string} self @param {string | undefined} user */
+export const mayDecide = (state, self, user) => !!user && (user === self || state.members.has(user));
+
+/** @param {Admissions} state @param {string} self @param {CommitFacts} facts @returns {Admissions} */
+export function afterCommit(state, self, facts) {
+  const { author, decisions, added = [], vouched = [], invited, seq } = facts, next = copy(state);
+  const isByMember = mayDecide(state, self, author);
+  if (invited && mayUseInvite(state, invited.user, invited.key)) admit(next, invited.user, seq);
+  if (isByMember) {
+    for (const user of vouched) (user === self ? admit : keep)(next, user, seq);
+    // Earlier releases and other clients sign no decisions. They admit a user by adding a device.
+    if (!decisions) { for (const user of added) admit(next, user, seq); }
+  }
+  next.unsigned = [...state.unsigned, ...[...next.members.keys()].filter((user) => !state.members.has(user))];
+  if (isByMember && decisions) decide(next, self, decisions, facts);
+  return next;
+}
+
+/**
+ * The user has been shown that members left or were removed, so they must not read on, whatever the server lists.
+ * @type {(state: Admissions, event: { user_ids: string[], wasRemoved: boolean, seq: number }) => Admissions}
+ */
+export function afterDeparture(state, { user_ids, wasRemoved, seq }) {
+  const departed = user_ids.filter((user) => seq > Number(state.members.get(user)));
+  if (!departed.length) return state;
+  const next = copy(state);
+  for (const user of departed) {
+    next.members.delete(user);
+    next.former.set(user, { wasRemoved, reportedAt: seq });
+  }
+  return next;
+}
+
+/**
+ * What this device's next commit must tell the others; an empty object if there is nothing.
+ * @param {Admissions} state
+ * @param {object} situation
+ * @param {string} situation.self
+ * @param {number} situation.generation
+ * @param {Pick<Head, "removing" | "timer">} situation.intents
+ * @param {string[]} situation.chosen The users whom this user has chosen to admit.
+ * @param {string[]} situation.arriving The users whom the commit adds to the group.
+ * @param {Iterable<string>} situation.present The users who are in the group now.
+ * @param {string[]} situation.invites The invite keys that exist now.
+ * @returns {Decisions}
+ */
+export function decisionsDue(state, { self, generation, intents, chosen, arriving, present, invites }) {
+  const { removing = [], timer } = intents, all = state.listedIn !== generation, inGroup = new Set(present);
+  const former = [...state.former].filter(([user]) => user !== self && !chosen.includes(user));
+  const told = former.filter(([user, { reportedAt }], index) =>
+    reportedAt || inGroup.has(user) || all && index >= former.length - RESTATED_MAX
+  );
+  const usersThat = (/** @type {boolean} */ wereRemoved) =>
+    told.filter(([, { wasRemoved }]) => wasRemoved === wereRemoved).map(([user]) => user);
+  const remove = [...new Set([...removing, ...usersThat(true)])];
+  // A removed member may know any invite that exists.
+  const isFresh = removing.length > 0 || told.some(([, { wasRemoved, reportedAt }]) => wasRemoved && reportedAt);
+  const dead = remove.length || all ? [...new Set([...state.deadInvites, ...isFresh ? invites : []])] : [];
+  const kept = new Set(all ? state.members.keys() : [...state.unsigned.filter((user) => user !== self), ...arriving]);
+  const lists = {
+    keep: [...kept].filter((user) => state.members.has(user) && !removing.includes(user)),
+    admit: chosen,
+    remove,
+    leave: usersThat(false),
+    invites: dead.slice(-DEAD_INVITES_MAX),
+  };
+  return {
+    ...Object.fromEntries(Object.entries(lists).filter(([, list]) => list.length)),
+    ...all && { all, known_timer: state.timer },
+    ...timer !== undefined && { timer },
+  };
+}

@@ -1,0 +1,28 @@
+// What a user must be told about a conversation's security. A notice is pending until the user acknowledges it.
+
+/** @import { StoredNotice } from "./types.d.ts" */
+
+const NOTICES_MAX = 100, PENDING_OF_KIND_MAX = 16;
+
+/** @param {string[]} one @param {string[]} other */
+const union = (one, other) => [...new Set([...one, ...other])];
+
+/** A flood of notices must not push a pending one out. @param {StoredNotice[]} notices @param {StoredNotice} notice */
+export function withNotice(notices, notice) {
+  const added = { ...notice, id: (notices.at(-1)?.id ?? 0) + 1 };
+  const alike = notices.filter(({ kind, pending }) => pending && kind === notice.kind);
+  const merged = notice.pending && alike.length >= PENDING_OF_KIND_MAX ? alike.at(-1) : undefined;
+  if (merged) {
+    added.user_ids = union(merged.user_ids, notice.user_ids);
+    added.keys = [...merged.keys ?? [], ...notice.keys ?? []].slice(-NOTICES_MAX);
+  }
+  const dropped = merged ?? (notices.length >= NOTICES_MAX ? notices.find(({ pending }) => !pending) : undefined);
+  return [...notices.filter((each) => each !== dropped), added];
+}
+
+/** @param {StoredNotice[]} notices @param {(notice: StoredNotice) => unknown} isChosen */
+export const acknowledged = (notices, isChosen) =>
+  notices.map((notice) => notice.pending && isChosen(notice) ? { ...notice, pending: undefined } : notice);
+
+/** The form that applications get. @param {StoredNotice} notice */
+export const shown = ({ keys: _keys, pending, ...notice }) => pending ? { ...notice, pending } : notice;

@@ -1,0 +1,114 @@
+// The user's other devices, as this device has seen them. Every new one is announced until the user acknowledges it.
+
+import { isCertified } from "./roster.js";
+
+/** @import { DeviceProof, Host, Json } from "./types.d.ts" */
+/** @import { Identity } from "./identity.js" */
+/** @import { Vault } from "./vault.js" */
+
+const KEY = "own devices";
+/** A device publishes its signature key this soon after it has signed in, unless it has no MLS. */
+export const PUBLISHING_MS = 3_000;
+const DEVICES_MAX = 100;
+
+/**
+ * @typedef {object} OwnDevice
+ * @property {string} device_id It changes with every sign-in.
+ * @property {string} [key] Its signature key, which stays.
+ * @property {string} [account] The account key whose secret it has.
+ * @property {number} seenAt
+ * @property {"unidentified" | "new"} [state] Missing once the user knows the device.
+ * @property {boolean} [isRevoked] The user has removed it, and the secret that it has must be replaced.
+ */
+
+export class OwnDevices {
+  #host;
+  #vault;
+  #identity;
+
+  /** @param {Host} host @param {Vault} vault @param {Identity} identity */
+  constructor(host, vault, identity) {
+    this.#host = host;
+    this.#vault = vault;
+    this.#identity = identity;
+  }
+
+  /** @returns {Promise<OwnDevice[]>} */
+  async all() {
+    return (await this.#vault.get([KEY]))[0] ?? [];
+  }
+
+  /** `change` gets undefined before the first listing. @param {(devices: OwnDevice[] | undefined) => OwnDevice[] | undefined} change */
+  update(change) {
+    return this.#vault.lock(KEY, async () => {
+      /** @type {(OwnDevice[] | undefined)[]} */
+      const [before] = await this.#vault.get([KEY]), after = change(structuredClone(before))?.slice(-DEVICES_MAX);
+      if (JSON.stringify(before) === JSON.stringify(after)) return;
+      await this.#vault.write([[KEY, after]], true);
+      for (const { device_id, state, account } of after ?? []) {
+        const earlier = before?.find((each) => each.device_id === device_id && each.state === "new");
+        const isNews = state === "new" && (!earlier || !earlier.account && account);
+        if (isNews) this.#host.emit({ kind: "device_added", device_id, has_keys: !!account });
+      }
+    });
+  }
+
+  /** Takes the directory's entry for this user. The devices in the first one count as known. @param {Json} listing */
+  async noteListing({ user_id, account_key, devices }) {
+    const current = this.#identity.proof?.account_key, listed = [];
+    for (const { device_id, signature_key, certificate } of devices) {
+      if (device_id === this.#host.device_id || signature_key === this.#identity.key) continue;
+      const hasKeys = await isCertified({ user_id, device_id, signature_key, account_key, certificate });
+      listed.push({
+        device_id,
+        key: signature_key,
+        account: hasKeys && (!current || current === account_key) && account_key,
+      });
+    }
+    const seen = listed.map(({ account, ...device }) => ({ ...device, account: account || undefined }));
+    await this.update((known) => {
+      if (!known) return seen.map((device) => ({ ...device, seenAt: Date.now() }));
+      // A device that the server leaves out is announced again if it comes back.
+      return merged(known, seen).filter((each) =>
+        each.state === "new" || each.isRevoked || seen.some(({ device_id }) => device_id === each.device_id)
+      );
+    });
+  }
+
+  /** The server can hide a device from one list, but not from the groups in which it reads. @param {DeviceProof[]} proofs */
+  async noteJoined(proofs) {
+    const { proof, key: own } = this.#identity;
+    const seen = proofs.filter(({ signature_key, account_key }) =>
+      signature_key !== own && account_key === proof?.account_key
+    )
+      .map(({ device_id, signature_key: key, account_key: account }) => ({ device_id, key, account }));
+    if (seen.length) await this.update((known) => known && merged(known, seen));
+  }
+
+  async unacknowledged() {
+    return (await this.all()).filter(({ state }) => state === "new")
+      .map(({ device_id, account, seenAt }) => ({ device_id, has_keys: !!account, timestamp: seenAt }));
+  }
+
+  /** @param {string[]} [device_ids] All if undefined. */
+  acknowledge(device_ids) {
+    const isChosen = (/** @type {OwnDevice} */ { state, device_id }) =>
+      state === "new" && (device_ids?.includes(device_id) ?? true);
+    return this.update((known) => known?.map((device) => isChosen(device) ? { ...device, state: undefined } : device));
+  }
+}
+
+/** @param {OwnDevice[]} known @param {Omit<OwnDevice, "seenAt">[]} seen */
+function merged(known, seen) {
+  for (const { device_id, key, account } of seen) {
+    const same = key ? known.find((each) => each.key === key) : undefined;
+    const unidentified = known.find((each) => each.device_id === device_id && (!each.key || !key));
+    if (same && unidentified && same !== unidentified) known = known.filter((each) => each !== unidentified);
+    let device = same ?? unidentified;
+    if (!device) known.push(device = { device_id, seenAt: Date.now(), state: "unidentified" });
+    const isIdentified = key || Date.now() - device.seenAt >= PUBLISHING_MS;
+    if (device.state === "unidentified" && isIdentified || account && account !== device.account) device.state = "new";
+    Object.assign(device, { device_id, key: key ?? device.key, account: account ?? device.account });
+  }
+  return known;
+}

@@ -1,0 +1,215 @@
+// The trust boundary: decides what a client shows of an encrypted conversation. Frames, history, lists, search, exports
+// and push notifications all pass through here, after the checks of claims.js.
+//
+// The server's fields say only where something stands. Content comes from a payload that this device has decrypted and
+// that names its own place. The functions are pure: the caller collects the evidence.
+
+/** @import { Evidence, Json, Opened, Payload } from "./types.d.ts" */
+
+import { belongs, EVENT } from "./claims.js";
+import { isIDOfSeq, restoreNumber } from "./ids.js";
+import { conform, conformJSON, count, flag, lenient, list, name, number, object, oneOf, text } from "./schema.js";
+import { sha256 } from "./sha256.js";
+
+export const MESSAGE_TYPES = ["text", "image", "video", "audio", "file", "location", "contact", "custom"];
+const FILES_MAX = 10, MENTIONS_MAX = 2_048;
+
+const contentSchema = (/** @type {Json} */ required) =>
+  object({ ...required, message_type: oneOf(MESSAGE_TYPES), content: text }, {
+    client_message_id: text,
+    timestamp: lenient(number),
+    revision: count,
+    reply_to: lenient(name),
+    reply_fingerprint: name,
+    mentions: lenient(list(name, MENTIONS_MAX)),
+    forwarded: lenient(flag),
+    expires_in_ms: lenient(count),
+    files: list(object({ media_id: name, key: name, hash: name }, { name: text, type: text }), FILES_MAX),
+  });
+
+/** The payload of a body that was decrypted; undefined if it is invalid. @param {Json} body @returns {Payload | undefined} */
+export function payloadOf(body) {
+  const kind = oneOf(["message", "edit", "reaction"]);
+  if (body?.kind === "message") return conform(contentSchema({ kind, client_message_id: text }), body);
+  if (body?.kind === "edit") return conform(contentSchema({ kind, target: name }), body);
+  return conform(object({ kind, target: name, emoji: name }, { fingerprint: name }), body);
+}
+
+/**
+ * Names a message by what its sender chose. The server chooses `message_id`, and could give it to another message.
+ * Edits by earlier releases have no fingerprint.
+ * @type {(conversation_id: string, sender: string, payload: Pick<Payload, "client_message_id" | "timestamp">) => string | undefined}
+ */
+export const fingerprintOf = (conversation_id, sender, { client_message_id, timestamp }) =>
+  client_message_id === undefined
+    ? undefined
+    : sha256(JSON.stringify([conversation_id, sender, client_message_id, timestamp])).slice(0, 32);
+
+/** @type {(one: string | undefined, other: string | undefined) => boolean} */
+const differ = (one, other) => !!one && !!other && one !== other;
+
+/** Leaves out the fields that have no value. @param {Json} fields @returns {Json} */
+const present = (fields) => Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
+
+/** The fields that stay the server's: they say where a message stands, and nothing about its content. @param {Json} claimed */
+function placeOf(claimed) {
+  const { type, conversation_id, message_id, seq, sender_id, recipient_id, recipient_type, timestamp } = claimed;
+  const { pinned, content_hash, previous_chain, chain } = claimed;
+  const place = { type, conversation_id, message_id, seq, sender_id, recipient_id, recipient_type, timestamp };
+  return present({ ...place, pinned, content_hash, previous_chain, chain, reactions: claimed.reactions && [] });
+}
+
+/** Whether an encrypted reaction is stored in this `emoji` field. @param {Json} emoji */
+export const isEnvelope = (emoji) => /^{"generation":/.test(emoji);
+
+/**
+ * The emoji of a reaction that is authentic and made for this message.
+ * @type {(opened: Opened | undefined, message: { message_id: string, fingerprint?: string, before_encryption?: true }) => string | undefined}
+ */
+function reactionTo({ payload, doubt } = {}, { message_id, fingerprint, before_encryption }) {
+  if (payload?.kind !== "reaction" || payload.target !== message_id || doubt) return undefined;
+  const isForAnother = before_encryption ? payload.fingerprint : differ(payload.fingerprint, fingerprint);
+  return isForAnother ? undefined : payload.emoji;
+}
+
+/** Adds the encrypted reactions, one for each user. @param {Json} message @param {Evidence} evidence @param {Json[]} plain */
+function withReactions(message, { reactions = [] }, plain = []) {
+  /** @type {Map<string, string>} */
+  const byUser = new Map(
+    plain.flatMap(({ emoji, user_ids }) => user_ids.map((/** @type {string} */ id) => [id, emoji])),
+  );
+  for (const { user_id, opened } of reactions) {
+    const emoji = reactionTo(opened, message);
+    if (emoji) byUser.set(user_id, emoji);
+  }
+  /** @type {Map<string, string[]>} */
+  const byEmoji = new Map();
+  for (const [user, emoji] of byUser) byEmoji.set(emoji, [...byEmoji.get(emoji) ?? [], user]);
+  const all = [...byEmoji].map(([emoji, user_ids]) => ({ emoji, user_ids }));
+  return message.reactions ? { ...message, reactions: all } : message;
+}
+
+/**
+ * Why a decrypted payload must not be shown as this message; undefined if it may.
+ * @type {(claimed: Json, self: string, payload: Payload, evidence: Evidence) => string | undefined}
+ */
+function objection(claimed, self, payload, { opened, record, first, joinedSeq = Infinity }) {
+  const { conversation_id, message_id, seq, sender_id } = claimed;
+  const isBound = payload.kind === "edit" ? payload.target === message_id : payload.kind === "message";
+  if (!isBound || !belongs(claimed, self)) return "invalid";
+  // A restore can lose a message that its sender then sends again, in a new generation.
+  const isSentAgain = first && restoreNumber(message_id) > restoreNumber(first.message_id) &&
+    Number(opened?.generation) > first.generation;
+  if (first && !isSentAgain && first.message_id !== message_id) return "replayed";
+  if (!isIDOfSeq(message_id, seq)) return first ? "replayed" : "invalid";
+  const isAnother = record && (record.conversation_id !== conversation_id || record.sender !== sender_id ||
+    differ(record.fingerprint, fingerprintOf(conversation_id, sender_id, payload)));
+  // Since it joined, this device has had every key from MLS. A revoked device could have written the archive's.
+  return isAnother || opened?.isFromRetiredArchive && seq > joinedSeq ? "invalid" : undefined;
+}
+
+/**
+ * A message of an encrypted conversation, as it may be shown.
+ * @param {Json} claimed What the server says.
+ * @param {{ self: string, since: number }} conversation From the seq `since` on, it has no plaintext.
+ * @param {Evidence} evidence
+ * @returns {Json}
+ */
+export function judgeMessage(claimed, { self, since }, evidence) {
+  const { message_type, message_id, seq, content, client_message_id } = claimed, place = placeOf(claimed);
+  /** @param {string} unreadable */
+  const refuse = (unreadable) => ({ ...place, message_type: "encrypted", unreadable });
+  if (claimed.deleted) return present({ ...place, message_type, client_message_id, deleted: true });
+  if (message_type === "system") {
+    return conformJSON(EVENT, content) ? { ...place, message_type, content } : refuse("invalid");
+  }
+  if (message_type !== "encrypted") {
+    if (seq >= since || evidence.record || !isIDOfSeq(message_id, seq)) return refuse("not_encrypted");
+    const plain = claimed.reactions?.filter((/** @type {Json} */ { emoji }) => !isEnvelope(emoji));
+    return withReactions({ ...claimed, before_encryption: true }, evidence, plain);
+  }
+
+  const { opened, quoted, now = 0, whyNoKey = "unsupported" } = evidence;
+  const expiresAt = opened ? opened.expiresAt : claimed.expires_in_ms && claimed.timestamp + claimed.expires_in_ms;
+  if (expiresAt && expiresAt <= now) return { ...place, message_type, encrypted: true, deleted: true };
+  if (!opened) {
+    return present({ ...refuse(whyNoKey), encrypted: true, client_message_id, expires_in_ms: claimed.expires_in_ms });
+  }
+  const { payload, doubt } = opened;
+  const reason = payload ? objection(claimed, self, payload, evidence) : "invalid";
+  if (!payload || reason) return { ...refuse(reason ?? "invalid"), encrypted: true };
+
+  const media = (payload.files ?? []).map(({ media_id }) => media_id);
+  const isReply = !differ(payload.reply_fingerprint, quoted?.fingerprint);
+  return withReactions(
+    present({
+      ...place,
+      encrypted: true,
+      unverified: doubt,
+      fingerprint: fingerprintOf(claimed.conversation_id, claimed.sender_id, payload),
+      message_type: payload.message_type,
+      content: payload.content,
+      client_message_id: payload.client_message_id ?? client_message_id,
+      client_timestamp: payload.timestamp,
+      reply_to: isReply ? payload.reply_to : undefined,
+      reply_fingerprint: isReply ? payload.reply_fingerprint : undefined,
+      mentions: payload.mentions?.length ? payload.mentions : undefined,
+      // A member must not be able to claim the files of another message.
+      media: media.length && media.every((id) => claimed.media?.includes(id)) ? media : undefined,
+      forwarded: payload.forwarded || undefined,
+      expires_in_ms: payload.expires_in_ms || undefined,
+      edited_at: payload.kind === "edit" ? claimed.edited_at ?? claimed.timestamp : undefined,
+    }),
+    evidence,
+  );
+}
+
+/** Whether an update brings content, which must then be decrypted. @param {Json} update */
+export const hasContent = ({ change, emoji }) => change === "edited" || change === "reaction" && emoji != null;
+
+/**
+ * An update in an encrypted conversation, as it may be applied; undefined if it must be dropped.
+ * @param {Json} claimed
+ * @param {Evidence} evidence `record` is that of the message that it changes.
+ * @returns {Json}
+ */
+export function judgeUpdate(claimed, { opened, record }) {
+  const { content: _content, emoji: _emoji, ...place } = claimed, { conversation_id, message_id, user_id } = place;
+  if (record && record.conversation_id !== conversation_id) return undefined;
+  if (!hasContent(claimed)) return place.change === "reaction" ? { ...place, emoji: null } : place;
+  if (place.change === "reaction") {
+    const emoji = reactionTo(opened, { message_id, fingerprint: record?.fingerprint });
+    return emoji && { ...place, encrypted: true, emoji };
+  }
+  const { payload, doubt } = opened ?? {};
+  if (payload?.kind !== "edit" || payload.target !== message_id || doubt || !record) return undefined;
+  const isByAuthor = record.sender === user_id &&
+    !differ(record.fingerprint, fingerprintOf(conversation_id, user_id, payload));
+  const isOutdated = Number(payload.revision) < Number(record.revision);
+  return isByAuthor && !isOutdated ? { ...place, encrypted: true, content: payload.content } : undefined;
+}
+
+/**
+ * The row of an encrypted conversation in the list.
+ * @param {Json} claimed
+ * @param {Json} last Its last message, from `judgeMessage`; undefined if it is not available.
+ * @returns {Json}
+ */
+export function judgeRow(claimed, last) {
+  const row = { ...claimed, encrypted: true, last_message_preview: "" };
+  if (!claimed.last_message_preview || last?.deleted || last?.message_type === "system") return row;
+  if (!last?.encrypted) return { ...row, last_message_preview: "[encrypted]" };
+  const last_message_preview = last.message_type === "text"
+    ? [...last.content.slice(0, 200)].slice(0, 100).join("")
+    : `[${last.message_type}]`;
+  return present({ ...row, last_message_preview, last_message_unverified: last.unverified });
+}
+
+/** A push notification for an encrypted conversation. The server cannot know any text of it. @param {Json} claimed */
+export const judgePush = ({ type, title, conversation_id, message_id, seq }) => ({
+  type,
+  title,
+  conversation_id,
+  message_id,
+  seq,
+});

@@ -1,0 +1,56 @@
+/** @import { Json, Store } from "./types.d.ts" */
+
+import { isIDOfSeq } from "./ids.js";
+
+const KEY_PREFIX = "encrypted ";
+/** The start of a conversation's encryption, while only the fact is known. */
+export const UNKNOWN_START = Number.MAX_SAFE_INTEGER;
+
+/** The conversations that this device has ever seen encrypted. The server can add to them, but take none away. */
+export class EncryptedConversations {
+  #store;
+  /** `since` is the seq from which there is no plaintext. @type {Map<string, { id: string, since: number, at?: number }>} */
+  #known = new Map();
+
+  /** @param {Store} store */
+  constructor(store) {
+    this.#store = store;
+  }
+
+  async load() {
+    for (const entry of await this.#store.all(KEY_PREFIX)) this.#known.set(entry.id, entry);
+  }
+
+  get isEmpty() {
+    return !this.#known.size;
+  }
+
+  /** @param {string} id */
+  has(id) {
+    return this.#known.has(id);
+  }
+
+  /** @param {string} id */
+  since = (id) => this.#known.get(id)?.since;
+
+  /** When this device learned that the conversation is encrypted; Infinity if it has not. @param {string} id */
+  knownAt(id) {
+    return this.has(id) ? this.#known.get(id)?.at ?? 0 : Infinity;
+  }
+
+  /** The start of encryption only ever moves back. @param {string} id @param {number} since */
+  remember = (id, since = UNKNOWN_START) => {
+    const earlier = this.#known.get(id);
+    if (earlier && !(since < earlier.since)) return;
+    const entry = { id, since, at: earlier ? earlier.at : Date.now() };
+    this.#known.set(id, entry);
+    this.#store.set(KEY_PREFIX + id, entry);
+  };
+
+  /** Learns from a frame or a message, and returns whether its conversation is encrypted. @param {Json} item */
+  learn({ conversation_id: id, message_id = "", seq, message_type, event, content }) {
+    const isStart = event === "encrypted" || message_type === "system" && content?.startsWith('{"event":"encrypted"');
+    if (isStart || message_type === "encrypted") this.remember(id, isIDOfSeq(message_id, seq) ? seq : undefined);
+    return this.has(id);
+  }
+}
