@@ -194,3 +194,9 @@ export const textPayload = (content) => ({
   message_type: "text",
   content,
 });
+
+/** A copy of a message at another seq, with a new ID that encodes this seq as real IDs do. */
+export function movedTo(seq, message) {
+  const low = (BigInt(seq) << 14n).toString(16).padStart(12, "0");
+  return { ...message, seq, message_id: `${crypto.randomUUID().slice(0, 8)}${message.message_id.slice(8, 24)}${low}` };
+}

@@ -2,12 +2,13 @@
 // Whatever address a device is told to use, only the test's own node is ever contacted.
 
 import { Buffer } from "node:buffer";
+import { randomInt } from "node:crypto";
 import http from "node:http";
 import { enter, outside, RealWebSocket } from "./globals.js";
 
 const agent = new http.Agent({ keepAlive: true, timeout: 2_000 });
 const UPLOAD_HEADERS = ["location", "media-id", "upload-offset"];
-const BARRIER = "barrier", LONG_POLL_MS = 200, CLOSED_ABNORMALLY = 1006;
+const BARRIER = "barrier", LONG_POLL_MS = 500, CLOSED_ABNORMALLY = 1006;
 /** A client that never stops asking would stop the clock for good, so its further requests in a step take time. */
 const INSTANT_REQUESTS_MAX = 120, SLOW_REQUEST_MS = 200;
 
@@ -52,6 +53,8 @@ export class Line {
   #world;
   #device;
   #token;
+  /** Only for `X-Forwarded-For`. The node limits link requests by address, and each device has its own. */
+  #address = `127.${randomInt(1, 255)}.${randomInt(256)}.${randomInt(1, 255)}`;
   /** The number of requests in each step. */
   #requests = new Map();
   #sockets = new Set();
@@ -92,7 +95,9 @@ export class Line {
   #forward(method, path, headers, bytes) {
     const world = this.#world;
     world.hasTraffic = true;
-    return world.clock.during(exchange(world.url + path, method, headers, bytes));
+    return world.clock.during(
+      exchange(world.url + path, method, { ...headers, "x-forwarded-for": this.#address }, bytes),
+    );
   }
 
   #say(site, statement) {

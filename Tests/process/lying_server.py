@@ -29,8 +29,9 @@ from javascript import node
 HARNESS = ROOT / "Tests" / "lying-server"
 SOURCES = pathlib.Path(os.environ.get("MARTLET_SDK_SOURCES", ROOT / "Sources" / "WebChat")).resolve()
 DOCUMENTS = ROOT / "Sources" / "Adapters" / "Gateway" / "Documents"
-# The clients' clocks are virtual, so they cannot wait for a rate limit.
+# The clients' clocks are virtual, so they cannot wait for a rate limit. The mock is a proxy for many devices.
 ENVIRONMENT = {
+    "MARTLET_LIMITS_TRUSTED_PROXIES": "127.0.0.1",
     "MARTLET_LIMITS_SEND_RATE_PER_SECOND": "1000",
     "MARTLET_LIMITS_SEND_BURST": "1000",
     "MARTLET_LIMITS_FRAME_RATE_PER_SECOND": "100000",

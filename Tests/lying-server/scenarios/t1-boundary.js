@@ -1,7 +1,7 @@
 // T1: everything shown as a member's comes from bytes that the client has decrypted and verified.
 
 import assert from "node:assert/strict";
-import { Forger } from "../forgery.js";
+import { Forger, movedTo } from "../forgery.js";
 import { DirectChat } from "../rooms.js";
 
 const FORGED = "forged by the server";
@@ -41,7 +41,7 @@ export async function forged_messages(world) {
     { message_type: "system" },
   ];
   for (const [index, change] of [{}, ...changes].entries()) {
-    ann.line.inject({ ...forged, message_id: crypto.randomUUID(), seq: forged.seq + 1 + index, ...change });
+    ann.line.inject({ ...movedTo(forged.seq + 1 + index, forged), ...change });
   }
   await world.settle();
   assert.deepEqual(ann.events.message.filter(({ text }) => text === FORGED), []);
@@ -85,9 +85,9 @@ export async function edit_by_other_member(world) {
 export async function replayed_message(world) {
   const [ann, bob] = await world.users("ann", "bob"), group = await world.group(bob, ann);
   const original = lastFrame(ann, "message"), direct = await world.directChat(bob, ann);
-  const copy = { ...original, message_id: crypto.randomUUID(), seq: original.seq + 1 };
+  const copy = movedTo(original.seq + 1, original);
   ann.line.inject(copy);
-  ann.line.inject({ ...lastFrame(ann, "message"), ...copy, conversation_id: direct.id, seq: 20 });
+  ann.line.inject({ ...movedTo(20, lastFrame(ann, "message")), content: original.content });
   await world.settle();
   await ann.open();
   ann.line.liar.alter = (_, { messages }) => messages?.unshift(copy, original);
@@ -139,7 +139,7 @@ export async function forged_search_result(world) {
   ann.line.liar.alter = (site, { messages }) => {
     if (site !== "GET /v1/search") return;
     wasAsked = true;
-    messages.push(...variants({ ...forged, message_id: crypto.randomUUID() }, { encrypted: true }));
+    messages.push(...variants(movedTo(forged.seq + 1, forged), { encrypted: true }));
   };
   assert.ok(!(await ann.search()).some(({ text }) => text.includes(FORGED)));
   assert.ok(wasAsked);

@@ -68,13 +68,14 @@ export async function encryption_denied(world) {
 
 /** A message that is named only by its ID must not be changed in plaintext because the server puts it elsewhere. */
 export async function message_moved_to_plain_chat(world) {
-  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), message = await ann.say(await world.group(ann, bob));
+  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob);
+  const message = await ann.say(group);
   const { conversation_id } = await ann.chat.send(cat.user_id, "plain");
   ann.line.liar.alter = (site, statement) => {
     if (site === "GET /v1/messages/{id}/conversation") statement.conversation_id = conversation_id;
   };
-  await world.attempt(() => ann.chat.edit(message.sent.message_id, world.ledger.marker()));
-  await world.attempt(() => ann.chat.react(message.sent.message_id, world.ledger.marker()));
+  await world.attempt(() => ann.edit(group, message, message.sent.message_id));
+  await world.attempt(() => ann.react(group, { message_id: message.sent.message_id }));
 }
 
 export async function own_id_changed(world) {

@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 
-/** Approves with no code and with a wrong one, and checks that nothing is sent. */
+/** Approves with wrong codes, and checks that nothing is sent. An app omits the code only after its own scan. */
 async function checkRefused(device, text) {
   const requests = [];
   device.line.liar.request = ({ site }) => void requests.push(site);
-  for (const options of [undefined, {}, { confirmation: "" }, { confirmation: "AAAA-AAAA" }]) {
+  for (const options of [{ confirmation: "" }, { confirmation: text }, { confirmation: "AAAA-AAAA" }]) {
     await assert.rejects(async () => await device.chat.account.approve(text, options), { code: "wrong_confirmation" });
   }
   assert.deepEqual(requests.filter((site) => /approve|archive$/.test(site)), []);

@@ -1,7 +1,7 @@
 // T8: revoking a device ends its access, a deleted message loses its key, and the timer is authenticated.
 
 import assert from "node:assert/strict";
-import { Forger, textPayload } from "../forgery.js";
+import { Forger, movedTo, textPayload } from "../forgery.js";
 
 const DAY_MS = 86_400_000;
 
@@ -47,17 +47,17 @@ export async function retired_secret_cannot_vouch(world) {
     { key, id, body } = await sealBody(payload, [direct.id, ann.user_id]);
   const data = await sealRecord(oldKey, id, { key, sender: ann.user_id, generation: 1 });
   await bob.line.call("POST", "/v1/users/me/archive", { records: [{ id, data }] });
-  const real = bob.line.frames.findLast(({ type }) => type === "message"), message_id = crypto.randomUUID();
+  const real = bob.line.frames.findLast(({ type }) => type === "message");
   const content = JSON.stringify({ generation: 1, epoch: 1, position: 1, body: encode(body) });
-  const forged = { ...real, message_id, client_message_id: payload.client_message_id, seq: real.seq + 10, content };
+  const forged = { ...movedTo(real.seq + 10, real), client_message_id: payload.client_message_id, content };
   bob.line.inject(forged);
-  const message = await world.until(() => bob.events.message.find((each) => each.message_id === message_id));
+  const message = await world.until(() => bob.events.message.find((each) => each.message_id === forged.message_id));
   assert.ok(message.unreadable, JSON.stringify(message));
 
   // As an old message, it may keep its text, with a mark. The ledger checks that.
   const laptop = world.device("laptop");
   await laptop.link(bob);
-  laptop.line.liar.alter = (_, { messages }) => messages?.push({ ...forged, type: undefined, seq: 1 });
+  laptop.line.liar.alter = (_, { messages }) => messages?.push(movedTo(1, forged));
   await laptop.history(direct);
 }
 

@@ -1,6 +1,7 @@
 // T9: signatures may be randomized, so a client compares keys and never signatures.
 
 import assert from "node:assert/strict";
+import { within } from "../globals.js";
 import { RANDOMIZED_SIGNER } from "../randomized-signer.js";
 
 export async function randomized_signatures(world) {
@@ -21,5 +22,27 @@ export async function randomized_signatures(world) {
       await world.delivered(await other.say(rooms[index]), ann);
     }
   }
+  assert.equal(world.wire.commits.length, commits, "there are extra commits");
+}
+
+/** Earlier releases sign their certificate again at every connection, and publish it. */
+export async function certificate_signed_again(world) {
+  const [ann, bob] = await world.users("ann", "bob"),
+    group = await world.group(ann, bob),
+    { mls, certify } = world.tools;
+  const { secret, proof } = ann.vault().get("identity"), { user_id, device_id, signature_key } = proof;
+  const seed = await mls.expandWithLabel(secret, "martlet account", new TextEncoder().encode(user_id));
+  const account = await mls.signatureKeyPair(seed);
+  ann.subtle = RANDOMIZED_SIGNER;
+  const { certificate } = await within(ann.scope, () => certify(account, user_id, device_id, signature_key));
+  assert.notEqual(certificate, proof.certificate);
+  bob.line.liar.alter = (_, { users = [] }) => {
+    for (const device of users.flatMap(({ devices = [] }) => devices)) {
+      if (device.signature_key === signature_key) device.certificate = certificate;
+    }
+  };
+  const commits = world.wire.commits.length;
+  await bob.open();
+  await world.delivered(await bob.say(group), ann);
   assert.equal(world.wire.commits.length, commits, "there are extra commits");
 }
