@@ -14,6 +14,7 @@ import { navigate, onNavigation } from "./navigation.js";
 import { Notifier, worker } from "./notifications.js";
 import { confirm, Overlays, toast, toastError } from "./overlays.js";
 import { Component, html, render } from "./preact.js";
+import { forgetView } from "./saved-view.js";
 import { BASE, SiteStorage, SUFFIX, withKey } from "./site.js";
 import { focusOn, isComposing, isNarrow, Logo, serverName } from "./ui.js";
 import { Welcome } from "./welcome.js";
@@ -26,6 +27,8 @@ const query = new URLSearchParams(location.search);
 /** Mail programs and messengers cut links short, or take the punctuation after one for a part of it. */
 const inviteCode = () => /^[\w-]{43}(?![\w-])/.exec(query.get("invite") ?? "")?.[0];
 const incompleteInvite = () => t("This invite link is incomplete or invalid. Ask for a new one.");
+
+const noStorage = () => t("This browser's storage isn't responding. Reload the page.");
 
 /** `/?new` is another person, in this tab only: nothing of theirs is where other tabs look. */
 function place() {
@@ -64,7 +67,7 @@ class App extends Component {
     if (token) history.replaceState(null, "", location.pathname + location.search);
     this.signIn(token ? { token } : {}).catch((error) => {
       const isNew = ["no_session", "signed_out"].includes(error.code);
-      this.setState({ phase: error.code === "suspended" ? "suspended" : "welcome", notice: isNew ? "" : reason(error) });
+      this.setState({ phase: error.code === "suspended" ? "suspended" : "welcome", notice: isNew ? "" : reason(error, { storage_failed: noStorage() }) });
     });
   }
 
@@ -72,6 +75,9 @@ class App extends Component {
     // A stored session opens at once, even offline. Only the server can say whose a token is.
     const patience = options.token ? 20_000 : 0;
     const chat = await connect({ ...options, url: BASE.href, store: this.place.store, patience, encryption: "default", device_name: deviceName() });
+    // A session that has only ended leaves drafts and settings for its user.
+    if ((this.place.storage.getItem("martlet user") ?? chat.user_id) !== chat.user_id) this.forget();
+    this.place.storage.setItem("martlet user", chat.user_id);
     const model = this.model = new Model(chat, this.place.storage);
     model.observe(() => this.drawn());
     model.onNews = this.news;
@@ -83,7 +89,8 @@ class App extends Component {
       this.repairPush();
       if (this.isLeaving) return;
       if (chat.error?.code === "suspended") this.setState({ phase: "suspended" });
-      else if (state === "signed_out") this.leave(t("You were signed out on this device."));
+      else if (state === "signed_out" && (chat.error?.removed || chat.error?.code === "gone")) this.leave(t("You were signed out on this device."));
+      else if (state === "signed_out") this.leave(t("You were signed out on this device.") + " " + t("Sign in again to continue."), true);
     });
     if (this.state.server) this.place.storage.setItem("martlet server", JSON.stringify(this.state.server));
     this.setState({ phase: "chat", notice: "" });
@@ -122,10 +129,18 @@ class App extends Component {
     this.leave(notice);
   };
 
-  leave(notice) {
+  /** A `?new` tab keeps the name of its store. */
+  forget() {
+    const { storage } = this.place, tab = storage.getItem("martlet tab");
+    storage.clear();
+    if (tab) storage.setItem("martlet tab", tab);
+  }
+
+  leave(notice, mayReturn = false) {
     if (this.model) this.model.isOver = true;
     this.model = undefined;
-    this.place.storage.clear();
+    if (mayReturn) forgetView(this.place.storage);
+    else this.forget();
     document.title = "Martlet";
     this.isLeaving = false;
     history.replaceState(null, "", BASE.pathname + (query.has("new") ? "?new" : ""));

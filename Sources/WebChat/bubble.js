@@ -9,7 +9,7 @@ import { Attachment, isFile, Thumbnail } from "./media.js";
 import { html } from "./preact.js";
 import { RichText } from "./rich-text.js";
 import { held, hue, Icon, isOnlyEmoji, Name, Still, Tick, timeText } from "./ui.js";
-import { previewOf, textOf } from "./wording.js";
+import { doubtText, previewOf, textOf } from "./wording.js";
 
 /** Longer texts begin folded. */
 const FOLD_LETTERS = 1_500, FOLD_LINES = 24;
@@ -34,6 +34,7 @@ const FOLD_LETTERS = 1_500, FOLD_LINES = 24;
  * @property {boolean} isJoined Whether it continues the block of the message above.
  * @property {string} sender The name to show, if any.
  * @property {Message} [quote]
+ * @property {boolean} [isPlain] It is not encrypted, although its chat is.
  * @property {{ query?: string }} [found]
  * @property {boolean} [isSelected] Undefined unless messages are being selected.
  */
@@ -78,7 +79,7 @@ export class Bubble extends Still {
   };
 
   /** @param {BubbleProps} props @param {{ isOpen: boolean }} state */
-  render({ model, message, actions, isJoined, sender, quote, found, isSelected }, { isOpen }) {
+  render({ model, message, actions, isJoined, sender, quote, isPlain, found, isSelected }, { isOpen }) {
     const { mine, deleted, status, edited_at, reply_to } = message, query = found?.query;
     const hasFile = isFile(message), hasText = hasFile || message.message_type === "text";
     const text = hasText && !deleted ? textOf(message) : "";
@@ -104,9 +105,13 @@ export class Bubble extends Still {
           t("Read more")
         }</button>`,
       ];
-    const foot = html`<span class="foot">${edited_at && !deleted && t("edited") + " "}<time dir=${document.dir}>${
-      timeText(message.timestamp)
-    }</time>${tick && html`<${Tick} state=${tick} />`}</span>`;
+    const doubt = doubtText(message.unverified);
+    const notes = deleted
+      ? []
+      : [isPlain && t("not encrypted"), message.unverified && !doubt && t("unconfirmed"), edited_at && t("edited")];
+    const foot = html`<span class="foot">${
+      notes.filter(Boolean).map((note) => note + " ").join("· ")
+    }<time dir=${document.dir}>${timeText(message.timestamp)}</time>${tick && html`<${Tick} state=${tick} />`}</span>`;
     return html`
       <article class="bubble ${classes.filter(Boolean).join(" ")}" tabindex="-1" data-seq=${message
         .seq} data-id=${message.message_id}
@@ -119,6 +124,7 @@ export class Bubble extends Still {
             html`<b class="sender ${hue(message.sender_id)}"><${Name} text=${sender} />${
               message.bot && html`<span class="tag">${t("Bot")}</span>`
             }</b>`}
+          ${doubt && !deleted && html`<span class="doubt"><${Icon} name="unlocked" size="14" />${doubt}</span>`}
           ${message.forwarded && !deleted &&
             html`<span class="forwarded"><${Icon} name="forward" size="14" />${t("Forwarded")}</span>`}
           ${reply_to && !deleted && html`

@@ -3,7 +3,8 @@
 
 import { AccountNotices } from "./account.js";
 import { typingText } from "./chat-header.js";
-import { KeysBanner } from "./encryption.js";
+import { Switch } from "./controls.js";
+import { KeysBanner, NewDevicesBanner } from "./encryption.js";
 import { reason } from "./errors.js";
 import { formatList, formatNumber, isolate, plural, rich, t } from "./i18n.js";
 import { Hits, useHits } from "./message-search.js";
@@ -12,7 +13,7 @@ import { toast, toastError } from "./overlays.js";
 import { PersonRow, SearchField, usePeople, walk } from "./people.js";
 import { html, useEffect, useRef, useState } from "./preact.js";
 import { ChatAvatar, held, Icon, IconButton, Logo, Menu, Name, plain, serverName, Tick, whenText } from "./ui.js";
-import { happened, listedPreview, previewOf } from "./wording.js";
+import { happened, listedPreview, marked, previewOf } from "./wording.js";
 
 /** Rows on the page at first; more come with scrolling. */
 const ROWS = 60;
@@ -35,7 +36,8 @@ function Row({ talk, model, isOpen, onOpen, onMenu }) {
   const writer = isGroup && last?.sender_id && !isEvent && !last.deleted
     ? isolate(last.mine ? t("You") : model.firstName(last.sender_id)) + ": " : "";
   const unread = talk.unread_count;
-  const text = isEvent ? happened(model, last) : last ? previewOf(last) : listedPreview(talk.last_message_preview);
+  const text = isEvent ? happened(model, last) : last ? previewOf(last)
+    : marked({ unverified: talk.last_message_unverified }, listedPreview(talk.last_message_preview));
   return html`
     <li aria-label=${title + (unread ? ", " + plural(unread, "{count} unread", "{count} unread") : "")}>
       <a class="row" href=${"#" + talk.conversation_id} aria-current=${isOpen ? "page" : null} ref=${link} draggable="false" onPointerDown=${held(menu)}
@@ -116,6 +118,7 @@ export function Chats({ model, open, isArchive, onOpen, onHit, onPanel, onClose,
         <${IconButton} icon="settings" label=${t("Settings")} onClick=${() => onPanel("settings")} />
       </header>
       <${AccountNotices} chat=${model.chat} server=${server} storage=${model.storage} />
+      <${NewDevicesBanner} model=${model} />
       <${KeysBanner} model=${model} />
       <${SearchField} value=${text} onText=${setText} onEnter=${first} />
       <div class="rows" onScroll=${({ target }) => target.scrollTop + target.clientHeight > target.scrollHeight - 400 && rows < talks.length &&
@@ -173,6 +176,7 @@ export function NewGroup({ model, onOpen, onClose }) {
   const [chosen, setChosen] = useState([]);
   const [problem, setProblem] = useState("");
   const [isBusy, setBusy] = useState(false);
+  const [isEncrypted, setEncrypted] = useState(true);
   const found = usePeople(model, text);
   const ids = chosen.map(({ user_id }) => user_id);
   const people = [...chosen, ...found.people.filter(({ user_id }) => !ids.includes(user_id))];
@@ -185,7 +189,9 @@ export function NewGroup({ model, onOpen, onClose }) {
     if (!name.trim()) return setProblem(t("Enter a group name."));
     setBusy(true);
     try {
-      const group = await model.chat.groups.create(name.trim(), ids);
+      const group = await model.chat.groups.create(name.trim(), ids, isEncrypted ? {} : { encrypted: false });
+      // If this fails, whoever writes first turns encryption on.
+      if (isEncrypted && model.encryptsByDefault) await model.encryptIfPossible(group).catch(() => {});
       const missing = (group.members ?? []).filter(({ result }) => !["added", "already"].includes(result));
       if (missing.length) toast(t("Couldn't add {people}. Send them an invite link instead.", { people: formatList(missing.map(({ user_id }) => model.name(user_id))) }), { stays: true });
       onOpen(await model.meet(group.conversation_id ?? group.group_id));
@@ -200,6 +206,8 @@ export function NewGroup({ model, onOpen, onClose }) {
       <form class="group-form" onSubmit=${create}>
         <input class="field" type="text" aria-label=${t("Group name")} placeholder=${t("Group name")} maxlength="80" dir="auto" value=${name} autocomplete="off"
           ref=${(field) => field && !field.seen && (field.seen = true) && field.focus()} onInput=${(event) => setName(event.target.value)} />
+        ${model.encryptsByDefault && html`
+          <${Switch} icon="lock" label=${t("End-to-end encryption")} note=${t("Chats with webhooks can't be encrypted.")} isOn=${isEncrypted} onPick=${setEncrypted} />`}
         <button type="submit" class="button" disabled=${isBusy}>${t("Create group")}</button>
         ${problem && html`<p class="error" role="alert">${problem}</p>`}
       </form>

@@ -76,7 +76,8 @@ export function SafetyNumber({ model, user_id, onClose }) {
   const [safety, load] = useAnswer(() => encryption.safetyNumber(user_id));
   const [run, , problem] = useAction();
   /** @param {boolean} isVerified */
-  const mark = (isVerified) => run(() => encryption.verify(user_id, safety?.number ?? "", isVerified).finally(load));
+  const mark = (isVerified) =>
+    run(() => encryption.verify(user_id, safety?.number ?? "", isVerified).then(model.recheckSenders).finally(load));
   return html`
     <${Dialog} title=${t("Safety number")} onClose=${onClose}>
       <${Pending} response=${safety} />

@@ -4,7 +4,7 @@
 /** @import { Model, Talk } from "./types/page.d.ts" */
 
 import { unsupportedText } from "./errors.js";
-import { formatList, plural, t } from "./i18n.js";
+import { formatDate, formatList, plural, t } from "./i18n.js";
 import { lazy } from "./lazy.js";
 import { toastError } from "./overlays.js";
 import { html, useEffect, useState } from "./preact.js";
@@ -30,6 +30,9 @@ function noticeText(model, { kind, user_ids }) {
   if (kind === "readers_added") {
     return t("End-to-end encrypted. New messages can also be read by: {people}", { people });
   }
+  if (kind === "readers_refused") {
+    return t("Joined without being let in, and can't read your messages: {people}", { people });
+  }
   if (kind === "rollback") return t("The server tried to turn off encryption. Nothing was sent.");
   if (kind === "commit_rejected") return t("An invalid change to this chat's encryption was rejected.");
   return [
@@ -42,26 +45,26 @@ function noticeText(model, { kind, user_ids }) {
 const Line = (text, key, icon = "lock") =>
   html`<div class="notice security" key=${key}><span><${Icon} name=${icon} size="14" />${text}</span></div>`;
 
-/**
- * Returns a function that gives the notices after each message. New readers are left out if the chat shows them joining
- * at that time.
- * @param {Model} model
- * @param {Talk} talk
- */
-export function noticesOf(model, talk) {
+/** Returns a function that tells whether a notice is about new readers whom the chat shows joining at that time. @param {Talk} talk */
+function explainedIn(talk) {
   /** @type {SecurityNotice[]} */
   const notices = talk.security?.notices ?? [];
   const arrivals = (notices.length ? talk.messages : []).filter((message) =>
     message.message_type === "system" && ["created", "added", "joined"].includes(eventOf(message).event)
   );
-  /** @param {SecurityNotice} notice */
-  const isKnown = ({ kind, user_ids, timestamp }) => {
+  return (/** @type {SecurityNotice} */ { kind, user_ids, timestamp }) => {
     const shown = arrivals.filter((each) =>
       eventOf(each).event === "created" || timestamp - each.timestamp < ARRIVAL_MS
     )
       .map(eventOf).flatMap(({ actor, user_ids = [] }) => [actor, ...user_ids]);
     return kind === "readers_added" && user_ids.every((id) => shown.includes(id));
   };
+}
+
+/** Returns a function that gives the notices after each message. @param {Model} model @param {Talk} talk */
+export function noticesOf(model, talk) {
+  /** @type {SecurityNotice[]} */
+  const notices = talk.security?.notices ?? [], isKnown = explainedIn(talk);
   return (/** @type {Message} */ { seq }) =>
     notices.flatMap((notice, index) => {
       const isHere = notice.seq === seq || notice.seq > seq && !talk.hasNewer && seq === talk.messages.at(-1)?.seq;
@@ -110,6 +113,17 @@ export function EncryptionBanner({ model, talk }) {
       : undefined;
     return () => clearInterval(timer);
   }, [isAwaited, talk]);
+  // The server chooses a notice's place among the messages, so a banner shows it until it is acknowledged.
+  /** @type {SecurityNotice[]} */
+  const pending = talk.security?.notices.filter((/** @type {SecurityNotice} */ notice) => notice.pending) ?? [];
+  const explained = pending.filter(explainedIn(talk));
+  const unseen = pending.find((notice) =>
+    !explained.includes(notice) && (talk.isFresh || notice.kind !== "readers_added")
+  );
+  useEffect(() => void (explained.length && model.acknowledge(talk, explained).catch(() => {})), [
+    explained.length,
+    talk,
+  ]);
   const close = () => {
     setDialog(null);
     model.loadSecurity(talk);
@@ -132,6 +146,9 @@ export function EncryptionBanner({ model, talk }) {
       const text = t("The encryption keys of {people} have changed.", { people: model.name(changed[0]) });
       return banner(text, t("Review"), () => setDialog({ Screen: SafetyNumber, user_id: changed[0] }));
     }
+    if (unseen) {
+      return banner(noticeText(model, unseen), t("OK"), () => model.acknowledge(talk, [unseen]).catch(toastError));
+    }
     if (waiting.includes(model.me)) {
       return banner(t("A member has to let you in before you can read or send messages."));
     }
@@ -148,10 +165,32 @@ export function EncryptionBanner({ model, talk }) {
   }`;
 }
 
+/** Above the list of chats, until it is dismissed. @param {{ model: Model }} props */
+export function NewDevicesBanner({ model }) {
+  const devices = model.newDevices;
+  if (!devices.length) return null;
+  const time = formatDate(Math.max(...devices.map(({ timestamp }) => timestamp)), {
+    dateStyle: "medium",
+    timeStyle: "short",
+  });
+  const text = devices.some(({ has_keys }) => has_keys)
+    ? t("A new device can read your chats ({time}). If it isn't yours, sign it out in Settings.", { time })
+    : t("A new device has signed in ({time}). If it isn't yours, sign it out in Settings.", { time });
+  const dismiss = () =>
+    model.chat.encryption.acknowledgeDevices(devices.map(({ device_id }) => device_id))
+      .then(() => model.loadNewDevices(), toastError);
+  return html`
+    <div class="account-banner warns" role="alert">
+      <p>${text}</p>
+      <${IconButton} icon="close" label=${t("Dismiss")} onClick=${dismiss} />
+    </div>
+  `;
+}
+
 /** Above the list of chats: asks to unlock this device, or to save the recovery code. @param {{ model: Model }} props */
 export function KeysBanner({ model }) {
   const [dialog, setDialog] = useState("");
-  const isUsed = [...model.talks.values()].some(({ encrypted }) => encrypted);
+  const isUsed = model.hasEncryptedChats;
   const close = () => setDialog("");
   const dismiss = () => {
     model.storage.setItem(RECOVERY_SEEN_KEY, "yes");

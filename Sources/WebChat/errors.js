@@ -39,6 +39,8 @@ const REASONS = {
   pins_full: () => t("You can pin up to three messages. Unpin one first."),
   rate_limited: () => t("Too many attempts. Try again in a moment."),
   recipient_unknown: () => t("This account no longer exists."),
+  removal_pending: () =>
+    t("The other members' devices don't know about this removal yet. Your next message here completes it."),
   sign_up_closed: () => t("You need an invite to join this server."),
   storage_failed: () => t("This device can't store its encryption keys. Free some space and try again."),
   storage_full: () => t("There isn't enough storage space on the server."),

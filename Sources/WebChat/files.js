@@ -20,6 +20,8 @@ let chat, storage;
 /** By media id: a promise of its link. */
 const links = new Map();
 const local = new WeakMap();
+/** The media IDs whose links lead to the server. */
+const plainIDs = new Set();
 const LINKS = "martlet links", LINKS_MAX = 200;
 
 /** Whose files these are: the page has one client at a time. */
@@ -28,11 +30,15 @@ export function filesOf(client, place) {
   storage = place;
   links.clear();
   // The same address again, and the browser still has the picture.
-  for (const [id, link] of JSON.parse(storage.getItem(LINKS) ?? "[]")) links.set(id, Promise.resolve(link));
+  for (const [id, link] of JSON.parse(storage.getItem(LINKS) ?? "[]")) {
+    links.set(id, Promise.resolve(link));
+    plainIDs.add(id);
+  }
 }
 
 function remember(media_id, link) {
   if (link.url.startsWith("blob:")) return;
+  plainIDs.add(media_id);
   const others = JSON.parse(storage.getItem(LINKS) ?? "[]").filter(([id, { expires_at }]) => id !== media_id && expires_at > Date.now());
   try {
     storage.setItem(LINKS, JSON.stringify([...others.slice(1 - LINKS_MAX), [media_id, link]]));
@@ -75,6 +81,13 @@ export async function fileOf(media_id, signal) {
 
 /** Its address leads nowhere, perhaps because that node is gone. */
 export const forget = (media_id) => links.delete(media_id);
+
+/** The server could have shown a plain file under the ID that an encrypted message has now. */
+export function forgetPlain({ encrypted, media = [] }) {
+  for (const media_id of encrypted ? media : []) {
+    if (plainIDs.delete(media_id)) links.delete(media_id);
+  }
+}
 
 /** An own message was sent: its files are here already. */
 export function keepFiles({ files = [], media = [] }) {

@@ -4,6 +4,7 @@
 /** @import { Model, Talk } from "./types/page.d.ts" */
 
 import { formatList, t } from "./i18n.js";
+import { placeOf } from "./model.js";
 import { matchesName } from "./names.js";
 import { confirm, toast, toastError } from "./overlays.js";
 import { Check, SearchField, usePeople, walk } from "./people.js";
@@ -16,7 +17,7 @@ const ROWS_MAX = 60;
 /** @param {Model} model @param {Message[]} messages @param {Talk} talk @param {boolean} require_encryption */
 async function forwardAll(model, messages, talk, require_encryption) {
   for (const message of messages) {
-    const sent = model.chat.forward(message, talk.peer_id ?? talk.conversation_id, { require_encryption }).catch(
+    const sent = model.chat.forward(message, placeOf(talk), { require_encryption }).catch(
       toastError,
     );
     // The outbox keeps texts in order, but a message joins it only once its files are copied.
@@ -29,9 +30,7 @@ async function plainAmong(model, talks) {
   /** @param {Talk} talk */
   const isPlain = async (talk) => {
     if (talk.encrypted) return false;
-    const state = await model.chat.encryption.conversation(talk.peer_id ? { user_id: talk.peer_id } : talk).catch(() =>
-      undefined
-    );
+    const state = await model.chat.encryption.conversation(placeOf(talk)).catch(() => undefined);
     return !state?.encrypted && !state?.by_default;
   };
   const arePlain = await Promise.all(talks.map(isPlain));

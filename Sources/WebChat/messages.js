@@ -16,6 +16,12 @@ const TOGETHER = 5 * 60_000;
 const AHEAD = 1_400;
 const NEAR_END = 60;
 
+/** The server could put another message in the place of the one that an encrypted reply answers. */
+function answered({ reply_fingerprint: expected }, quote) {
+  const isAnother = expected && quote && !quote.deleted && (!quote.encrypted || (quote.fingerprint ?? expected) !== expected);
+  return isAnother ? undefined : quote;
+}
+
 /** The bubbles with what stands between them: days, what happened in the group, the first unread message. */
 export class Messages extends Component {
   state = { isAtEnd: true };
@@ -183,9 +189,10 @@ export class Messages extends Component {
         continue;
       }
       const isJoined = before?.sender_id === message.sender_id && message.timestamp - before.timestamp < TOGETHER;
-      const quote = message.reply_to && model.quoted(talk, message.reply_to);
+      const quote = message.reply_to && answered(message, model.quoted(talk, message.reply_to));
       const named = [quote?.sender_id, ...message.mentions ?? [], ...(message.reactions ?? []).flatMap(({ user_ids }) => user_ids.slice(0, 5))];
       lines.push(html`<${Bubble} key=${key} model=${model} message=${message} actions=${actions} isJoined=${isJoined} quote=${quote}
+        isPlain=${!!talk.encrypted && !!message.seq && !message.encrypted}
         sender=${isGroup && !message.mine ? model.name(message.sender_id) : ""} names=${named.filter(Boolean).map(model.name).join()} locale=${locale}
         found=${talk.found && talk.found.message_id === message.message_id ? talk.found : undefined} isSelected=${selected?.has(message.message_id)} />`);
       before = message;

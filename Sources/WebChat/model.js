@@ -2,7 +2,7 @@
 // What the page knows: the list of conversations and the messages around the place that is being read.
 // Events of martlet.js change it; the views read it and draw themselves when it calls back.
 
-import { filesOf, keepFiles } from "./files.js";
+import { filesOf, forgetPlain, keepFiles } from "./files.js";
 import { t } from "./i18n.js";
 import { directConversation } from "./martlet.js";
 import { loadView, saveView } from "./saved-view.js";
@@ -19,6 +19,9 @@ const pause = (milliseconds) => new Promise((done) => setTimeout(done, milliseco
 
 /** The key of a bubble; it stays the same when a waiting message gets its place. */
 export const keyOf = (message) => message.client_message_id ? message.sender_id + " " + message.client_message_id : message.message_id;
+
+/** What martlet.js takes for a conversation. A bare ID could name a user as well as a group. */
+export const placeOf = (talk) => talk.kind === "group" ? { group_id: talk.conversation_id } : { user_id: talk.peer_id };
 
 export class Model {
   /**
@@ -46,6 +49,8 @@ export class Model {
   /** The result of `encryption.status`, once it is known. @type {string | undefined} */
   keys = undefined;
   encryptsByDefault = false;
+  /** The result of `encryption.newDevices`. @type {{ device_id: string, has_keys: boolean, timestamp: number }[]} */
+  newDevices = [];
   /** True once there has been no node for three seconds. */
   isCutOff = false;
   isListed = false;
@@ -166,13 +171,41 @@ export class Model {
 
   async loadSecurity(talk) {
     const number = talk.securityLoads = (talk.securityLoads ?? 0) + 1;
-    const security = await this.chat.encryption.conversation(talk.kind === "group" ? talk : { user_id: talk.peer_id }).catch(() => {});
+    const security = await this.chat.encryption.conversation(placeOf(talk)).catch(() => {});
     if (!security || number !== talk.securityLoads) return;
     const before = talk.security;
     Object.assign(talk, { security }, security.encrypted && { encrypted: true }, security.by_default && { isPromised: true });
     if (before?.waiting.includes(this.me) && !security.waiting.includes(this.me)) this.#retry(talk.waiting, "not_admitted");
     if (before?.changed.length && !security.changed.length) this.#retry(talk.waiting, "keys_changed");
     this.changed();
+  }
+
+  /** The user has seen these notices. */
+  async acknowledge(talk, notices) {
+    await this.chat.encryption.acknowledge(placeOf(talk), notices.map(({ id }) => id));
+    if (notices.some(({ kind }) => kind === "keys_changed")) this.recheckSenders();
+    await this.loadSecurity(talk);
+  }
+
+  /** Call this when the user has accepted somebody's keys. */
+  recheckSenders = () => {
+    for (const talk of this.talks.values()) {
+      if (talk.messages.some(({ unverified }) => unverified === "keys_changed")) this.#reload(talk);
+    }
+  };
+
+  /** Encrypts a new group at once, if every member can read it. */
+  async encryptIfPossible({ group_id }) {
+    if ((await this.chat.encryption.conversation({ group_id })).by_default) await this.chat.encrypt({ group_id });
+  }
+
+  async loadNewDevices() {
+    this.newDevices = await this.chat.encryption.newDevices().catch(() => []);
+    this.changed();
+  }
+
+  get hasEncryptedChats() {
+    return [...this.talks.values()].some(({ encrypted }) => encrypted);
   }
 
   /** Sends the messages again that failed for a reason that has ended. */
@@ -241,13 +274,16 @@ export class Model {
 
   /** Fetches the list; later on only its beginning, as events tell the rest. */
   async list() {
+    const unlisted = new Set(this.isListed ? [] : this.listed());
     let cursor;
     do {
       const rows = await this.chat.conversations({ limit: 100, cursor });
-      for (const row of rows) this.#row(row);
+      for (const row of rows) unlisted.delete(this.#row(row));
       cursor = this.isListed ? undefined : rows.next_cursor;
       this.changed();
     } while (cursor);
+    // A restore from a backup can lose a whole conversation that the saved view still has.
+    for (const talk of unlisted) this.refresh(talk).catch(({ code }) => code === "not_found" && this.#reload(talk));
     this.isListed = true;
     this.changed();
   }
@@ -297,7 +333,10 @@ export class Model {
     if (talk.loading && side) return talk.loading;
     const load = async () => {
       await talk.loading;
-      const page = await this.chat.history(talk, options);
+      const known = talk.last_seq, page = await this.chat.history(talk, options);
+      // The server has less than it had, as after a restore.
+      if ((page.newest_seq ?? 0) < known) this.#discard(talk, page.newest_seq ?? 0);
+      page.forEach(forgetPlain);
       this.#join(talk, page.sort((a, b) => a.seq - b.seq), page.newest_seq ?? 0, side);
     };
     const loading = load().finally(() => {
@@ -342,9 +381,9 @@ export class Model {
   send(talk, text, options) {
     talk.divider = talk.found = undefined;
     if (talk.hasNewer) this.newest(talk).catch(() => {});
-    const promised = !talk.encrypted && talk.isPromised && { require_encryption: true };
+    const promised = (talk.encrypted || talk.isPromised) && { require_encryption: true };
     // A refusal is shown at the bubble, by the `outgoing` event.
-    this.chat.send(talk.kind === "group" ? talk.conversation_id : talk.peer_id, text, { ...options, ...promised }).catch(() => {});
+    this.chat.send(placeOf(talk), text, { ...options, ...promised }).catch(() => {});
   }
 
   read(talk, seq) {
@@ -374,6 +413,7 @@ export class Model {
     if (near || this.#quotes.has(message_id)) return near;
     this.#quotes.set(message_id, undefined);
     this.chat.history(talk, { around: message_id, limit: 1 }).then((page) => {
+      page.forEach(forgetPlain);
       this.#quotes.set(message_id, page.find((message) => message.message_id === message_id));
       this.changed();
     }, () => this.#quotes.delete(message_id));
@@ -396,7 +436,7 @@ export class Model {
       this.isCutOff = false;
       this.list().catch(() => {});
       this.loadBlocks().catch(() => {});
-      this.chat.encryption.status().then((keys) => (this.keys = keys, this.changed()), () => {});
+      this.chat.encryption.status().then((keys) => (this.keys = keys, this.loadNewDevices()), () => {});
     } else if (state === "connecting") {
       this.cutOff = setTimeout(() => {
         this.isCutOff = true;
@@ -408,6 +448,7 @@ export class Model {
   #encryption({ kind, status, conversation_id }) {
     const talk = this.talks.get(conversation_id);
     if (kind === "status") this.keys = status;
+    if (kind === "device_added") this.loadNewDevices();
     if (status === "ready") this.#retry(this.chat.outgoing(), "keys_locked");
     if (talk) talk.securityChanges = (talk.securityChanges ?? 0) + 1;
     if (kind !== "readable" && status !== "ready") return;
@@ -418,11 +459,16 @@ export class Model {
   }
 
   /** Discards what is known of a conversation's messages. */
+  #discard(talk, last_seq) {
+    Object.assign(talk, { messages: [], last_seq, readSeq: 0, ticks: { delivered: 0, read: 0 }, hasOlder: true, hasNewer: false, isFresh: false });
+    this.#quotes.clear();
+  }
+
   #reload(talk) {
     if (!talk) return;
-    Object.assign(talk, { messages: [], last_seq: 0, readSeq: 0, ticks: { delivered: 0, read: 0 }, hasOlder: true, isFresh: false });
-    this.#quotes.clear();
-    this.refresh(talk).then(() => this.newest(talk)).catch(() => {});
+    this.#discard(talk, 0);
+    const lost = { last_message_at: 0, last_message_preview: "", unread_count: 0 };
+    this.refresh(talk).catch(({ code }) => code === "not_found" && Object.assign(talk, lost)).then(() => this.newest(talk)).catch(() => {});
   }
 
   #row(row) {
@@ -436,8 +482,8 @@ export class Model {
     }
     // A row can be older than the message that came after it was asked for.
     const isOld = row.last_seq < talk.last_seq;
-    const { last_seq, last_message_at, last_message_preview, unread_count, ...settings } = row;
-    Object.assign(talk, isOld ? settings : row);
+    const { last_seq, last_message_at, last_message_preview, last_message_unverified, unread_count, ...settings } = row;
+    Object.assign(talk, isOld ? settings : row, !isOld && "title" in row && { last_message_unverified });
     // The server omits these fields when they are unset. Lists never have `blocked`, and events never have `avatar`.
     if ("pins" in row || "disappearing_ms" in row) talk.blocked = row.blocked;
     // The user may have blocked or unblocked the person on another device.
@@ -472,6 +518,7 @@ export class Model {
     const talk = this.#talkOf(message);
     const isNew = message.seq > talk.last_seq;
     if (message.encrypted) talk.encrypted = true;
+    forgetPlain(message);
     // The first readable message shows that this device has been let in.
     if (talk.security?.waiting.length && !message.unreadable) this.#encryption({ conversation_id: talk.conversation_id });
     // After a broken connection an own message can come back before the answer that it was sent.
@@ -500,7 +547,9 @@ export class Model {
     if (message.seq >= talk.last_seq) {
       talk.last_seq = message.seq;
       talk.last_message_at = message.timestamp;
-      if (message.message_type !== "system") talk.last_message_preview = listedText(message);
+      if (message.message_type !== "system") {
+        Object.assign(talk, { last_message_preview: listedText(message), last_message_unverified: message.unverified });
+      }
     }
     const all = talk.messages, last = all.at(-1)?.seq ?? 0;
     if (talk.hasNewer || !talk.isFresh && message.seq > last + 1) return void (talk.loading && talk.late.push(message));
@@ -610,7 +659,9 @@ export class Model {
     for (const delay of [0, 1_500]) setTimeout(() => (this.#encryption({ conversation_id }), this.changed()), delay);
     if (event.name) talk.title = event.name;
     if (event.event === "picture") talk.avatar = event.avatar;
-    if (event.event === "disappearing") talk.disappearing_ms = event.disappearing_ms;
+    // In an encrypted chat, the timer also depends on the member's commit that follows the event.
+    if (event.event === "disappearing" && !talk.encrypted) talk.disappearing_ms = event.disappearing_ms;
+    else if (event.event === "disappearing") for (const delay of [0, 1_500]) setTimeout(() => this.refresh(talk).catch(() => {}), delay);
     talk.isGroupFresh = false;
     talk.everyone = undefined;
     // The server does not replay the edits and deletions made while this user was not a member.
@@ -630,6 +681,7 @@ export class Model {
 
   #restore() {
     for (const { messages, members, ...row } of loadView(this.storage, this.me)) {
+      messages.forEach(forgetPlain);
       this.#row(row).messages = messages.map((message) => ({ ...message, sender: this.chat.person(message.sender_id) }));
     }
   }
@@ -662,10 +714,11 @@ function firstUnread(talk, unread, me) {
 }
 
 /** A message's preview in the form of the server's list. */
-const listedText = (message) => message.message_type === "text" ? (message.content ?? "").slice(0, 200) : `[${message.message_type}]`;
+const listedText = (message) => message.before_encryption ? "[encrypted]" : message.message_type === "text" ? (message.content ?? "").slice(0, 200) : `[${message.message_type}]`;
 
 function altered(message, update) {
   if (update.change === "edited") {
+    if (message.unreadable || !!message.encrypted !== !!update.encrypted || update.encrypted && update.user_id !== message.sender_id) return message;
     return { ...message, content: update.content, text: message.message_type === "text" ? update.content : "", edited_at: update.edited_at };
   }
   if (update.change === "deleted") return { ...message, deleted: true, text: "", content: undefined, media: undefined, reactions: [] };

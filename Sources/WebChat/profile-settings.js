@@ -1,16 +1,13 @@
-// The settings for the user's profile, devices and data.
+// The settings for the user's profile and data.
 
-/** @import { Chat } from "./martlet-types.d.ts" */
 /** @import { Model } from "./types/page.d.ts" */
 
-import { bind, Pending, submitting, useAction, useAnswer } from "./controls.js";
+import { bind, submitting, useAction } from "./controls.js";
 import { ExportButton } from "./export.js";
 import { portrait } from "./files.js";
 import { rich, t } from "./i18n.js";
 import { html, useEffect, useRef, useState } from "./preact.js";
-import { devicesWithKeys, StolenDevice } from "./recovery-screens.js";
-import { withKey } from "./site.js";
-import { Avatar, momentText, Name, Username } from "./ui.js";
+import { Avatar, Username } from "./ui.js";
 
 /**
  * The buttons under the photo of a person or a group.
@@ -71,65 +68,6 @@ export function Profile({ model }) {
       ${problem}
       ${isChanged &&
         html`<button type="submit" class="button" disabled=${isBusy || !name.trim()}>${t("Save")}</button>`}
-    </form>
-  `;
-}
-
-/** @param {{ model: Model }} props */
-export function Devices({ model }) {
-  const { chat } = model;
-  const [response, load] = useAnswer(() => chat.account.devices());
-  const [run, , problem] = useAction();
-  const [revoked, setRevoked] = useState("");
-  /** @param {string} device_id */
-  const revoke = async (device_id) => {
-    const hadKeys = model.keys === "ready" && (await devicesWithKeys(chat)).includes(device_id);
-    await chat.account.revoke(device_id);
-    if (hadKeys) setRevoked(device_id);
-    await load();
-  };
-  /** @param {any} device */
-  const row = ({ device_id, name, current, connected, last_active_at }) => {
-    const lastUsed = last_active_at ? t("Last active {when}", { when: momentText(last_active_at) }) : "";
-    return html`<li key=${device_id}>
-      <span><b><${Name} text=${name || device_id} /></b><small>${
-      current ? t("This device") : connected ? t("Connected") : lastUsed
-    }</small></span>
-      ${
-      !current && html`<button type="button" class="button bad" onClick=${() =>
-        run(() => revoke(device_id))}>${t("Sign out")}</button>`
-    }
-    </li>`;
-  };
-  return html`
-    <${Approve} chat=${chat} onDone=${load} /><${Pending} response=${response} /><ul
-      class="lines">${response?.devices.map(row)}</ul>${problem}
-    ${revoked && html`<${StolenDevice} key=${revoked} model=${model} />`}
-  `;
-}
-
-/** Signs in a new device that shows a code. @param {{ chat: Chat, code?: string, onDone?: () => void }} props */
-export function Approve({ chat, code: given = "", onDone }) {
-  const [code, setCode] = useState(given);
-  const [isDone, setDone] = useState(false);
-  const wrong = t("This code is incorrect or has expired.");
-  const [run, isBusy, problem] = useAction({ not_found: wrong, gone: wrong });
-  const approve = async () => {
-    await chat.account.approve(withKey(code.trim()));
-    setDone(true);
-    onDone?.();
-  };
-  if (isDone) return html`<p class="good">${t("The new device is signed in.")}</p>`;
-  return html`
-    <form class="approve" onSubmit=${submitting(() => run(approve))}>
-      <label>${t("Link a device")}<input class="field" type="text" placeholder=${t(
-        "Code on the new device",
-      )} autocomplete="off" autocapitalize="off" ...${bind(code, setCode)} /></label>
-      <p class="soft small">${t(
-        "Open this page on the new device and choose “I have an account”. Then scan its code or type it here.",
-      )}</p>
-      ${problem}
-      <button type="submit" class="button" disabled=${isBusy || !code.trim()}>${t("Link device")}</button>
     </form>
   `;
 }

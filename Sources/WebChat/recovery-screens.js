@@ -8,7 +8,7 @@ import { Problem, unsupportedText } from "./errors.js";
 import { t } from "./i18n.js";
 import { confirm, toast } from "./overlays.js";
 import { html, useEffect, useLayoutEffect, useState } from "./preact.js";
-import { linkWith, withKey } from "./site.js";
+import { linkWith } from "./site.js";
 import { Dialog } from "./ui.js";
 
 /** A long code, in groups of characters. @param {{ text: string }} props */
@@ -59,7 +59,7 @@ export function RecoveryForm({ model, onDone }) {
 
 /** The three ways to get keys onto a device. @param {{ model: Model, onDone: () => void }} props */
 function Unlocking({ model, onDone }) {
-  const [code, setCode] = useState("");
+  const [[code, confirmation], setCodes] = useState(["", ""]);
   const [run, isBusy, problem] = useAction();
   useEffect(() => {
     const controller = new AbortController();
@@ -67,7 +67,8 @@ function Unlocking({ model, onDone }) {
       model.storage.setItem(RECOVERY_SEEN_KEY, "yes");
       onDone();
     };
-    model.chat.encryption.requestKeys(setCode, controller).then(unlocked, () => setCode(""));
+    const show = (/** @type {string[]} */ ...codes) => setCodes(codes);
+    model.chat.encryption.requestKeys(show, controller).then(unlocked, () => setCodes(["", ""]));
     return () => controller.abort();
   }, []);
   const loss = t(
@@ -78,6 +79,7 @@ function Unlocking({ model, onDone }) {
       <p class="soft">${t("Scan this with a device that has your encrypted chats, or enter your recovery code.")}</p>
       ${code && html`
         <${QR} text=${linkWith("link", code)} />
+        <p class="code" dir="ltr">${confirmation}</p>
         <${Copy} text=${linkWith("link", code)} label=${t("Copy link")} />
       `}
       <${RecoveryForm} model=${model} onDone=${onDone} />
@@ -96,23 +98,6 @@ export const Unlock = ({ model, onClose }) =>
       <//>
   `;
 
-/** On a device that has scanned the QR code of a locked one. @param {{ model: Model, code: string }} props */
-export function ShareKeys({ model, code }) {
-  const [isDone, setDone] = useState(false);
-  const [run, isBusy, problem] = useAction();
-  const share = () => run(() => model.chat.account.approve(withKey(code)).then(() => setDone(true)));
-  if (isDone) return html`<p class="good">${t("The other device can now read your encrypted chats.")}</p>`;
-  return html`
-    <div class="approve">
-      <p>${t(
-        "This gives another device all your encrypted chats. Continue only if you took this link from your own device just now.",
-      )}</p>
-      ${problem}
-      <button type="button" class="button" disabled=${isBusy} onClick=${share}>${t("Unlock the other device")}</button>
-    </div>
-  `;
-}
-
 /** @param {{ model: Model, code: string }} props */
 function RecoveryCode({ model, code }) {
   useLayoutEffect(() => model.storage.setItem(RECOVERY_SEEN_KEY, "yes"), []);
@@ -128,24 +113,15 @@ const codeHint = () =>
 const whyReplace = () =>
   t("Do this if a device was lost or stolen. You'll get a new recovery code, and your other devices must be unlocked again.");
 
-/** Shown after signing out a device that knew the account's secret. @param {{ model: Model }} props */
-export function StolenDevice({ model }) {
-  const [code, setCode] = useState("");
-  const [run, isBusy, problem] = useAction();
-  const replace = () => run(async () => setCode(await replaceKeys(model, whyReplace()) || ""));
-  if (code) {
-    return html`
-      <div class="encryption">
-        <p class="soft">${codeHint()}</p>
-        <${RecoveryCode} model=${model} code=${code} />
-      </div>
-    `;
-  }
+/** Shown after signing out a device that knew the account's secret. @param {{ model: Model, code: string }} props */
+export function ReplacedCode({ model, code }) {
+  const text = t(
+    "That device had your encryption keys, so they were replaced. Save this new recovery code instead of the old one.",
+  );
   return html`
     <div class="encryption" role="status">
-      <p class="soft">${t("That device had your encryption keys. If it was lost or stolen, create new ones.")}</p>
-      <button type="button" class="button bad" disabled=${isBusy} onClick=${replace}>${t("Create new keys")}</button>
-      ${problem}
+      <p>${text}</p>
+      <${RecoveryCode} model=${model} code=${code} />
     </div>
   `;
 }
@@ -177,8 +153,8 @@ export function EncryptionSettings({ model }) {
 }
 
 /** Whether signing out would delete the only copy of the keys. @param {Model} model */
-export async function hasOnlyKeys({ chat, keys, talks, state }) {
-  if (keys !== "ready" || ![...talks.values()].some(({ encrypted }) => encrypted)) return false;
+export async function hasOnlyKeys({ chat, keys, hasEncryptedChats, state }) {
+  if (keys !== "ready" || !hasEncryptedChats) return false;
   return state !== "online" || (await devicesWithKeys(chat)).length <= 1;
 }
 

@@ -28,6 +28,9 @@ const TRANSIENT = [
 /** The plaintext of an encrypted message must not outlive its key. @param {Message | undefined} message */
 const disappears = (message) => !!(message?.encrypted && message.expires_in_ms);
 
+/** @param {SiteStorage} storage */
+export const forgetView = (storage) => storage.removeItem(KEY);
+
 /** @param {SiteStorage} storage @param {string} me @returns {Talk[]} */
 export function loadView(storage, me) {
   try {

@@ -6,10 +6,12 @@
 
 import { AccountSettings, SignOut } from "./account.js";
 import { Choice, Pending, Section, Switch, useAction } from "./controls.js";
+import { Approve } from "./device-linking.js";
+import { Devices } from "./devices.js";
 import { chooseLanguage, chosenLanguage, LANGUAGES, t } from "./i18n.js";
 import { html, useEffect, useState } from "./preact.js";
-import { Approve, Data, Devices, Profile } from "./profile-settings.js";
-import { EncryptionSettings, hasOnlyKeys, KeepRecoveryCode, ShareKeys } from "./recovery-screens.js";
+import { Data, Profile } from "./profile-settings.js";
+import { EncryptionSettings, hasOnlyKeys, KeepRecoveryCode } from "./recovery-screens.js";
 import { Avatar, IconButton, Name, serverName, Username } from "./ui.js";
 
 /** @param {{ model: Model, server: any, link?: string, notifier: Notifier, onClose: () => void, onSignOut: () => void }} props */
@@ -24,9 +26,7 @@ export function Settings({ model, server, link, notifier, onClose, onSignOut }) 
         <h1>${t("Settings")}</h1>
       </header>
       <div class="rows settings">
-        ${link === "keys"
-          ? html`<${ShareKeys} model=${model} code=${link} />`
-          : link && html`<${Approve} chat=${chat} code=${link} />`}
+        ${link && html`<${Approve} chat=${chat} scanned=${link} />`}
         <${Profile} model=${model} />
         <${Language} />
         <${Section} title=${t("Devices")} icon="device"><${Devices} model=${model} /><//>

@@ -31,9 +31,26 @@ const kindText = (message) => kindName(message.message_type) ?? t("Message");
 export const textOf = (message) =>
   message.message_type === "text" ? message.text ?? message.content ?? "" : contentOf(message).text;
 
+/** Why a message in an encrypted chat may not be from its sender. @param {Message["unverified"]} unverified */
+export const doubtText = (unverified) =>
+  unverified === "keys_changed"
+    ? t("Sent with keys that you haven't accepted")
+    : unverified === "not_admitted"
+    ? t("From someone who hasn't been let in")
+    : "";
+
+/** Keeps a message's mark wherever its words are shown. @param {Pick<Message, "unverified" | "before_encryption">} message @param {string} text */
+export function marked({ unverified, before_encryption }, text) {
+  const mark = before_encryption ? t("not encrypted") : doubtText(unverified) && t("unconfirmed");
+  return mark ? `(${mark}) ${text}` : text;
+}
+
 /** @param {Message} message */
-export function previewOf(message) {
-  if (message.deleted) return t("This message was deleted.");
+export const previewOf = (message) =>
+  message.deleted ? t("This message was deleted.") : marked(message, summaryOf(message));
+
+/** @param {Message} message */
+function summaryOf(message) {
   const text = unformatted(textOf(message).slice(0, PREVIEW_LENGTH));
   if (message.message_type === "text") return text;
   return [kindText(message), text || plain(contentOf(message).name)].filter(Boolean).join(": ");

@@ -1,5 +1,7 @@
 // Caches the page's files, so that it opens without a server, and shows notifications.
 
+import { checkPush } from "./sdk/push.js";
+
 /** "/", or the path prefix under which a proxy serves the page. */
 const BASE = new URL(".", location.href).pathname;
 /** Caches and notification tags are shared by all installations on one origin. */
@@ -70,7 +72,7 @@ self.addEventListener("push", (event) => {
   try {
     payload = event.data.json();
   } catch { /* Shows the default text. */ }
-  event.waitUntil(notify(payload ?? {}));
+  event.waitUntil(notify(checkPush(payload ?? {}, "martlet chat" + SUFFIX)));
 });
 
 // Only a page has the token to register the new subscription. If none is open, the next one does it.
@@ -84,7 +86,7 @@ let lastNotification = Promise.resolve();
 
 /** Handles one at a time, because several tabs and a push can report the same message at once. */
 function notify(payload, page) {
-  return lastNotification = lastNotification.catch(() => {}).then(() => showOrClear(payload, page));
+  return lastNotification = lastNotification.catch(() => {}).then(async () => showOrClear(await payload, page));
 }
 
 async function showOrClear({ type, title, body, conversation_id, message_id, seq }, page) {

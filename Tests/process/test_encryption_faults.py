@@ -24,7 +24,8 @@ BURST = 25
 FAILING_STORAGE = """(() => {
   const commit = IDBTransaction.prototype.commit;
   IDBTransaction.prototype.commit = function () {
-    return this.mode === "readwrite" && Math.random() < 0.05 ? this.abort() : commit.call(this);
+    if (this.mode === "readwrite" && Math.random() < 0.05) throw new DOMException("full", "QuotaExceededError");
+    commit.call(this);
   };
 })()"""
 

@@ -36,6 +36,13 @@ async def reload(page, user, chat):
     await page.chat(chat)
 
 
+async def type_code(old, new, action):
+    """Types the code that the new device shows on the old one."""
+    code = await new.until("the code is shown", "document.querySelector('.code')?.textContent")
+    await old.fill("Link a device", code)
+    await old.click(action)
+
+
 async def start_chat(page, user):
     await page.run(f"location.hash = '@{user.id}'")
     await page.has(".composer textarea")
@@ -97,18 +104,25 @@ async def test_a_new_chat_is_encrypted_and_a_second_browser_needs_the_recovery_c
     await second.shows("To all devices", "article")
     assert files_with(MARKER, stage.cluster.directory) == []
 
-    # Signing out a device that knew the secret offers new keys.
+    # Signing out a device that knew the secret replaces it.
     await anns.tap("summary", "Devices")
     await anns.shows("This device", ".lines")
     await anns.tap(".lines button", "Sign out")
     await anns.shows("That device had your encryption keys")
     await photograph(anns, "stolen")
-    await anns.tap("[role=status] button", "Create new keys")
-    await anns.tap("dialog .danger", "Create new keys")
     await anns.until("a new recovery code", f"![undefined, {json.dumps(code)}].includes({SECRET})")
     await anns.say("With new keys")
     await bobs.shows("With new keys", "article")
     await bobs.shows("The encryption keys of Ann have changed", ".notice")
+    await bobs.shows("keys that you haven't accepted", "article")
+    for _ in range(2):
+        await bobs.press("Escape")
+    await bobs.has("dialog", False)
+    await photograph(bobs, "changed")
+    await bobs.tap(".security-banner button", "OK")
+    await bobs.has(".security-banner", False)
+    await bobs.has(".doubt", False)
+    await bobs.shows("With new keys", "article")
 
 
 async def test_a_message_that_reached_no_unlocked_device_is_not_shown_as_read(stage):
@@ -288,16 +302,15 @@ async def test_a_group_is_encrypted_by_its_switch_and_joined_by_its_link(stage):
     )
     await tablet.click("I have an account")
     await cleos.go(await tablet.until("the QR code is drawn", "window.qr"))
-    await cleos.click("Link device")
+    await type_code(cleos, tablet, "Link device")
     await tablet.chat("Club")
     await tablet.shows("Welcome", "article")
 
     # A typed code signs a device in without keys. It gets them by another link.
     laptop = await stage.open("/")
     await laptop.click("I have an account")
-    typed = await laptop.until("the code is shown", "document.querySelector('.code')?.textContent")
-    await cleos.go(f"{stage.origin}/?link={typed}")
-    await cleos.click("Link device")
+    await cleos.tap("summary", "Devices")
+    await type_code(cleos, laptop, "Link device")
     await laptop.chat("Club")
     await laptop.run("(navigator.clipboard.writeText = async (text) => window.copied = text, 0)")
     await laptop.tap(".account-banner button", "Unlock encrypted chats")
@@ -305,7 +318,7 @@ async def test_a_group_is_encrypted_by_its_switch_and_joined_by_its_link(stage):
     await cleos.go(await laptop.until("the link is copied", "window.copied"))
     await cleos.shows("This gives another device")
     await photograph(cleos, "share")
-    await cleos.click("Unlock the other device")
+    await type_code(cleos, laptop, "Unlock the other device")
     await laptop.shows("Thanks", "article")
 
 

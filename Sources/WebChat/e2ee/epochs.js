@@ -19,7 +19,7 @@ import { rosterAfter } from "./roster.js";
 
 const REPLACED_KEYS_MAX = 64;
 
-/** @typedef {{ generation: number, group: Group, roster: Roster, admissions: Admissions, isJoining?: boolean }} Epoch */
+/** @typedef {{ generation: number, group: Group, roster: Roster, admissions: Admissions, isJoining?: boolean, isOwn?: boolean }} Epoch */
 
 /** Changes nothing if it throws. @param {Session} session @param {Json} entry @param {number} after Where this page of the log began. */
 export async function takeCommit(session, entry, after) {
@@ -34,7 +34,7 @@ export async function takeCommit(session, entry, after) {
   if (!next) return;
   enter(session, commit, next);
   head.epochStart = after;
-  await announce(session, commit).catch(() => {});
+  await announce(session, commit, next).catch(() => {});
 }
 
 /** @param {Session} session @param {LoggedCommit} commit @param {PendingCommit} pending @returns {Epoch} */
@@ -48,7 +48,14 @@ function own(session, { after_seq: seq }, pending) {
   head.admitting = head.admitting.filter(([user]) => !decisions.admit?.includes(user));
   head.removing = head.removing?.filter((user) => !decisions.remove?.includes(user));
   if (head.timer === decisions.timer) head.timer = undefined;
-  return { generation, group: loadGroup(pending.epochState, pending.messageState), roster, admissions, isJoining };
+  return {
+    generation,
+    group: loadGroup(pending.epochState, pending.messageState),
+    roster,
+    admissions,
+    isJoining,
+    isOwn: true,
+  };
 }
 
 /** Whatever is wrong with a commit, it is only invalid. @param {Session} session @param {LoggedCommit} commit @param {Group} group @returns {Promise<Epoch | undefined>} */
@@ -127,8 +134,8 @@ function enter(session, { after_seq }, { generation, group, roster, admissions, 
   Object.assign(session, { group, roster });
 }
 
-/** Tells the user about the new readers and keys of the epoch just entered. @param {Session} session @param {LoggedCommit} commit */
-async function announce(session, { after_seq: seq, timestamp }) {
+/** Tells the user about the new readers and keys of the epoch just entered. @param {Session} session @param {LoggedCommit} commit @param {Epoch} epoch */
+async function announce(session, { after_seq: seq, timestamp }, { isOwn, isJoining }) {
   const { head, previous, parts: { contacts, ownDevices } } = session, { self } = session.place();
   const before = previous.roster, roster = /** @type {Roster} */ (session.roster);
   const admissions = /** @type {Admissions} */ (session.admissions);
@@ -138,7 +145,9 @@ async function announce(session, { after_seq: seq, timestamp }) {
       admissions.members.has(user) && !(before?.users.has(user) && previous.admissions?.members.has(user))
     );
     const refused = users.filter((user) => !mayDecide(admissions, self, user) && !before?.users.has(user));
-    if (added.length) session.notify({ kind: "readers_added", user_ids: added, seq, timestamp }, !!before);
+    // A first list of readers is no change, and the user knows whom they have admitted themselves.
+    const isNews = !!before && (!isOwn || !!isJoining);
+    if (added.length) session.notify({ kind: "readers_added", user_ids: added, seq, timestamp }, isNews);
     if (refused.length) session.notify({ kind: "readers_refused", user_ids: refused, seq, timestamp });
   }
   if (roster === before) return;

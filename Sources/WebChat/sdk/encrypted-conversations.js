@@ -2,7 +2,7 @@
 
 import { isIDOfSeq } from "./ids.js";
 
-const KEY_PREFIX = "encrypted ";
+export const KEY_PREFIX = "encrypted ";
 /** The start of a conversation's encryption, while only the fact is known. */
 export const UNKNOWN_START = Number.MAX_SAFE_INTEGER;
 
