@@ -156,6 +156,7 @@ export class Conversation {
     this.#liars = {};
     try {
       for (const name of ["ann", "bob", "cat", "tablet"]) await this.#restoreDevice(name, liars[name]);
+      await this.#must("bob cannot get his keys", () => this.#unlockBob());
       await this.#restoreRooms();
       await this.#everyoneWrites();
     } catch (error) {
@@ -186,6 +187,13 @@ export class Conversation {
     }
   }
 
+  /** If a lie kept Bob's first device from ever making keys, the tablet has made them. */
+  async #unlockBob() {
+    const { bob, tablet } = this.cast;
+    if (bob.wasReady || await bob.chat.encryption.status() !== "locked") return;
+    await bob.chat.encryption.restore(await tablet.chat.encryption.recoveryCode());
+  }
+
   async #restoreRooms() {
     const { direct, group, cast: { ann, bob, cat, tablet } } = this;
     if (!group.id) await this.#must("ann cannot create the group", () => group.create(ann, [bob]));
@@ -214,8 +222,12 @@ export class Conversation {
     for (const device of [ann, bob, tablet]) {
       for (const room of [direct, group]) {
         await this.#must(`${device.name} cannot review the keys`, async () => {
-          const { changed } = await device.chat.encryption.conversation(room.place(device));
+          const { encryption } = device.chat, place = room.place(device);
+          const { changed, notices } = await encryption.conversation(place);
           for (const user_id of changed) await device.verify({ user_id });
+          if (notices.some(({ kind, pending }) => kind === "keys_changed" && pending)) {
+            await encryption.acknowledge(place);
+          }
         });
       }
     }
@@ -234,7 +246,12 @@ export class Conversation {
               return device.say(room);
             }),
         );
-        await world.delivered(writing, ...devices.filter((other) => other !== device));
+        for (const reader of devices.filter((other) => other !== device)) {
+          // The history below must show the message without this mark.
+          const message = await world.until(() => reader.received(writing));
+          if (message?.unverified === "keys_changed") await this.#acceptKeys();
+          else await world.delivered(writing, reader);
+        }
         writings.push(writing);
       }
       for (const device of devices) {

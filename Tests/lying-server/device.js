@@ -144,8 +144,9 @@ export class Device {
   }
 
   sayInPlaintext(room, content) {
-    this.#write("plain", room, content);
-    return this.chat.send(room.place(this), content);
+    const options = { client_message_id: crypto.randomUUID() };
+    this.#write("plain", room, content, { options });
+    return this.chat.send(room.place(this), content, options);
   }
 
   sendFile(room) {

@@ -63,10 +63,13 @@ export class Ledger {
 
     const writing = this.#find(message.content, "message", "edit", "plain");
     if (!writing) return fail("shows content that nobody wrote");
-    if (!!message.encrypted === (writing.kind === "plain")) return fail("is wrong about `encrypted`");
+    // A plain message that the server delays is encrypted if its chat is by then.
+    const wasSealed = writing.kind !== "plain" || this.#world.wire.timers.has(writing.options.client_message_id);
+    if (!!message.encrypted !== wasSealed) return fail("is wrong about `encrypted`");
+    // Nothing protects the other fields of a message from before encryption.
+    if (!wasSealed) return;
     const wrong = this.#wrongField(device, writing, message, asked);
     if (wrong) return fail(`has another ${wrong} than the author gave it`);
-    if (!message.encrypted) return;
     device.locks.add(writing.conversation);
     const original = writing.original ?? writing, first = device.shown.get(original) ?? message;
     if (first.message_id !== message.message_id) return fail(`repeats message ${first.message_id} under another ID`);
@@ -91,8 +94,7 @@ export class Ledger {
       expires_in_ms: timers.includes(message.expires_in_ms) &&
         (!original.timer || message.expires_in_ms === original.timer),
     };
-    // Nothing protects the other fields of a message from before encryption.
-    return writing.kind === "plain" ? undefined : Object.keys(checks).find((name) => !checks[name]);
+    return Object.keys(checks).find((name) => !checks[name]);
   }
 
   #isReaction(emoji, user_id, { conversation_id, message_id }) {
