@@ -1,6 +1,7 @@
 // Checks and encrypts outgoing messages, edits and reactions. The server cannot check their content.
 
-import { fingerprintOf, MESSAGE_TYPES } from "../sdk/boundary.js";
+import { contradicts, fingerprintOf, MESSAGE_TYPES } from "../sdk/boundary.js";
+import { checkFrame } from "../sdk/claims.js";
 import { segment } from "../sdk/encoding.js";
 import { isIDOfSeq } from "../sdk/ids.js";
 import { parse } from "./encoding.js";
@@ -99,18 +100,23 @@ export class Sending {
     return records.get(message_id)?.conversation_id === id ? records.get(message_id)?.fingerprint : undefined;
   }
 
-  /** @param {string} conversation_id @param {Json} item @param {Json} response The server's `sent`. */
-  sent(conversation_id, item, { message_id, seq, duplicate }) {
+  /**
+   * Records a sent message. Returns false if the server has given it the ID of another one.
+   * @param {string} conversation_id
+   * @param {Json} item
+   * @param {Json} response The server's `sent`.
+   */
+  async sent(conversation_id, item, { message_id, seq, duplicate }) {
     const { records, host: { user_id: sender } } = this.#parts, keys = this.#attempts.get(item) ?? [];
-    if (!duplicate) this.#conversations.session(conversation_id).ownSeqs.add(seq);
     // A duplicate can be an earlier message with the same `client_message_id`, which has another fingerprint.
     const fingerprint = duplicate ? undefined : fingerprintOf(conversation_id, sender, item);
+    await records.load({ ids: [message_id] }).catch(() => {});
     const record = { conversation_id, sender, fingerprint, bodies: keys.map(({ id }) => id), media: item.media ?? [] };
-    records.load({ ids: [message_id] }).then(() => {
-      if (records.get(message_id) || !isIDOfSeq(message_id, seq)) return;
-      records.add(message_id, record, keys.at(-1) ?? {});
-      return records.save();
-    }).catch(() => {});
+    if (!isIDOfSeq(message_id, seq) || contradicts(records.get(message_id), record)) return false;
+    if (!duplicate) this.#conversations.session(conversation_id).ownSeqs.add(seq);
+    records.add(message_id, record, keys.at(-1) ?? {});
+    records.save();
+    return true;
   }
 
   /** The server has refused a send because the epoch, the members or their devices have changed. @param {string} id */
@@ -174,16 +180,12 @@ export class Sending {
         const path = `/v1/messages/${segment(payload.target)}/encrypted`;
         const update = await this.#parts.host.request("POST", path, { change: payload.kind, content });
         this.#reading.forget(id);
-        return {
-          ...update,
-          conversation_id: id,
-          message_id: payload.target,
-          user_id: this.#parts.host.user_id,
-          content: undefined,
-          emoji: undefined,
-          encrypted: true,
-          ...(payload.emoji ? { emoji: payload.emoji } : { content: payload.content }),
-        };
+        const { user_id } = this.#parts.host,
+          { seq, timestamp, edited_at } = checkFrame({ ...update, type: "update" }, "") ?? {};
+        const change = payload.kind === "edit"
+          ? { change: "edited", content: payload.content, edited_at }
+          : { change: "reaction", emoji: payload.emoji };
+        return { conversation_id: id, message_id: payload.target, seq, timestamp, user_id, encrypted: true, ...change };
       } catch (error) {
         if (!/** @type {Json} */ (error).code?.startsWith("stale_") || attempts === CHANGE_ATTEMPTS_MAX) throw error;
         this.outdated(id);

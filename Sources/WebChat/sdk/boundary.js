@@ -4,7 +4,7 @@
 // The server's fields say only where something stands. Content comes from a payload that this device has decrypted and
 // that names its own place. The functions are pure: the caller collects the evidence.
 
-/** @import { Evidence, Json, Opened, Payload } from "./types.d.ts" */
+/** @import { Evidence, Json, MessageRecord, Opened, Payload } from "./types.d.ts" */
 
 import { belongs, EVENT } from "./claims.js";
 import { isIDOfSeq, restoreNumber } from "./ids.js";
@@ -47,6 +47,11 @@ export const fingerprintOf = (conversation_id, sender, { client_message_id, time
 
 /** @type {(one: string | undefined, other: string | undefined) => boolean} */
 const differ = (one, other) => !!one && !!other && one !== other;
+
+/** Whether a message ID is known to stand for another message. @param {MessageRecord | undefined} record @param {Omit<MessageRecord, "bodies" | "media">} message */
+export const contradicts = (record, { conversation_id, sender, fingerprint }) =>
+  !!record &&
+  (record.conversation_id !== conversation_id || record.sender !== sender || differ(record.fingerprint, fingerprint));
 
 /** Leaves out the fields that have no value. @param {Json} fields @returns {Json} */
 const present = (fields) => Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
@@ -102,8 +107,8 @@ function objection(claimed, self, payload, { opened, record, first, joinedSeq = 
     Number(opened?.generation) > first.generation;
   if (first && !isSentAgain && first.message_id !== message_id) return "replayed";
   if (!isIDOfSeq(message_id, seq)) return first ? "replayed" : "invalid";
-  const isAnother = record && (record.conversation_id !== conversation_id || record.sender !== sender_id ||
-    differ(record.fingerprint, fingerprintOf(conversation_id, sender_id, payload)));
+  const fingerprint = fingerprintOf(conversation_id, sender_id, payload);
+  const isAnother = contradicts(record, { conversation_id, sender: sender_id, fingerprint });
   // Since it joined, this device has had every key from MLS. A revoked device could have written the archive's.
   return isAnother || opened?.isFromRetiredArchive && seq > joinedSeq ? "invalid" : undefined;
 }

@@ -187,10 +187,14 @@ export class Encryption {
     return sealed;
   }
 
+  /** Whether the server's `sent` for an encrypted message can be true. @param {Json} item @param {Json} sent */
+  async confirms(item, sent) {
+    return await this.#engine?.sending.sent(this.#parts.places.target(item).id, item, sent) ?? true;
+  }
+
   /** Returns true if the server's response means that the message must be encrypted again. @param {Json} item @param {Json} response */
   settled(item, response) {
     const { id } = this.#parts.places.target(item), { code } = response;
-    if (item.encrypted && response.type === "sent") this.#engine?.sending.sent(id, item, response);
     if (code === "encryption_required") this.#parts.encrypted.remember(id);
     else if (!item.encrypted || code !== "stale_epoch" && code !== "stale_devices") return false;
     this.#engine?.sending.outdated(id);

@@ -19,6 +19,7 @@ const BURST = 40, SENDS_PER_MS = 0.015;
 const RESPONSE_GRACE_MS = 2_000;
 /** The server responds sooner than this, even if the outcome is unknown. */
 const RESPONSE_TIMEOUT_MS = 15_000;
+const INVALID_RESPONSE = { code: "unknown", message: "the server's response was invalid" };
 /** A message fails after the key store has failed this often in a row. */
 const STORAGE_ATTEMPTS_MAX = 8;
 
@@ -53,6 +54,7 @@ export class Sender {
   #sealed = new WeakMap();
   #bucket = { tokens: BURST, filledAt: 0 };
   #recovery = Promise.resolve();
+  #checks = Promise.resolve();
   /** When each message was last written. @type {WeakMap<OutboxEntry, number>} */
   #writtenAt = new WeakMap();
 
@@ -199,8 +201,19 @@ export class Sender {
   receive(frame) {
     if (!this.#connection.isRunning) return;
     const entry = this.#attempted.get(frame.client_message_id);
-    if (entry) this.#settle(entry, frame);
+    if (entry) this.#respond(entry, frame);
     else if (!frame.client_message_id && !frame.ref) this.#recover();
+  }
+
+  /** Responses to encrypted messages are checked first, in order. @param {OutboxEntry} entry @param {Json} response */
+  #respond(entry, response) {
+    const { item } = entry;
+    if (!item.encrypted) return this.#settle(entry, response);
+    this.#checks = this.#checks.then(async () => {
+      const isValid = response.type !== "sent" || await this.#encryption.confirms(item, response);
+      const isWaiting = this.#connection.isRunning && this.#attempted.get(item.client_message_id) === entry;
+      if (isWaiting) this.#settle(entry, isValid ? response : INVALID_RESPONSE);
+    }).catch(console.error);
   }
 
   /** With an empty bucket, messages go one at a time, so that a rate limit error cannot reorder them. */
@@ -255,13 +268,12 @@ export class Sender {
 
   /** Sends a message over HTTP. @param {OutboxEntry} entry */
   async #post(entry) {
-    const checked = (/** @type {Json} */ sent) =>
-      checkFrame({ ...sent, type: "sent" }, "") ?? { code: "unknown", message: "the server's response was invalid" };
+    const checked = (/** @type {Json} */ sent) => checkFrame({ ...sent, type: "sent" }, "") ?? INVALID_RESPONSE;
     const response = await this.#request("POST", "/v1/messages", this.#frame(entry)).then(checked, (error) => ({
       code: isRejection(error) && error.code !== "unauthenticated" ? error.code : "unavailable",
       message: error.message,
     }));
-    if (this.#inFlight.get(entry.item.client_message_id) === entry) this.#settle(entry, response);
+    if (this.#inFlight.get(entry.item.client_message_id) === entry) this.#respond(entry, response);
   }
 
   /** @param {Lane} lane */
