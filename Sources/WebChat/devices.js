@@ -66,7 +66,8 @@ export function Devices({ model }) {
     <${Approve} chat=${chat} onDone=${load} />
     <${Pending} response=${response} />
     <ul class="lines">${[...listed, ...hidden].map(row)}</ul>
-    ${problem} ${outcome.code && html`<${ReplacedCode} key=${outcome.code} model=${model} code=${outcome.code} />`}
+    ${problem} ${outcome.code &&
+      html`<${ReplacedCode} model=${model} code=${outcome.code} onClose=${() => setOutcome({})} />`}
     ${outcome.isExposed && html`<p class="soft" role="status">${exposed}</p>`}
   `;
 }

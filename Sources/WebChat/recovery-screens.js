@@ -113,16 +113,16 @@ const codeHint = () =>
 const whyReplace = () =>
   t("Do this if a device was lost or stolen. You'll get a new recovery code, and your other devices must be unlocked again.");
 
-/** Shown after signing out a device that knew the account's secret. @param {{ model: Model, code: string }} props */
-export function ReplacedCode({ model, code }) {
+/** Shown after signing out a device that knew the account's secret. @param {{ model: Model, code: string, onClose: () => void }} props */
+export function ReplacedCode({ model, code, onClose }) {
   const text = t(
     "That device had your encryption keys, so they were replaced. Save this new recovery code instead of the old one.",
   );
   return html`
-    <div class="encryption" role="status">
+    <${Dialog} title=${t("Recovery code")} onClose=${onClose}>
       <p>${text}</p>
       <${RecoveryCode} model=${model} code=${code} />
-    </div>
+      <//>
   `;
 }
 

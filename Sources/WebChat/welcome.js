@@ -92,6 +92,7 @@ function SignUp({ invite, isAlternative, onSignIn }) {
     gone: t("This invite has expired. Ask for a new one."),
     not_found: t("This invite link isn't valid. Ask for a new one."),
     suspended: t("This invite link isn't valid. Ask for a new one."),
+    ...isAlternative && { sign_up_closed: t("Use single sign-on to join this server.") },
   });
   const field = useFocus();
   /** @param {Event} event */

@@ -111,6 +111,8 @@ async def test_a_new_chat_is_encrypted_and_a_second_browser_needs_the_recovery_c
     await anns.shows("That device had your encryption keys")
     await photograph(anns, "stolen")
     await anns.until("a new recovery code", f"![undefined, {json.dumps(code)}].includes({SECRET})")
+    await anns.press("Escape")
+    await anns.has("dialog", False)
     await anns.say("With new keys")
     await bobs.shows("With new keys", "article")
     await bobs.shows("The encryption keys of Ann have changed", ".notice")
