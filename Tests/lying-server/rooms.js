@@ -28,6 +28,8 @@ export class Group {
   id;
   /** Whether every device must know of the removals by now. */
   areRemovalsKnown = false;
+  /** The writings that are still in an outbox. A retry encrypts them for the members of that time. */
+  unsent = new Set();
   #creator;
   /** The ID that the creator was told. */
   #told;
@@ -59,6 +61,7 @@ export class Group {
   /** Records a user's decision to let somebody in. */
   allow({ user_id }) {
     this.#admitted.add(user_id);
+    for (const { readers } of this.unsent) readers.push(user_id);
     this.#removers.delete(user_id);
   }
 
