@@ -3,17 +3,15 @@
 /** @import { Message, SecurityNotice } from "./martlet-types.d.ts" */
 /** @import { Model, Talk } from "./types/page.d.ts" */
 
+import { explainedIn, noteArrivals } from "./arrivals.js";
 import { unsupportedText } from "./errors.js";
 import { formatDate, formatList, plural, t } from "./i18n.js";
 import { lazy } from "./lazy.js";
 import { toastError } from "./overlays.js";
 import { html, useEffect, useState } from "./preact.js";
 import { Icon, IconButton } from "./ui.js";
-import { eventOf } from "./wording.js";
 
 const NAMED_MAX = 4;
-/** A commit this soon after a member joined belongs to that event. */
-const ARRIVAL_MS = 5_000;
 const WAITING_POLL_MS = 4_000;
 const Unlock = lazy("Unlock"), SafetyNumber = lazy("SafetyNumber"), KeepRecoveryCode = lazy("KeepRecoveryCode");
 const WaitingMembers = lazy("WaitingMembers");
@@ -44,22 +42,6 @@ function noticeText(model, { kind, user_ids }) {
 /** @param {string} text @param {string} key */
 const Line = (text, key, icon = "lock") =>
   html`<div class="notice security" key=${key}><span><${Icon} name=${icon} size="14" />${text}</span></div>`;
-
-/** Returns a function that tells whether a notice is about new readers whom the chat shows joining at that time. @param {Talk} talk */
-function explainedIn(talk) {
-  /** @type {SecurityNotice[]} */
-  const notices = talk.security?.notices ?? [];
-  const arrivals = (notices.length ? talk.messages : []).filter((message) =>
-    message.message_type === "system" && ["created", "added", "joined"].includes(eventOf(message).event)
-  );
-  return (/** @type {SecurityNotice} */ { kind, user_ids, timestamp }) => {
-    const shown = arrivals.filter((each) =>
-      eventOf(each).event === "created" || timestamp - each.timestamp < ARRIVAL_MS
-    )
-      .map(eventOf).flatMap(({ actor, user_ids = [] }) => [actor, ...user_ids]);
-    return kind === "readers_added" && user_ids.every((id) => shown.includes(id));
-  };
-}
 
 /** Returns a function that gives the notices after each message. @param {Model} model @param {Talk} talk */
 export function noticesOf(model, talk) {
@@ -116,6 +98,7 @@ export function EncryptionBanner({ model, talk }) {
   // The server chooses a notice's place among the messages, so a banner shows it until it is acknowledged.
   /** @type {SecurityNotice[]} */
   const pending = talk.security?.notices.filter((/** @type {SecurityNotice} */ notice) => notice.pending) ?? [];
+  noteArrivals(talk);
   const explained = pending.filter(explainedIn(talk));
   const unseen = pending.find((notice) =>
     !explained.includes(notice) && (talk.isFresh || notice.kind !== "readers_added")

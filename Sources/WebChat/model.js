@@ -36,6 +36,7 @@ export class Model {
    * - `group`: the response of `groups.get`, or null if the user is not a member; `requests`: who waits for approval;
    * - `replyTo`, `mentioned`: the message that the draft answers, and the names and IDs that it mentions;
    * - `security`: the response of `encryption.conversation`; `securityChanges` counts the reasons to ask again;
+   * - `arrivals`, `viewedSeq`: who has joined an encrypted group in the lines that the user has had, and where those end;
    * - `isPromised`: the page has announced encryption, and the user has not agreed to plaintext since;
    * - `mentionSeq`: the last message that mentioned the user.
    */

@@ -9,7 +9,7 @@ import { formatList, formatNumber, plural, t } from "./i18n.js";
 import { plain } from "./ui.js";
 
 const PREVIEW_LENGTH = 200;
-const NAMED_PEOPLE_MAX = 4;
+export const NAMED_PEOPLE_MAX = 4;
 const HOUR = 3_600_000, DAY = 24 * HOUR;
 
 /** @param {string} type @returns {string | undefined} */

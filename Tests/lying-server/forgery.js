@@ -81,6 +81,46 @@ export class Forger {
     return this.commit(await this.#tools.mls.createCommit(this.ownGroup(), ACCEPT_ALL), proofs);
   }
 
+  /** Decisions for the next commit, signed by a result of `invent` or `self`. */
+  async sign({ device, proof }, decisions) {
+    const { generation, epoch } = await this.view(), place = { id: this.#room.id, generation };
+    return this.#tools.signDecisions(device.signatureKeys, proof, place, epoch + 1, decisions);
+  }
+
+  /** Posts a valid commit that throws all other devices out, with signed decisions. */
+  async evict(decisions) {
+    const { mls } = this.#tools, group = this.ownGroup();
+    const { proof, authenticatedData } = await this.sign(await this.self(), decisions);
+    const remove = mls.roster(group).map(({ leafIndex }) => leafIndex).filter((i) => i !== group.epochState.leafIndex);
+    const result = await mls.createCommit(group, { ...ACCEPT_ALL, remove, authenticatedData });
+    await this.commit(result, { decisions: proof });
+  }
+
+  /** Tells the device that it has missed a commit with these decisions, until it makes a commit itself. */
+  async pretendGap(signer, decisions, alsoAlter = () => {}) {
+    const { position, generation, epoch, last_seq: after_seq } = await this.view(), { line, chat } = this.#device;
+    const proofs = JSON.stringify({ decisions: (await this.sign(signer, decisions)).proof });
+    const entry = {
+      position: position + 1,
+      kind: "commit",
+      generation,
+      epoch,
+      after_seq,
+      timestamp: Date.now(),
+      proofs,
+    };
+    line.liar = {
+      request: ({ site }) => void (site.endsWith("/commits") && (line.liar = {})),
+      alter(site, statement) {
+        if (site.endsWith("/proofs")) statement.entries.push(entry);
+        if (site.endsWith("/encryption")) statement.epoch += 1;
+        alsoAlter(site, statement);
+      },
+    };
+    await chat.encryption.conversation(this.#room.id);
+    line.liar = {};
+  }
+
   /** Posts bytes that are not an MLS message. */
   async commitGarbage() {
     const { generation, epoch } = await this.view();

@@ -22,6 +22,7 @@ const print = (record) => console.log(JSON.stringify(record));
 async function loadTools() {
   const files = [
     "e2ee/ciphers",
+    "e2ee/decisions",
     "e2ee/encoding",
     "e2ee/roster",
     "mls/framing",

@@ -5,7 +5,7 @@
 
 /** The times that a conversation's timer can have, besides 0. */
 export const TIMERS = [1, 7, 90].map((days) => days * 86_400_000);
-const DEAD_INVITES_MAX = 1_024, RESTATED_MAX = 256;
+const DEAD_INVITES_MAX = 1_024, RESTATED_MAX = 256, DEFERRED_MAX = 32;
 
 /** The shortest of the timers that are on; 0 if none is. @param {(number | undefined)[]} timers */
 export const shortestTimer = (timers) => TIMERS.find((timer) => timers.includes(timer)) ?? 0;
@@ -15,6 +15,9 @@ export const founded = (users, seq) => ({
   members: new Map([...users].map((user) => [user, seq])),
   former: new Map(),
   unsigned: [],
+  returned: [],
+  evicted: [],
+  deferred: [],
   deadInvites: [],
   timer: 0,
   listedIn: 0,
@@ -37,10 +40,40 @@ function keep(state, user, seq) {
   if (!state.former.has(user) && !state.members.has(user)) state.members.set(user, seq);
 }
 
+/** A deferred commit must not undo a later departure. @param {CommitFacts} facts @param {string} user @returns {CommitFacts} */
+function withoutUser({ decisions, added, ...facts }, user) {
+  const others = (/** @type {string[] | undefined} */ users) => users?.filter((each) => each !== user);
+  return { ...facts, added: others(added), decisions: decisions && { ...decisions, admit: others(decisions.admit) } };
+}
+
+/** Whether a deferred commit admits this user. @param {Admissions} state @param {string} user */
+export const isDeferred = (state, user) =>
+  state.deferred.some(({ decisions, added }) => (decisions ? decisions.admit : added)?.includes(user));
+
+/** A member who has thrown the others out must not take the group along when they go. @param {Admissions} state @returns {Admissions} */
+export function reinstated(state) {
+  const next = copy(state);
+  for (const user of state.evicted) {
+    next.former.delete(user);
+    next.members.set(user, 0);
+  }
+  return { ...next, returned: state.evicted, evicted: [] };
+}
+
+/** @param {Admissions} state */
+const unlessDeserted = (state) => state.members.size || !state.evicted.length ? state : reinstated(state);
+
+/** @param {Admissions} state @param {string[]} users @returns {Admissions} */
+export const forgettingDepartures = (state, users) => ({
+  ...state,
+  former: new Map([...state.former].filter(([user]) => !users.includes(user))),
+});
+
 /** @type {(state: Admissions, user: string, wasRemoved: boolean, facts: CommitFacts) => void} */
 function dismiss(state, user, wasRemoved, { seq, isOwn }) {
   const earlier = state.former.get(user), isLater = !isOwn && Number(earlier?.reportedAt) > seq;
   state.members.delete(user);
+  state.deferred = state.deferred.map((facts) => withoutUser(facts, user));
   if (isLater) return;
   state.former.delete(user);
   state.former.set(user, { wasRemoved: wasRemoved || !!earlier?.wasRemoved });
@@ -54,9 +87,16 @@ function decide(state, self, decisions, facts) {
     if (facts.isOwn) state.former.delete(user);
     admit(state, user, facts.seq);
   }
-  // A member who removes everybody must not also make them forget each other.
-  for (const user of remove.includes(self) ? [self] : remove) dismiss(state, user, true, facts);
-  for (const user of leave.includes(self) ? [self] : leave) dismiss(state, user, false, facts);
+  const dismissed = [...remove, ...leave].filter((user) => state.members.has(user) && user !== facts.author);
+  for (const user of remove) dismiss(state, user, true, facts);
+  for (const user of leave) dismiss(state, user, false, facts);
+  state.evicted = state.former.has(self) ? [...new Set([...state.evicted, ...dismissed])] : [];
+  state.returned = state.returned.filter((user) => state.members.has(user) && !admitted.includes(user));
+  if (timer !== undefined) {
+    state.deferred = state.deferred.map((each) =>
+      each.decisions ? { ...each, decisions: { ...each.decisions, timer: undefined } } : each
+    );
+  }
   const signed = new Set([...kept, ...admitted]);
   state.unsigned = state.unsigned.filter((user) => !signed.has(user));
   state.deadInvites = [...new Set([...state.deadInvites, ...invites])].slice(-DEAD_INVITES_MAX);
@@ -75,15 +115,20 @@ export const mayDecide = (state, self, user) => !!user && (user === self || stat
 export function afterCommit(state, self, facts) {
   const { author, decisions, added = [], vouched = [], invited, seq } = facts, next = copy(state);
   const isByMember = mayDecide(state, self, author);
+  if (facts.awaitedKey) {
+    return isByMember ? { ...state, deferred: [...state.deferred, facts].slice(-DEFERRED_MAX) } : state;
+  }
   if (invited && mayUseInvite(state, invited.user, invited.key)) admit(next, invited.user, seq);
   if (isByMember) {
     for (const user of vouched) (user === self ? admit : keep)(next, user, seq);
     // Earlier releases and other clients sign no decisions. They admit a user by adding a device.
     if (!decisions) { for (const user of added) admit(next, user, seq); }
   }
-  next.unsigned = [...state.unsigned, ...[...next.members.keys()].filter((user) => !state.members.has(user))];
+  const arrived = [...next.members.keys()].filter((user) => !state.members.has(user));
+  next.unsigned = [...state.unsigned, ...arrived];
+  next.returned = [...state.returned, ...arrived.filter((user) => state.former.has(user))];
   if (isByMember && decisions) decide(next, self, decisions, facts);
-  return next;
+  return unlessDeserted(next);
 }
 
 /**
@@ -98,7 +143,7 @@ export function afterDeparture(state, { user_ids, wasRemoved, seq }) {
     next.members.delete(user);
     next.former.set(user, { wasRemoved, reportedAt: seq });
   }
-  return next;
+  return unlessDeserted(next);
 }
 
 /**
@@ -127,9 +172,10 @@ export function decisionsDue(state, { self, generation, intents, chosen, arrivin
   const isFresh = removing.length > 0 || told.some(([, { wasRemoved, reportedAt }]) => wasRemoved && reportedAt);
   const dead = remove.length || all ? [...new Set([...state.deadInvites, ...isFresh ? invites : []])] : [];
   const kept = new Set(all ? state.members.keys() : [...state.unsigned.filter((user) => user !== self), ...arriving]);
+  const stays = (/** @type {string} */ user) => state.members.has(user) && !removing.includes(user);
   const lists = {
-    keep: [...kept].filter((user) => state.members.has(user) && !removing.includes(user)),
-    admit: chosen,
+    keep: [...kept].filter(stays),
+    admit: [...new Set([...chosen, ...state.returned.filter((user) => user !== self && stays(user))])],
     remove,
     leave: usersThat(false),
     invites: dead.slice(-DEAD_INVITES_MAX),

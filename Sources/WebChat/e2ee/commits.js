@@ -8,15 +8,16 @@ import { joinExternally } from "../mls/external-commit.js";
 import { createGroup, describeGroup, roster as leavesOf } from "../mls/group.js";
 import { expandWithLabel } from "../mls/labeled.js";
 import { saveEpochState, saveMessageState } from "../mls/storage.js";
+import { sleep } from "../sdk/clock.js";
 import { segment } from "../sdk/encoding.js";
 import { isDirectID } from "../sdk/ids.js";
-import { founded, mayUseInvite } from "./admissions.js";
-import { catchUp, invitedBy, signDecisions } from "./decisions.js";
+import { forgettingDepartures, founded, mayUseInvite, reinstated } from "./admissions.js";
+import { applyDeferred, catchUp, invitedBy, signDecisions, usersOf } from "./decisions.js";
 import { decode, encode } from "./encoding.js";
 import { failure, invalid, isRejection } from "./errors.js";
 import { admissionsAtJoin, commitsBefore, groupID, readProofs, rosterOf } from "./joining.js";
 import { readLog } from "./log-reader.js";
-import { membersOf, plan, WEEK_MS } from "./plan.js";
+import { ADDS_MAX, membersOf, plan, WEEK_MS } from "./plan.js";
 import { expect, HANDSHAKE } from "./responses.js";
 import { INVITES_EXTENSION, invitesOf, proveAbsent, proveInvite, rosterAfter } from "./roster.js";
 
@@ -28,6 +29,8 @@ export const INVITES_MAX = 64;
 /** Larger groups add devices without renewing keys, which is much cheaper. */
 export const SMALL_GROUP = 50;
 const ATTEMPTS_MAX = 30;
+/** How long a member who is adding many devices may take for the next commit. */
+const NEXT_BATCH_MS = 3_000;
 /** For this long after creating a group, its creator admits only those whom it named. */
 const FOUNDING_MS = 3_600_000;
 
@@ -54,6 +57,7 @@ export async function synchronize(session, isSending) {
   const lookups = { unusable: new Set() };
   for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts++) {
     await readLog(session, isSending || !session.group);
+    await applyDeferred(session);
     const { view, group, roster, admissions } = session;
     if (!view.active || !identity.proof) return false;
     if (session.compareEpoch() > 0) throw rolledBack(session);
@@ -65,7 +69,7 @@ export async function synchronize(session, isSending) {
     } else if (group && roster && admissions && session.isInEpoch()) {
       const base = { generation: head.generation, group, roster, admissions };
       if (!isSending || await reconcile(session, base, lookups)) return true;
-    } else if (!await join(session, lookups)) {
+    } else if (!await join(session, lookups, isSending)) {
       return false;
     }
     await post(session);
@@ -133,18 +137,15 @@ async function startingAdmissions(session, known) {
     return founded(isFounder ? [self, ...head.founders?.users ?? []] : members, view.last_seq);
   }
   const { commits } = await readProofs(session);
-  const users = commits.flatMap(({ proofs }) => [
-    ...proofs?.devices?.map(({ user_id }) => user_id) ?? [],
-    ...proofs?.absent?.users.map(([user]) => user) ?? [],
-  ]);
+  // Anyone on the server's list can name users in a later commit.
+  const users = [...usersOf(commits[0]), ...commits.flatMap(usersOf).filter((user) => user === self)];
   const state = known ?? await catchUp(session, commits) ??
     founded(isDirectID(session.id) ? members : users, view.last_seq);
   if (isDirectID(session.id) || state.members.has(self)) return state;
-  // If nobody who could admit this user is left, the user is on their own.
+  // If nobody who could admit this user is left, the user carries on with those who were thrown out too.
   const isAbandoned = state.members.size + state.former.size > 0 && !members.some((user) => state.members.has(user));
   if (!isAbandoned) return undefined;
-  const former = new Map([...state.former].filter(([user]) => user !== self));
-  return { ...state, members: new Map([[self, view.last_seq]]), former };
+  return reinstated({ ...forgettingDepartures(state, [self]), members: new Map([[self, view.last_seq]]) });
 }
 
 /** Starts the next generation. Returns false if this user is not admitted. @param {Session} session @param {Lookups} lookups @param {Admissions} [known] */
@@ -176,10 +177,11 @@ const attemptOf = ({ view, head }) => `${view.generation} ${view.epoch} ${view.m
  * Returns false if the user is not admitted.
  * @param {Session} session
  * @param {Lookups} lookups
+ * @param {boolean} isSending
  */
-async function join(session, lookups) {
+async function join(session, lookups, isSending) {
   const { head, view, parts: { identity } } = session, { generation, epoch } = view;
-  if (session.unadmittedIn === attemptOf(session)) return false;
+  if ([session.unadmittedIn, !isSending && session.leftOutIn].includes(attemptOf(session))) return false;
   // A device that was removed because the account has new keys must not come back with the old ones.
   await identity.publish();
   const { proof } = identity;
@@ -212,7 +214,16 @@ async function join(session, lookups) {
     propose(session, generation, result, proofs, { roster, admissions, invited, isJoining: true });
     return true;
   }
-  // A member may have thrown this user out of the group without the right to.
+  // The group lacks this user: a member is still adding devices, or has thrown the user out without the right to.
+  if (admissions.members.has(place.self)) {
+    session.leftOutIn = attemptOf(session);
+    if (!isSending) return false;
+    if (before.devices.size >= ADDS_MAX && lookups.waitedIn !== session.leftOutIn) {
+      lookups.waitedIn = session.leftOutIn;
+      await sleep(NEXT_BATCH_MS);
+      return true;
+    }
+  }
   const hasStarted = await start(session, lookups, admissions);
   if (!hasStarted) session.group = undefined;
   return hasStarted;

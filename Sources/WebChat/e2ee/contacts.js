@@ -84,20 +84,12 @@ export class Contacts {
     return pins.map((pin, at) => user_ids[at] === this.#host.user_id ? key && { key, former, isSelf: true } : pin);
   }
 
-  /** @param {string} user_id @param {string} key */
-  async standing(user_id, key) {
-    return standingOf((await this.pins([user_id]))[0], key);
-  }
-
-  /** Whether a device's decisions count as its user's. Anyone can certify a device under a made-up account key. @param {DeviceProof} proof */
-  async speaksFor({ user_id, account_key }) {
-    let [pin] = await this.pins([user_id]);
-    if (!pin || standingOf(pin, account_key) === "unknown") {
-      await this.pin(await this.lookUp([user_id]));
-      [pin] = await this.pins([user_id]);
-    }
-    const standing = pin && standingOf(pin, account_key);
-    return standing === "current" || standing === "former" || standing === "unconfirmed" && !pin?.needsApproval;
+  /** The user's pin, brought up to date if it does not know this key. @param {string} user_id @param {string} key */
+  async pinFor(user_id, key) {
+    const [pin] = await this.pins([user_id]);
+    if (pin && standingOf(pin, key) !== "unknown") return pin;
+    await this.pin(await this.lookUp([user_id]));
+    return (await this.pins([user_id]))[0];
   }
 
   /** The doubt about a message's sender ends when the user accepts the key that it came with. @param {BodyKey} key */

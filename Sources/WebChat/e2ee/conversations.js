@@ -39,7 +39,7 @@ export class Conversations {
     this.recheck();
     for (const session of this.#sessions.values()) {
       session.ownSeqs.clear();
-      session.unadmittedIn = "";
+      session.unadmittedIn = session.leftOutIn = "";
     }
   }
 

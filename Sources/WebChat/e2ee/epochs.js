@@ -5,8 +5,8 @@ import { describeMessage, processMessage } from "../mls/messages.js";
 import { loadGroup } from "../mls/storage.js";
 import { joinGroup } from "../mls/welcome.js";
 import { isDirectID, isPeerOf } from "../sdk/ids.js";
-import { afterCommit, founded, mayDecide } from "./admissions.js";
-import { authorOf, boundDecisions, invitedBy } from "./decisions.js";
+import { afterCommit, founded, isDeferred, mayDecide } from "./admissions.js";
+import { authorship, boundDecisions, invitedBy } from "./decisions.js";
 import { decode, encode } from "./encoding.js";
 import { invalid, isRejection } from "./errors.js";
 import { admissionsAtJoin, commitsBefore, groupID, readProofs, rosterOf, welcomesDevice } from "./joining.js";
@@ -19,7 +19,7 @@ import { rosterAfter } from "./roster.js";
 
 const REPLACED_KEYS_MAX = 64;
 
-/** @typedef {{ generation: number, group: Group, roster: Roster, admissions: Admissions, isJoining?: boolean, isOwn?: boolean }} Epoch */
+/** @typedef {{ generation: number, group: Group, roster: Roster, admissions: Admissions, isJoining?: boolean, chosen?: string[] }} Epoch `chosen` are those whom this device has admitted. */
 
 /** Changes nothing if it throws. @param {Session} session @param {Json} entry @param {number} after Where this page of the log began. */
 export async function takeCommit(session, entry, after) {
@@ -54,7 +54,7 @@ function own(session, { after_seq: seq }, pending) {
     roster,
     admissions,
     isJoining,
-    isOwn: true,
+    chosen: decisions.admit,
   };
 }
 
@@ -82,7 +82,7 @@ async function follow(session, { message, proofs, generation, after_seq: seq, ti
       }),
     }
     : {
-      author: await authorOf(session, before.devices.get(committer)),
+      ...await authorship(session, before.devices.get(committer)),
       decisions,
       added: [...roster.users.keys()].filter((user) => !before.users.has(user)),
     };
@@ -135,7 +135,7 @@ function enter(session, { after_seq }, { generation, group, roster, admissions, 
 }
 
 /** Tells the user about the new readers and keys of the epoch just entered. @param {Session} session @param {LoggedCommit} commit @param {Epoch} epoch */
-async function announce(session, { after_seq: seq, timestamp }, { isOwn, isJoining }) {
+async function announce(session, { after_seq: seq, timestamp }, { chosen = [] }) {
   const { head, previous, parts: { contacts, ownDevices } } = session, { self } = session.place();
   const before = previous.roster, roster = /** @type {Roster} */ (session.roster);
   const admissions = /** @type {Admissions} */ (session.admissions);
@@ -144,9 +144,11 @@ async function announce(session, { after_seq: seq, timestamp }, { isOwn, isJoini
     const added = users.filter((user) =>
       admissions.members.has(user) && !(before?.users.has(user) && previous.admissions?.members.has(user))
     );
-    const refused = users.filter((user) => !mayDecide(admissions, self, user) && !before?.users.has(user));
+    const refused = users.filter((user) =>
+      !mayDecide(admissions, self, user) && !isDeferred(admissions, user) && !before?.users.has(user)
+    );
     // A first list of readers is no change, and the user knows whom they have admitted themselves.
-    const isNews = !!before && (!isOwn || !!isJoining);
+    const isNews = !!before && added.some((user) => !chosen.includes(user));
     if (added.length) session.notify({ kind: "readers_added", user_ids: added, seq, timestamp }, isNews);
     if (refused.length) session.notify({ kind: "readers_refused", user_ids: refused, seq, timestamp });
   }
@@ -172,8 +174,8 @@ async function announce(session, { after_seq: seq, timestamp }, { isOwn, isJoini
   }
   const keys = [...changed.values()], user_ids = [...new Set(keys.map(([user]) => user))];
   if (keys.length) session.notify({ kind: "keys_changed", user_ids, keys, seq, timestamp });
-  session.forgetStandings();
+  session.forgetPins();
   await contacts.pinNew(new Map(newUsers.map((user) => [user, String(known.get(user))])));
-  if (before) await ownDevices.noteJoined(arrived.filter(({ user_id }) => user_id === self));
+  await ownDevices.noteJoined(arrived.filter(({ user_id }) => user_id === self), !!before);
   if (keys.length) await contacts.pin(await contacts.lookUp(user_ids));
 }

@@ -2,7 +2,7 @@
 
 import { utf8 } from "../mls/bytes.js";
 import { afterCommit, founded } from "./admissions.js";
-import { authorOf, catchUp } from "./decisions.js";
+import { authorship, catchUp } from "./decisions.js";
 import { encode } from "./encoding.js";
 import { parseProofs } from "./proofs.js";
 import { expect, VIEW } from "./responses.js";
@@ -58,6 +58,6 @@ export async function rosterOf(session, generation, { added, extensions }, commi
 export async function admissionsAtJoin(session, { generation, changes, roster, commits, seq }, isWelcomed) {
   const state = await catchUp(session, commits, { leaves: changes.added, roster }) ?? founded(roster.users.keys(), seq);
   if (!isWelcomed) return state;
-  const author = await authorOf(session, roster.devices.get(encode(changes.committer.signatureKey)));
-  return afterCommit(state, session.place().self, { generation, seq, author, vouched: [...roster.users.keys()] });
+  const origin = await authorship(session, roster.devices.get(encode(changes.committer.signatureKey)));
+  return afterCommit(state, session.place().self, { generation, seq, ...origin, vouched: [...roster.users.keys()] });
 }

@@ -25,6 +25,10 @@ const sortable = (time) => String(Math.floor(time)).padStart(16, "0");
 export const expiring = (key, value, expiresAt) =>
   expiresAt ? [[key, value], [`expiry ${sortable(expiresAt)} ${key}`, key]] : [[key, value]];
 
+/** @param {{ id: string, sender?: string }[]} named @param {Map<string, BodyKey>} keys */
+const ofTheirSenders = (named, keys) =>
+  named.filter(({ id, sender }) => !sender || (keys.get(id)?.sender ?? sender) === sender);
+
 export class Keyring {
   #host;
   #vault;
@@ -79,30 +83,34 @@ export class Keyring {
    */
   async index({ id, changes }, seq, key) {
     if (key?.expiresAt) return void changes.set(`body ${id} ${seq}`, undefined);
-    if (!key?.target) return void changes.set(`body ${id} ${seq}`, key && [key.id]);
+    const entry = key && { id: key.id, sender: key.sender };
+    if (!key?.target) return void changes.set(`body ${id} ${seq}`, entry && [entry]);
     const name = `changes ${id} ${key.target}`, earlier = changes.get(name) ?? (await this.#vault.get([name]))[0];
-    changes.set(name, [...earlier ?? [], key.id].slice(-BATCH_MAX));
+    changes.set(name, [...earlier ?? [], entry].slice(-BATCH_MAX));
   }
 
   /**
-   * Deletes the keys of deleted messages, with those of their edits, reactions and files.
+   * Deletes the keys of deleted messages, with those of their edits, reactions and files. Any member can name any body
+   * in the log, so a key is deleted only if it is from the member who named it.
    * @param {string} id The conversation.
    * @param {{ message_id: string, seq: number, record?: MessageRecord }[]} messages
    */
   async delete(id, messages) {
     const names = messages.flatMap(({ message_id, seq }) => [`body ${id} ${seq}`, `changes ${id} ${message_id}`]);
     const indexes = await this.#vault.get(names);
-    const ids = messages.flatMap((
-      { record },
-      at,
-    ) => [...record?.bodies ?? indexes[2 * at] ?? [], ...indexes[2 * at + 1] ?? []]);
+    /** @type {{ id: string, sender?: string }[]} */
+    const named = messages.flatMap(({ record }, at) => [
+      ...record?.bodies.map((id) => ({ id })) ?? indexes[2 * at] ?? [],
+      ...indexes[2 * at + 1] ?? [],
+    ]);
+    const unwanted = ofTheirSenders(named, await this.find(named.map(({ id }) => id)));
     const files = messages.flatMap(({ record }) => record?.media ?? []).map((media_id) => "file " + media_id);
-    if (!ids.length) return;
+    if (!unwanted.length) return;
     /** @type {Map<string, Json>} */
     const changes = new Map([...names, ...files].map((name) => [name, undefined]));
-    for (const each of ids) {
-      this.#cache.delete(each);
-      changes.set("key " + each, undefined).set("unarchived " + each, undefined).set("unwanted " + each, each);
+    for (const each of unwanted) {
+      this.#cache.delete(each.id);
+      changes.set("key " + each.id, undefined).set("unarchived " + each.id, undefined).set("unwanted " + each.id, each);
     }
     await this.#vault.write(changes, true);
     this.prune();
@@ -114,14 +122,17 @@ export class Keyring {
       for (let unwanted; (unwanted = await this.#vault.list("unwanted ", BATCH_MAX)).length;) {
         // An upload that is under way may have one of them.
         await this.#vault.lock("archive", () => Promise.resolve());
-        await this.#host.request("POST", "/v1/users/me/archive/delete", { ids: unwanted.map(([, id]) => id) });
+        const named = unwanted.map(([, each]) => each);
+        const archived = await this.#lookUp(named.filter(({ sender }) => sender).map(({ id }) => id));
+        const ids = ofTheirSenders(named, archived).map(({ id }) => id);
+        if (ids.length) await this.#host.request("POST", "/v1/users/me/archive/delete", { ids });
         await this.#vault.write(unwanted.map(([name]) => [name, undefined]));
       }
     }).catch(() => {});
   }
 
-  /** The keys that the archive has. @param {string[]} ids */
-  async fetch(ids) {
+  /** @param {string[]} ids */
+  async #lookUp(ids) {
     const archiveKeys = await this.#identity.archiveKeys(),
       current = archiveKeys.slice(0, this.#identity.proof ? 1 : 0);
     /** @type {Map<string, BodyKey>} */
@@ -135,6 +146,12 @@ export class Keyring {
         if (retired) found.set(id, { ...retired, id, doubt: "retired_key", isFromRetiredArchive: true });
       }
     }
+    return found;
+  }
+
+  /** The keys that the archive has. @param {string[]} ids */
+  async fetch(ids) {
+    const found = await this.#lookUp(ids);
     // The others must not take the place of a key that MLS may still bring.
     const trusted = [...found].filter(([, key]) => !key.isFromRetiredArchive);
     for (const [, key] of trusted) this.#remember(key);

@@ -3,6 +3,7 @@
 import { confirmationCode, recoveryCode, safetyNumber, secretOf } from "./codes.js";
 import { failure, isRejection } from "./errors.js";
 import { collect, createLinkKeys, sealForLink } from "./linking.js";
+import { hasID } from "./own-devices.js";
 
 /** @import { Parts } from "./session.js" */
 /** @import { Bytes, Json, KeyPair } from "./types.d.ts" */
@@ -69,21 +70,21 @@ export class Keys {
   }
 
   /**
-   * Signs out another device. If it has the account's secret, the secret is replaced on all the others.
+   * Signs out another device. If it has the account's secret, the secret is replaced on the others that the user knows.
    * @param {string} device_id
    * @param {() => Promise<Json>} request
    */
   async revoke(device_id, request) {
-    const { identity, ownDevices } = this.#parts;
+    const { host, identity, ownDevices } = this.#parts;
     /** @param {boolean} isRevoked */
     const mark = (isRevoked) =>
       ownDevices.update((known) =>
-        known?.map((each) => each.device_id === device_id ? { ...each, isRevoked, state: undefined } : each)
+        known?.map((each) => hasID(each, device_id) ? { ...each, isRevoked, state: undefined } : each)
       );
     await identity.publish();
     const account = identity.proof?.account_key;
-    const hasKeys = !!account &&
-      (await ownDevices.all()).some((each) => each.device_id === device_id && each.account === account);
+    const entries = (await ownDevices.all()).filter((each) => hasID(each, device_id));
+    const hasKeys = !!account && entries.some((each) => each.account === account);
     // Once this is stored, the secret is replaced even if the program ends now.
     await mark(hasKeys);
     const result = await request().catch(async (error) => {
@@ -92,7 +93,11 @@ export class Keys {
       if (isRejection(error)) await mark(false);
       throw error;
     });
-    if (!hasKeys) return result;
+    // The server knew a device that it has never listed, so nothing says that it had no keys.
+    const wasHidden = !!account && !entries.length && device_id !== host.device_id;
+    if (wasHidden) {
+      await ownDevices.update((known = []) => [...known, { device_id, account, seenAt: Date.now(), isRevoked: true }]);
+    } else if (!hasKeys) return result;
     await identity.publish();
     if (identity.accountKey === account) throw failure("unavailable", "the device's keys are not replaced yet; retry");
     await this.#joinAll(true).catch(() => {});
@@ -120,11 +125,12 @@ export class Keys {
 
   /** Gives a new device the secret, once the archive has everything so far. @param {string} key */
   async handOver(key) {
-    const { host, identity } = this.#parts;
+    const { host, identity, ownDevices } = this.#parts;
     await identity.load();
     const { secret } = identity.unlocked();
     const parcel = await sealForLink(host, key, secret);
     await this.#joinAll(true).catch(() => {});
+    ownDevices.noteApproval();
     await identity.leave(parcel);
   }
 

@@ -122,15 +122,14 @@ async function takeKey(session, { position, message }) {
 
 /** Checks a sender when its message arrives. @param {Session} session @param {DeviceProof} sender @returns {Promise<BodyKey["doubt"]>} */
 async function doubtAbout(session, { user_id, account_key }) {
-  const { head, admissions, parts: { host, contacts } } = session;
-  const standing = await session.standing(user_id, account_key);
+  const { admissions, parts: { host, contacts } } = session;
+  const standing = session.standing(user_id, await session.pin(user_id), account_key);
   if (standing === "unknown") await contacts.unverify(user_id);
   if (standing === "unknown" || standing === "unconfirmed") {
-    const isNoticed = head.notices.some(({ keys }) => keys?.some(([, key]) => key === account_key));
-    if (!isNoticed) session.notify({ kind: "keys_changed", user_ids: [user_id], keys: [[user_id, account_key]] });
+    session.notifyOfKey(user_id, account_key);
     return "keys_changed";
   }
-  if (standing === "retired" || standing === "former" && head.replacedKeys?.includes(account_key)) return "retired_key";
+  if (standing === "retired") return "retired_key";
   return isDirectID(session.id) || user_id === host.user_id || admissions?.members.has(user_id)
     ? undefined
     : "not_admitted";

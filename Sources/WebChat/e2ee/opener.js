@@ -131,6 +131,9 @@ export class Opener {
     const ids = await Promise.all(bodies.map(bodyID));
     const wanted = ids.map((id, index) => ({ id, envelope: envelopes[index] })).filter((_, at) => bodies[at].length);
     const keys = await this.#finder.find(session, wanted, liveSeq);
+    // Another member may have named a body before this device fetched its real key.
+    const taken = ids.filter((id, at) => keys.has(id) && keys.get(id)?.sender !== items[at].sender);
+    for (const [id, key] of taken.length ? await this.#parts.keyring.fetch(taken) : []) keys.set(id, key);
     return Promise.all(items.map(async ({ sender }, index) => {
       const key = keys.get(ids[index]);
       if (!key) return undefined;

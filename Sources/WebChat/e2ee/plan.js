@@ -16,7 +16,7 @@ import { invitesOf, isSameDevice } from "./roster.js";
 
 export const DEVICES_MAX = 1_000;
 /** With this many, a commit, its welcome and its group info fit into one request. */
-const ADDS_MAX = 128;
+export const ADDS_MAX = 128;
 export const WEEK_MS = 7 * 86_400_000;
 
 /**
@@ -25,6 +25,7 @@ export const WEEK_MS = 7 * 86_400_000;
  * @property {Set<string>} unusable Signature keys without a valid key package.
  * @property {Map<string, Contact>} [contacts]
  * @property {Set<string>} [listed] The users and signature keys that the group had, or was to get, when `contacts` was fetched.
+ * @property {string} [waitedIn] The epoch in which it has waited for a welcome.
  * @property {boolean} [hasRemoved] Whether it has removed a device because the server did not list it.
  */
 

@@ -5,12 +5,13 @@ import { random } from "../mls/crypto.js";
 import { loadGroup, saveEpochState, saveMessageState } from "../mls/storage.js";
 import { query, segment } from "../sdk/encoding.js";
 import { afterCommit, founded } from "./admissions.js";
+import { standingOf } from "./contacts.js";
 import { encode } from "./encoding.js";
 import { shown, withNotice } from "./notices.js";
 import { expect, VIEW } from "./responses.js";
 import { isSameDevice } from "./roster.js";
 
-/** @import { Contacts, Standing } from "./contacts.js" */
+/** @import { Contacts, Pin, Standing } from "./contacts.js" */
 /** @import { Identity } from "./identity.js" */
 /** @import { Keyring } from "./keyring.js" */
 /** @import { MessageRecords } from "./message-records.js" */
@@ -73,6 +74,8 @@ export class Session {
   ownSeqs = new Set();
   /** The generation and epoch in which this user was found not to be admitted. */
   unadmittedIn = "";
+  /** The same, for an admitted user whom the group lacked. */
+  leftOutIn = "";
   /** Members without admission whose commit a send has waited for already. @type {Set<string>} */
   waitedFor = new Set();
   /** What held before the last commit. @type {{ roster?: Roster, admissions?: Admissions }} */
@@ -86,8 +89,8 @@ export class Session {
   #stored = { tag: "" };
   /** @type {StoredNotice[]} */
   #unannounced = [];
-  /** @type {Map<string, Standing>} */
-  #standings = new Map();
+  /** Cached, because the log can have thousands of messages from one sender. @type {Map<string, Pin | undefined>} */
+  #pins = new Map();
 
   /** @param {Parts} parts @param {string} id */
   constructor(parts, id) {
@@ -127,16 +130,32 @@ export class Session {
     return this.head.timer ?? this.admissions?.timer;
   }
 
-  /** Cached, because the log can have thousands of messages from one sender. @param {string} user_id @param {string} key */
-  async standing(user_id, key) {
-    const name = `${key} ${user_id}`,
-      standing = this.#standings.get(name) ?? await this.parts.contacts.standing(user_id, key);
-    this.#standings.set(name, standing);
-    return standing;
+  /** @param {string} user_id */
+  async pin(user_id) {
+    if (!this.#pins.has(user_id)) this.#pins.set(user_id, (await this.parts.contacts.pins([user_id]))[0]);
+    return this.#pins.get(user_id);
   }
 
-  forgetStandings() {
-    this.#standings.clear();
+  forgetPins() {
+    this.#pins.clear();
+  }
+
+  /**
+   * A revoked device still has its user's former key, so that counts only until this conversation has seen a later one.
+   * @type {(user_id: string, pin: Pin | undefined, key: string) => Standing}
+   */
+  standing(user_id, pin, key) {
+    const standing = standingOf(pin, key), { replacedKeys = [] } = this.head;
+    if (!pin || standing !== "former") return standing;
+    const isReplaced = this.roster?.users.get(user_id) === pin.key ||
+      [key, pin.key].some((each) => replacedKeys.includes(each));
+    return isReplaced ? "retired" : standing;
+  }
+
+  /** Tells the user, once, that something has come under a key that they have not accepted. @param {string} user_id @param {string} key */
+  notifyOfKey(user_id, key) {
+    const isNoticed = this.head.notices.some(({ keys }) => keys?.some(([, each]) => each === key));
+    if (!isNoticed) this.notify({ kind: "keys_changed", user_ids: [user_id], keys: [[user_id, key]] });
   }
 
   /** Runs `work` under the lock, on the stored state. What it does not save is discarded. @type {<T>(work: () => Promise<T>) => Promise<T>} */
@@ -170,7 +189,7 @@ export class Session {
     if (this.group) this.head.joinedSeq ??= this.head.afterSeq;
     // Earlier releases accepted a ReInit proposal, which ends the group.
     if (this.group?.epochState.isClosed) this.head.isBroken = true;
-    this.forgetStandings();
+    this.forgetPins();
     this.changes = new Map();
     this.#unannounced = [];
   }

@@ -108,6 +108,12 @@ export interface Admissions {
   former: Map<string, { wasRemoved: boolean; reportedAt?: number }>;
   /** Members whose admission no signed decision shows yet. */
   unsigned: string[];
+  /** Those of them who had departed before, which only `admit` overrides. */
+  returned: string[];
+  /** While this user is not admitted: the members who were dismissed with it or after it. */
+  evicted: string[];
+  /** Commits that count once the user accepts their `awaitedKey`. */
+  deferred: CommitFacts[];
   deadInvites: string[];
   timer: number;
   /** The last generation with a signed list of all members. */
@@ -123,6 +129,8 @@ export interface CommitFacts {
   seq: number;
   /** The committer, if its account key is the expected one. */
   author?: string;
+  /** The author's new account key, if the user had verified the old one and has not accepted this one. */
+  awaitedKey?: string;
   /** This device made it. */
   isOwn?: boolean;
   decisions?: Decisions;

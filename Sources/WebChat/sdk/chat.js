@@ -258,6 +258,7 @@ export class Chat {
     const stop = this.#emitter.on(event, listener);
     if (event === "message" && this.#inbox.hasSkipped) {
       this.#inbox.hasSkipped = false;
+      this.#incoming.rewind();
       this.#transport.connection.resync();
     }
     return stop;

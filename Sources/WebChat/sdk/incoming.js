@@ -12,6 +12,13 @@ import { canRetry } from "./encryption.js";
 
 const ORDERED_FRAMES = ["message", "update", "group", "gone", "restored", "conversation"];
 
+/** Frames come in order, so plaintext after the start of encryption is a repetition or a forgery. @param {Json} frame @param {Set<string>} pastPlaintext */
+function isLate({ type, conversation_id: id, event, encrypted, before_encryption }, pastPlaintext) {
+  if (type === "restored") pastPlaintext.delete(id);
+  if (event === "encrypted" || type === "message" && encrypted) pastPlaintext.add(id);
+  return before_encryption && pastPlaintext.has(id);
+}
+
 export class Incoming {
   #self;
   #encrypted;
@@ -30,23 +37,21 @@ export class Incoming {
 
   /** Passes a checked frame on, in order within its conversation. @param {Json} frame @param {(frame: Json) => void} deliver */
   frame(frame, deliver) {
-    const id = frame.conversation_id, earlier = this.#queues.get(id);
+    const id = frame.conversation_id, earlier = this.#queues.get(id), pastPlaintext = this.#pastPlaintext;
     if (frame.type === "update" && isEnvelope(frame.emoji)) this.#encrypted.remember(id);
     const isEncrypted = ORDERED_FRAMES.includes(frame.type) && this.#encrypted.learn(frame);
     if (!earlier && !isEncrypted) return deliver(frame);
     const done = Promise.resolve(earlier).then(async () => {
       const opened = isEncrypted ? await this.#open(frame) : frame;
       if (this.#queues.get(id) === done) this.#queues.delete(id);
-      if (opened && !this.#encryption.isClosed && !this.#isLate(opened)) deliver(opened);
+      if (opened && !this.#encryption.isClosed && !isLate(opened, pastPlaintext)) deliver(opened);
     });
     this.#queues.set(id, done);
   }
 
-  /** Frames come in order, so plaintext after the start of encryption is a repetition or a forgery. @param {Json} frame */
-  #isLate({ type, conversation_id: id, event, encrypted, before_encryption }) {
-    if (type === "restored") this.#pastPlaintext.delete(id);
-    if (event === "encrypted" || type === "message" && encrypted) this.#pastPlaintext.add(id);
-    return before_encryption && this.#pastPlaintext.has(id);
+  /** The client asks for frames again that nobody has listened to. */
+  rewind() {
+    this.#pastPlaintext = new Set();
   }
 
   /** Waits out failures of the network and of storage, because the message would otherwise be lost. @param {Json} frame */

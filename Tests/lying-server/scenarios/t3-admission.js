@@ -96,3 +96,56 @@ export async function new_device_keeps_the_admitted_set(world) {
   await world.delivered(await tablet.say(group), ann, bob);
   await checkExcluded(world, cast);
 }
+
+export async function admission_under_a_swapped_key_is_announced(world) {
+  const { ann, bob, eve, group } = await withWaitingUser(world), forger = new Forger(world, group, ann);
+  const invented = await forger.invent(bob.user_id);
+  group.allow(eve);
+  let swaps = 1;
+  await forger.pretendGap(invented, { admit: [eve.user_id] }, (_, statement) => {
+    statement.member_ids &&= statement.member_ids.filter((user_id) => user_id !== eve.user_id);
+    const [user, other] = statement.users ?? [];
+    if (user?.user_id === bob.user_id && !other && swaps-- > 0) user.account_key = invented.proof.account_key;
+  });
+  await ann.say(group);
+  const pending = (await ann.chat.encryption.conversation(group.id)).notices.filter(({ pending }) => pending);
+  assert.ok(pending.some(({ kind, user_ids }) => kind === "keys_changed" && user_ids.includes(bob.user_id)));
+  assert.ok(pending.some(({ kind, user_ids }) => kind === "readers_added" && user_ids.includes(eve.user_id)));
+}
+
+export async function revoked_device_admits_nobody(world) {
+  const cast = await withWaitingUser(world), { ann, bob, eve, group } = cast, stolen = world.device("stolen");
+  await stolen.link(ann);
+  await world.settle();
+  const thief = await new Forger(world, group, stolen).self();
+  stolen.close();
+  await ann.chat.account.revoke(stolen.device_id);
+  await bob.verify(ann);
+  await new Forger(world, group, ann).pretendGap(thief, { admit: [eve.user_id] });
+  await checkExcluded(world, cast);
+}
+
+export async function decisions_wait_until_new_keys_are_accepted(world) {
+  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob);
+  await bob.verify(ann);
+  await ann.chat.encryption.replaceKeys();
+  await group.add(ann, cat);
+  await world.delivered(await ann.say(group), cat);
+  await world.settle();
+  assert.ok(!(await bob.chat.encryption.conversation(group.id)).readers.includes(cat.user_id));
+  await bob.verify(ann);
+  await world.delivered(await bob.say(group), ann, cat);
+}
+
+export async function newcomer_knows_who_has_returned(world) {
+  const [ann, bob, cat, dan] = await world.users("ann", "bob", "cat", "dan"), group = await world.group(ann, bob, cat);
+  await bob.chat.groups.leave(group.id);
+  await world.delivered(await ann.say(group), cat);
+  await bob.chat.groups.join((await ann.chat.groups.invite(group.id)).code);
+  await world.delivered(await bob.say(group), ann);
+  // The removal ends the invite, so Dan cannot check Bob's return.
+  await group.remove(ann, cat);
+  await group.add(ann, dan);
+  await world.delivered(await dan.say(group), ann, bob);
+  await world.delivered(await ann.say(group), dan, bob);
+}

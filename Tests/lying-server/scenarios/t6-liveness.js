@@ -83,3 +83,22 @@ export async function odd_payloads(world) {
     world.ledger.writings = world.ledger.writings.filter(({ content }) => content !== "odd");
   }
 }
+
+export async function member_evicts_everybody(world) {
+  const [ann, bob, cat, eve] = await world.users("ann", "bob", "cat", "eve");
+  const group = await world.group(ann, bob, cat, eve), honest = [ann, bob, cat];
+  eve.close();
+  await new Forger(world, group, eve).evict({ remove: honest.map(({ user_id }) => user_id) });
+  await world.attempt(() => group.remove(ann, eve));
+  await world.settle();
+  for (const sender of honest) await world.delivered(await sender.say(group), ...honest.filter((d) => d !== sender));
+}
+
+export async function reader_left_out_starts_no_generation(world) {
+  const [ann, bob, eve] = await world.users("ann", "bob", "eve"), group = await world.group(ann, bob, eve);
+  const forger = new Forger(world, group, eve), { generation } = await forger.view();
+  await forger.evict({});
+  await bob.chat.encryption.conversation(group.id);
+  assert.equal((await forger.view()).generation, generation);
+  await world.delivered(await bob.say(group), ann);
+}

@@ -139,3 +139,53 @@ export async function timer_turned_off_by_server(world) {
     assert.equal(ann.received(writing).expires_in_ms, DAY_MS, `${sender.name} has dropped the timer`);
   }
 }
+
+export async function member_cannot_delete_keys_of_others(world) {
+  const [ann, bob, eve] = await world.users("ann", "bob", "eve"), group = await world.group(ann, bob, eve);
+  const { mls, jsonBytes } = world.tools,
+    forger = new Forger(world, group, eve),
+    { hash, message } = await forger.newest();
+  // The tablet has not fetched the real key when Eve names it.
+  const tablet = world.device("tablet");
+  await world.settle();
+  await tablet.link(bob);
+  const own = await eve.say(group), target = own.sent.message_id;
+  await world.delivered(own, ann, bob, tablet);
+  const sealed = await mls.encrypt(forger.ownGroup(), jsonBytes({ key: hash, hash, target }));
+  const content = await forger.envelope(sealed.message, new Uint8Array(40));
+  await eve.line.call("POST", `/v1/messages/${target}/encrypted`, { change: "reaction", content });
+  await world.settle();
+  await eve.chat.remove(own.sent);
+  await world.settle();
+  for (const device of [ann, bob, tablet]) {
+    const kept = (await device.history(group)).find(({ message_id }) => message_id === message.message_id);
+    assert.ok(kept.content && !kept.unreadable, `${device.name} has lost Ann's message`);
+    assert.ok(await new Forger(world, group, device).archived(hash));
+  }
+}
+
+export async function hidden_device_is_revoked(world) {
+  const [ann] = await world.users("ann"), stolen = world.device("stolen");
+  await stolen.link(ann);
+  await world.settle();
+  await ann.chat.encryption.acknowledgeDevices();
+  stolen.close();
+  ann.line.liar.alter = (_, { users = [] }) => {
+    for (const user of users) user.devices = user.devices.filter(({ device_id }) => device_id !== stolen.device_id);
+  };
+  const before = await ann.chat.encryption.recoveryCode();
+  await ann.chat.account.revoke(stolen.device_id);
+  assert.notEqual(await ann.chat.encryption.recoveryCode(), before);
+}
+
+export async function thiefs_device_inherits_nothing(world) {
+  const [ann] = await world.users("ann"), stolen = world.device("stolen"), thiefs = world.device("thiefs");
+  await stolen.link(ann);
+  await world.settle();
+  await thiefs.link(stolen);
+  await world.settle();
+  stolen.close();
+  await ann.chat.account.revoke(stolen.device_id);
+  await thiefs.open();
+  assert.equal(thiefs.status, "locked");
+}
