@@ -207,7 +207,7 @@ export function NewGroup({ model, onOpen, onClose }) {
         <input class="field" type="text" aria-label=${t("Group name")} placeholder=${t("Group name")} maxlength="80" dir="auto" value=${name} autocomplete="off"
           ref=${(field) => field && !field.seen && (field.seen = true) && field.focus()} onInput=${(event) => setName(event.target.value)} />
         ${model.encryptsByDefault && html`
-          <${Switch} icon="lock" label=${t("End-to-end encryption")} note=${t("Chats with webhooks can't be encrypted.")} isOn=${isEncrypted} onPick=${setEncrypted} />`}
+          <${Switch} icon="lock" label=${t("End-to-end encryption")} note=${t("Only members can read the messages. Turn it off to use webhooks.")} isOn=${isEncrypted} onPick=${setEncrypted} />`}
         <button type="submit" class="button" disabled=${isBusy}>${t("Create group")}</button>
         ${problem && html`<p class="error" role="alert">${problem}</p>`}
       </form>

@@ -49,10 +49,16 @@ export function Devices({ model }) {
     ? model.newDevices.filter(({ device_id }) => !listed.some((each) => each.device_id === device_id))
     : [];
   /** @param {Device} device */
+  const addedText = ({ device_id }) => {
+    const added = model.newDevices.find((each) => each.device_id === device_id);
+    return added && t("Added {when}", { when: momentText(added.timestamp) });
+  };
+  /** @param {Device} device */
   const row = (device) =>
     html`
       <li key=${device.device_id}>
-        <span><b><${Name} text=${device.name || device.device_id} /></b><small>${stateText(device)}</small></span>
+        <span><b><${Name} text=${device.name || device.device_id} /></b><small>${[stateText(device), addedText(device)]
+          .filter(Boolean).join(" · ")}</small></span>
         ${!device.current && html`
           <button type="button" class="button bad" disabled=${isBusy} onClick=${() =>
             run(() => revoke(device.device_id))}>
@@ -61,11 +67,16 @@ export function Devices({ model }) {
         `}
       </li>
     `;
+  const effect = t(
+    "Signing out a device that has your encrypted chats changes your keys and recovery code. The other devices keep access.",
+  );
   const exposed = t("That device had your encryption keys. If it was lost or stolen, create new ones.");
   return html`
     <${Approve} chat=${chat} onDone=${load} />
     <${Pending} response=${response} />
     <ul class="lines">${[...listed, ...hidden].map(row)}</ul>
+    ${listed.length > 1 && model.hasEncryptedChats && model.keys === "ready" &&
+      html`<p class="soft small">${effect}</p>`}
     ${problem} ${outcome.code &&
       html`<${ReplacedCode} model=${model} code=${outcome.code} onClose=${() => setOutcome({})} />`}
     ${outcome.isExposed && html`<p class="soft" role="status">${exposed}</p>`}

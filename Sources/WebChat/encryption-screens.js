@@ -83,7 +83,12 @@ export function SafetyNumber({ model, user_id, onClose }) {
       <${Pending} response=${safety} />
       ${safety && html`
         ${safety.changed &&
-          html`<p class="error">${t("The encryption keys of {people} have changed.", { people: name })}</p>`}
+          html`
+            <p class="error">${t("The encryption keys of {people} have changed.", { people: name })}</p>
+            <p class="soft">${t(
+              "This also happens when somebody signs out one of their devices or loses their keys.",
+            )}</p>
+          `}
         <${Groups} text=${safety.number} />
         <p class="soft">${t(
           "Compare this number with {name}, in person or on a call. If it's the same, nobody is in between.",

@@ -129,9 +129,13 @@ export function EncryptionBanner({ model, talk }) {
       const text = t("The encryption keys of {people} have changed.", { people: model.name(changed[0]) });
       return banner(text, t("Review"), () => setDialog({ Screen: SafetyNumber, user_id: changed[0] }));
     }
-    if (unseen) {
-      return banner(noticeText(model, unseen), t("OK"), () => model.acknowledge(talk, [unseen]).catch(toastError));
-    }
+    const action = unseen?.kind === "keys_changed" && unseen.user_ids.some((id) => id !== model.me)
+      ? t("Accept")
+      : t("OK");
+    const acknowledge = () => model.acknowledge(talk, [unseen]).catch(toastError);
+    return [unseen && banner(noticeText(model, unseen), action, acknowledge), admission()];
+  };
+  const admission = () => {
     if (waiting.includes(model.me)) {
       return banner(t("A member has to let you in before you can read or send messages."));
     }

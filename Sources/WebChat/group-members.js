@@ -142,7 +142,10 @@ export function Members({ model, talk, group, onOpen }) {
       }
     };
     const remove = async () => {
-      if (await confirm({ title: t("Remove {name} from the group?", { name }), action: t("Remove") })) {
+      const text = talk.encrypted
+        ? t("Afterwards, share invite links again. People with an earlier link will have to wait to be let in.")
+        : undefined;
+      if (await confirm({ title: t("Remove {name} from the group?", { name }), text, action: t("Remove") })) {
         act(() => groups.remove(talk, user_id));
       }
     };

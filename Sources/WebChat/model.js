@@ -275,15 +275,16 @@ export class Model {
 
   /** Fetches the list; later on only its beginning, as events tell the rest. */
   async list() {
-    const unlisted = new Set(this.isListed ? [] : this.listed());
+    const unlisted = new Set(this.listed());
     let cursor;
     do {
       const rows = await this.chat.conversations({ limit: 100, cursor });
       for (const row of rows) unlisted.delete(this.#row(row));
       cursor = this.isListed ? undefined : rows.next_cursor;
+      if (rows.next_cursor && !cursor) unlisted.clear();
       this.changed();
     } while (cursor);
-    // A restore from a backup can lose a whole conversation that the saved view still has.
+    // A restore from a backup can lose a whole conversation that the page still has.
     for (const talk of unlisted) this.refresh(talk).catch(({ code }) => code === "not_found" && this.#reload(talk));
     this.isListed = true;
     this.changed();
@@ -449,7 +450,7 @@ export class Model {
   #encryption({ kind, status, conversation_id }) {
     const talk = this.talks.get(conversation_id);
     if (kind === "status") this.keys = status;
-    if (kind === "device_added") this.loadNewDevices();
+    if (kind === "device_added" || this.newDevices.length) this.loadNewDevices();
     if (status === "ready") this.#retry(this.chat.outgoing(), "keys_locked");
     if (talk) talk.securityChanges = (talk.securityChanges ?? 0) + 1;
     if (kind !== "readable" && status !== "ready") return;
@@ -468,6 +469,7 @@ export class Model {
   #reload(talk) {
     if (!talk) return;
     this.#discard(talk, 0);
+    Object.assign(talk, { isGroupFresh: false, securityChanges: (talk.securityChanges ?? 0) + 1 });
     const lost = { last_message_at: 0, last_message_preview: "", unread_count: 0 };
     this.refresh(talk).catch(({ code }) => code === "not_found" && Object.assign(talk, lost)).then(() => this.newest(talk)).catch(() => {});
   }

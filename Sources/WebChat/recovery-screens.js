@@ -79,6 +79,7 @@ function Unlocking({ model, onDone }) {
       <p class="soft">${t("Scan this with a device that has your encrypted chats, or enter your recovery code.")}</p>
       ${code && html`
         <${QR} text=${linkWith("link", code)} />
+        <p class="soft small">${t("Then type this code there:")}</p>
         <p class="code" dir="ltr">${confirmation}</p>
         <${Copy} text=${linkWith("link", code)} label=${t("Copy link")} />
       `}

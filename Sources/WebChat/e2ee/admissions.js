@@ -33,6 +33,7 @@ function admit(state, user, seq) {
   if (Number(state.former.get(user)?.reportedAt) > seq) return;
   state.former.delete(user);
   state.members.set(user, seq);
+  supersede(state, user, seq);
 }
 
 /** Never overrides a departure, which the member who vouches may have missed. @param {Admissions} state @param {string} user @param {number} seq */
@@ -40,10 +41,16 @@ function keep(state, user, seq) {
   if (!state.former.has(user) && !state.members.has(user)) state.members.set(user, seq);
 }
 
-/** A deferred commit must not undo a later departure. @param {CommitFacts} facts @param {string} user @returns {CommitFacts} */
-function withoutUser({ decisions, added, ...facts }, user) {
+/** A deferred commit must not undo a later decision about this user. @param {Admissions} state @param {string} user @param {number} seq */
+function supersede(state, user, seq) {
   const others = (/** @type {string[] | undefined} */ users) => users?.filter((each) => each !== user);
-  return { ...facts, added: others(added), decisions: decisions && { ...decisions, admit: others(decisions.admit) } };
+  state.deferred = state.deferred.map((facts) => {
+    const { decisions, added } = facts, { admit, remove, leave } = decisions ?? {};
+    const lists = { admit: others(admit), remove: others(remove), leave: others(leave) };
+    return facts.seq > seq
+      ? facts
+      : { ...facts, added: others(added), decisions: decisions && { ...decisions, ...lists } };
+  });
 }
 
 /** Whether a deferred commit admits this user. @param {Admissions} state @param {string} user */
@@ -73,7 +80,7 @@ export const forgettingDepartures = (state, users) => ({
 function dismiss(state, user, wasRemoved, { seq, isOwn }) {
   const earlier = state.former.get(user), isLater = !isOwn && Number(earlier?.reportedAt) > seq;
   state.members.delete(user);
-  state.deferred = state.deferred.map((facts) => withoutUser(facts, user));
+  supersede(state, user, seq);
   if (isLater) return;
   state.former.delete(user);
   state.former.set(user, { wasRemoved: wasRemoved || !!earlier?.wasRemoved });
@@ -87,10 +94,13 @@ function decide(state, self, decisions, facts) {
     if (facts.isOwn) state.former.delete(user);
     admit(state, user, facts.seq);
   }
-  const dismissed = [...remove, ...leave].filter((user) => state.members.has(user) && user !== facts.author);
+  const named = [...remove, ...leave],
+    dismissed = named.filter((user) => state.members.has(user) && user !== facts.author);
+  if (facts.author === self) state.evicted = state.evicted.filter((user) => !named.includes(user));
+  else if (dismissed.includes(self)) state.evicted = dismissed;
   for (const user of remove) dismiss(state, user, true, facts);
   for (const user of leave) dismiss(state, user, false, facts);
-  state.evicted = state.former.has(self) ? [...new Set([...state.evicted, ...dismissed])] : [];
+  if (!state.former.has(self)) state.evicted = [];
   state.returned = state.returned.filter((user) => state.members.has(user) && !admitted.includes(user));
   if (timer !== undefined) {
     state.deferred = state.deferred.map((each) =>
@@ -103,6 +113,12 @@ function decide(state, self, decisions, facts) {
   state.timer = timer ?? shortestTimer([state.timer, decisions.known_timer]);
   if (all) state.listedIn = facts.generation;
 }
+
+/** The seqs after this one will be used again. @param {Admissions} state @param {number} seq @returns {Admissions} */
+export const afterRestore = (state, seq) => ({
+  ...state,
+  members: new Map([...state.members].map(([user, since]) => [user, Math.min(since, seq)])),
+});
 
 /** Whether this invite key still admits this user. @param {Admissions} state @param {string} user @param {string} key */
 export const mayUseInvite = (state, user, key) =>
@@ -137,8 +153,9 @@ export function afterCommit(state, self, facts) {
  */
 export function afterDeparture(state, { user_ids, wasRemoved, seq }) {
   const departed = user_ids.filter((user) => seq > Number(state.members.get(user)));
-  if (!departed.length) return state;
-  const next = copy(state);
+  const evicted = state.evicted.filter((user) => !user_ids.includes(user));
+  if (!departed.length && evicted.length === state.evicted.length) return state;
+  const next = { ...copy(state), evicted };
   for (const user of departed) {
     next.members.delete(user);
     next.former.set(user, { wasRemoved, reportedAt: seq });

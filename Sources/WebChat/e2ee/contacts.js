@@ -49,7 +49,7 @@ function changedTo(pin, key) {
   if (!pin) return { key };
   const former = [...pin.former ?? [], ...standingOf(pin, pin.key) === "current" ? [pin.key] : []];
   const needsApproval = !!(pin.isVerified || pin.needsApproval);
-  return { key, needsApproval, isUnconfirmed: true, former: former.filter((each) => each !== key).slice(-FORMER_MAX) };
+  return { key, needsApproval, isUnconfirmed: true, former: [...new Set(former)].slice(-FORMER_MAX) };
 }
 
 export class Contacts {

@@ -45,7 +45,8 @@ function own(session, { after_seq: seq }, pending) {
   const admissions = afterCommit(before, self, { generation, seq, author: self, isOwn: true, decisions, invited });
   session.pending = undefined;
   if (pending.renewsKeys !== false) head.renewedAt = Date.now();
-  head.admitting = head.admitting.filter(([user]) => !decisions.admit?.includes(user));
+  const chosen = head.admitting.map(([user]) => user).filter((user) => decisions.admit?.includes(user));
+  head.admitting = head.admitting.filter(([user]) => !chosen.includes(user));
   head.removing = head.removing?.filter((user) => !decisions.remove?.includes(user));
   if (head.timer === decisions.timer) head.timer = undefined;
   return {
@@ -54,7 +55,7 @@ function own(session, { after_seq: seq }, pending) {
     roster,
     admissions,
     isJoining,
-    chosen: decisions.admit,
+    chosen,
   };
 }
 
@@ -135,15 +136,17 @@ function enter(session, { after_seq }, { generation, group, roster, admissions, 
 }
 
 /** Tells the user about the new readers and keys of the epoch just entered. @param {Session} session @param {LoggedCommit} commit @param {Epoch} epoch */
-async function announce(session, { after_seq: seq, timestamp }, { chosen = [] }) {
+async function announce(session, { after_seq: seq, timestamp }, { chosen = [], isJoining }) {
   const { head, previous, parts: { contacts, ownDevices } } = session, { self } = session.place();
   const before = previous.roster, roster = /** @type {Roster} */ (session.roster);
   const admissions = /** @type {Admissions} */ (session.admissions);
   const users = [...roster.users.keys()].filter((user) => user !== self);
   if (!isDirectID(session.id)) {
-    const added = users.filter((user) =>
-      admissions.members.has(user) && !(before?.users.has(user) && previous.admissions?.members.has(user))
-    );
+    const reinstated = isJoining && previous.admissions?.returned || [];
+    /** @param {string} user */
+    const wasReader = (user) =>
+      before?.users.has(user) && previous.admissions?.members.has(user) && !reinstated.includes(user);
+    const added = users.filter((user) => admissions.members.has(user) && !wasReader(user));
     const refused = users.filter((user) =>
       !mayDecide(admissions, self, user) && !isDeferred(admissions, user) && !before?.users.has(user)
     );

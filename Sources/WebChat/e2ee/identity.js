@@ -8,7 +8,7 @@ import { openRecord, sealRecord } from "./ciphers.js";
 import { decode, encode, listOf } from "./encoding.js";
 import { failure, isRejection } from "./errors.js";
 import { publishDevice } from "./key-packages.js";
-import { isHeir, OwnDevices } from "./own-devices.js";
+import { OwnDevices } from "./own-devices.js";
 import { archiveIfPossible, packBackup, unpackBackup } from "./parcels.js";
 import { expect, LISTING, listKeys, lookUpRecords } from "./responses.js";
 import { certify, INVITES_EXTENSION } from "./roster.js";
@@ -271,12 +271,15 @@ export class Identity {
     }
   }
 
-  /** Notes that the heirs of the present secret have the next one. @param {Bytes} secret @param {string[]} revoked */
+  /** Notes that the devices with the present secret may have the next one, except the revoked. @param {Bytes} secret @param {string[]} revoked */
   async #passOn(secret, revoked) {
     const account = await this.#accountKeyOf(secret);
     await this.ownDevices.update((known) =>
-      known?.filter(({ key, isRevoked }) => !(key ? revoked.includes(key) : isRevoked))
-        .map((device) => device.account === this.accountKey && isHeir(device) ? { ...device, account } : device)
+      known?.map((device) => {
+        const { device_id, ids, key, seenAt, isRevoked } = device;
+        if (key ? revoked.includes(key) : isRevoked) return { device_id, ids, key, seenAt, isUnlisted: true };
+        return device.account === this.accountKey ? { ...device, account } : device;
+      })
     );
   }
 
@@ -287,7 +290,8 @@ export class Identity {
     const devices = (await this.ownDevices.all()).filter(({ account }) => account === this.accountKey);
     const revoked = devices.filter(({ isRevoked }) => isRevoked), next = random(32);
     if (!revoked.length) return;
-    const parcels = await bequeath(this.#host, { old, next }, devices.filter(isHeir), revoked);
+    const heirs = devices.filter(({ isRevoked, isUnlisted }) => !isRevoked && !isUnlisted);
+    const parcels = await bequeath(this.#host, { old, next }, heirs, revoked);
     const succession = { parcels, revoked: revoked.map(({ key = "" }) => key) };
     await this.#save({ nextSecret: next, succession, replaces: this.#replacesWith(this.accountKey) });
   }

@@ -70,7 +70,7 @@ export class Keys {
   }
 
   /**
-   * Signs out another device. If it has the account's secret, the secret is replaced on the others that the user knows.
+   * Signs out another device. If it has the account's secret, the secret is replaced on all the others.
    * @param {string} device_id
    * @param {() => Promise<Json>} request
    */
@@ -78,9 +78,7 @@ export class Keys {
     const { host, identity, ownDevices } = this.#parts;
     /** @param {boolean} isRevoked */
     const mark = (isRevoked) =>
-      ownDevices.update((known) =>
-        known?.map((each) => hasID(each, device_id) ? { ...each, isRevoked, state: undefined } : each)
-      );
+      ownDevices.update((known) => known?.map((each) => hasID(each, device_id) ? { ...each, isRevoked } : each));
     await identity.publish();
     const account = identity.proof?.account_key;
     const entries = (await ownDevices.all()).filter((each) => hasID(each, device_id));
@@ -93,6 +91,7 @@ export class Keys {
       if (isRejection(error)) await mark(false);
       throw error;
     });
+    await ownDevices.acknowledge(entries.map((each) => each.device_id));
     // The server knew a device that it has never listed, so nothing says that it had no keys.
     const wasHidden = !!account && !entries.length && device_id !== host.device_id;
     if (wasHidden) {
@@ -125,12 +124,11 @@ export class Keys {
 
   /** Gives a new device the secret, once the archive has everything so far. @param {string} key */
   async handOver(key) {
-    const { host, identity, ownDevices } = this.#parts;
+    const { host, identity } = this.#parts;
     await identity.load();
     const { secret } = identity.unlocked();
     const parcel = await sealForLink(host, key, secret);
     await this.#joinAll(true).catch(() => {});
-    ownDevices.noteApproval();
     await identity.leave(parcel);
   }
 

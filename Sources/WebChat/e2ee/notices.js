@@ -24,5 +24,10 @@ export function withNotice(notices, notice) {
 export const acknowledged = (notices, isChosen) =>
   notices.map((notice) => notice.pending && isChosen(notice) ? { ...notice, pending: undefined } : notice);
 
+/** After a restore, a notice stands where the chat now ends. Additions that it has undone need none. @param {StoredNotice[]} notices @param {number} end */
+export const rewound = (notices, end) =>
+  notices.filter(({ kind, seq, pending }) => seq <= end || pending || kind !== "readers_added")
+    .map((notice) => ({ ...notice, seq: Math.min(notice.seq, end) }));
+
 /** The form that applications get. @param {StoredNotice} notice */
 export const shown = ({ keys: _keys, pending, ...notice }) => pending ? { ...notice, pending } : notice;

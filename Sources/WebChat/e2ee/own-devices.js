@@ -10,8 +10,6 @@ const KEY = "own devices";
 /** A device publishes its signature key this soon after it has signed in, unless it has no MLS. */
 export const PUBLISHING_MS = 3_000;
 const DEVICES_MAX = 100, IDS_MAX = 8;
-/** A device that this one has given the secret to shows it this soon. */
-const APPROVAL_MS = 600_000;
 
 /**
  * @typedef {object} OwnDevice
@@ -21,24 +19,17 @@ const APPROVAL_MS = 600_000;
  * @property {string} [account] The account key whose secret it has.
  * @property {number} seenAt
  * @property {"unidentified" | "new"} [state] Missing once the user knows the device.
- * @property {boolean} [isApproved] It got the secret from this device.
- * @property {boolean} [isUnlisted] The server no longer lists it.
+ * @property {boolean} [isUnlisted] The server no longer lists it, so the user could not sign it out. It gets no new secret.
  * @property {boolean} [isRevoked] The user has removed it, and the secret that it has must be replaced.
  */
 
 /** @param {OwnDevice} device @param {string} id */
 export const hasID = ({ device_id, ids = [] }, id) => device_id === id || ids.includes(id);
 
-/** Whether a device gets the next secret. A thief may have added those that the user has not acknowledged. @param {OwnDevice} device */
-export const isHeir = ({ state, isApproved, isUnlisted, isRevoked }) =>
-  (!state || !!isApproved) && !isUnlisted && !isRevoked;
-
 export class OwnDevices {
   #host;
   #vault;
   #identity;
-  /** When this device gave the secret to devices that it has not seen yet. @type {number[]} */
-  #approvals = [];
 
   /** @param {Host} host @param {Vault} vault @param {Identity} identity */
   constructor(host, vault, identity) {
@@ -83,10 +74,10 @@ export class OwnDevices {
     await this.update((known) => {
       if (!known) return seen.map((device) => ({ ...device, seenAt: Date.now() }));
       // A device that the server leaves out still has the secret. It is announced again if it comes back.
-      return this.#merged(known, seen, true).flatMap((each) => {
+      return merged(known, seen, true).map((each) => {
         const isListed = seen.some(({ device_id, key }) => device_id === each.device_id && (!key || key === each.key));
         if (isListed) return { ...each, isUnlisted: undefined, state: each.isUnlisted ? "new" : each.state };
-        return each.state === "new" || each.account ? { ...each, isUnlisted: true } : [];
+        return { ...each, isUnlisted: true, state: each.state === "new" ? "new" : undefined };
       });
     });
   }
@@ -104,20 +95,15 @@ export class OwnDevices {
       .map(({ device_id, signature_key: key, account_key: account }) => ({ device_id, key, account }));
     if (!seen.length) return;
     await this.update((known) => {
-      if (!known || areNew) return known && this.#merged(known, seen, false);
+      if (!known || areNew) return known && merged(known, seen, false);
       const [listed, hidden] = [true, false].map((isKnown) =>
         seen.filter(({ device_id, key }) =>
           known.some((each) => each.key === key || hasID(each, device_id)) === isKnown
         )
       );
       const unlisted = hidden.map((device) => ({ ...device, seenAt: Date.now(), isUnlisted: true }));
-      return [...unlisted, ...this.#merged(known, listed, false)];
+      return [...unlisted, ...merged(known, listed, false)];
     });
-  }
-
-  /** This device has given the secret to another. */
-  noteApproval() {
-    this.#approvals.push(Date.now());
   }
 
   async unacknowledged() {
@@ -131,25 +117,22 @@ export class OwnDevices {
       state === "new" && (device_ids?.includes(device_id) ?? true);
     return this.update((known) => known?.map((device) => isChosen(device) ? { ...device, state: undefined } : device));
   }
+}
 
-  /** @param {OwnDevice[]} known @param {Omit<OwnDevice, "seenAt">[]} seen @param {boolean} areIDsCurrent */
-  #merged(known, seen, areIDsCurrent) {
-    this.#approvals = this.#approvals.filter((at) => Date.now() - at < APPROVAL_MS);
-    for (const { device_id, key, account } of seen) {
-      const same = key ? known.find((each) => each.key === key) : undefined;
-      const unidentified = known.find((each) => each.device_id === device_id && (!each.key || !key));
-      if (same && unidentified && same !== unidentified) known = known.filter((each) => each !== unidentified);
-      let device = same ?? unidentified;
-      if (!device) known.push(device = { device_id, seenAt: Date.now(), state: "unidentified" });
-      const isIdentified = key || Date.now() - device.seenAt >= PUBLISHING_MS;
-      if (device.state === "unidentified" && isIdentified) device.state = "new";
-      if (account && account !== device.account) {
-        Object.assign(device, { account, state: "new", isApproved: !!this.#approvals.shift() });
-      }
-      device.ids = [...new Set([...device.ids ?? [], device.device_id, device_id])].slice(-IDS_MAX);
-      device.key = key ?? device.key;
-      if (areIDsCurrent) device.device_id = device_id;
-    }
-    return known;
+/** @param {OwnDevice[]} known @param {Omit<OwnDevice, "seenAt">[]} seen @param {boolean} areIDsCurrent */
+function merged(known, seen, areIDsCurrent) {
+  for (const { device_id, key, account } of seen) {
+    const same = key ? known.find((each) => each.key === key) : undefined;
+    const unidentified = known.find((each) => each.device_id === device_id && (!each.key || !key));
+    if (same && unidentified && same !== unidentified) known = known.filter((each) => each !== unidentified);
+    let device = same ?? unidentified;
+    if (!device) known.push(device = { device_id, seenAt: Date.now(), state: "unidentified" });
+    const isIdentified = key || Date.now() - device.seenAt >= PUBLISHING_MS;
+    if (device.state === "unidentified" && isIdentified) device.state = "new";
+    if (account && account !== device.account) Object.assign(device, { account, state: "new" });
+    device.ids = [...new Set([...device.ids ?? [], device.device_id, device_id])].slice(-IDS_MAX);
+    device.key = key ?? device.key;
+    if (areIDsCurrent) device.device_id = device_id;
   }
+  return known;
 }

@@ -5,9 +5,11 @@ import { checkMessages, checkPage, EVENT } from "../sdk/claims.js";
 import { query, segment } from "../sdk/encoding.js";
 import { isIDOfSeq } from "../sdk/ids.js";
 import { conformJSON } from "../sdk/schema.js";
+import { afterRestore } from "./admissions.js";
 import { failure } from "./errors.js";
 import { unlessRefused } from "./key-finder.js";
 import { readLog } from "./log-reader.js";
+import { rewound } from "./notices.js";
 import { Opener } from "./opener.js";
 import { Search } from "./search.js";
 
@@ -53,6 +55,7 @@ export class Reading {
     this.#search.forget(id);
     // This device may have missed commits that are gone now.
     if (frame.type === "gone") this.#conversations.maintain({ id }).catch(() => {});
+    if (frame.type === "restored") await this.#rewind(session, frame.up_to_seq);
     if (frame.type !== "update") return frame;
     await this.#conversations.readyIfLocked();
     const update = await this.#opener.openUpdate(
@@ -62,6 +65,15 @@ export class Reading {
     );
     if (update?.change === "deleted") await this.#deleteKeys(session, [frame], true);
     return update;
+  }
+
+  /** @param {Session} session @param {number} end The last seq that a restore has kept. */
+  #rewind(session, end) {
+    return session.use(() => {
+      session.head.notices = rewound(session.head.notices, end);
+      session.admissions &&= afterRestore(session.admissions, end);
+      return session.trySave();
+    });
   }
 
   /** @param {Session} session @param {Json} frame */

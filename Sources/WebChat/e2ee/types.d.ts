@@ -110,7 +110,7 @@ export interface Admissions {
   unsigned: string[];
   /** Those of them who had departed before, which only `admit` overrides. */
   returned: string[];
-  /** While this user is not admitted: the members who were dismissed with it or after it. */
+  /** While this user is not admitted: the members whom another member's commit dismissed with it. */
   evicted: string[];
   /** Commits that count once the user accepts their `awaitedKey`. */
   deferred: CommitFacts[];

@@ -95,7 +95,7 @@ export const PROFILE = object({ user_id, name: text }, {
 
 /** The frames that the client acts on, without `type`. @type {Map<string, Schema>} */
 const FRAMES = new Map(Object.entries({
-  welcome: object({ user_id, device_id: name }, { nodes: list(text), cluster_id: name }),
+  welcome: object({ user_id }, { device_id: name, nodes: list(text), cluster_id: name }),
   cursor: object({ cursor: text }),
   sync_done: object({ cursor: text }),
   draining: object({}, { reconnect_to: list(text) }),

@@ -1,5 +1,7 @@
 /** An error from the server, with all of its fields, or from the client itself. */
 export class MartletError extends Error {
+  /** Minifying renames the class. @override */
+  static name = "MartletError";
   /** @type {number | undefined} */
   status;
   /** @type {number | undefined} */

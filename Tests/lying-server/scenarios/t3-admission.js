@@ -102,9 +102,9 @@ export async function admission_under_a_swapped_key_is_announced(world) {
   const invented = await forger.invent(bob.user_id);
   group.allow(eve);
   let swaps = 1;
-  await forger.pretendGap(invented, { admit: [eve.user_id] }, (_, statement) => {
+  await forger.pretendGap(invented, { admit: [eve.user_id] }, (site, statement) => {
     statement.member_ids &&= statement.member_ids.filter((user_id) => user_id !== eve.user_id);
-    const [user, other] = statement.users ?? [];
+    const [user, other] = site === "POST /v1/encryption/devices" ? statement.users : [];
     if (user?.user_id === bob.user_id && !other && swaps-- > 0) user.account_key = invented.proof.account_key;
   });
   await ann.say(group);
@@ -148,4 +148,18 @@ export async function newcomer_knows_who_has_returned(world) {
   await group.add(ann, dan);
   await world.delivered(await dan.say(group), ann, bob);
   await world.delivered(await ann.say(group), dan, bob);
+}
+
+export async function deferred_departure_yields_to_a_return(world) {
+  const [ann, bob, cat, dan] = await world.users("ann", "bob", "cat", "dan");
+  const group = await world.group(ann, bob, cat, dan);
+  await bob.verify(ann);
+  await dan.chat.groups.leave(group.id);
+  await world.delivered(await ann.say(group), bob, cat);
+  await ann.chat.encryption.replaceKeys();
+  await dan.chat.groups.join((await ann.chat.groups.invite(group.id)).code.split("#")[0]);
+  await cat.chat.encryption.admit(group.id, dan.user_id);
+  await world.delivered(await cat.say(group), dan, bob);
+  await bob.verify(ann);
+  await world.delivered(await bob.say(group), dan);
 }

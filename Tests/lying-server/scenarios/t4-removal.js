@@ -1,7 +1,7 @@
 // T4: a removal does not need the server's consent. Property 2 checks that Cat reads nothing after it.
 
 import assert from "node:assert/strict";
-import { Forger } from "../forgery.js";
+import { Forger, movedTo } from "../forgery.js";
 
 const REMOVAL = "DELETE /v1/groups/{id}/members/{user}", COMMIT = "POST /v1/conversations/{id}/encryption/commits";
 
@@ -94,4 +94,38 @@ export async function removed_member_is_added_again(world) {
   await world.delivered(await ann.say(group), bob, cat);
   await world.delivered(await bob.say(group), ann, cat);
   await world.delivered(await cat.say(group), ann, bob);
+}
+
+export async function false_departures_undo_no_removal(world) {
+  const { ann, bob, cat, group } = await threeMembers(world);
+  const claimDeparture = async ({ user_id }) => {
+    const { last_seq } = await new Forger(world, group, bob).view();
+    const content = JSON.stringify({ event: "left", actor: user_id, user_ids: [user_id] });
+    ann.line.liar.alter = (_, { messages }) =>
+      messages?.unshift({ ...movedTo(last_seq, messages.find((m) => m.message_type === "system")), content });
+    await ann.chat.history(group.id);
+    ann.line.liar = {};
+  };
+  await claimDeparture(ann);
+  await group.remove(ann, cat);
+  await group.listOnServer(ann, cat);
+  await claimDeparture(bob);
+  await ann.say(group);
+}
+
+export async function removal_survives_swapped_keys(world) {
+  const cast = await threeMembers(world), { ann, bob, cat, group } = cast;
+  const { account_key } = (await new Forger(world, group, bob).invent(ann.user_id)).proof;
+  const swap = (_, { users = [] }) =>
+    users.forEach((user) => user.user_id === ann.user_id && (user.account_key = account_key));
+  for (const alter of [swap, undefined, swap]) {
+    bob.line.liar = { alter };
+    await bob.chat.encryption.safetyNumber(ann.user_id);
+  }
+  ann.line.liar.request = pretendToRemove(group);
+  await group.remove(ann, cat);
+  await bob.chat.encryption.conversation(group.id);
+  bob.line.liar = {};
+  await bob.verify(ann);
+  await checkRemoved(world, cast);
 }

@@ -178,14 +178,28 @@ export async function hidden_device_is_revoked(world) {
   assert.notEqual(await ann.chat.encryption.recoveryCode(), before);
 }
 
-export async function thiefs_device_inherits_nothing(world) {
-  const [ann] = await world.users("ann"), stolen = world.device("stolen"), thiefs = world.device("thiefs");
+export async function second_revocation_on_another_device(world) {
+  const [ann] = await world.users("ann"),
+    [laptop, tablet, stolen] = ["laptop", "tablet", "stolen"].map(world.device, world);
+  for (const device of [laptop, tablet, stolen]) await device.link(ann);
+  await world.settle();
+  for (const device of [tablet, stolen]) device.close();
+  const { recovery_code } = await ann.chat.account.revoke(stolen.device_id);
+  assert.equal((await ann.chat.account.revoke(stolen.device_id)).recovery_code, undefined);
+  await laptop.open();
+  assert.equal(await laptop.chat.encryption.recoveryCode(), recovery_code);
+  // The tablet could still collect the second secret.
+  laptop.line.liar.request = ({ method }) => method === "DELETE" && Response.json({ device_id: tablet.device_id });
+  assert.ok((await laptop.chat.account.revoke(tablet.device_id)).recovery_code);
+  await tablet.open();
+  assert.equal(tablet.status, "locked");
+}
+
+export async function refused_revocation_keeps_the_alert(world) {
+  const [ann] = await world.users("ann"), stolen = world.device("stolen"), error = { code: "forbidden", message: "no" };
   await stolen.link(ann);
   await world.settle();
-  await thiefs.link(stolen);
-  await world.settle();
-  stolen.close();
-  await ann.chat.account.revoke(stolen.device_id);
-  await thiefs.open();
-  assert.equal(thiefs.status, "locked");
+  ann.line.liar.request = ({ method }) => method === "DELETE" && Response.json({ error }, { status: 403 });
+  await assert.rejects(ann.chat.account.revoke(stolen.device_id), { code: "forbidden" });
+  assert.deepEqual((await ann.chat.encryption.newDevices()).map(({ device_id }) => device_id), [stolen.device_id]);
 }
