@@ -184,7 +184,7 @@ export class Connection {
         const raw = JSON.parse(data), frame = this.#events.check(raw);
         this.#receivedAt = now();
         this.#pingedAt = 0;
-        if (raw?.type === "welcome" && (!frame || device && frame.device_id !== device)) return close();
+        if (raw?.type === "welcome" && (!frame || device && (frame.device_id ??= device) !== device)) return close();
         if (!frame) return;
         if (frame.type === "draining") {
           this.#nodes.learn(frame.reconnect_to, true);
