@@ -114,6 +114,20 @@ async def test_a_send_waits_while_the_keys_are_replaced(js):
     await js.received("bob", "two")
 
 
+async def test_a_device_that_only_reads_renews_its_keys_after_a_week(js):
+    await group(js)
+    epoch = "ann.request('GET', `/v1/conversations/${g}/encryption`).then(({ epoch }) => epoch)"
+    before = await js.run(epoch)
+    await js.run("(globalThis.realNow = Date.now, Date.now = () => realNow() + 8 * 86_400_000, 0)")
+    try:
+        await js.run("ann.send(g, 'two')")
+        await js.until(f"{epoch}.then((epoch) => epoch === {before + 2})")
+    finally:
+        await js.run("void (Date.now = realNow)")
+    await js.run("ann.send(g, 'three')")
+    await js.received("bob", "three")
+
+
 async def test_timers_end_encrypted_messages(js):
     await pair(js)
     await js.run("ann.send(bob.me, 'brief', { expires_in_ms: 1_000 })")

@@ -6,6 +6,7 @@ import pathlib
 
 import pytest
 
+from checks import poll
 from encrypted_clients import MARKER, files_with
 from firefox import firefox
 from page_users import PHONE, Stage, picture
@@ -17,6 +18,8 @@ SECRET = "document.querySelector('.secret')?.textContent"
 SHOWS_PICTURE = (
     "[...document.querySelectorAll('article img')].some((e) => e.src.startsWith('blob:') && e.naturalWidth === 400)"
 )
+NOTIFICATIONS = """navigator.serviceWorker.ready.then((worker) => worker.getNotifications())
+  .then((all) => all.map(({ body }) => body))"""
 
 
 @pytest.fixture
@@ -105,6 +108,9 @@ async def test_a_new_chat_is_encrypted_and_a_second_browser_needs_the_recovery_c
     assert files_with(MARKER, stage.cluster.directory) == []
 
     # Signing out a device that knew the secret replaces it.
+    await anns.click("Back")
+    await anns.shows("A new device can read your chats", ".account-banner")
+    await anns.click("Settings")
     await anns.tap("summary", "Devices")
     await anns.shows("This device", ".lines")
     await anns.tap(".lines button", "Sign out")
@@ -121,7 +127,7 @@ async def test_a_new_chat_is_encrypted_and_a_second_browser_needs_the_recovery_c
         await bobs.press("Escape")
     await bobs.has("dialog", False)
     await photograph(bobs, "changed")
-    await bobs.tap(".security-banner button", "OK")
+    await bobs.tap(".security-banner button", "Accept")
     await bobs.has(".security-banner", False)
     await bobs.has(".doubt", False)
     await bobs.shows("With new keys", "article")
@@ -178,6 +184,32 @@ async def test_members_that_no_member_added_are_let_in_one_by_one(stage):
     await anns.shows("Knock knock", "article")
 
 
+async def test_a_new_reader_whom_no_line_names_is_announced_until_that_is_acknowledged(stage):
+    ann, bob, cat, eve, *bots = await stage.users("Ann", "Bob", "Cat", "Eve", "Bot 1", "Bot 2", "Bot 3", "Bot 4")
+    group = await ann.group("Club", bob)
+    anns, bobs, *_ = [await user.open() for user in (ann, bob, cat, eve)]
+    for page in [anns, bobs]:
+        await page.chat("Club")
+    await anns.shows("will be end-to-end encrypted")
+    await anns.say("First")
+    await bobs.shows("First", "article")
+
+    await ann.call("POST", f"/groups/{group}/members", {"user_ids": [cat.id]})
+    await anns.tap(".security-banner button", "Let in")
+    await anns.say("With Cat")
+    await bobs.shows("With Cat", "article")
+    await bobs.has(".security-banner", False)
+
+    await ann.call("POST", f"/groups/{group}/members", {"user_ids": [eve.id, *(bot.id for bot in bots)]})
+    await anns.tap(".security-banner button", "Review")
+    await anns.tap("dialog button", "Let in")
+    await bobs.shows("can also be read by: Eve", ".security-banner")
+    await reload(bobs, bob, "Club")
+    await bobs.shows("can also be read by: Eve", ".security-banner")
+    await bobs.tap(".security-banner button", "OK")
+    await bobs.shows("No app that supports encryption", ".security-banner")
+
+
 async def test_a_promise_of_encryption_is_never_broken_silently(stage):
     ann, bob = await stage.users("Ann", "Bob")
     await bob.open()
@@ -204,6 +236,31 @@ async def test_a_promise_of_encryption_is_never_broken_silently(stage):
     await anns.shows("will be end-to-end encrypted")
     await ann.call("POST", f"/groups/{group}/hooks", {"name": "Alerts"})
     await anns.shows("Chats with webhooks can't be encrypted", ".notice")
+
+
+async def test_a_push_cannot_put_text_into_an_encrypted_chat(stage):
+    ann, bob = await stage.users("Ann", "Bob")
+    group = await ann.group("Club", bob)
+    anns, bobs = await ann.open(), await bob.open()
+    await anns.chat("Club")
+    await anns.shows("will be end-to-end encrypted")
+    await anns.say("Real")
+    await bobs.shows("Real", ".side")
+    await stage.browser.call(
+        "Browser.grantPermissions", permissions=["notifications"], origin=stage.origin, browserContextId=bobs.context
+    )
+    workers = []
+    stage.browser.handlers[bobs.session] = lambda _, event: workers.extend(event.get("registrations", []))
+    await bobs.call("ServiceWorker.enable")
+
+    async def shown():
+        data = json.dumps({"type": "message", "conversation_id": group, "message_id": "m", "seq": 9, "body": "Forged"})
+        for worker in workers[:1]:
+            target = {"origin": stage.origin, "registrationId": worker["registrationId"]}
+            await bobs.call("ServiceWorker.deliverPushMessage", **target, data=data)
+        return await bobs.run(NOTIFICATIONS)
+
+    assert await poll("a notification is shown", 20, shown) == ["New message"]
 
 
 async def test_disappearing_messages_are_not_saved_for_a_reload(stage):

@@ -1,0 +1,108 @@
+"""The martlet.js of the release b561689 shares encrypted groups with the current one, which also opens its stores.
+
+fixtures/b561689-sdk.tar.xz is from that commit's `tools/bundle-pages --folder`. Never replace it; add another.
+"""
+
+import json
+import pathlib
+import tarfile
+
+import pytest
+
+from encrypted_clients import Clients, browser_clients, urls
+from javascript import Program
+
+ARCHIVE = pathlib.Path(__file__).parent / "fixtures" / "b561689-sdk.tar.xz"
+
+
+@pytest.fixture(scope="module")
+def released(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("released")
+    with tarfile.open(ARCHIVE) as archive:
+        archive.extractall(folder, filter="data")
+    return folder
+
+
+@pytest.fixture(params=["node", "chromium"])
+async def js(request, released, module_cluster, browser, tmp_path):
+    """Clients whose `open` uses the released SDK after `use(released)`, and the current one after `use(current)`."""
+    use = "Object.assign(globalThis, { released, current: { connect }, use: (sdk) => void (connect = sdk.connect) })"
+    if request.param == "node":
+        async with Program() as program:
+            await program.run(f"import('{(released / 'martlet.js').as_uri()}').then((released) => void {use})")
+            yield await Clients(program, urls(module_cluster), tmp_path).start()
+        return
+    clients = await browser_clients(browser, module_cluster)
+    main, mls = (json.dumps((released / name).read_text()) for name in ["martlet.js", "martlet-mls.js"])
+    await clients.run(
+        f"""(async () => {{
+          const url = (text) => URL.createObjectURL(new Blob([text], {{ type: "text/javascript" }}));
+          const released = await import(url({main}.replace('URL("martlet-mls.js"', `URL("${{url({mls})}}"`)));
+          {use};
+        }})()"""
+    )
+    yield clients
+    await clients.runtime.close()
+
+
+async def say(js, sender, text, *readers):
+    await js.run(f"{sender}.send(g, '{text}')")
+    for reader in readers:
+        await js.received(reader, text)
+
+
+async def create_group(js, creator, *members):
+    ids = ", ".join(f"{member}.user_id" for member in members)
+    await js.run(f"{creator}.groups.create('G', [{ids}]).then((g) => {creator}.encrypt(globalThis.g = g.group_id))")
+
+
+@pytest.mark.parametrize("creator", ["old", "ann"])
+async def test_both_versions_share_a_group(js, creator):
+    await js.sign_up("ann", "bob", "cat")
+    await js.run("use(released)")
+    await js.sign_up("old")
+    await create_group(js, creator, "ann" if creator == "old" else "old", "bob")
+    await say(js, "old", "one", "ann", "bob")
+    await js.run("ann.send(g, 'two').then((sent) => ann.edit(sent, 'edited'))")
+    await js.until("old.got.update.some(({ content }) => content === 'edited')")
+
+    await js.run(f"{creator}.groups.add(g, [cat.user_id])")
+    await say(js, "bob", "three", "old", "ann", "cat")
+    await js.run(f"{creator}.groups.remove(g, bob.user_id)")
+    await say(js, "cat", "four", "old", "ann")
+    await say(js, "old", "five", "ann", "cat")
+    for label in ["old", "ann"]:
+        assert await js.run(f"texts({label}, g)") == ["one", "edited", "three", "four", "five"]
+        assert await js.run(f"{label}.encryption.conversation(g).then((state) => state.readers.length)") == 3
+    assert await js.run("[ann, cat].flatMap(({ got }) => got.message.filter((m) => m.unverified))") == []
+
+
+async def test_the_current_version_continues_from_released_stores(js):
+    await js.run("use(released)")
+    ann, bob, cat, eve = await js.sign_up("ann", "bob", "cat", "eve")
+    await create_group(js, "ann", "bob", "cat")
+    await say(js, "ann", "one", "bob", "cat")
+    await js.run("ann.encrypt(bob.me).then(() => ann.send(bob.me, 'direct'))")
+    await js.received("bob", "direct")
+    await js.run(f"ann.encryption.safetyNumber('{bob}').then(({{ number }}) => ann.encryption.verify('{bob}', number))")
+    await js.run(f"ann.request('POST', `/v1/groups/${{g}}/members`, {{ user_ids: ['{eve}'] }})")
+    code = await js.run("ann.encryption.recoveryCode()")
+    await js.run("Promise.all([ann.close(), bob.close()])")
+    await say(js, "cat", "while closed")
+
+    await js.run("use(current)")
+    for label in ["ann", "bob"]:
+        await js.open(label)
+        assert await js.run(f"texts({label}, g)") == ["one", "while closed"]
+    assert await js.run("texts(bob, ann.me)") == ["direct"]
+    assert await js.run("ann.encryption.recoveryCode()") == code
+    assert await js.run(f"ann.encryption.safetyNumber('{bob}').then(({{ verified }}) => verified)")
+    await say(js, "bob", "two", "ann", "cat")
+    state = await js.run("ann.encryption.conversation(g)")
+    assert (sorted(state["readers"]), state["waiting"]) == (sorted([ann, bob, cat]), [eve])
+
+    await js.sign_in("tablet", ann)
+    await js.run(f"tablet.encryption.restore('{code}')")
+    await say(js, "tablet", "three", "ann", "bob", "cat")
+    await js.until("texts(tablet, g).then((all) => all.join() === 'one,while closed,two,three')")
+    assert await js.run("tablet.encryption.conversation(g).then(({ waiting }) => waiting)") == [eve]
