@@ -5,12 +5,13 @@ fixtures/b561689-sdk.tar.xz is from that commit's `tools/bundle-pages --folder`.
 
 import json
 import pathlib
+import shutil
 import tarfile
 
 import pytest
 
 from encrypted_clients import Clients, browser_clients, urls
-from javascript import Program
+from javascript import Program, bundle
 
 ARCHIVE = pathlib.Path(__file__).parent / "fixtures" / "b561689-sdk.tar.xz"
 
@@ -75,6 +76,23 @@ async def test_both_versions_share_a_group(js, creator):
         assert await js.run(f"texts({label}, g)") == ["one", "edited", "three", "four", "five"]
         assert await js.run(f"{label}.encryption.conversation(g).then((state) => state.readers.length)") == 3
     assert await js.run("[ann, cat].flatMap(({ got }) => got.message.filter((m) => m.unverified))") == []
+
+
+async def test_the_released_sdk_works_with_the_current_engine(released, module_cluster, tmp_path):
+    """A page from the cache of the release gets this pair when it starts after an upgrade."""
+    shutil.copy(bundle().with_name("martlet-mls.js"), tmp_path)
+    async with Program(module=pathlib.Path(shutil.copy(released / "martlet.js", tmp_path))) as program:
+        js = await Clients(program, urls(module_cluster), tmp_path).start()
+        await js.sign_up("ann", "bob")
+        await create_group(js, "ann", "bob")
+        await say(js, "ann", "one", "bob")
+        await js.run("ann.send(g, 'two').then((sent) => ann.edit(sent, 'edited'))")
+        await js.until("bob.got.update.some(({ content }) => content === 'edited')")
+        for label in ["ann", "bob"]:
+            assert await js.run(f"texts({label}, g)") == ["one", "edited"]
+        assert await js.run("bob.conversations().then(([row]) => row.last_message_preview)") == "edited"
+        assert await js.run("bob.search('edited').then((hits) => hits.map(shown))") == ["edited"]
+        assert '"content":"edited"' in await js.run("ann.account.export()")
 
 
 async def test_the_current_version_continues_from_released_stores(js):

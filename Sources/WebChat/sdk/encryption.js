@@ -102,7 +102,11 @@ export class Encryption {
       if (about.status === "rejected") throw about.reason;
       // Publishing keys would end the window in which an upgrade can be rolled back.
       if (!encryption && !isForced) throw failure("encryption_not_ready", "the cluster's upgrade is not complete");
-      const engine = await bundle.value.Engine.open({
+      const { CheckingEngine } = bundle.value;
+      if (!CheckingEngine) {
+        throw failure("encryption_unsupported", "martlet-mls.js is older than martlet.js; update it");
+      }
+      const engine = await CheckingEngine.open({
         ...host,
         user_id: self.user_id,
         device_id: this.#device,
