@@ -32,25 +32,30 @@ export class Sending {
     this.#reading = reading;
   }
 
+  /** Asks the server again before a limit refuses something. @param {string} name @param {number} size */
+  async #limit(name, size) {
+    const { host } = this.#parts;
+    if (size > host.limits?.[name]) host.limits = (await host.request("GET", "/v1/server")).limits;
+    return host.limits?.[name];
+  }
+
   /** @param {string} type @param {string} content */
-  #checkContent(type, content) {
-    const { text_scalars_max, metadata_bytes_max } = this.#parts.host.limits;
+  async #checkContent(type, content) {
     if (!MESSAGE_TYPES.includes(type)) {
       throw failure("invalid_request", "message_type is not one that clients may send");
     }
     if (typeof content !== "string" || !content) {
       throw failure("invalid_request", "content must be a string and not empty", { field: "content" });
     }
-    const [size, max] = type === "text"
-      ? [[...content].length, text_scalars_max]
-      : [new Blob([content]).size, metadata_bytes_max];
+    const size = type === "text" ? [...content].length : new Blob([content]).size;
+    const max = await this.#limit(type === "text" ? "text_scalars_max" : "metadata_bytes_max", size);
     if (size > max) throw failure("message_too_long", "the content is too long", { field: "content", max });
   }
 
   /** The fields that replace an outbox item's content on the wire. @param {Target} target @param {Json} item */
   async sealMessage({ id, peer }, item) {
     const { client_message_id, timestamp, message_type, content, reply_to, mentions, forwarded, expires_in_ms } = item;
-    this.#checkContent(message_type, content);
+    await this.#checkContent(message_type, content);
     if (expires_in_ms != null && !(Number.isSafeInteger(expires_in_ms) && expires_in_ms > 0)) {
       throw failure("invalid_request", "expires_in_ms must be a positive integer", { field: "expires_in_ms" });
     }
@@ -142,7 +147,7 @@ export class Sending {
       );
     }
     content ??= JSON.stringify({ ...parse(original.content), text: caption || undefined });
-    this.#checkContent(message_type, content);
+    await this.#checkContent(message_type, content);
     const files = await this.#files.keys(media);
     return this.#change(target, {
       kind: "edit",
@@ -163,8 +168,8 @@ export class Sending {
 
   /** @param {Target} target @param {string} message_id @param {string} emoji */
   async react(target, message_id, emoji) {
-    const max = this.#parts.host.limits.reaction_bytes_max;
-    if (typeof emoji !== "string" || /[\s\p{Cc}]/u.test(emoji) || new Blob([emoji]).size > max) {
+    const size = new Blob([emoji]).size, max = await this.#limit("reaction_bytes_max", size);
+    if (typeof emoji !== "string" || /[\s\p{Cc}]/u.test(emoji) || size > max) {
       throw failure("invalid_request", `emoji must be one emoji of at most ${max} bytes`, { field: "emoji", max });
     }
     const fingerprint = await this.#fingerprint(target.id, message_id);
