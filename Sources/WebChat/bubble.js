@@ -109,7 +109,7 @@ export class Bubble extends Still {
     const notes = deleted
       ? []
       : [isPlain && t("not encrypted"), message.unverified && !doubt && t("unconfirmed"), edited_at && t("edited")];
-    const foot = html`<span class="foot ${notes.some(Boolean) ? "noted" : ""}">${
+    const foot = html`<span class=${notes.some(Boolean) ? "foot noted" : "foot"}>${
       notes.filter(Boolean).map((note) => note + " ").join("· ")
     }<time dir=${document.dir}>${timeText(message.timestamp)}</time>${tick && html`<${Tick} state=${tick} />`}</span>`;
     return html`
