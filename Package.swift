@@ -124,7 +124,11 @@ let package = Package(
 
         // The web chat's files. The plugin bundles them and compiles them in.
         .plugin(name: "BundlePages", capability: .buildTool(), path: "tools/BundlePages"),
-        .target(name: "WebChat", path: "Sources/WebChat", swiftSettings: strict, plugins: ["BundlePages"]),
+        // The target spans Sources/WebChat and Sources/Web, because SwiftPM notices a new file only inside a target.
+        .target(
+            name: "WebChat", path: "Sources",
+            exclude: ["Adapters", "Clients", "Commands", "Core", "Machines", "Node", "System"], swiftSettings: strict,
+            plugins: ["BundlePages"]),
 
         // Core: types, schemas and pure functions; no decisions.
         hot("Core/Vocabulary", []),

@@ -21,10 +21,10 @@ const print = (record) => console.log(JSON.stringify(record));
 /** The code with which the test itself reads and forges. It comes from the sources, and has no planted bug. */
 async function loadTools() {
   const files = [
-    "e2ee/ciphers",
-    "e2ee/decisions",
-    "e2ee/encoding",
-    "e2ee/roster",
+    "sdk/e2ee/ciphers",
+    "sdk/e2ee/decisions",
+    "sdk/e2ee/encoding",
+    "sdk/e2ee/roster",
     "mls/framing",
     "mls/group",
     "mls/proposals",
@@ -40,7 +40,7 @@ await load(job.bundle, "martlet-mls.js");
 const setup = {
   url: job.url,
   sdk: await load(job.bundle, "martlet.js"),
-  api: new API(job.documents, fs.readFileSync(job.sources + "/martlet-types.d.ts", "utf8")),
+  api: new API(job.documents, fs.readFileSync(job.sources + "/sdk/martlet-types.d.ts", "utf8")),
   tools: await loadTools(),
 };
 

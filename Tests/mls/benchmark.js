@@ -1,7 +1,7 @@
 // Times the operations of one member in a large group, under Deno or Node: benchmark.js [DEVICES]
 
 import process from "node:process";
-import * as mls from "../../Sources/WebChat/mls/mls.js";
+import * as mls from "../../Sources/Web/mls/mls.js";
 import { ANYONE, createCandidate, join, range, receive } from "./support.js";
 
 async function timed(label, operation, repeats = 1) {

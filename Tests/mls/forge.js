@@ -1,18 +1,18 @@
 // Builds what a dishonest member could send: correctly signed and encrypted, but with any content.
 
-import { EMPTY } from "../../Sources/WebChat/mls/bytes.js";
-import { encode } from "../../Sources/WebChat/mls/codec.js";
-import { mac, random, ZEROS } from "../../Sources/WebChat/mls/crypto.js";
-import { protect, signContent } from "../../Sources/WebChat/mls/framing.js";
-import { signGroupInfo } from "../../Sources/WebChat/mls/group-info.js";
-import { decodeKeyPackage, signKeyPackage } from "../../Sources/WebChat/mls/key-package.js";
-import { epochSecretsOf } from "../../Sources/WebChat/mls/key-schedule.js";
-import { NO_POSITION, signLeaf } from "../../Sources/WebChat/mls/leaf.js";
-import * as mls from "../../Sources/WebChat/mls/mls.js";
-import { treeHash } from "../../Sources/WebChat/mls/tree-hash.js";
-import { leafAt } from "../../Sources/WebChat/mls/tree.js";
-import { createWelcome } from "../../Sources/WebChat/mls/welcome.js";
-import { decodeMessage, encodeMessage, ExternalSenders } from "../../Sources/WebChat/mls/wire.js";
+import { EMPTY } from "../../Sources/Web/mls/bytes.js";
+import { encode } from "../../Sources/Web/mls/codec.js";
+import { mac, random, ZEROS } from "../../Sources/Web/mls/crypto.js";
+import { protect, signContent } from "../../Sources/Web/mls/framing.js";
+import { signGroupInfo } from "../../Sources/Web/mls/group-info.js";
+import { decodeKeyPackage, signKeyPackage } from "../../Sources/Web/mls/key-package.js";
+import { epochSecretsOf } from "../../Sources/Web/mls/key-schedule.js";
+import { NO_POSITION, signLeaf } from "../../Sources/Web/mls/leaf.js";
+import * as mls from "../../Sources/Web/mls/mls.js";
+import { treeHash } from "../../Sources/Web/mls/tree-hash.js";
+import { leafAt } from "../../Sources/Web/mls/tree.js";
+import { createWelcome } from "../../Sources/Web/mls/welcome.js";
+import { decodeMessage, encodeMessage, ExternalSenders } from "../../Sources/Web/mls/wire.js";
 import { ANYONE, createCandidate } from "./support.js";
 
 export const proposalBody = (proposal) => ({ type: "proposal", proposal });

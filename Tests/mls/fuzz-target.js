@@ -1,13 +1,13 @@
 // The fuzz target. An input's first byte chooses a sample, and each further four bytes edit it. Most samples are signed
 // again after the edits, so that they reach the checks behind the signature. Any error other than an MlsError fails.
 
-import { concat, equal, utf8 } from "../../Sources/WebChat/mls/bytes.js";
-import { decode, encode } from "../../Sources/WebChat/mls/codec.js";
-import { signKeyPackage } from "../../Sources/WebChat/mls/key-package.js";
-import { NO_POSITION, signLeaf } from "../../Sources/WebChat/mls/leaf.js";
-import * as mls from "../../Sources/WebChat/mls/mls.js";
-import { decodeTree } from "../../Sources/WebChat/mls/tree.js";
-import * as wire from "../../Sources/WebChat/mls/wire.js";
+import { concat, equal, utf8 } from "../../Sources/Web/mls/bytes.js";
+import { decode, encode } from "../../Sources/Web/mls/codec.js";
+import { signKeyPackage } from "../../Sources/Web/mls/key-package.js";
+import { NO_POSITION, signLeaf } from "../../Sources/Web/mls/leaf.js";
+import * as mls from "../../Sources/Web/mls/mls.js";
+import { decodeTree } from "../../Sources/Web/mls/tree.js";
+import * as wire from "../../Sources/Web/mls/wire.js";
 import { externalSenders, forgeMessage, forgeState, forgeWelcome, signAs } from "./forge.js";
 import { ANYONE, assert, commitAll, createCandidate, createMembers, join, once, receive } from "./support.js";
 

@@ -3,7 +3,7 @@
 
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import process from "node:process";
-import { concat, hex } from "../../Sources/WebChat/mls/bytes.js";
+import { concat, hex } from "../../Sources/Web/mls/bytes.js";
 import { randomInput, runInput } from "./fuzz-target.js";
 import { generator } from "./support.js";
 

@@ -1,12 +1,12 @@
 // The public API, used as an application would.
 
-import { EMPTY, hex, utf8 } from "../../Sources/WebChat/mls/bytes.js";
-import { mac, random, ZEROS } from "../../Sources/WebChat/mls/crypto.js";
-import { protect, signContent } from "../../Sources/WebChat/mls/framing.js";
-import { decodeKeyPackage } from "../../Sources/WebChat/mls/key-package.js";
-import * as mls from "../../Sources/WebChat/mls/mls.js";
-import { takeKey } from "../../Sources/WebChat/mls/secret-tree.js";
-import { deriveEpoch } from "../../Sources/WebChat/mls/transition.js";
+import { EMPTY, hex, utf8 } from "../../Sources/Web/mls/bytes.js";
+import { mac, random, ZEROS } from "../../Sources/Web/mls/crypto.js";
+import { protect, signContent } from "../../Sources/Web/mls/framing.js";
+import { decodeKeyPackage } from "../../Sources/Web/mls/key-package.js";
+import * as mls from "../../Sources/Web/mls/mls.js";
+import { takeKey } from "../../Sources/Web/mls/secret-tree.js";
+import { deriveEpoch } from "../../Sources/Web/mls/transition.js";
 import { byValue, commitBody, externalSenders, forgeMessage, proposalBody } from "./forge.js";
 import {
   agree,

@@ -1,9 +1,9 @@
 // Seeded tests of what must hold for any input and any history. The test's name gives its seed.
 
-import { concat } from "../../Sources/WebChat/mls/bytes.js";
-import { decode, encode, list, opaque, optional, struct, u64 } from "../../Sources/WebChat/mls/codec.js";
-import * as mls from "../../Sources/WebChat/mls/mls.js";
-import { decodeMessage, encodeMessage } from "../../Sources/WebChat/mls/wire.js";
+import { concat } from "../../Sources/Web/mls/bytes.js";
+import { decode, encode, list, opaque, optional, struct, u64 } from "../../Sources/Web/mls/codec.js";
+import * as mls from "../../Sources/Web/mls/mls.js";
+import { decodeMessage, encodeMessage } from "../../Sources/Web/mls/wire.js";
 import { mutate, randomInput, runInput, samples } from "./fuzz-target.js";
 import {
   agree,

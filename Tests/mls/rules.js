@@ -1,14 +1,14 @@
 // For each rule in errors.js, inputs that break it. A case passes only if that very rule rejects it.
 
-import { concat, EMPTY, utf8 } from "../../Sources/WebChat/mls/bytes.js";
-import { decode, encode, opaque } from "../../Sources/WebChat/mls/codec.js";
-import { random, ZEROS } from "../../Sources/WebChat/mls/crypto.js";
-import { RULES } from "../../Sources/WebChat/mls/errors.js";
-import { sealPrivate, signContent } from "../../Sources/WebChat/mls/framing.js";
-import { signGroupInfo } from "../../Sources/WebChat/mls/group-info.js";
-import * as mls from "../../Sources/WebChat/mls/mls.js";
-import { decodeTree, freeLeaf, leafAt } from "../../Sources/WebChat/mls/tree.js";
-import * as wire from "../../Sources/WebChat/mls/wire.js";
+import { concat, EMPTY, utf8 } from "../../Sources/Web/mls/bytes.js";
+import { decode, encode, opaque } from "../../Sources/Web/mls/codec.js";
+import { random, ZEROS } from "../../Sources/Web/mls/crypto.js";
+import { RULES } from "../../Sources/Web/mls/errors.js";
+import { sealPrivate, signContent } from "../../Sources/Web/mls/framing.js";
+import { signGroupInfo } from "../../Sources/Web/mls/group-info.js";
+import * as mls from "../../Sources/Web/mls/mls.js";
+import { decodeTree, freeLeaf, leafAt } from "../../Sources/Web/mls/tree.js";
+import * as wire from "../../Sources/Web/mls/wire.js";
 import {
   byValue,
   commitBody,

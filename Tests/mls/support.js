@@ -1,7 +1,7 @@
 // Assertions and small groups for the tests. Nothing here depends on a particular JavaScript runtime.
 
-import { hex, utf8 } from "../../Sources/WebChat/mls/bytes.js";
-import * as mls from "../../Sources/WebChat/mls/mls.js";
+import { hex, utf8 } from "../../Sources/Web/mls/bytes.js";
+import * as mls from "../../Sources/Web/mls/mls.js";
 
 export const ANYONE = { accept: () => true };
 

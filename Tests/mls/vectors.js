@@ -1,23 +1,23 @@
 // The MLS working group's test vectors (mlswg/mls-implementations, test-vectors.md). Each function checks one entry of
 // the file with its name.
 
-import { concat, EMPTY, equal } from "../../Sources/WebChat/mls/bytes.js";
-import { decode, encode, Reader, u32, Writer } from "../../Sources/WebChat/mls/codec.js";
-import { mac } from "../../Sources/WebChat/mls/crypto.js";
-import { protect, senderDataKey, signContent, unprotect } from "../../Sources/WebChat/mls/framing.js";
-import { decodeKeyPackage, referenceOf } from "../../Sources/WebChat/mls/key-package.js";
-import * as schedule from "../../Sources/WebChat/mls/key-schedule.js";
-import { deriveSecret, refHash } from "../../Sources/WebChat/mls/labeled.js";
-import * as mls from "../../Sources/WebChat/mls/mls.js";
-import { applyProposals } from "../../Sources/WebChat/mls/proposals.js";
-import { createSecretTree, takeKey } from "../../Sources/WebChat/mls/secret-tree.js";
-import { treeHash } from "../../Sources/WebChat/mls/tree-hash.js";
-import * as math from "../../Sources/WebChat/mls/tree-math.js";
-import { checkTree } from "../../Sources/WebChat/mls/tree-validation.js";
-import { copyTree, decodeTree, encodeTree, leafAt, resolution } from "../../Sources/WebChat/mls/tree.js";
-import { createPath, decryptPath, encryptPath, mergePath } from "../../Sources/WebChat/mls/treekem.js";
-import { openWelcome } from "../../Sources/WebChat/mls/welcome.js";
-import * as wire from "../../Sources/WebChat/mls/wire.js";
+import { concat, EMPTY, equal } from "../../Sources/Web/mls/bytes.js";
+import { decode, encode, Reader, u32, Writer } from "../../Sources/Web/mls/codec.js";
+import { mac } from "../../Sources/Web/mls/crypto.js";
+import { protect, senderDataKey, signContent, unprotect } from "../../Sources/Web/mls/framing.js";
+import { decodeKeyPackage, referenceOf } from "../../Sources/Web/mls/key-package.js";
+import * as schedule from "../../Sources/Web/mls/key-schedule.js";
+import { deriveSecret, refHash } from "../../Sources/Web/mls/labeled.js";
+import * as mls from "../../Sources/Web/mls/mls.js";
+import { applyProposals } from "../../Sources/Web/mls/proposals.js";
+import { createSecretTree, takeKey } from "../../Sources/Web/mls/secret-tree.js";
+import { treeHash } from "../../Sources/Web/mls/tree-hash.js";
+import * as math from "../../Sources/Web/mls/tree-math.js";
+import { checkTree } from "../../Sources/Web/mls/tree-validation.js";
+import { copyTree, decodeTree, encodeTree, leafAt, resolution } from "../../Sources/Web/mls/tree.js";
+import { createPath, decryptPath, encryptPath, mergePath } from "../../Sources/Web/mls/treekem.js";
+import { openWelcome } from "../../Sources/Web/mls/welcome.js";
+import * as wire from "../../Sources/Web/mls/wire.js";
 import { ANYONE, assert, range, rejects, same, unhex } from "./support.js";
 
 const contextOf = (vector, fields) => ({

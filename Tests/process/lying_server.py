@@ -6,7 +6,7 @@
     Tests/process/run lying_server --every-field 1       one lie about every field; another number gives other lies
 
 Without any of these, it makes an honest run and lists the routes and frames that the script never meets.
-MARTLET_SDK_SOURCES names another copy of Sources/WebChat to test.
+MARTLET_SDK_SOURCES names another copy of Sources/Web to test.
 """
 
 import argparse
@@ -27,7 +27,7 @@ from cluster import BINARY, ROOT, Cluster
 from javascript import node
 
 HARNESS = ROOT / "Tests" / "lying-server"
-SOURCES = pathlib.Path(os.environ.get("MARTLET_SDK_SOURCES", ROOT / "Sources" / "WebChat")).resolve()
+SOURCES = pathlib.Path(os.environ.get("MARTLET_SDK_SOURCES", ROOT / "Sources" / "Web")).resolve()
 DOCUMENTS = ROOT / "Sources" / "Adapters" / "Gateway" / "Documents"
 # The clients' clocks are virtual, so they cannot wait for a rate limit. The mock is a proxy for many devices.
 ENVIRONMENT = {

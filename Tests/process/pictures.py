@@ -180,7 +180,7 @@ async def icons(browser, cluster):
           return [...new Uint8Array(await (await context.canvas.convertToBlob()).arrayBuffer())];
         })""" + f"({side})")
         image = Image.open(io.BytesIO(bytes(data))).convert("RGB").quantize(16)
-        image.save(ROOT / "Sources" / "WebChat" / f"icon-{side}.png", optimize=True)
+        image.save(ROOT / "Sources" / "Web" / "app" / "public" / f"icon-{side}.png", optimize=True)
     await window.close()
 
 

@@ -53,7 +53,7 @@ async def test_every_field(url):
 
 @pytest.mark.parametrize("bug", BUGS, ids=lambda bug: f"{bug['rule']}-{bug['file']}")
 async def test_a_planted_bug_is_caught(url, tmp_path, bug):
-    planted = shutil.copytree(SOURCES, tmp_path / "WebChat")
+    planted = shutil.copytree(SOURCES, tmp_path / "Web")
     text = (planted / bug["file"]).read_text()
     count = text.count(bug["old"])
     assert count == 1, f"{bug['file']} has changed; update the bug in planted-bugs.toml"

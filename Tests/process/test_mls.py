@@ -40,7 +40,7 @@ def run_script(runtime, suite):
 def run_page(browser_command, suite):
     """Serves the sources to a browser, and waits for the page to post its report."""
     reports = queue.Queue()
-    folders = {"/vectors": VECTORS} | {f"/{name}": ROOT / name for name in ("Tests/mls", "Sources/WebChat/mls")}
+    folders = {"/vectors": VECTORS} | {f"/{name}": ROOT / name for name in ("Tests/mls", "Sources/Web/mls")}
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self):

@@ -2,7 +2,7 @@ import HTTPTypes
 import Hummingbird
 import WebChat
 
-/// Serves the console, whose source is in `Sources/WebChat/console`. Its files contain no data, so they need no token.
+/// Serves the console, whose source is in `Sources/Web/console`. Its files contain no data, so they need no token.
 enum WebConsole {
     private static let files: [(path: String, name: String, type: String)] = [
         ("/", "console.html", "text/html"), ("/console.js", "console.js", "text/javascript"),

@@ -1,0 +1,301 @@
+// @ts-nocheck
+// The web chat of a Martlet node. It talks to the cluster through martlet.js only.
+
+import { Chats, NewChat, NewGroup } from "./chats.js";
+import { Conversation } from "./conversation.js";
+import { loadEmoji } from "./emoji.js";
+import { reason } from "./errors.js";
+import { language, loadLanguage, t } from "./i18n.js";
+import { lazy, loadScreens } from "./lazy.js";
+import { connect, server } from "martlet";
+import { ChatSearch } from "./message-search.js";
+import { Model } from "./model.js";
+import { navigate, onNavigation } from "./navigation.js";
+import { Notifier, worker } from "./notifications.js";
+import { confirm, Overlays, toast, toastError } from "./overlays.js";
+import { Component, html, render } from "preact";
+import { forgetView } from "./saved-view.js";
+import { BASE, SiteStorage, SUFFIX, withKey } from "./site.js";
+import { focusOn, isComposing, isNarrow, Logo, serverName } from "./ui.js";
+import { Welcome } from "./welcome.js";
+import { previewOf } from "./wording.js";
+
+const Settings = lazy("Settings");
+
+const query = new URLSearchParams(location.search);
+
+/** Mail programs and messengers cut links short, or take the punctuation after one for a part of it. */
+const inviteCode = () => /^[\w-]{43}(?![\w-])/.exec(query.get("invite") ?? "")?.[0];
+const incompleteInvite = () => t("This invite link is incomplete or invalid. Ask for a new one.");
+
+const noStorage = () => t("This browser's storage isn't responding. Reload the page.");
+
+/** `/?new` is another person, in this tab only: nothing of theirs is where other tabs look. */
+function place() {
+  if (!query.has("new")) return { storage: new SiteStorage(localStorage), store: "martlet chat" + SUFFIX };
+  const storage = new SiteStorage(sessionStorage);
+  const id = storage.getItem("martlet tab") ?? crypto.getRandomValues(new Uint32Array(2)).join("");
+  storage.setItem("martlet tab", id);
+  return { storage, store: "martlet tab " + id };
+}
+
+class App extends Component {
+  place = place();
+  // What the server said the last time holds until it answers.
+  state = { phase: "starting", panel: undefined, open: undefined, server: JSON.parse(this.place.storage.getItem("martlet server") ?? "null"), notice: "" };
+
+  componentDidMount() {
+    server(BASE.href).then((about) => {
+      this.setState({ server: about }, this.repairPush);
+      if (this.model) this.place.storage.setItem("martlet server", JSON.stringify(about));
+    }, () => {});
+    // A file that misses its goal must not replace the page.
+    for (const event of ["dragover", "drop"]) addEventListener(event, (drag) => drag.preventDefault());
+    onNavigation(this.route);
+    addEventListener("languagechosen", () => {
+      keepLanguage();
+      this.drawn();
+    });
+    addEventListener("pagehide", () => this.model?.saveNow());
+    addEventListener("keydown", this.pressed);
+    document.addEventListener("visibilitychange", () => document.hidden || this.repairPush());
+    navigator.serviceWorker?.addEventListener("message", ({ data }) => {
+      if (data.type === "subscription_changed") this.repairPush();
+      if (data.type === "open" && data.conversation_id) this.model?.meet(data.conversation_id).then(this.open, () => {});
+    });
+    const token = new URLSearchParams(location.hash.slice(1)).get("token");
+    if (token) history.replaceState(null, "", location.pathname + location.search);
+    this.signIn(token ? { token } : {}).catch((error) => {
+      const isNew = ["no_session", "signed_out"].includes(error.code);
+      this.setState({ phase: error.code === "suspended" ? "suspended" : "welcome", notice: isNew ? "" : reason(error, { storage_failed: noStorage() }) });
+    });
+  }
+
+  signIn = async (options) => {
+    // A stored session opens at once, even offline. Only the server can say whose a token is.
+    const patience = options.token ? 20_000 : 0;
+    const chat = await connect({ ...options, url: BASE.href, store: this.place.store, patience, encryption: "default", device_name: deviceName() });
+    // A session that has only ended leaves drafts and settings for its user.
+    if ((this.place.storage.getItem("martlet user") ?? chat.user_id) !== chat.user_id) this.forget();
+    this.place.storage.setItem("martlet user", chat.user_id);
+    const model = this.model = new Model(chat, this.place.storage);
+    model.observe(() => this.drawn());
+    model.onNews = this.news;
+    const notifier = this.notifier = new Notifier(chat, this.place.storage, () => this.state.server);
+    model.onRead = (talk, seq) => notifier.clear(talk.conversation_id, seq);
+    worker.then((registration) => registration?.active?.postMessage({ type: "encryption" }));
+    this.repairPush();
+    chat.on("state", (state) => {
+      this.repairPush();
+      if (this.isLeaving) return;
+      if (chat.error?.code === "suspended") this.setState({ phase: "suspended" });
+      else if (state === "signed_out" && (chat.error?.removed || chat.error?.code === "gone")) this.leave(t("You were signed out on this device."));
+      else if (state === "signed_out") this.leave(t("You were signed out on this device.") + " " + t("Sign in again to continue."), true);
+    });
+    if (this.state.server) this.place.storage.setItem("martlet server", JSON.stringify(this.state.server));
+    this.setState({ phase: "chat", notice: "" });
+    this.route();
+    if (query.has("invite")) this.join(inviteCode(), !!options.name);
+  };
+
+  /** A browser has one subscription for the page, so a `?new` tab must not take it over by itself. */
+  repairPush = () => {
+    if (this.model?.chat.state === "online" && !query.has("new")) this.notifier.repair();
+  };
+
+  /** Opens the conversation that an invite is for. */
+  async join(code, isNew) {
+    query.delete("invite");
+    history.replaceState(history.state, "", BASE.pathname + (query.size ? "?" + query : "") + location.hash);
+    try {
+      const group = code && await this.model.chat.groups.join(withKey(code));
+      if (!group) toast(incompleteInvite(), { isError: true, stays: true });
+      else if (group.status === "pending") {
+        const close = toast(t("Request sent. You'll join the group once an admin approves it."), { stays: true });
+        this.model.chat.on("group", ({ group_id }) => group_id === group.group_id && close());
+      } else this.open(await this.model.meet(group.conversation_id ?? group.group_id));
+    } catch (error) {
+      const invalid = t("This invite link is no longer valid. Ask for a new one.");
+      const forbidden = t("You can't join with this link. Ask a group admin to add you.");
+      // Some invites are only for signing up.
+      if (!isNew) toast(reason(error, { forbidden, gone: invalid, not_found: invalid, suspended: invalid }), { isError: true, stays: true });
+    }
+  }
+
+  /** Also after the account was deleted: then there is nothing left to sign out of, and the device forgets it. */
+  signOut = async (notice = "") => {
+    this.isLeaving = true;
+    await this.model.chat.signOut();
+    this.leave(notice);
+  };
+
+  /** A `?new` tab keeps the name of its store. */
+  forget() {
+    const { storage } = this.place, tab = storage.getItem("martlet tab");
+    storage.clear();
+    if (tab) storage.setItem("martlet tab", tab);
+  }
+
+  leave(notice, mayReturn = false) {
+    if (this.model) this.model.isOver = true;
+    this.model = undefined;
+    if (mayReturn) forgetView(this.place.storage);
+    else this.forget();
+    document.title = "Martlet";
+    this.isLeaving = false;
+    history.replaceState(null, "", BASE.pathname + (query.has("new") ? "?new" : ""));
+    this.setState({ phase: "welcome", open: undefined, panel: undefined, notice });
+  }
+
+  // Where one is: the conversation in the address, the panel in the browser's history, so that Back closes it.
+
+  route = async () => {
+    if (!this.model) return;
+    let panel = history.state?.panel ?? (query.has("link") ? "settings" : undefined);
+    let open;
+    try {
+      const id = decodeURIComponent(location.hash.slice(1));
+      open = id.startsWith("@") ? this.model.withPerson(id.slice(1)) : id && !id.startsWith("key=") ? await this.model.meet(id) : undefined;
+    } catch { /* The conversation of an old address. */ }
+    if (open && open !== this.state.open) this.model.open(open).catch(() => {});
+    if (panel === "search" && !open) panel = undefined;
+    this.setState({ open, panel });
+  };
+
+  go(open, panel, replaces = false) {
+    const hash = open ? "#" + open.conversation_id : "";
+    // Whether the list is the previous entry of the history.
+    const isAboveList = !history.state?.layer && (replaces ? history.state?.isAboveList : !this.state.open && !this.state.panel);
+    navigate({ panel, isOurs: true, isAboveList }, location.pathname + location.search + hash, replaces);
+    this.route();
+  }
+
+  open = (talk) => {
+    const { open, panel } = this.state;
+    if (talk === open && (!panel || panel === "archive")) focusOn(".composer textarea");
+    // Back from a new chat leads to the list, not to the form that began it.
+    else this.go(talk, panel === "archive" ? panel : undefined, panel === "new" || panel === "group");
+  };
+
+  /** Opens the conversation at a message that a search has found. */
+  openHit = async ({ conversation_id, message_id }, words) => {
+    try {
+      const talk = await this.model.meet(conversation_id), { open, panel } = this.state;
+      if (talk !== open) {
+        talk.found = { message_id, query: words };
+        return this.open(talk);
+      }
+      if (panel === "search" && isNarrow()) this.back();
+      await this.model.reveal(talk, message_id, words);
+    } catch (error) {
+      toastError(error);
+    }
+  };
+
+  panel = (panel) => this.go(this.state.open, panel);
+  back = () => {
+    query.delete("link");
+    if (history.state?.isOurs) history.back();
+    else {
+      history.replaceState(null, "", location.pathname + (query.size ? "?" + query : ""));
+      this.route();
+    }
+  };
+  close = () => history.state?.isAboveList || this.state.panel === "archive" && isNarrow() ? this.back() : this.go(undefined);
+
+  pressed = (event) => {
+    if ((event.ctrlKey || event.metaKey) && event.key.toLowerCase() === "k" && this.model) {
+      event.preventDefault();
+      if (this.state.panel) this.panel(undefined);
+      setTimeout(() => focusOn(".side .search input"));
+    } else if (event.key === "Escape" && !event.defaultPrevented && !isComposing(event) && !document.querySelector("dialog[open]")) {
+      if (this.state.panel) this.back();
+      else if (this.state.open) this.close();
+    }
+  };
+
+  // What is new
+
+  drawn() {
+    const { unread } = this.model ?? { unread: 0 };
+    const title = (unread ? `(${unread}) ` : "") + serverName(this.state.server);
+    if (document.title !== title) document.title = title;
+    this.setState({});
+  }
+
+  news = (talk, message) => {
+    const isWatched = talk === this.state.open && !document.hidden;
+    if (isWatched || this.model.isMuted(talk) && !message.mentions?.includes(this.model.me)) return;
+    const { conversation_id, message_id, seq } = message;
+    const body = (talk.kind === "group" ? this.model.name(message.sender_id) + ": " : "") + (previewOf(message) || t("New message"));
+    this.notifier.show({ title: this.model.title(talk), body, conversation_id, message_id, seq });
+  };
+
+  render(_, { phase, panel, open, server: about, notice }) {
+    const { model } = this;
+    if (phase === "starting") return html`<main class="starting"><${Logo} size="56" /></main>`;
+    if (phase === "suspended") return html`<${Suspended} onSignOut=${model && this.signOut} />`;
+    if (phase === "welcome") {
+      const problem = query.has("invite") && !inviteCode() && incompleteInvite();
+      return html`<${Welcome} server=${about} invite=${inviteCode()} notice=${problem || notice} onSignIn=${this.signIn} />`;
+    }
+    model.limits = about?.limits ?? {};
+    model.encryptsByDefault = !!about?.encryption?.default;
+    const shared = { model, server: about, open, onOpen: this.open, onHit: this.openHit, onPanel: this.panel, onClose: this.back };
+    const onSearch = about?.search === false ? undefined : () => panel === "search" ? focusOn(".side .search input") : this.panel("search");
+    const sides = {
+      new: () => html`<${NewChat} ...${shared} />`,
+      group: () => html`<${NewGroup} ...${shared} />`,
+      search: () => html`<${ChatSearch} key=${open.conversation_id} ...${shared} />`,
+      settings: () => html`<${Settings} ...${shared} link=${query.get("link")} notifier=${this.notifier} onSignOut=${this.signOut} />`,
+    };
+    return html`
+      <main class="app ${open && (!panel || panel === "archive") ? "reads" : ""}">
+        ${(sides[panel] ?? (() => html`<${Chats} ...${shared} isArchive=${panel === "archive"} />`))()}
+        ${open
+          ? html`<${Conversation} key=${open.conversation_id} model=${model} talk=${open} limit=${about?.limits?.media_bytes_max}
+              onClose=${this.close} onOpen=${this.open} onSearch=${onSearch} />`
+          : html`<section class="nothing"><${Logo} size="72" /><p>${model.isCutOff ? t("Connecting…") : t("Select a chat or start a new one.")}</p></section>`}
+      </main>`;
+  }
+}
+
+function Suspended({ onSignOut }) {
+  const signOut = async () => {
+    const text = t("Without a password or another device, you won't be able to sign in again.");
+    if (await confirm({ title: t("Sign out?"), text, action: t("Sign out") })) onSignOut();
+  };
+  return html`
+    <main class="welcome">
+      <div class="card">
+        <span class="mark"><${Logo} size="56" /></span>
+        <h1>${t("Account suspended")}</h1>
+        <p class="soft" role="alert">${t("An administrator has suspended your account. Contact them to get it back.")}</p>
+        <button type="button" class="button" onClick=${() => location.reload()}>${t("Try again")}</button>
+        ${onSignOut && html`<button type="button" class="button quiet" onClick=${signOut}>${t("Sign out")}</button>`}
+      </div>
+    </main>`;
+}
+
+/** Has the service worker cache the catalogue in use. */
+const keepLanguage = () => worker.then((registration) => registration?.active?.postMessage({ type: "language", language }));
+
+/** What the list of devices calls this one. */
+function deviceName() {
+  const has = (word) => navigator.userAgent.includes(word);
+  const browser = has("Firefox") ? "Firefox" : has("Edg/") ? "Edge" : has("Chrome") ? "Chrome" : has("Safari") ? "Safari" : "Browser";
+  const system = has("Android") ? "Android" : has("iPhone") ? "iPhone" : has("iPad") ? "iPad" : has("Mac") ? "Mac" : has("Windows") ? "Windows" : "Linux";
+  return `${browser} on ${system}`;
+}
+
+// English is the fallback if the catalogue cannot be fetched.
+loadLanguage().catch(() => {}).then(() => {
+  render(html`<${App} /><${Overlays} />`, document.getElementById("app"));
+  keepLanguage();
+});
+// The node that served the page may be gone when the rest is needed. A cached page can start first.
+const loadRest = () => Promise.all([loadScreens(), loadEmoji()]).catch(() => {});
+if (navigator.serviceWorker?.controller) setTimeout(loadRest, 500);
+else loadRest();
+// Not while the page is still starting, and not if the worker has just fetched the files.
+if (navigator.serviceWorker?.controller) worker.then((registration) => setTimeout(() => registration?.active.postMessage("renew"), 3_000));

@@ -1,0 +1,118 @@
+// Caches the page's files, so that it opens without a server, and shows notifications.
+
+import { checkPush } from "../sdk/push.js";
+
+/** "/", or the path prefix under which a proxy serves the page. */
+const BASE = new URL(".", location.href).pathname;
+/** Caches and notification tags are shared by all installations on one origin. */
+const SUFFIX = BASE === "/" ? "" : " " + BASE;
+const CACHE = "martlet" + SUFFIX;
+/** tools/bundle-pages defines PAGE_FILES. */
+const FILES = PAGE_FILES.map((name) => BASE + name);
+/** A catalogue is cached once a page has used it. */
+const isCatalogue = (path) => path.startsWith(BASE) && /^language-\w+\.json$/.test(path.slice(BASE.length));
+/** Cached once somebody has signed in, so that encrypted chats open after this node has failed. */
+const ENCRYPTION = BASE + "martlet-mls.js";
+const cachedPaths = async (cache) => (await cache.keys()).map(({ url }) => new URL(url).pathname);
+
+/** Fetches all files anew, or keeps those there are: never half of one version and half of another. */
+async function renew() {
+  const cache = await caches.open(CACHE);
+  const kept = await cachedPaths(cache);
+  const wanted = [...FILES, ...kept.filter((path) => isCatalogue(path) || path === ENCRYPTION)];
+  await cache.addAll(wanted);
+  await Promise.all(kept.filter((path) => !wanted.includes(path)).map((path) => cache.delete(path)));
+}
+
+/** Only the catalogue in use is kept. */
+async function keepCatalogue(language) {
+  const cache = await caches.open(CACHE), wanted = `${BASE}language-${language}.json`, kept = await cachedPaths(cache);
+  if (language !== "en" && !kept.includes(wanted)) await cache.add(wanted);
+  await Promise.all(kept.filter((path) => isCatalogue(path) && path !== wanted).map((path) => cache.delete(path)));
+}
+
+async function keepEncryption() {
+  const cache = await caches.open(CACHE);
+  if (!await cache.match(ENCRYPTION)) await cache.add(ENCRYPTION);
+}
+
+async function translated(english) {
+  const cache = await caches.open(CACHE), path = (await cachedPaths(cache)).find(isCatalogue);
+  return path && (await (await cache.match(path)).json())[english] || english;
+}
+
+self.addEventListener("install", (event) => {
+  // Browsers that know how answer from the cache themselves, without waiting for this worker to start.
+  const pattern = (path) => new URLPattern({ pathname: path.replace(/[:*+?(){}\\]/g, "\\$&"), search: "", baseURL: location.origin });
+  event.addRoutes?.({
+    condition: { or: FILES.map((path) => ({ urlPattern: pattern(path) })) },
+    source: { cacheName: CACHE },
+  })?.catch(() => {});
+  event.waitUntil(renew().then(() => self.skipWaiting()));
+});
+self.addEventListener("activate", (event) => event.waitUntil(self.clients.claim()));
+
+// A page sends a notification, its language, or "renew" once it is idle, so that the next page is of the server's version.
+self.addEventListener("message", (event) => {
+  if (event.data?.type === "language") return event.waitUntil(keepCatalogue(event.data.language).catch(() => {}));
+  if (event.data?.type === "encryption") return event.waitUntil(keepEncryption().catch(() => {}));
+  event.waitUntil(event.data?.type ? notify(event.data, event.source?.id) : renew().catch(() => {}));
+});
+
+self.addEventListener("fetch", (event) => {
+  const { origin, pathname } = new URL(event.request.url);
+  if (event.request.method !== "GET" || origin !== location.origin || !(FILES.includes(pathname) || isCatalogue(pathname) || pathname === ENCRYPTION)) return;
+  event.respondWith(caches.match(pathname, { cacheName: CACHE }).then((kept) => kept ?? fetch(event.request)));
+});
+
+// Safari revokes a subscription after three pushes that show nothing. So every push shows a notification, even if a page
+// has focus or the payload is unreadable. The exception is `clear`, which the server does not send to Safari.
+self.addEventListener("push", (event) => {
+  let payload;
+  try {
+    payload = event.data.json();
+  } catch { /* Shows the default text. */ }
+  event.waitUntil(notify(checkPush(payload ?? {}, "martlet chat" + SUFFIX)));
+});
+
+// Only a page has the token to register the new subscription. If none is open, the next one does it.
+self.addEventListener("pushsubscriptionchange", (event) => {
+  event.waitUntil(self.clients.matchAll({ type: "window" }).then((pages) => {
+    for (const page of pages) page.postMessage({ type: "subscription_changed" });
+  }));
+});
+
+let lastNotification = Promise.resolve();
+
+/** Handles one at a time, because several tabs and a push can report the same message at once. */
+function notify(payload, page) {
+  return lastNotification = lastNotification.catch(() => {}).then(async () => showOrClear(await payload, page));
+}
+
+async function showOrClear({ type, title, body, conversation_id, message_id, seq }, page) {
+  const tag = (conversation_id ?? "martlet") + SUFFIX;
+  const shown = await self.registration.getNotifications({ tag }).catch(() => []);
+  if (type === "clear") {
+    for (const notification of shown) if (!(notification.data?.seq > seq)) notification.close();
+    return;
+  }
+  // Without `renotify`, a notification that replaces one with the same tag makes no sound.
+  const isRepeat = !!message_id && shown.some(({ data }) => data?.message_id === message_id);
+  await self.registration.showNotification(title || "Martlet", {
+    body: body || await translated("New message").catch(() => "New message"),
+    tag, renotify: !isRepeat, icon: BASE + "icon-192.png", data: { conversation_id, message_id, seq, page },
+  });
+}
+
+self.addEventListener("notificationclick", (event) => {
+  event.notification.close();
+  const { conversation_id = "", page: sender } = event.notification.data ?? {};
+  event.waitUntil(self.clients.matchAll({ type: "window" }).then((pages) => {
+    // A tab opened with `?new` belongs to another user.
+    const isChat = ({ url }) => [BASE, BASE + "index.html"].includes(new URL(url).pathname) && !new URL(url).searchParams.has("new");
+    const page = pages.find(({ id }) => id === sender) ?? pages.find(isChat);
+    if (!page) return self.clients.openWindow(BASE + "#" + conversation_id);
+    page.postMessage({ type: "open", conversation_id });
+    return page.focus();
+  }));
+});

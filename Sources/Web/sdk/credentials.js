@@ -1,0 +1,214 @@
+// Signing in, and keeping an access token fresh.
+
+/** @import { ConnectOptions, Session } from "./martlet-types.d.ts" */
+/** @import { MartletError } from "./errors.js" */
+/** @import { Nodes } from "./nodes.js" */
+/** @import { Json, Store } from "./types.d.ts" */
+
+import { KEY_MARK, loadBundle } from "./encryption.js";
+import { failure, isRejection } from "./errors.js";
+import { randomID } from "./ids.js";
+
+/**
+ * @typedef {Session & { until: number, login?: string }} StoredSession `until` is the time at which to renew the
+ * token, and `login` the username or ID that signed in with a password.
+ */
+
+/** The claims of a JWT, unverified; empty for any other token. @param {string} token @returns {Json} */
+function claims(token) {
+  try {
+    return JSON.parse(atob(token.split(".")[1].replace(/-/g, "+").replace(/_/g, "/")));
+  } catch {
+    return {};
+  }
+}
+
+/**
+ * Schedules renewal after 80 % of the token's lifetime. Counts from now, because the local clock may be wrong.
+ * @template {{ token: string }} T
+ * @param {T} session
+ */
+function withRenewalTime(session) {
+  const { exp, iat } = claims(session.token);
+  const seconds = exp ? exp - (iat ?? Date.now() / 1_000) : 600;
+  return { ...session, until: Date.now() + seconds * 800 };
+}
+
+/** Whether the access token is old or was rejected. @param {StoredSession} session */
+const isDue = ({ until }) => Date.now() >= until;
+
+/** Whether the options ask for the stored session, and not for a new sign-in. @param {ConnectOptions} options @param {StoredSession} stored */
+export function canResume({ name, username, user_id = username, password, reset, oidc }, stored) {
+  if (reset || oidc) return false;
+  return !password || !!name || !!user_id && [stored.user_id, stored.login].includes(user_id);
+}
+
+/**
+ * Creates and stores a session: by linking a device, by signing up, with a password, a reset link or single sign-on.
+ * @param {ConnectOptions} options
+ * @param {Nodes} nodes
+ * @param {Store} store
+ * @param {Json} host Gets the `linkKeys` with which a linked device receives the account's encryption keys.
+ * @returns {Promise<StoredSession>}
+ */
+export async function signIn(options, nodes, store, host) {
+  const { name, username, user_id, password, invite, link, reset, oidc, device_name } = options;
+  let session;
+  if (link) {
+    const { link_id, ...code } = await nodes.call("POST", "/v1/links", { body: { device_name } });
+    const own = await loadBundle().then((bundle) => bundle.createLinkKeys()).catch(() => {});
+    host.linkKeys = own?.keys;
+    link({ ...code, qr_code: own ? code.code + KEY_MARK + own.key : code.code });
+    do session = await nodes.call("GET", `/v1/links/${link_id}?wait_ms=25000`); while (!session.token);
+  } else if (reset) {
+    const body = { code: reset.split("#reset=").at(-1), request_id: randomID(), device_name };
+    session = await nodes.call("POST", "/v1/sessions/reset", { body });
+  } else if (oidc) {
+    session = await nodes.call("POST", "/v1/oidc/sessions", { body: { ...oidc, device_name } });
+  } else if (name) {
+    // The stored request ID makes the sign-up idempotent, even across a reload.
+    const previous = await store.get("request");
+    const request_id = previous?.name === name ? previous.request_id : randomID();
+    await store.set("request", { name, request_id });
+    const body = { request_id, name, user_id, password, invite: invite?.split(KEY_MARK)[0], device_name };
+    session = await nodes.call("POST", "/v1/accounts", { body });
+  } else if (password) {
+    const login = user_id ?? username;
+    session = await nodes.call("POST", "/v1/sessions", { body: { user_id: login, password, device_name } });
+    session.login = login;
+  } else {
+    throw failure("no_session", "no user is signed in: pass a name or a token");
+  }
+  session = withRenewalTime(session);
+  await store.set("session", session);
+  await store.set("request");
+  return session;
+}
+
+/** Supplies access tokens from the application or from a session. */
+export class Credentials {
+  #options;
+  #nodes;
+  #store;
+  #session;
+  #onRevoked;
+  #subject = "";
+  /** @type {{ token: string, until: number } | undefined} */
+  #access;
+  /** @type {Promise<string> | undefined} */
+  #renewal;
+
+  /**
+   * @param {object} parts
+   * @param {ConnectOptions} parts.options
+   * @param {Nodes} parts.nodes
+   * @param {Store} parts.store
+   * @param {StoredSession | undefined} parts.session Undefined if the application supplies the tokens.
+   * @param {(error: MartletError) => Promise<void>} parts.onRevoked Called if the server rejects the refresh token.
+   */
+  constructor({ options, nodes, store, session, onRevoked }) {
+    this.#options = options;
+    this.#nodes = nodes;
+    this.#store = store;
+    this.#session = session;
+    this.#onRevoked = onRevoked;
+  }
+
+  /** Whether the application gave one token, which cannot be renewed. */
+  get isFixed() {
+    return !!this.#options.token;
+  }
+
+  /** The user and device of the session, which no later response can change. Undefined for an application's tokens. */
+  get pinned() {
+    return this.#session && { user_id: this.#session.user_id, device_id: this.#session.device_id };
+  }
+
+  /** A valid token other than `rejected`. Concurrent callers share one renewal. @param {string} [rejected] */
+  token = (rejected) => {
+    const access = this.#access;
+    // If the renewal fails, later calls must not return to the rejected token.
+    if (access && access.token === rejected) access.until = 0;
+    if (access && Date.now() < access.until) return Promise.resolve(access.token);
+    return this.#renewal ??= this.#renew().finally(() => this.#renewal = undefined);
+  };
+
+  /**
+   * Predicts the user ID before the server has confirmed it. It is the token's `sub`, unless the server is configured
+   * to use another claim, which an earlier connection reveals.
+   * @returns {Promise<{ subject: string, user_id: string, isReliable: boolean }>}
+   */
+  async identify() {
+    const subject = this.#subject = this.#session?.user_id ?? claims(await this.token()).sub ?? "";
+    const last = this.#session ? undefined : await this.#store.get("identity");
+    if (subject && last?.subject === subject) return { subject, user_id: last.user_id, isReliable: true };
+    return { subject, user_id: subject, isReliable: last?.subject === last?.user_id };
+  }
+
+  /** @param {string} user_id The ID that the server confirmed. */
+  rememberUser(user_id) {
+    if (!this.#session) this.#store.set("identity", { subject: this.#subject, user_id });
+  }
+
+  /** The device ID to connect with; undefined if the token names one. @param {string} token */
+  async device(token) {
+    if (this.#session || claims(token).device) return undefined;
+    let device = await this.#store.get("device");
+    if (!device) await this.#store.set("device", device = "js-" + randomID());
+    return /** @type {string} */ (device);
+  }
+
+  async forgetSession() {
+    if (!this.#session) return;
+    await this.#store.update("session", (stored) => this.#isOwn(stored) ? undefined : stored).catch(() => {});
+  }
+
+  /** Another tab may have signed in again, as any user. @param {StoredSession | undefined} stored */
+  #isOwn(stored) {
+    return !!stored && stored.user_id === this.#session?.user_id && stored.device_id === this.#session.device_id;
+  }
+
+  async #renew() {
+    const { getToken, token = "" } = this.#options;
+    if (getToken) {
+      try {
+        this.#access = withRenewalTime({ token: await getToken() });
+      } catch (error) {
+        throw failure("token_unavailable", "getToken failed: " + error);
+      }
+    } else if (this.#session) {
+      this.#access = this.#session = await this.#currentSession(this.#session);
+    } else {
+      this.#access = { token, until: Infinity };
+    }
+    return this.#access.token;
+  }
+
+  /** @param {StoredSession} known @returns {Promise<StoredSession>} */
+  async #currentSession(known) {
+    if (!isDue(known)) return known;
+    // Another tab may have refreshed the session. Reusing the old refresh token would sign the device out.
+    const stored = await this.#store.get("session").catch((error) => {
+      throw failure("unavailable", "the session cannot be renewed now: " + error.message);
+    });
+    if (!this.#isOwn(stored)) return this.#refresh(known);
+    return stored.expires_at > known.expires_at && !isDue(stored) ? stored : this.#refresh(stored);
+  }
+
+  /** @param {StoredSession} session @returns {Promise<StoredSession>} */
+  async #refresh(session) {
+    const used = session.refresh_token;
+    const { token, expires_at, refresh_token = used } = await this.#nodes
+      .call("POST", "/v1/sessions/refresh", { body: { refresh_token: used } })
+      .catch(async (error) => {
+        if (isRejection(error)) await this.#onRevoked(error);
+        throw error;
+      });
+    const next = withRenewalTime({ ...session, token, expires_at, refresh_token });
+    const stored = await this.#store.update("session", (old) => old?.refresh_token === used ? next : old)
+      .catch(() => {});
+    // A refresh token stays valid until its successor is used. The next start begins with the stored one, so a
+    // successor that is not stored must never be used.
+    return stored?.refresh_token === refresh_token ? next : { ...next, refresh_token: used };
+  }
+}

@@ -1,0 +1,50 @@
+// The codes that people read: the recovery code and safety numbers.
+
+import { concat, equal } from "../../mls/bytes.js";
+import { hash } from "../../mls/crypto.js";
+import { jsonBytes } from "./encoding.js";
+
+/** @import { Bytes } from "./types.d.ts" */
+
+/** Crockford's base 32. */
+const DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+const SECRET_BYTES = 32, CHECK_BYTES = 3, CODE_LENGTH = 56;
+
+/** @param {Bytes} secret */
+const withChecksum = async (secret) => concat(secret, (await hash(secret)).slice(0, CHECK_BYTES));
+
+/** @param {Iterable<number>} values @param {number} from @param {number} to Bits per value. */
+function regroup(values, from, to) {
+  const bits = [...values].map((value) => value.toString(2).padStart(from, "0")).join("");
+  return Array.from({ length: bits.length / to }, (_, index) => parseInt(bits.slice(index * to, (index + 1) * to), 2));
+}
+
+/** The secret and a checksum, in 14 groups of four characters. @param {Bytes} secret */
+export async function recoveryCode(secret) {
+  const text = regroup(await withChecksum(secret), 8, 5).map((value) => DIGITS[value]).join("");
+  return text.replace(/(.{4})(?=.)/g, "$1-");
+}
+
+/** Ignores case, spacing and look-alike letters. Undefined for a mistyped code. @param {string} code */
+export async function secretOf(code) {
+  const text = code.normalize("NFKC").toUpperCase().replace(/[^0-9A-Z]/g, "").replace(/O/g, "0").replace(/[IL]/g, "1");
+  if (text.length !== CODE_LENGTH || text.includes("U")) return undefined;
+  const bytes = new Uint8Array(regroup([...text].map((digit) => DIGITS.indexOf(digit)), 5, 8));
+  const secret = bytes.slice(0, SECRET_BYTES);
+  return equal(bytes, await withChecksum(secret)) ? secret : undefined;
+}
+
+/** 60 digits that are the same for both users: 30 from each account. @param {[string, string][]} accounts IDs and keys. */
+export async function safetyNumber(accounts) {
+  const halves = await Promise.all(accounts.map(async (account) => {
+    const digest = await hash(jsonBytes(["martlet safety number", ...account]));
+    return regroup(digest.slice(0, 30), 8, 40).map((value) => String(value % 100_000).padStart(5, "0")).join(" ");
+  }));
+  return halves.sort().join(" ");
+}
+
+/** What a locked device shows beside its QR code, to be typed on the device that unlocks it. @param {string} key Its link key. */
+export async function confirmationCode(key) {
+  const digest = await hash(jsonBytes(["martlet confirmation", key]));
+  return regroup(digest.slice(0, 5), 8, 5).map((value) => DIGITS[value]).join("").replace(/.{4}/, "$&-");
+}

@@ -1,0 +1,320 @@
+// Makes this device's commits: to start a generation, to join, and to match the group to the members' devices.
+// A commit is stored before it is sent, and takes effect only when the log shows it.
+
+import { concat } from "../../mls/bytes.js";
+import { createCommit } from "../../mls/commit.js";
+import { signatureKeyPair } from "../../mls/crypto.js";
+import { joinExternally } from "../../mls/external-commit.js";
+import { createGroup, describeGroup, roster as leavesOf } from "../../mls/group.js";
+import { expandWithLabel } from "../../mls/labeled.js";
+import { saveEpochState, saveMessageState } from "../../mls/storage.js";
+import { sleep } from "../clock.js";
+import { segment } from "../encoding.js";
+import { isDirectID } from "../ids.js";
+import { forgettingDepartures, founded, mayUseInvite, reinstated } from "./admissions.js";
+import { applyDeferred, catchUp, invitedBy, signDecisions, usersOf } from "./decisions.js";
+import { decode, encode } from "./encoding.js";
+import { failure, invalid, isRejection } from "./errors.js";
+import { admissionsAtJoin, commitsBefore, groupID, readProofs, rosterOf } from "./joining.js";
+import { readLog } from "./log-reader.js";
+import { ADDS_MAX, membersOf, plan, WEEK_MS } from "./plan.js";
+import { expect, HANDSHAKE } from "./responses.js";
+import { INVITES_EXTENSION, invitesOf, proveAbsent, proveInvite, rosterAfter } from "./roster.js";
+
+/** @import { Base, Lookups, Plan } from "./plan.js" */
+/** @import { Session } from "./session.js" */
+/** @import { Admissions, Bytes, Changes, DeviceProof, Json, PendingCommit, Proofs } from "./types.d.ts" */
+
+export const INVITES_MAX = 64;
+/** Larger groups add devices without renewing keys, which is much cheaper. */
+export const SMALL_GROUP = 50;
+const ATTEMPTS_MAX = 30;
+/** How long a member who is adding many devices may take for the next commit. */
+const NEXT_BATCH_MS = 3_000;
+/** For this long after creating a group, its creator admits only those whom it named. */
+const FOUNDING_MS = 3_600_000;
+
+/** @param {Bytes} secret */
+export const inviteKeys = async (secret) =>
+  signatureKeyPair(await expandWithLabel(secret, "martlet invite key", new Uint8Array(0)));
+
+/** @param {string[]} invites */
+const extensionsWith = (invites) =>
+  invites.length ? [{ type: INVITES_EXTENSION, data: concat(...invites.map(decode)) }] : [];
+
+/** Whether this device's leaf keys are due to be replaced. @param {Session} session */
+export const isRenewalDue = ({ head }) => Date.now() - head.renewedAt > WEEK_MS;
+
+/**
+ * Brings this device into the current epoch. With `isSending`, also makes the group match the members' devices.
+ * Returns false if the device cannot be in the group: it is locked, or its user has left or is not admitted.
+ * @param {Session} session
+ * @param {boolean} isSending
+ */
+export async function synchronize(session, isSending) {
+  const { head, parts: { identity } } = session;
+  /** @type {Lookups} */
+  const lookups = { unusable: new Set() };
+  for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts++) {
+    await readLog(session, isSending || !session.group);
+    await applyDeferred(session);
+    const { view, group, roster, admissions } = session;
+    if (!view.active || !identity.proof) return false;
+    if (session.compareEpoch() > 0) throw rolledBack(session);
+    const mustStart = view.epoch === 0 || head.isBroken && view.generation === head.generation;
+    if (session.pending) {
+      // It is sent again below.
+    } else if (mustStart) {
+      if (!isSending || !await start(session, lookups)) return false;
+    } else if (group && roster && admissions && session.isInEpoch()) {
+      const base = { generation: head.generation, group, roster, admissions };
+      if (!isSending || await reconcile(session, base, lookups)) return true;
+    } else if (!await join(session, lookups, isSending)) {
+      return false;
+    }
+    await post(session);
+  }
+  throw failure("unavailable", "other members keep changing the encrypted group; retry later");
+}
+
+/** @param {Session} session */
+function rolledBack(session) {
+  const last = session.head.notices.at(-1);
+  if (last?.kind !== "rollback" || !last.pending) session.notify({ kind: "rollback", user_ids: [] });
+  session.checked = undefined;
+  return failure("encryption_rollback", "the server has turned encryption off or rolled it back; nothing was sent");
+}
+
+/** @param {Session} session */
+async function post(session) {
+  if (!session.pending) return;
+  await session.save(true);
+  const path = `/v1/conversations/${segment(session.id)}/encryption/commits`;
+  await session.parts.host.request("POST", path, session.pending.body).catch(async (error) => {
+    if (error.code === "stale_epoch") return;
+    if (isRejection(error) && error.code !== "unauthenticated") {
+      // An earlier attempt may have been stored.
+      await readLog(session);
+      session.pending = undefined;
+      await session.trySave();
+    }
+    throw error;
+  });
+}
+
+/** @type {(session: Session, generation: number, result: Json, proofs: Proofs, more: Omit<PendingCommit, "body" | "epochState" | "messageState">) => void} */
+function propose(session, generation, { message, welcome, groupInfo, next }, proofs, more) {
+  const body = {
+    generation,
+    epoch: describeGroup(next).epoch - 1,
+    commit: encode(message),
+    welcome: welcome ? encode(welcome) : undefined,
+    group_info: encode(groupInfo),
+    proofs: JSON.stringify(proofs),
+    peer_id: session.view.encrypted ? undefined : session.head.peer,
+  };
+  // A device without a state adopts one only with the commit that is based on it.
+  if (session.admissions) session.admissions = more.admissions;
+  const admissions = session.admissions ? undefined : more.admissions;
+  session.pending = {
+    body,
+    epochState: saveEpochState(next),
+    messageState: saveMessageState(next),
+    ...more,
+    admissions,
+  };
+}
+
+/**
+ * Who a new generation is for; undefined if this user may not start one.
+ * @param {Session} session
+ * @param {Admissions | undefined} known
+ */
+async function startingAdmissions(session, known) {
+  const { head, view } = session, { self } = session.place(), members = await membersOf(session);
+  if (!view.encrypted && !known) {
+    const isFounder = head.founders && (view.new || Date.now() - head.founders.at < FOUNDING_MS);
+    return founded(isFounder ? [self, ...head.founders?.users ?? []] : members, view.last_seq);
+  }
+  const { commits } = await readProofs(session);
+  // Anyone on the server's list can name users in a later commit.
+  const users = [...usersOf(commits[0]), ...commits.flatMap(usersOf).filter((user) => user === self)];
+  const state = known ?? await catchUp(session, commits) ??
+    founded(isDirectID(session.id) ? members : users, view.last_seq);
+  if (isDirectID(session.id) || state.members.has(self)) return state;
+  // If nobody who could admit this user is left, the user carries on with those who were thrown out too.
+  const isAbandoned = state.members.size + state.former.size > 0 && !members.some((user) => state.members.has(user));
+  if (!isAbandoned) return undefined;
+  return reinstated({ ...forgettingDepartures(state, [self]), members: new Map([[self, view.last_seq]]) });
+}
+
+/** Starts the next generation. Returns false if this user is not admitted. @param {Session} session @param {Lookups} lookups @param {Admissions} [known] */
+async function start(session, lookups, known) {
+  const { head, view, parts: { identity } } = session, { proof } = identity.unlocked();
+  const generation = view.generation + 1;
+  if (!known && session.admissions) {
+    known = await catchUp(session, commitsBefore((await readProofs(session)).commits, generation, 0));
+  }
+  const admissions = await startingAdmissions(session, known);
+  session.unadmittedIn = admissions ? "" : attemptOf(session);
+  if (!admissions) return false;
+  const device = { ...identity.device, leafExtensions: extensionsWith(head.invites) };
+  const group = await createGroup(device, { groupId: groupID(session, generation) });
+  const roster = {
+    devices: new Map([[proof.signature_key, proof]]),
+    users: new Map([[proof.user_id, proof.account_key]]),
+  };
+  const base = { generation, group, roster, admissions };
+  await commit(session, base, await plan(session, base, lookups), lookups, [proof]);
+  return true;
+}
+
+/** @param {Session} session */
+const attemptOf = ({ view, head }) => `${view.generation} ${view.epoch} ${view.member_epoch} ${head.inviteSecret}`;
+
+/**
+ * Joins by an external commit, or starts a generation if this one cannot be joined.
+ * Returns false if the user is not admitted.
+ * @param {Session} session
+ * @param {Lookups} lookups
+ * @param {boolean} isSending
+ */
+async function join(session, lookups, isSending) {
+  const { head, view, parts: { identity } } = session, { generation, epoch } = view;
+  if ([session.unadmittedIn, !isSending && session.leftOutIn].includes(attemptOf(session))) return false;
+  // A device that was removed because the account has new keys must not come back with the old ones.
+  await identity.publish();
+  const { proof } = identity;
+  if (!proof) return false;
+  const info = await expect(HANDSHAKE, session.get("/group-info")).catch((error) =>
+    error.code === "not_found" ? undefined : Promise.reject(error)
+  );
+  // A commit has come since the log was read.
+  if (info?.position > view.position) return true;
+  const place = session.place(generation),
+    commits = commitsBefore((await readProofs(session)).commits, generation, epoch);
+  /** @type {{ changes?: Changes }} */
+  const found = {};
+  const accept = (/** @type {Changes} */ changes) => (found.changes = changes).epoch === epoch;
+  const device = { ...identity.device, leafExtensions: extensionsWith(head.invites) };
+  const result = await joinExternally(device, decode(info?.message), { accept, groupId: groupID(session, generation) })
+    .catch(invalid);
+  const { changes } = found, before = result && changes && await rosterOf(session, generation, changes, commits);
+  if (!result || !changes || !before) return start(session, lookups);
+
+  const group = { generation, changes, roster: before, commits, seq: view.last_seq };
+  const admissions = await admissionsAtJoin(session, group, false);
+  /** @type {Proofs} */
+  const proofs = { devices: [proof], external: true };
+  if (head.inviteSecret) proofs.invite = await proveInvite(await inviteKeys(decode(head.inviteSecret)), place, proof);
+  const invited = await invitedBy(session, admissions, proofs, proof, { leaves: changes.added, roster: before });
+  if (!invited || !mayUseInvite(admissions, invited.user, invited.key)) proofs.invite = undefined;
+  const roster = await rosterAfter(place, before, result.changes, proofs, changes.added);
+  if (roster) {
+    propose(session, generation, result, proofs, { roster, admissions, invited, isJoining: true });
+    return true;
+  }
+  // The group lacks this user: a member is still adding devices, or has thrown the user out without the right to.
+  if (admissions.members.has(place.self)) {
+    session.leftOutIn = attemptOf(session);
+    if (!isSending) return false;
+    if (before.devices.size >= ADDS_MAX && lookups.waitedIn !== session.leftOutIn) {
+      lookups.waitedIn = session.leftOutIn;
+      await sleep(NEXT_BATCH_MS);
+      return true;
+    }
+  }
+  const hasStarted = await start(session, lookups, admissions);
+  if (!hasStarted) session.group = undefined;
+  return hasStarted;
+}
+
+/** Returns true if the group needs no commit. @type {(session: Session, base: Base, lookups: Lookups) => Promise<boolean>} */
+async function reconcile(session, base, lookups) {
+  const { head, view } = session, { group, roster, admissions } = base, planned = await plan(session, base, lookups);
+  const withDevices = new Set([...roster.devices.values()].map(({ user_id }) => user_id));
+  const absent = [...roster.users.keys()].filter((user) => !withDevices.has(user));
+  // The two users of a direct conversation need no list of readers.
+  const hasNews = isDirectID(session.id) ? head.timer !== undefined : Object.keys(planned.decisions).length > 0;
+  const isDue = planned.add.length || planned.remove.length || planned.isIncomplete || hasNews ||
+    describeGroup(group).pendingProposals || leafInvites(session, base, planned) || isRenewalDue(session) ||
+    String(absent.sort()) !== String(planned.absent.map(([user]) => user).sort());
+  if (isDue) {
+    lookups.hasRemoved ||= planned.remove.length > 0;
+    await commit(session, base, planned, lookups, []);
+    return false;
+  }
+  if (head.peer && !withDevices.has(head.peer)) {
+    throw failure("encryption_unavailable", "the recipient has no device that could read the message", {
+      user_ids: [head.peer],
+    });
+  }
+  const recipient_devices = head.peer ? lookups.contacts?.get(head.peer)?.device_ids : undefined;
+  // If the server has left somebody out, the next message checks again.
+  const isComplete = !lookups.hasRemoved && [...admissions.members.keys()].every((user) => withDevices.has(user));
+  const at = isComplete || roster.users.size > SMALL_GROUP ? Date.now() : 0;
+  session.checked = { roster, admissions, at, member_epoch: view.member_epoch, recipient_devices };
+  session.unadmittedIn = "";
+  return true;
+}
+
+/** The invite keys for this device's leaf, if it needs others than it has. @param {Session} session @param {Base} base @param {Plan} plan */
+function leafInvites({ head }, { group, admissions }, { decisions }) {
+  const dead = [...admissions.deadInvites, ...decisions.invites ?? []], leaves = leavesOf(group);
+  const wanted = head.invites.filter((key) => !dead.includes(key)), published = invitesOf(leaves);
+  const own = invitesOf(leaves.filter(({ leafIndex }) => leafIndex === describeGroup(group).leafIndex));
+  return wanted.some((key) => !published.includes(key)) || own.some((key) => dead.includes(key)) ? wanted : undefined;
+}
+
+/** @type {(session: Session, base: Base, plan: Plan, lookups: Lookups, own: DeviceProof[]) => Promise<void>} */
+async function commit(session, base, planned, lookups, own) {
+  const { generation, roster: before, admissions } = base, { add, remove, absent, decisions } = planned;
+  const { identity } = session.parts, { signatureKeys } = identity.device, place = session.place(generation);
+  const group = { ...base.group, messageState: { ...base.group.messageState, proposals: [] } };
+  const epoch = describeGroup(group).epoch + 1, invites = leafInvites(session, base, planned);
+  const signed = await signDecisions(signatureKeys, identity.unlocked().proof, place, epoch, decisions);
+  /** @type {Proofs} */
+  const proofs = { devices: [...own, ...add.map(({ proof }) => proof)], decisions: signed.proof };
+  if (absent.length) proofs.absent = await proveAbsent(signatureKeys, place, epoch, absent);
+  const renewsKeys = !add.length || before.devices.size + add.length <= SMALL_GROUP || isRenewalDue(session);
+  /** @param {Plan["add"]} added */
+  const create = (added) =>
+    createCommit(group, {
+      accept: () => true,
+      add: added.map(({ message }) => message),
+      remove,
+      renewKeys: renewsKeys,
+      leafExtensions: invites && extensionsWith(invites),
+      authenticatedData: signed.authenticatedData,
+    }).catch(invalid);
+  const result = await create(add);
+  if (!result) return excludeCause(session, add, create, lookups);
+  const roster = await rosterAfter(place, before, result.changes, proofs, group);
+  if (!roster) throw failure("encryption_unavailable", "the server lists members who cannot be in this conversation");
+  if (base.group === session.group) {
+    // If this commit loses, the winner may refer to the pending proposals.
+    const { proposals } = base.group.messageState;
+    session.group = { ...result.group, messageState: { ...result.group.messageState, proposals } };
+  }
+  propose(session, generation, result, proofs, {
+    roster,
+    admissions,
+    decisions,
+    renewsKeys,
+    isJoining: own.length > 0,
+  });
+}
+
+/**
+ * A member can publish a key package that conflicts with others, or leave the group in a state that allows no commit.
+ * @type {(session: Session, add: Plan["add"], create: (add: Plan["add"]) => Promise<unknown>, lookups: Lookups) => Promise<void>}
+ */
+async function excludeCause(session, add, create, { unusable }) {
+  if (!await create([])) return void (session.head.isBroken = true);
+  /** @type {Plan["add"]} */
+  const usable = [];
+  for (const device of add) {
+    if (await create([...usable, device])) usable.push(device);
+    else unusable.add(device.proof.signature_key);
+  }
+}

@@ -1,0 +1,136 @@
+// What martlet.js calls to encrypt conversations: it assembles the parts, and starts and stops them.
+// sdk/encryption.js decides when.
+
+import { isSupported } from "../../mls/crypto.js";
+import { Activation } from "./activation.js";
+import { Contacts } from "./contacts.js";
+import { Conversations } from "./conversations.js";
+import { failure, useErrorClass } from "./errors.js";
+import { Files } from "./files.js";
+import { Identity } from "./identity.js";
+import { Keyring } from "./keyring.js";
+import { Keys } from "./keys.js";
+import { Members } from "./members.js";
+import { MessageRecords } from "./message-records.js";
+import { PUBLISHING_MS } from "./own-devices.js";
+import { Reading } from "./reading.js";
+import { Sending } from "./sending.js";
+import { Timers } from "./timers.js";
+import { Vault } from "./vault.js";
+
+/** @import { Host } from "./types.d.ts" */
+
+const PURGE_MS = 60_000;
+
+export class Engine {
+  #parts;
+  #conversations;
+  #purging;
+  /** @type {Promise<void> | undefined} */
+  #setUp;
+  #isSettingUp = false;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #deviceCheck;
+
+  /** @param {Host} host @param {Vault} vault */
+  constructor(host, vault) {
+    const identity = new Identity(host, vault), keyring = new Keyring(host, vault, identity);
+    const ownDevices = this.ownDevices = identity.ownDevices, contacts = new Contacts(host, vault, identity);
+    const parts = this.#parts = {
+      host,
+      vault,
+      identity,
+      ownDevices,
+      keyring,
+      records: new MessageRecords(vault),
+      contacts,
+    };
+    const conversations = this.#conversations = new Conversations(parts, (isAgain) => this.ready(isAgain));
+    const files = this.files = new Files(host, vault), timers = this.timers = new Timers(conversations);
+    this.keys = new Keys(parts, (isCommitting) => conversations.joinAll(isCommitting));
+    const activation = this.activation = new Activation(parts, conversations);
+    const members = this.members = new Members(parts, conversations, activation);
+    this.reading = new Reading(parts, { conversations, activation, members, timers, files });
+    this.sending = new Sending(parts, conversations, files, this.reading);
+    this.#purging = setInterval(() => keyring.purge().catch(() => {}), PURGE_MS);
+  }
+
+  /** Uses only local storage. @param {Host} host */
+  static async open(host) {
+    useErrorClass(host.MartletError);
+    if (!await isSupported()) {
+      throw failure(
+        "encryption_unsupported",
+        "encryption needs HTTPS, and a browser whose WebCrypto has X25519 and Ed25519",
+      );
+    }
+    const engine = new Engine(host, await Vault.open(host));
+    try {
+      await engine.#parts.identity.load();
+    } catch (error) {
+      await engine.close(false);
+      throw error;
+    }
+    engine.#parts.keyring.purge().catch(() => {});
+    return engine;
+  }
+
+  /**
+   * Resolves when the server has this device's keys. A failed attempt is repeated by the next call.
+   * @param {boolean} isAgain Also repeats one that succeeded.
+   * @returns {Promise<void>}
+   */
+  ready(isAgain = false) {
+    const { keyring } = this.#parts;
+    if (this.#setUp && (!isAgain || this.#isSettingUp)) return this.#setUp;
+    this.#isSettingUp = true;
+    return this.#setUp = this.keys.setUp().then(() => {
+      keyring.scheduleArchive();
+      keyring.prune();
+    }, (error) => {
+      this.#setUp = undefined;
+      throw error;
+    }).finally(() => this.#isSettingUp = false);
+  }
+
+  /** Anything may have happened while there was no connection, even a restore from a backup. */
+  connected() {
+    this.#conversations.reset();
+    this.reading.forget();
+    return this.#checkDevices();
+  }
+
+  /** Another device of the user has signed in, or has published keys. */
+  devicesChanged() {
+    this.#conversations.recheck();
+    this.#checkDevices().catch(() => {});
+  }
+
+  async #checkDevices() {
+    await Promise.allSettled([this.#setUp]);
+    await this.ready(true);
+    clearTimeout(this.#deviceCheck);
+    const isUndecided = (await this.ownDevices.all()).some(({ state }) => state === "unidentified");
+    if (isUndecided) this.#deviceCheck = setTimeout(() => this.devicesChanged(), PUBLISHING_MS);
+  }
+
+  async status() {
+    const { identity } = this.#parts;
+    await identity.load();
+    await this.ready(!identity.proof);
+    return identity.proof ? "ready" : "locked";
+  }
+
+  /** Archives what the user's other devices may still need. */
+  leave() {
+    return this.#conversations.joinAll(false);
+  }
+
+  /** @param {boolean} forgets Also deletes the keys. */
+  async close(forgets) {
+    clearInterval(this.#purging);
+    clearTimeout(this.#deviceCheck);
+    for (const part of [this.#parts.keyring, this.reading, this.files]) part.close();
+    await this.#parts.vault.close(forgets);
+  }
+}

@@ -1,0 +1,150 @@
+// Collects the evidence with which the trust boundary judges messages and updates, and remembers what it accepts.
+
+import { fingerprintOf, hasContent, isEnvelope, judgeMessage, judgeUpdate, payloadOf } from "../boundary.js";
+import { bodyID, openBody } from "./ciphers.js";
+import { decode, parse } from "./encoding.js";
+import { KeyFinder } from "./key-finder.js";
+
+/** @import { Opened, Payload } from "../types.d.ts" */
+/** @import { Files } from "./files.js" */
+/** @import { Parts, Session } from "./session.js" */
+/** @import { Json } from "./types.d.ts" */
+
+const REMEMBERED_MAX = 20_000;
+
+/** The names under which a message may have been seen: its fingerprint, and what earlier releases used. @param {Json} message @param {Opened | undefined} opened */
+function sightingsOf({ conversation_id: id, sender_id }, { payload, generation } = {}) {
+  const fingerprint = payload && fingerprintOf(id, sender_id, payload);
+  return fingerprint
+    ? [fingerprint, [id, generation, sender_id, payload.timestamp, payload.client_message_id].join(" ")]
+    : [];
+}
+
+export class Opener {
+  #parts;
+  #files;
+  #finder;
+  /** The log position of the last edit or reaction that was passed on. @type {Map<string, number>} */
+  #latest = new Map();
+
+  /** @param {Parts} parts @param {Files} files */
+  constructor(parts, files) {
+    this.#parts = parts;
+    this.#files = files;
+    this.#finder = new KeyFinder(parts);
+  }
+
+  /** @param {Session} session @param {Json[]} claimed Messages of one conversation. @param {boolean} isLive @returns {Promise<Json[]>} */
+  async openMessages(session, claimed, isLive) {
+    const { host, identity, records } = this.#parts;
+    const sealed = claimed.filter((message) => message.message_type === "encrypted" && !message.deleted);
+    const reactions = claimed.filter((message) => !message.deleted).flatMap((message) =>
+      (message.reactions ?? []).filter((/** @type {Json} */ { emoji }) => isEnvelope(emoji))
+        .map((/** @type {Json} */ { emoji, user_ids }) => ({ message, text: emoji, sender: user_ids[0] }))
+    );
+    const all = await this.#open(session, [
+      ...sealed.map(({ content, sender_id }) => ({ text: content, sender: sender_id })),
+      ...reactions,
+    ], isLive && sealed.length ? sealed[0].seq : undefined);
+    const bodies = new Map(sealed.map((message, index) => [message, all[index]]));
+    /** @type {Map<Json, Json[]>} */
+    const reactionsTo = new Map(claimed.map((message) => [message, []]));
+    for (const [index, { message, sender }] of reactions.entries()) {
+      reactionsTo.get(message)?.push({ user_id: sender, opened: all[sealed.length + index] });
+    }
+    const joinedSeq = all.some((opened) => opened?.isFromRetiredArchive)
+      ? await session.use(() => Promise.resolve(session.head.joinedSeq))
+      : undefined;
+    await records.load({
+      ids: claimed.flatMap((message) => [message.message_id, bodies.get(message)?.payload?.reply_to]),
+      sightings: sealed.flatMap((message) => sightingsOf(message, bodies.get(message))),
+    });
+
+    const conversation = { self: host.user_id, since: host.since(session.id) ?? 0 }, verdicts = new Map();
+    for (const message of claimed.toSorted((a, b) => a.seq - b.seq)) {
+      const opened = bodies.get(message), payload = opened?.payload;
+      const verdict = judgeMessage(message, conversation, {
+        opened,
+        whyNoKey: identity.proof ? "not_for_device" : "locked",
+        record: records.get(message.message_id),
+        quoted: records.get(payload?.reply_to),
+        first: sightingsOf(message, opened).map((name) => records.firstSeen(name)).find(Boolean),
+        reactions: reactionsTo.get(message),
+        joinedSeq,
+        now: Date.now(),
+      });
+      if (verdict.encrypted && verdict.content !== undefined && opened) this.#remember(verdict, opened);
+      verdicts.set(message, verdict);
+    }
+    records.save();
+    await Promise.all([...verdicts].map(async ([message, verdict]) => {
+      const { payload, expiresAt } = bodies.get(message) ?? {};
+      if (verdict.media && payload?.files && !await this.#files.remember(payload.files, expiresAt)) {
+        delete verdict.media;
+      }
+    }));
+    return claimed.map((message) => verdicts.get(message));
+  }
+
+  /** @param {Json} message @param {Opened} opened */
+  #remember({ conversation_id, message_id, sender_id, user_id: sender = sender_id, media = [] }, opened) {
+    const payload = /** @type {Payload} */ (opened.payload),
+      fingerprint = fingerprintOf(conversation_id, sender, payload);
+    const record = {
+      conversation_id,
+      sender,
+      fingerprint,
+      revision: payload.revision,
+      bodies: [String(opened.id)],
+      media,
+    };
+    this.#parts.records.add(message_id, record, opened);
+  }
+
+  /**
+   * Undefined for an update that must be dropped: it is forged, outdated or unreadable.
+   * @param {Session} session
+   * @param {Json} claimed
+   * @param {() => Promise<unknown>} readTarget Reads the message that it changes.
+   */
+  async openUpdate(session, claimed, readTarget) {
+    const { records } = this.#parts, { change, message_id, user_id } = claimed;
+    const text = change === "edited" ? claimed.content : claimed.emoji;
+    const [opened] = hasContent(claimed) ? await this.#open(session, [{ text, sender: user_id }]) : [];
+    await records.load({ ids: [message_id] });
+    if (opened?.payload?.kind === "edit" && !records.get(message_id)) await readTarget();
+    const update = judgeUpdate(claimed, { opened, record: records.get(message_id) });
+    if (!update || !opened) return update;
+    // Reactions, and the edits of earlier releases, have no revision.
+    const name = `${change} ${message_id} ${user_id}`, position = Number(opened.position);
+    if (!opened.payload?.revision && position < (this.#latest.get(name) ?? 0)) return undefined;
+    if (this.#latest.size > REMEMBERED_MAX) this.#latest.clear();
+    this.#latest.set(name, position);
+    if (change === "edited") this.#remember(update, opened);
+    records.save();
+    return update;
+  }
+
+  /** @param {Session} session @param {{ text: string, sender: string }[]} items @param {number} [liveSeq] @returns {Promise<(Opened | undefined)[]>} */
+  async #open(session, items, liveSeq) {
+    const envelopes = items.map(({ text }) => parse(text)), bodies = envelopes.map(({ body }) => decode(body));
+    const ids = await Promise.all(bodies.map(bodyID));
+    const wanted = ids.map((id, index) => ({ id, envelope: envelopes[index] })).filter((_, at) => bodies[at].length);
+    const keys = await this.#finder.find(session, wanted, liveSeq);
+    // Another member may have named a body before this device fetched its real key.
+    const taken = ids.filter((id, at) => keys.has(id) && keys.get(id)?.sender !== items[at].sender);
+    for (const [id, key] of taken.length ? await this.#parts.keyring.fetch(taken) : []) keys.set(id, key);
+    return Promise.all(items.map(async ({ sender }, index) => {
+      const key = keys.get(ids[index]);
+      if (!key) return undefined;
+      const { id, generation, expiresAt, isFromRetiredArchive, position = envelopes[index].position } = key;
+      const body = key.sender === sender ? await openBody(bodies[index], key.key, [session.id, sender]) : undefined;
+      const doubt = await this.#parts.contacts.remainingDoubt(key);
+      return { id, payload: payloadOf(body), doubt, generation, expiresAt, isFromRetiredArchive, position };
+    }));
+  }
+
+  close() {
+    this.#finder.close();
+  }
+}

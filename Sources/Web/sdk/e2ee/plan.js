@@ -1,0 +1,175 @@
+// Works out the commit that makes a group match its admitted members' devices.
+
+import { equal } from "../../mls/bytes.js";
+import { describeGroup, roster as leavesOf } from "../../mls/group.js";
+import { inspectKeyPackage } from "../../mls/key-package.js";
+import { isDirectID, isPeerOf } from "../ids.js";
+import { decisionsDue } from "./admissions.js";
+import { decode, encode } from "./encoding.js";
+import { failure, invalid } from "./errors.js";
+import { claimPackages } from "./responses.js";
+import { invitesOf, isSameDevice } from "./roster.js";
+
+/** @import { Contact } from "./contacts.js" */
+/** @import { Session } from "./session.js" */
+/** @import { Admissions, Bytes, Decisions, DeviceProof, Group, Member, Roster } from "./types.d.ts" */
+
+export const DEVICES_MAX = 1_000;
+/** With this many, a commit, its welcome and its group info fit into one request. */
+export const ADDS_MAX = 128;
+export const WEEK_MS = 7 * 86_400_000;
+
+/**
+ * What one `synchronize` has learned.
+ * @typedef {object} Lookups
+ * @property {Set<string>} unusable Signature keys without a valid key package.
+ * @property {Map<string, Contact>} [contacts]
+ * @property {Set<string>} [listed] The users and signature keys that the group had, or was to get, when `contacts` was fetched.
+ * @property {string} [waitedIn] The epoch in which it has waited for a welcome.
+ * @property {boolean} [hasRemoved] Whether it has removed a device because the server did not list it.
+ */
+
+/** @typedef {{ generation: number, group: Group, roster: Roster, admissions: Admissions }} Base What a commit starts from. */
+
+/**
+ * @typedef {object} Plan
+ * @property {{ proof: DeviceProof, message: Bytes }[]} add
+ * @property {number[]} remove
+ * @property {[string, string][]} absent
+ * @property {Decisions} decisions
+ * @property {boolean} isIncomplete
+ */
+
+/** The members according to the server. @param {Session} session @returns {Promise<string[]>} */
+export async function membersOf(session) {
+  const { id, self, peer } = session.place();
+  if (peer) return [...new Set([self, peer])];
+  /** @type {string[]} */
+  const members = session.view.member_ids ?? (await session.readView({ members: 1 })).member_ids ?? [];
+  if (!members.includes(self)) throw failure("unavailable", "the server's member list is incomplete");
+  return isDirectID(id) ? members.filter((user) => user === self || isPeerOf(id, self, user)) : members;
+}
+
+/**
+ * Divides the server's members into those who may read and those who still need a member's admission.
+ * `chosen` are those whom this user is about to admit.
+ * @type {(session: Session, admissions: Admissions | undefined, members: string[]) => { admitted: string[], waiting: string[], chosen: string[] }}
+ */
+export function admission({ id, head, parts }, admissions, members) {
+  if (isDirectID(id)) return { admitted: members, waiting: [], chosen: [] };
+  const intents = new Set(head.admitting.filter(([, at]) => Date.now() - at < WEEK_MS).map(([user]) => user));
+  /** @param {string} user */
+  const isAdmitted = (user) =>
+    user === parts.host.user_id ||
+    !head.removing?.includes(user) && (intents.has(user) || !!admissions?.members.has(user));
+  const admitted = members.filter(isAdmitted);
+  return {
+    admitted,
+    waiting: members.filter((user) => !isAdmitted(user)),
+    chosen: admitted.filter((u) => intents.has(u)),
+  };
+}
+
+/** The devices that the group must have. @type {(session: Session, roster: Roster, admitted: string[], lookups: Lookups) => Promise<Map<string, DeviceProof>>} */
+async function wantedDevices({ parts: { contacts, identity, ownDevices } }, roster, admitted, lookups) {
+  const { proof } = identity.unlocked();
+  /** @param {DeviceProof} device */
+  const nameOf = ({ signature_key, account_key }) => `${signature_key} ${account_key}`;
+  // The directory must be newer than the roster, or a device that has just joined would look revoked.
+  const isCurrent = [...admitted, ...[...roster.devices.values()].map(nameOf)].every((name) =>
+    lookups.listed?.has(name)
+  );
+  if (!lookups.contacts || !isCurrent) {
+    lookups.contacts = await contacts.lookUp(admitted);
+    const proofs = [...roster.devices.values(), ...[...lookups.contacts.values()].flatMap(({ devices }) => devices)];
+    lookups.listed = new Set([...admitted, ...proofs.map(nameOf)]);
+    const user_ids = await contacts.pin(lookups.contacts);
+    if (user_ids.length) {
+      throw failure("keys_changed", "a verified contact has new keys; accept them to send", { user_ids });
+    }
+    const own = lookups.contacts.get(proof.user_id);
+    if (own?.account_key !== proof.account_key) {
+      await identity.publish();
+      identity.unlocked();
+      throw failure("unavailable", "the server's directory did not have this account's key; retry");
+    }
+    await ownDevices.noteJoined(own.devices);
+  }
+  const devices = admitted.flatMap((user) => lookups.contacts?.get(user)?.devices ?? []);
+  // Certificates do not prove possession, so a key that two users claim stays with the one who has it in the group.
+  const inGroup = devices.filter(({ signature_key, user_id }) =>
+    roster.devices.get(signature_key)?.user_id === user_id
+  );
+  return new Map([...devices, ...inGroup, proof].map((each) => [each.signature_key, each]));
+}
+
+/** The leaves whose removal members have proposed. It is committed by value, because earlier releases drop proposals. @param {Group} group */
+const proposedRemovals = (group) =>
+  group.messageState.proposals.flatMap(({ proposal }) => proposal.type === "remove" ? [proposal.leafIndex] : [])
+    .filter((leafIndex) => leafIndex !== describeGroup(group).leafIndex);
+
+/** @type {(session: Session, base: Base, lookups: Lookups) => Promise<Plan>} */
+export async function plan(session, { generation, group, roster, admissions }, lookups) {
+  const { head } = session, { self } = session.place();
+  const { admitted, chosen } = admission(session, admissions, await membersOf(session));
+  const wanted = await wantedDevices(session, roster, admitted, lookups);
+  if (wanted.size > DEVICES_MAX) {
+    throw failure("too_many_devices", `an encrypted conversation can have ${DEVICES_MAX} devices`, {
+      max: DEVICES_MAX,
+    });
+  }
+  const leaves = leavesOf(group), proposed = proposedRemovals(group);
+  const kept = leaves.filter(({ leafIndex, signatureKey }) => {
+    const key = encode(signatureKey);
+    return isSameDevice(wanted.get(key), roster.devices.get(key)) && !proposed.includes(leafIndex);
+  });
+  const keptKeys = new Set(kept.map(({ signatureKey }) => encode(signatureKey)));
+  const missing = [...wanted.values()].filter(({ signature_key: key }) =>
+    !keptKeys.has(key) && !lookups.unusable.has(key)
+  );
+  const add = await claim(session, missing.slice(0, ADDS_MAX), kept, lookups);
+  // Users who are still to be added are not listed as absent: there can be a thousand.
+  const present = new Set(
+    [...[...keptKeys].map((key) => wanted.get(key)), ...add.map(({ proof }) => proof), ...missing.slice(ADDS_MAX)]
+      .map((proof) => proof?.user_id),
+  );
+  /** @type {[string, string][]} */
+  const absent = [];
+  for (const user of admitted) {
+    const key = lookups.contacts?.get(user)?.account_key;
+    if (key && !present.has(user)) absent.push([user, key]);
+  }
+  const arriving = [...add.map(({ proof }) => proof.user_id), ...absent.map(([user]) => user)]
+    .filter((user) => !roster.users.has(user));
+  const decisions = decisionsDue(admissions, {
+    self,
+    generation,
+    intents: head,
+    chosen,
+    arriving,
+    present: roster.users.keys(),
+    invites: [...invitesOf(leaves), ...head.invites],
+  });
+  const remove = leaves.filter((leaf) => !keptKeys.has(encode(leaf.signatureKey))).map(({ leafIndex }) => leafIndex);
+  return { add, remove, absent, decisions, isIncomplete: missing.length > ADDS_MAX };
+}
+
+/** Fetches key packages. One device with a bad one must not block the others. @type {(session: Session, devices: DeviceProof[], leaves: Member[], lookups: Lookups) => Promise<Plan["add"]>} */
+async function claim({ parts: { host } }, devices, leaves, { unusable }) {
+  const packages = await claimPackages(host, devices);
+  const identities = new Set(leaves.map(({ identity }) => encode(identity))), claimed = [];
+  for (const [index, proof] of devices.entries()) {
+    const message = decode(packages[index]), info = await inspectKeyPackage(message, {}).catch(invalid);
+    // An identity of a key's length must be the device's own key, so that nobody can take another device's.
+    const isValid = info && encode(info.signatureKey) === proof.signature_key &&
+      !identities.has(encode(info.identity)) &&
+      (info.identity.length !== info.signatureKey.length || equal(info.identity, info.signatureKey));
+    if (isValid) {
+      identities.add(encode(info.identity));
+      claimed.push({ proof, message });
+    } else {
+      unusable.add(proof.signature_key);
+    }
+  }
+  return claimed;
+}

@@ -1,0 +1,194 @@
+// Decrypted views of what the server returns: frames, history, previews and search results.
+
+import { judgeRow } from "../boundary.js";
+import { checkMessages, checkPage, EVENT } from "../claims.js";
+import { query, segment } from "../encoding.js";
+import { isIDOfSeq } from "../ids.js";
+import { conformJSON } from "../schema.js";
+import { afterRestore } from "./admissions.js";
+import { failure } from "./errors.js";
+import { unlessRefused } from "./key-finder.js";
+import { readLog } from "./log-reader.js";
+import { rewound } from "./notices.js";
+import { Opener } from "./opener.js";
+import { Search } from "./search.js";
+
+/** @import { Activation } from "./activation.js" */
+/** @import { Conversations } from "./conversations.js" */
+/** @import { Files } from "./files.js" */
+/** @import { Members } from "./members.js" */
+/** @import { Parts, Session } from "./session.js" */
+/** @import { Timers } from "./timers.js" */
+/** @import { Json, Target } from "./types.d.ts" */
+
+/** Characters that always fit into a report. */
+const DISCLOSED_MAX = 4_000;
+
+export class Reading {
+  #parts;
+  #conversations;
+  #activation;
+  #members;
+  #timers;
+  #opener;
+  #search = new Search((id, options) => this.#history(id, options));
+
+  /** @param {Parts} parts @param {{ conversations: Conversations, activation: Activation, members: Members, timers: Timers, files: Files }} others */
+  constructor(parts, { conversations, activation, members, timers, files }) {
+    this.#parts = parts;
+    this.#conversations = conversations;
+    this.#activation = activation;
+    this.#members = members;
+    this.#timers = timers;
+    this.#opener = new Opener(parts, files);
+  }
+
+  /** A frame of an encrypted conversation, as it may be passed on; undefined if it must be dropped. @param {Json} frame @returns {Promise<Json>} */
+  async receive(frame) {
+    const id = frame.conversation_id, session = this.#conversations.session(id);
+    if (frame.type === "message") {
+      const [message] = await this.openMessages(id, [frame], true);
+      if (message.encrypted && !message.unreadable) this.#conversations.renewIfDue(session);
+      return message;
+    }
+    if (frame.type === "group") return this.#event(session, frame).then(() => frame);
+    this.#search.forget(id);
+    // This device may have missed commits that are gone now.
+    if (frame.type === "gone") this.#conversations.maintain({ id }).catch(() => {});
+    if (frame.type === "restored") await this.#rewind(session, frame.up_to_seq);
+    if (frame.type !== "update") return frame;
+    await this.#conversations.readyIfLocked();
+    const update = await this.#opener.openUpdate(
+      session,
+      frame,
+      () => this.#find(id, frame.message_id).catch(unlessRefused),
+    );
+    if (update?.change === "deleted") await this.#deleteKeys(session, [frame], true);
+    return update;
+  }
+
+  /** @param {Session} session @param {number} end The last seq that a restore has kept. */
+  #rewind(session, end) {
+    return session.use(() => {
+      session.head.notices = rewound(session.head.notices, end);
+      session.admissions &&= afterRestore(session.admissions, end);
+      return session.trySave();
+    });
+  }
+
+  /** @param {Session} session @param {Json} frame */
+  async #event(session, frame) {
+    const { user_id: self } = this.#parts.host, { event, user_ids = [self] } = frame;
+    session.checked = undefined;
+    if (event === "disappearing") session.shownTimer = frame.disappearing_ms;
+    await this.#members.departed(session, [frame]);
+    if (event === "encrypted" || ["added", "joined"].includes(event) && user_ids.includes(self)) {
+      this.#conversations.maintain(this.#conversations.target({ conversation_id: session.id, peer_id: frame.actor }))
+        .catch(() => {});
+    }
+  }
+
+  /** @param {string} id @param {Json[]} claimed Messages that have passed `checkMessages`. */
+  async openMessages(id, claimed, isLive = false) {
+    await this.#conversations.readyIfLocked();
+    const session = this.#conversations.session(id);
+    if (claimed.length) session.peer ??= this.#conversations.target(claimed[0]).peer;
+    const messages = await this.#opener.openMessages(session, claimed, isLive);
+    const events = messages.filter(({ message_type }) => message_type === "system")
+      .map(({ content, seq }) => ({ ...conformJSON(EVENT, content), seq }));
+    await this.#members.departed(session, events);
+    await this.#deleteKeys(session, claimed.filter(({ deleted, content }) => deleted && !content), isLive);
+    return messages;
+  }
+
+  /** @param {Session} session @param {Json[]} deleted @param {boolean} isLive The log may have keys that were not taken yet. */
+  async #deleteKeys(session, deleted, isLive) {
+    const { keyring, records } = this.#parts;
+    const messages = deleted.filter(({ message_id, seq }) => isIDOfSeq(message_id, seq));
+    if (!messages.length) return;
+    await session.use(async () => {
+      if (isLive) await readLog(session).catch(unlessRefused);
+      await records.load({ ids: messages.map(({ message_id }) => message_id) });
+      const own = messages.map(({ message_id, seq }) => ({ message_id, seq, record: records.get(message_id) }))
+        .filter(({ record }) => !record || record.conversation_id === session.id);
+      await keyring.delete(session.id, own);
+      for (const { message_id } of own) records.empty(message_id);
+      await records.save();
+    });
+  }
+
+  /** @param {string} id @param {Json} options */
+  async #history(id, options) {
+    const page = await this.#parts.host.request("GET", `/v1/conversations/${segment(id)}/messages${query(options)}`);
+    const claimed = checkMessages(page.messages).filter(({ conversation_id }) => conversation_id === id);
+    return { ...checkPage(page), messages: await this.openMessages(id, claimed) };
+  }
+
+  /** The server can neither make previews nor decide the timer. @param {Json} claimed */
+  async row(claimed) {
+    const target = this.#conversations.target(claimed);
+    const page = claimed.last_message_preview && await this.#history(target.id, { limit: 1 }).catch(() => {});
+    const row = judgeRow(claimed, page?.messages?.[0]);
+    if ("pins" in row || "disappearing_ms" in row) {
+      row.disappearing_ms = await this.#timers.shown(target, row.disappearing_ms);
+    }
+    return row;
+  }
+
+  /**
+   * Undefined if no encrypted conversation is searched. The query goes to the server only for plain conversations.
+   * @param {Json} fields
+   * @param {(fields: Json) => Promise<Json>} onServer
+   */
+  async search(fields, onServer) {
+    const { conversation_id: id } = fields;
+    if (id) {
+      return await this.#activation.decide({ id }, false) ? this.#search.find([id], fields, undefined) : undefined;
+    }
+    const rows = await this.#conversations.rows(),
+      ids = rows.filter(({ encrypted }) => encrypted).map((row) => row.conversation_id);
+    /** The operator may have turned the server's search off. @param {Json} asked */
+    const tolerant = (asked) =>
+      onServer(asked).catch((error) =>
+        error.code === "forbidden" ? { messages: [], partial: true } : Promise.reject(error)
+      );
+    if (rows.length && !ids.length) return undefined;
+    return this.#search.find(ids, fields, ids.length < rows.length ? tolerant : undefined);
+  }
+
+  /** The conversation in which this device has seen a message encrypted. @param {string} message_id */
+  async conversationOf(message_id) {
+    const { records } = this.#parts;
+    await records.load({ ids: [message_id] });
+    return records.get(message_id)?.conversation_id;
+  }
+
+  /** @param {string} id @param {string} message_id */
+  async #find(id, message_id) {
+    const { messages } = await this.#history(id, { around: message_id, limit: 1 });
+    return messages.find((/** @type {Json} */ each) => each.message_id === message_id);
+  }
+
+  /** @param {string} id @param {string} message_id */
+  async message(id, message_id) {
+    const message = await this.#find(id, message_id);
+    if (!message) throw failure("not_found", "there is no such message");
+    if (message.deleted) throw failure("gone", "the message was deleted");
+    return message;
+  }
+
+  /** A message's content for a report. @param {Target} target @param {string} message_id */
+  async disclose({ id }, message_id) {
+    const { encrypted, content } = await this.message(id, message_id);
+    return encrypted && content ? [...content].slice(0, DISCLOSED_MAX).join("") : undefined;
+  }
+
+  /** Call this when earlier messages have changed. @param {string} [id] All conversations if undefined. */
+  forget(id) {
+    this.#search.forget(id);
+  }
+
+  close() {
+    this.#opener.close();
+  }
+}

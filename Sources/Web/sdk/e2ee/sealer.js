@@ -1,0 +1,88 @@
+// Encrypts what this device sends. The body gets a key of its own, and an MLS message carries that key and the body's hash.
+
+import { describeGroup } from "../../mls/group.js";
+import { encrypt } from "../../mls/messages.js";
+import { shortestTimer } from "./admissions.js";
+import { sealBody } from "./ciphers.js";
+import { SMALL_GROUP, synchronize } from "./commits.js";
+import { encode, jsonBytes, listOf } from "./encoding.js";
+import { failure } from "./errors.js";
+import { admission } from "./plan.js";
+import { isSameDevice } from "./roster.js";
+
+/** @import { Session } from "./session.js" */
+/** @import { Json } from "./types.d.ts" */
+
+/** How long the members' devices count as known. The server reports changes of members, and of a direct peer's devices. */
+const CHECKED_FOR_MS = 60_000, LARGE_GROUP_CHECKED_FOR_MS = 600_000;
+/** How long to wait for the commit of a member who has just added somebody. */
+const ADMISSION_WAITS_MS = [100, 200, 400, 800];
+
+/** Makes the group current and complete, or throws. Call it inside `session.use`. @param {Session} session */
+export async function prepare(session) {
+  session.checked = undefined;
+  try {
+    if (await synchronize(session, true)) return;
+  } finally {
+    await session.trySave();
+  }
+  session.parts.identity.unlocked();
+  if (!session.view.active) throw failure("not_member", "this user can no longer send in this conversation");
+  throw failure("not_admitted", "no member has admitted this user to the encrypted group yet");
+}
+
+/** A member's addition and its commit are two requests. A message between them would be unreadable for the newcomer. @param {Session} session */
+async function prepareForNewcomers(session) {
+  const waiting = () => admission(session, session.admissions, listOf(session.view?.member_ids)).waiting;
+  await prepare(session);
+  for (const pause of ADMISSION_WAITS_MS) {
+    if (waiting().every((user) => session.waitedFor.has(user))) break;
+    await new Promise((resolve) => setTimeout(resolve, pause));
+    await prepare(session);
+  }
+  session.waitedFor = new Set(waiting());
+}
+
+/** @param {Session} session */
+function isPrepared({ head, checked, roster, admissions, group, pending, parts }) {
+  const lifetime = Number(roster?.users.size) > SMALL_GROUP ? LARGE_GROUP_CHECKED_FOR_MS : CHECKED_FOR_MS;
+  const { proof } = parts.identity;
+  const hasNews = pending || head.isBroken || head.removing?.length || head.timer !== undefined;
+  return group && !hasNews && !describeGroup(group).pendingProposals && checked && checked.roster === roster &&
+    checked.admissions === admissions && Math.abs(Date.now() - checked.at) < lifetime &&
+    isSameDevice(proof, proof && roster.devices.get(proof.signature_key));
+}
+
+/**
+ * Returns the fields of a send, which are valid until the epoch or the members change, and the body's key.
+ * @param {Session} session
+ * @param {Json} payload
+ * @param {{ peer?: string, usesTimer?: boolean }} options `usesTimer` applies the conversation's disappearing time.
+ */
+export const seal = (session, payload, { peer, usesTimer }) =>
+  session.use(async () => {
+    const { head, parts: { host, keyring } } = session;
+    session.peer = head.peer ??= peer;
+    if (!isPrepared(session)) await prepareForNewcomers(session);
+    const { group, checked } = session;
+    if (!group || !checked) throw failure("unavailable", "the encrypted group changed; retry");
+    const timer = usesTimer && shortestTimer([session.signedTimer, session.shownTimer, session.view.disappearing_ms]);
+    const expires_in_ms = payload.expires_in_ms ?? (timer || undefined), { target } = payload;
+    const { key, id, body } = await sealBody({ ...payload, expires_in_ms }, [session.id, host.user_id]);
+    const sealed = await encrypt(group, jsonBytes({ key, hash: id, expires_in_ms, target }));
+    session.group = sealed.group;
+    const { generation, epoch } = head, expiresAt = expires_in_ms && Date.now() + expires_in_ms;
+    const bodyKey = { id, key, sender: host.user_id, generation, expiresAt, target };
+    await keyring.add([bodyKey], session.changes, true);
+    if (target && !expiresAt) await keyring.index(session, 0, bodyKey);
+    await session.save(true);
+    const { member_epoch, recipient_devices } = checked;
+    const content = JSON.stringify({
+      generation,
+      epoch,
+      member_epoch,
+      message: encode(sealed.message),
+      body: encode(body),
+    });
+    return { fields: { content, expires_in_ms, recipient_devices }, key: bodyKey };
+  });

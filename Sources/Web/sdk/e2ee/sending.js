@@ -1,0 +1,200 @@
+// Checks and encrypts outgoing messages, edits and reactions. The server cannot check their content.
+
+import { contradicts, fingerprintOf, MESSAGE_TYPES } from "../boundary.js";
+import { checkFrame } from "../claims.js";
+import { segment } from "../encoding.js";
+import { isIDOfSeq } from "../ids.js";
+import { parse } from "./encoding.js";
+import { failure } from "./errors.js";
+import { seal } from "./sealer.js";
+
+/** @import { Conversations } from "./conversations.js" */
+/** @import { Files } from "./files.js" */
+/** @import { Reading } from "./reading.js" */
+/** @import { Parts } from "./session.js" */
+/** @import { BodyKey, Json, Target } from "./types.d.ts" */
+
+const CHANGE_ATTEMPTS_MAX = 10;
+
+export class Sending {
+  #parts;
+  #conversations;
+  #files;
+  #reading;
+  /** The keys of each attempt to send an outbox item. @type {WeakMap<object, BodyKey[]>} */
+  #attempts = new WeakMap();
+
+  /** @param {Parts} parts @param {Conversations} conversations @param {Files} files @param {Reading} reading */
+  constructor(parts, conversations, files, reading) {
+    this.#parts = parts;
+    this.#conversations = conversations;
+    this.#files = files;
+    this.#reading = reading;
+  }
+
+  /** Asks the server again before a limit refuses something. @param {string} name @param {number} size */
+  async #limit(name, size) {
+    const { host } = this.#parts;
+    if (size > host.limits?.[name]) host.limits = (await host.request("GET", "/v1/server")).limits;
+    return host.limits?.[name];
+  }
+
+  /** @param {string} type @param {string} content */
+  async #checkContent(type, content) {
+    if (!MESSAGE_TYPES.includes(type)) {
+      throw failure("invalid_request", "message_type is not one that clients may send");
+    }
+    if (typeof content !== "string" || !content) {
+      throw failure("invalid_request", "content must be a string and not empty", { field: "content" });
+    }
+    const size = type === "text" ? [...content].length : new Blob([content]).size;
+    const max = await this.#limit(type === "text" ? "text_scalars_max" : "metadata_bytes_max", size);
+    if (size > max) throw failure("message_too_long", "the content is too long", { field: "content", max });
+  }
+
+  /** The fields that replace an outbox item's content on the wire. @param {Target} target @param {Json} item */
+  async sealMessage({ id, peer }, item) {
+    const { client_message_id, timestamp, message_type, content, reply_to, mentions, forwarded, expires_in_ms } = item;
+    await this.#checkContent(message_type, content);
+    if (expires_in_ms != null && !(Number.isSafeInteger(expires_in_ms) && expires_in_ms > 0)) {
+      throw failure("invalid_request", "expires_in_ms must be a positive integer", { field: "expires_in_ms" });
+    }
+    await this.#conversations.readyIfLocked();
+    const files = await this.#files.attach(item.media ?? []);
+    if (files.length) item.media = files.map(({ media_id }) => media_id);
+    const payload = {
+      kind: "message",
+      client_message_id,
+      timestamp,
+      message_type,
+      content,
+      reply_to,
+      reply_fingerprint: await this.#fingerprint(id, reply_to),
+      mentions,
+      forwarded,
+      expires_in_ms,
+    };
+    const { fields: sealed, key } = await seal(
+      this.#conversations.session(id),
+      { ...payload, files: files.length ? files : undefined },
+      {
+        peer,
+        usesTimer: true,
+      },
+    );
+    this.#attempts.set(item, [...this.#attempts.get(item) ?? [], key]);
+    if (sealed.expires_in_ms) await this.#files.expire(files, Date.now() + sealed.expires_in_ms);
+    const { recipient_id, recipient_type, media } = item;
+    return {
+      client_message_id,
+      timestamp,
+      recipient_id,
+      recipient_type,
+      reply_to,
+      mentions,
+      media,
+      message_type: "encrypted",
+      ...sealed,
+    };
+  }
+
+  /** That of the message which this device has seen under an ID. @param {string} id @param {string | undefined} message_id */
+  async #fingerprint(id, message_id) {
+    const { records } = this.#parts;
+    await records.load({ ids: [message_id] });
+    return records.get(message_id)?.conversation_id === id ? records.get(message_id)?.fingerprint : undefined;
+  }
+
+  /**
+   * Records a sent message. Returns false if the server has given it the ID of another one.
+   * @param {string} conversation_id
+   * @param {Json} item
+   * @param {Json} response The server's `sent`.
+   */
+  async sent(conversation_id, item, { message_id, seq, duplicate }) {
+    const { records, host: { user_id: sender } } = this.#parts, keys = this.#attempts.get(item) ?? [];
+    // A duplicate can be an earlier message with the same `client_message_id`, which has another fingerprint.
+    const fingerprint = duplicate ? undefined : fingerprintOf(conversation_id, sender, item);
+    await records.load({ ids: [message_id] }).catch(() => {});
+    const record = { conversation_id, sender, fingerprint, bodies: keys.map(({ id }) => id), media: item.media ?? [] };
+    if (!isIDOfSeq(message_id, seq) || contradicts(records.get(message_id), record)) return false;
+    if (!duplicate) this.#conversations.session(conversation_id).ownSeqs.add(seq);
+    records.add(message_id, record, keys.at(-1) ?? {});
+    records.save();
+    return true;
+  }
+
+  /** The server has refused a send because the epoch, the members or their devices have changed. @param {string} id */
+  outdated(id) {
+    this.#conversations.session(id).checked = undefined;
+  }
+
+  /** An edit repeats the whole message. @param {Target} target @param {string} message_id @param {{ content?: string, caption?: string }} change */
+  async edit(target, message_id, { content, caption }) {
+    const { records, host } = this.#parts, original = await this.#reading.message(target.id, message_id);
+    const { message_type, reply_to, reply_fingerprint, mentions, forwarded, expires_in_ms, media = [] } = original;
+    if (original.unreadable) throw failure("forbidden", "this device cannot read the message");
+    // An edit signs all of these, so none may come from anybody else.
+    if (original.sender_id !== host.user_id) throw failure("forbidden", "only the sender can edit a message");
+    if (!original.encrypted) throw failure("invalid_request", "a message from before encryption cannot be edited");
+    if (original.unverified === "keys_changed") {
+      throw failure("forbidden", "the message was not sent with this account's keys");
+    }
+    if (caption === undefined ? message_type !== "text" : !["image", "video", "file"].includes(message_type)) {
+      throw failure(
+        "invalid_request",
+        caption === undefined ? "only text can be edited" : "only an image, video or file has a caption",
+      );
+    }
+    content ??= JSON.stringify({ ...parse(original.content), text: caption || undefined });
+    await this.#checkContent(message_type, content);
+    const files = await this.#files.keys(media);
+    return this.#change(target, {
+      kind: "edit",
+      target: message_id,
+      ...original.fingerprint &&
+        { client_message_id: original.client_message_id, timestamp: original.client_timestamp },
+      revision: (records.get(message_id)?.revision ?? 0) + 1,
+      message_type,
+      content,
+      reply_to,
+      reply_fingerprint,
+      mentions,
+      forwarded,
+      expires_in_ms,
+      files,
+    });
+  }
+
+  /** @param {Target} target @param {string} message_id @param {string} emoji */
+  async react(target, message_id, emoji) {
+    const size = new Blob([emoji]).size, max = await this.#limit("reaction_bytes_max", size);
+    if (typeof emoji !== "string" || /[\s\p{Cc}]/u.test(emoji) || size > max) {
+      throw failure("invalid_request", `emoji must be one emoji of at most ${max} bytes`, { field: "emoji", max });
+    }
+    const fingerprint = await this.#fingerprint(target.id, message_id);
+    return this.#change(target, { kind: "reaction", target: message_id, emoji, fingerprint });
+  }
+
+  /** @param {Target} target @param {Json} payload */
+  async #change({ id, peer }, payload) {
+    await this.#conversations.readyIfLocked();
+    for (let attempts = 1;; attempts++) {
+      const { fields: { content } } = await seal(this.#conversations.session(id), payload, { peer });
+      try {
+        const path = `/v1/messages/${segment(payload.target)}/encrypted`;
+        const update = await this.#parts.host.request("POST", path, { change: payload.kind, content });
+        this.#reading.forget(id);
+        const { user_id } = this.#parts.host,
+          { seq, timestamp, edited_at } = checkFrame({ ...update, type: "update" }, "") ?? {};
+        const change = payload.kind === "edit"
+          ? { change: "edited", content: payload.content, edited_at }
+          : { change: "reaction", emoji: payload.emoji };
+        return { conversation_id: id, message_id: payload.target, seq, timestamp, user_id, encrypted: true, ...change };
+      } catch (error) {
+        if (!/** @type {Json} */ (error).code?.startsWith("stale_") || attempts === CHANGE_ATTEMPTS_MAX) throw error;
+        this.outdated(id);
+      }
+    }
+  }
+}

@@ -1,0 +1,137 @@
+// The parts of the public client that involve the engine: `chat.encryption`, and what groups and accounts do with keys.
+
+/** @import { Account, Encryption as EncryptionAPI, Groups, Place } from "./martlet-types.d.ts" */
+/** @import { Encryption } from "./encryption.js" */
+/** @import { Incoming } from "./incoming.js" */
+/** @import { Places } from "./places.js" */
+/** @import { Json, Self } from "./types.d.ts" */
+
+import { canRetry, KEY_MARK } from "./encryption.js";
+import { failure } from "./errors.js";
+import { createdGroup, placeID, randomID } from "./ids.js";
+
+/** @param {Place} place */
+const groupOf = (place) => ({ id: placeID(place).toLowerCase() });
+
+/** A group that is still new may be encrypted later. @param {Encryption} encryption @param {Place} place */
+const engineForGroup = async (encryption, place) =>
+  await encryption.engineFor(groupOf(place)) ?? encryption.engineForNew();
+
+/** @param {Encryption} encryption @param {Place} place @param {string} code */
+async function inviteCode(encryption, place, code) {
+  const engine = await engineForGroup(encryption, place).catch(() => {});
+  const secret = await engine?.members.inviteSecret(groupOf(place), code).catch((error) => {
+    if (canRetry(error)) throw error;
+  });
+  return secret ? code + KEY_MARK + secret : code;
+}
+
+/** `chat.encryption`. @param {Encryption} encryption @param {Places} places @returns {EncryptionAPI} */
+export function encryptionAPI(encryption, places) {
+  const keys = async () => {
+    const engine = await encryption.engine();
+    await engine.ready();
+    return engine.keys;
+  };
+  return {
+    status: () =>
+      encryption.engine().then(
+        (engine) => engine.status(),
+        (error) => canRetry(error) ? Promise.reject(error) : "unsupported",
+      ),
+    conversation: async (place, { check = false } = {}) =>
+      (await encryption.engine()).activation.describe(await places.resolve(place), check),
+    acknowledge: async (place, ids) =>
+      (await encryption.engine()).activation.acknowledge(await places.resolve(place), ids),
+    admit: async (place, user_ids) => {
+      const engine = await encryption.engine(), target = await places.resolve(place);
+      await engine.members.intendToAdmit(target, [user_ids].flat());
+      await engine.members.update(target);
+    },
+    inviteCode: (place, code) => inviteCode(encryption, place, code),
+    recoveryCode: async () => (await keys()).recoveryCode(),
+    restore: async (code) => (await keys()).restore(code),
+    replaceKeys: async () => (await keys()).replaceKeys(),
+    requestKeys: async (show, options) => (await keys()).requestKeys(show, options),
+    safetyNumber: async (user_id) => (await keys()).safetyNumber(user_id),
+    verify: async (user_id, number, isVerified) => (await keys()).verify(user_id, number, isVerified),
+    newDevices: async () => (await encryption.engine()).ownDevices.unacknowledged(),
+    acknowledgeDevices: async (device_ids) => (await encryption.engine()).ownDevices.acknowledge(device_ids),
+  };
+}
+
+/**
+ * Makes changes of members take effect in the MLS group too.
+ * @type {(groups: Groups, parts: { self: Self, encryption: Encryption, places: Places }) => Groups}
+ */
+export const encryptingGroups = (groups, { self, encryption, places }) => ({
+  ...groups,
+  create: async (name, member_ids = [], { encrypted, request_id = randomID(), ...more } = {}) => {
+    const engine = encrypted ? await encryption.engine(true) : encrypted ?? await encryption.engineForNew();
+    if (encrypted && engine) await engine.activation.requireKeys(member_ids);
+    const group = await groups.create(name, member_ids, { ...more, request_id, encrypted });
+    if (!engine) return places.remember(group);
+    const id = createdGroup(/** @type {Json} */ (more).sender_id ?? self.user_id, request_id);
+    await engine.members.founded({ id }, member_ids);
+    if (encrypted) await engine.activation.encrypt({ id });
+    return places.remember({ ...group, group_id: id, conversation_id: id });
+  },
+  // If the commit fails, the next message makes it.
+  add: async (place, user_ids) => {
+    const target = groupOf(place), engine = await encryption.engineFor(target);
+    if (engine) await engine.members.intendToAdmit(target, user_ids);
+    else await (await encryption.engineForNew())?.members.amendFounders(target, user_ids, []);
+    const result = await groups.add(place, user_ids);
+    await engine?.members.update(target).catch(() => {});
+    return result;
+  },
+  remove: async (place, user_id) => {
+    const target = groupOf(place), request = () => groups.remove(place, user_id);
+    // A client without MLS can only ask the server.
+    const engine = await encryption.engineFor(target).catch((error) => canRetry(error) && Promise.reject(error));
+    if (engine && user_id !== self.user_id) return engine.members.remove(target, user_id, request);
+    await (await encryption.engineForNew())?.members.amendFounders(target, [], [user_id]);
+    return request();
+  },
+  invite: async (place, options) => {
+    const invite = await groups.invite(place, options);
+    return { ...invite, code: await inviteCode(encryption, place, invite.code) };
+  },
+  join: async (text) => {
+    const [code, secret] = String(text).split(KEY_MARK), result = await groups.join(code), id = result.group_id;
+    if (id && secret) await encryption.engine().then((engine) => engine.members.joined({ id }, secret)).catch(() => {});
+    return result;
+  },
+});
+
+/** Ignores case, spacing and look-alike letters. @param {string} code */
+const typed = (code) => code.toUpperCase().replace(/[^\dA-Z]/g, "").replace(/O/g, "0").replace(/[IL]/g, "1");
+
+/**
+ * Links hand the keys over, and revoking a device replaces the keys that it knew.
+ * @type {(account: Account, parts: { encryption: Encryption, incoming: Incoming }) => Account}
+ */
+export const encryptingAccount = (account, { encryption, incoming }) => ({
+  ...account,
+  approve: async (text, { confirmation } = {}) => {
+    const [code, key] = String(text).split(KEY_MARK), isForKeys = code === "keys";
+    if (confirmation !== undefined) {
+      const shown = isForKeys ? await (await encryption.engine()).keys.confirmationOf(key) : code;
+      if (typed(confirmation) !== typed(shown)) {
+        throw failure("wrong_confirmation", "this is not the code that the new device shows");
+      }
+    }
+    try {
+      if (key) await (await encryption.engine()).keys.handOver(key);
+    } catch (error) {
+      // The new device can still sign in, and get the keys from elsewhere.
+      if (isForKeys || canRetry(error)) throw error;
+    }
+    return isForKeys ? {} : account.approve(code);
+  },
+  revoke: async (device_id) => {
+    const request = () => account.revoke(device_id);
+    return (await encryption.optionalEngine())?.keys.revoke(device_id, request) ?? request();
+  },
+  export: async () => incoming.exported(await account.export()),
+});

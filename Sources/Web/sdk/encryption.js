@@ -1,0 +1,253 @@
+// Decides which conversations are encrypted, and loads /martlet-mls.js to handle them. Without that file or WebCrypto
+// this is a client without MLS, which still never sends plaintext to a conversation that it knows to be encrypted.
+
+/** @import { Engine } from "./e2ee/engine.js" */
+/** @import { ConnectOptions, MessageRef } from "./martlet-types.d.ts" */
+/** @import { EncryptedConversations } from "./encrypted-conversations.js" */
+/** @import { Places } from "./places.js" */
+/** @import { Json, Request, Self } from "./types.d.ts" */
+
+import { segment } from "./encoding.js";
+import { failure, isTransient, MartletError } from "./errors.js";
+import { messageID } from "./ids.js";
+import { conform, uuid } from "./schema.js";
+
+const REOPEN_AFTER_MS_MAX = 600_000;
+/** Separates a link's code from the key in its fragment, which the server must not see. */
+export const KEY_MARK = "#key=";
+
+/** @param {Json} error */
+export const canRetry = ({ code }) => isTransient(code) || code === "storage_failed" || code === "token_unavailable";
+
+let failedLoads = 0;
+
+/** @returns {Promise<typeof import("./e2ee/martlet-mls.js")>} */
+export async function loadBundle() {
+  const missing = failure("encryption_unsupported", "encryption needs martlet-mls.js beside martlet.js");
+  if (!globalThis.crypto?.subtle) throw failure(missing.code, "encryption needs HTTPS: this page has no WebCrypto");
+  let url;
+  try {
+    // Browsers remember a failed import.
+    url = new URL("martlet-mls.js" + (failedLoads ? "?" + failedLoads : ""), import.meta.url);
+    // Deno would ask for permission.
+    const permissions = url.protocol === "file:" && /** @type {Json} */ (globalThis).Deno?.permissions;
+    if (permissions && permissions.querySync({ name: "read", path: url }).state !== "granted") throw missing;
+    return await import(url.href);
+  } catch {
+    if (!url?.protocol.startsWith("http") || !globalThis.document) throw missing;
+    failedLoads++;
+    const response = await fetch(url).catch(() => {});
+    const isThere = !response || response.status >= 429 ||
+      response.ok && /script/.test(response.headers.get("content-type") ?? "");
+    throw isThere ? failure("unavailable", "martlet-mls.js could not be loaded") : missing;
+  }
+}
+
+/**
+ * @typedef {object} EncryptionParts
+ * @property {Self} self
+ * @property {ConnectOptions} options
+ * @property {Request} request
+ * @property {EncryptedConversations} encrypted
+ * @property {Places} places
+ * @property {Json} host Further fields for the engine.
+ */
+
+export class Encryption {
+  isClosed = false;
+
+  /** @type {Engine | undefined} */
+  #engine;
+  /** Why there is no engine. @type {Json} */
+  #problem;
+  #parts;
+  #device = "";
+  #encryptsNew = false;
+  #onWelcome = () => {};
+  /** @type {Promise<void> | undefined} */
+  #opening = new Promise((resolve) => this.#onWelcome = () => resolve(this.#open()));
+  /** Conversations that were found to be plain during this connection. @type {Set<string>} */
+  #plain = new Set();
+  #failedOpens = 0;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #reopening;
+
+  /** @param {EncryptionParts} parts */
+  constructor(parts) {
+    this.#parts = parts;
+  }
+
+  /** Resolves when the device's keys are published, or cannot be. @param {string} device_id */
+  async connected(device_id) {
+    this.#plain.clear();
+    const isFirst = !this.#device;
+    this.#device = device_id;
+    if (isFirst) this.#onWelcome();
+    else if (!this.#engine) this.#opening ??= this.#open();
+    await this.#opening;
+    await this.#engine?.connected().catch(() => {});
+  }
+
+  async #open(isForced = false) {
+    const { self, options, request, encrypted, host } = this.#parts;
+    try {
+      if (this.isClosed) throw failure("closed", "the client was closed");
+      if (options.encryption === false || !this.#device) {
+        throw failure("encryption_unsupported", "encryption is turned off");
+      }
+      const [bundle, about] = await Promise.allSettled([loadBundle(), request("GET", "/v1/server")]);
+      const { encryption, limits } = about.status === "fulfilled" ? about.value : /** @type {Json} */ ({});
+      this.#encryptsNew = options.encryption === "default" && (!!encryption?.default || about.status === "rejected");
+      if (bundle.status === "rejected") throw bundle.reason;
+      if (about.status === "rejected") throw about.reason;
+      // Publishing keys would end the window in which an upgrade can be rolled back.
+      if (!encryption && !isForced) throw failure("encryption_not_ready", "the cluster's upgrade is not complete");
+      const { CheckingEngine } = bundle.value;
+      if (!CheckingEngine) {
+        throw failure("encryption_unsupported", "martlet-mls.js is older than martlet.js; update it");
+      }
+      const engine = await CheckingEngine.open({
+        ...host,
+        user_id: self.user_id,
+        device_id: this.#device,
+        limits,
+        encryptsNew: this.#encryptsNew,
+        wasReset: !!options.reset,
+        request,
+        since: encrypted.since,
+        remember: encrypted.remember,
+        MartletError,
+      });
+      if (this.isClosed) await engine.close(false);
+      this.#engine = engine;
+    } catch (error) {
+      this.#problem = error;
+      // Until the device has published its keys, others take it for one without encryption.
+      clearTimeout(this.#reopening);
+      const pause = Math.min(500 * 2 ** this.#failedOpens++, REOPEN_AFTER_MS_MAX);
+      if (this.#mayOpen) this.#reopening = setTimeout(() => this.#engine || this.connected(this.#device), pause);
+    }
+    this.#opening = undefined;
+  }
+
+  get #mayOpen() {
+    return !this.#engine && !this.isClosed &&
+      (canRetry(this.#problem) || this.#problem.code === "encryption_not_ready");
+  }
+
+  /** The engine, or an error that says why there is none. */
+  async engine(isForced = false) {
+    await this.#opening;
+    if (this.#mayOpen) await (this.#opening ??= this.#open(isForced));
+    if (!this.#engine) throw this.#problem;
+    return this.#engine;
+  }
+
+  /**
+   * The engine if the conversation is encrypted, otherwise undefined.
+   * @param {{ id: string, peer?: string }} target
+   * @param {boolean} isSending A new conversation may be encrypted by default now.
+   */
+  async engineFor(target, isSending = false) {
+    const { id } = target, { encrypted } = this.#parts;
+    if (!encrypted.has(id)) await this.#opening;
+    if (!encrypted.has(id)) {
+      if (this.#plain.has(id) || !this.#engine && !(this.#encryptsNew && isSending && canRetry(this.#problem))) return;
+      if (!await (await this.engine()).activation.decide(target, isSending) && !encrypted.has(id)) {
+        return void (isSending && this.#plain.add(id));
+      }
+    }
+    return this.engine();
+  }
+
+  /** Like `engineFor`, for a message or its files. @param {{ id: string, peer?: string }} target @param {boolean} [isRequired] */
+  async engineForSend(target, isRequired) {
+    if (isRequired) this.#plain.delete(target.id);
+    const engine = await this.engineFor(target, true);
+    if (!engine && isRequired) throw failure("not_encrypted", "the conversation is not encrypted; nothing was sent");
+    return engine;
+  }
+
+  /** Whether a message can be sent as it is, without waiting. @param {string} id */
+  isPlain(id) {
+    return !this.isEncrypted(id) && (this.#plain.has(id) || !this.#opening && !this.#engine && !this.#encryptsNew);
+  }
+
+  /** @param {string} id */
+  isEncrypted(id) {
+    return this.#parts.encrypted.has(id);
+  }
+
+  /** The fields to send instead of an outbox item's; undefined in a plain conversation. @param {Json} item */
+  async seal(item) {
+    const target = this.#parts.places.target(item);
+    if (item.encrypted) this.#parts.encrypted.remember(target.id);
+    const engine = await this.engineForSend(target, item.require_encryption);
+    if (!engine) return undefined;
+    item.encrypted = true;
+    const sealed = await engine.sending.sealMessage(target, item);
+    // It can come from the conversation's timer.
+    if (sealed.expires_in_ms) item.expires_in_ms = sealed.expires_in_ms;
+    return sealed;
+  }
+
+  /** Whether the server's `sent` for an encrypted message can be true. @param {Json} item @param {Json} sent */
+  async confirms(item, sent) {
+    return await this.#engine?.sending.sent(this.#parts.places.target(item).id, item, sent) ?? true;
+  }
+
+  /** Returns true if the server's response means that the message must be encrypted again. @param {Json} item @param {Json} response */
+  settled(item, response) {
+    const { id } = this.#parts.places.target(item), { code } = response;
+    if (code === "encryption_required") this.#parts.encrypted.remember(id);
+    else if (!item.encrypted || code !== "stale_epoch" && code !== "stale_devices") return false;
+    this.#engine?.sending.outdated(id);
+    return !!this.#engine;
+  }
+
+  /** Runs `encrypted` or `plain` for a message, and `encrypted` after all if the server demands it. @type {(message: MessageRef, encrypted: (engine: Engine, target: Json, id: string) => Json, plain: () => Json) => Promise<Json>} */
+  async change(message, encrypted, plain) {
+    const { places, request } = this.#parts, message_id = messageID(message);
+    await this.#opening;
+    if (!this.#engine && this.#parts.encrypted.isEmpty) return plain();
+    // The server is asked only about a message that this device has not seen encrypted.
+    const conversation_id = /** @type {Json} */ (message).conversation_id ??
+      await (await this.engineIfUsed())?.reading.conversationOf(message_id) ??
+      (await request("GET", `/v1/messages/${segment(message_id)}/conversation`)).conversation_id;
+    if (!conform(uuid, String(conversation_id).toLowerCase())) throw failure("not_found", "there is no such message");
+    const target = await places.resolve({ conversation_id }), engine = await this.engineFor(target);
+    return engine ? encrypted(engine, target, message_id) : plain().catch(async (/** @type {Json} */ error) => {
+      if (error.code !== "encryption_required" || !this.#engine) throw error;
+      return encrypted(await this.engine(), target, message_id);
+    });
+  }
+
+  /** The engine; undefined if this client will never have one. */
+  optionalEngine() {
+    return this.engine().catch((error) => canRetry(error) ? Promise.reject(error) : undefined);
+  }
+
+  /** The engine, if any conversation is known to be encrypted. */
+  async engineIfUsed() {
+    return this.#parts.encrypted.isEmpty ? undefined : await this.optionalEngine();
+  }
+
+  /** The engine, if this client encrypts new conversations. */
+  async engineForNew() {
+    await this.#opening;
+    return this.#encryptsNew ? await this.optionalEngine() : undefined;
+  }
+
+  /** Another device of the user has signed in, or has new keys. */
+  devicesChanged() {
+    this.#engine?.devicesChanged();
+  }
+
+  /** @param {boolean} forgets Also deletes this device's keys. */
+  async close(forgets) {
+    this.isClosed = true;
+    clearTimeout(this.#reopening);
+    if (!this.#device) this.#onWelcome();
+    await this.#engine?.close(forgets).catch(console.error);
+  }
+}

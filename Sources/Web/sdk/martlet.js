@@ -1,0 +1,27 @@
+// Martlet's client for browsers, Deno and Node 22 or later (docs/javascript.md). The build bundles this module and its
+// imports into /martlet.js. It keeps the two comments below, so that editors still find the types.
+
+import { Chat } from "./chat.js";
+import { runClockIfWorker } from "./clock.js";
+import { Nodes, resolveAddress } from "./nodes.js";
+
+export { MartletError } from "./errors.js";
+export { directConversation } from "./ids.js";
+
+/**
+ * @preserve
+ * @type {(options?: import("./martlet-types.d.ts").ConnectOptions) => Promise<import("./martlet-types.d.ts").Chat>}
+ */
+export function connect(options = {}) {
+  return Chat.connect(options);
+}
+
+/**
+ * @preserve
+ * @type {(url?: string) => Promise<any>}
+ */
+export async function server(url) {
+  return new Nodes(await resolveAddress(url)).call("GET", "/v1/server");
+}
+
+runClockIfWorker();

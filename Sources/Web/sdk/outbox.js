@@ -1,0 +1,246 @@
+// This device's messages until the server has stored or rejected them. They survive a restart, and all tabs see them.
+
+/** @import { Message, Outgoing, Place, SendOptions } from "./martlet-types.d.ts" */
+/** @import { Emitter } from "./emitter.js" */
+/** @import { Encryption } from "./encryption.js" */
+/** @import { People } from "./people.js" */
+/** @import { Places } from "./places.js" */
+/** @import { Transport } from "./transport.js" */
+/** @import { Json, OutboxEntry, Request, Self, Store } from "./types.d.ts" */
+
+import { isBrowser, sleep } from "./clock.js";
+import { toJSON, wellFormed } from "./encoding.js";
+import { failure, isTransient, MartletError } from "./errors.js";
+import { messageID, randomID } from "./ids.js";
+import { Sender } from "./sender.js";
+
+const KEY_PREFIX = "out ";
+
+/**
+ * @typedef {object} OutboxParts
+ * @property {Self} self
+ * @property {Request} request
+ * @property {Store} store
+ * @property {Emitter} emitter
+ * @property {Transport} transport
+ * @property {People} people
+ * @property {Places} places
+ * @property {Encryption} encryption
+ * @property {(file: Blob, options: Json) => Promise<Json>} upload
+ */
+
+/** @typedef {{ promise: Promise<Message>, resolve: (message: Json) => void, reject: (error: Error) => void }} Result */
+
+/** @param {Outgoing} item */
+const needsUpload = ({ files, media, status }) => status === "waiting" && !!files && !media;
+
+/** The form in which a message is stored and sent to other tabs. @param {Outgoing} item @param {string} key */
+const record = (item, key) => ({ key, item: { ...item, sender: undefined } });
+
+export class Outbox {
+  #parts;
+  /** The waiting and failed messages, by `client_message_id`. @type {Map<string, OutboxEntry>} */
+  #entries = new Map();
+  /** The unsettled promises of `send` and `retry`. @type {Map<string, Result>} */
+  #results = new Map();
+  /** @type {Map<string, AbortController>} */
+  #uploads = new Map();
+  #lastOrder = 0;
+  /** The client's final state, once it has one. */
+  #endedAs = "";
+
+  /** @param {OutboxParts} parts */
+  constructor(parts) {
+    this.#parts = parts;
+    this.sender = new Sender({
+      connection: parts.transport.connection,
+      places: parts.places,
+      request: parts.request,
+      encryption: parts.encryption,
+      onSettled: ({ item, key }) => this.#publish(item, key),
+    });
+  }
+
+  /** Loads the messages that an earlier run left unsent. */
+  async restore() {
+    for (const { item, key } of await this.#parts.store.all(KEY_PREFIX)) {
+      if (item.sender_id !== this.#parts.self.user_id || this.#entries.has(item.client_message_id)) continue;
+      this.#enqueue(this.#parts.people.annotate(item), key, true);
+    }
+  }
+
+  items() {
+    return [...this.#entries.values()].map(({ item }) => item);
+  }
+
+  /** @param {Place} to @param {string | object} content @param {SendOptions} options */
+  send(to, content, { reply_to, client_message_id, ...options }) {
+    const id = wellFormed(String(client_message_id ?? randomID()));
+    const running = this.#results.get(id);
+    if (running) return running.promise;
+    /** @type {Json} */
+    const item = {
+      message_type: "text",
+      timestamp: Date.now(),
+      ...options,
+      ...(reply_to && { reply_to: messageID(reply_to) }),
+      ...this.#parts.places.recipient(to),
+      client_message_id: id,
+      sender_id: this.#parts.self.user_id,
+      content: typeof content === "string" ? wellFormed(content) : toJSON(content),
+      status: "waiting",
+    };
+    // Throws now for a value that JSON cannot hold, instead of blocking the queue later.
+    toJSON({ ...item, content: undefined });
+    const promise = this.#result(id);
+    this.#lastOrder = Math.max(this.#lastOrder + 1, Date.now() * 1_000);
+    this.#publish(item, KEY_PREFIX + String(this.#lastOrder).padStart(17, "0") + id);
+    return promise;
+  }
+
+  /** @param {string} id */
+  retry(id) {
+    const entry = this.#entries.get(id);
+    if (!entry) throw failure("not_found", "the outbox has no message with this client_message_id");
+    const promise = this.#results.get(id)?.promise ?? this.#result(id);
+    const { item, key } = entry;
+    if (item.status === "failed") {
+      if (item.error?.code === "not_encrypted") item.require_encryption = undefined;
+      Object.assign(item, { error: undefined, status: "waiting" });
+      if (item.files) item.media = undefined;
+      this.#publish(item, key);
+    }
+    return promise;
+  }
+
+  /** @param {string} id */
+  discard(id) {
+    const entry = this.#entries.get(id);
+    if (!entry || this.sender.wasAttempted(id)) return false;
+    entry.item.status = "discarded";
+    this.#publish(entry.item, entry.key);
+    return true;
+  }
+
+  /** Applies a message's new status, which was set in this tab or another. @param {Outgoing} item @param {string} key */
+  apply(item, key) {
+    this.#parts.people.annotate(item);
+    if (item.status === "waiting" || item.status === "failed") this.#enqueue(item, key);
+    else this.#dequeue(item.client_message_id);
+    if (item.status !== "waiting") this.#settle(item);
+    this.#parts.emitter.emit("outgoing", item);
+    this.flush();
+  }
+
+  /** Starts the uploads and sends that are due. */
+  flush() {
+    if (!this.#parts.transport.connection.isOpen) return;
+    // One upload at a time for each recipient keeps their order. Messages without files overtake them.
+    const busy = new Set();
+    for (const entry of this.#entries.values()) {
+      if (!needsUpload(entry.item) || busy.has(entry.to)) continue;
+      busy.add(entry.to);
+      if (!this.#uploads.has(entry.item.client_message_id)) this.#upload(entry);
+    }
+    this.sender.flush();
+  }
+
+  /** Rejects all promises. The messages stay in the store. @param {string} state */
+  close(state) {
+    this.#endedAs = state;
+    for (const upload of this.#uploads.values()) upload.abort();
+    for (const { reject } of this.#results.values()) reject(this.#ended());
+    this.#results.clear();
+  }
+
+  #ended() {
+    return failure(this.#endedAs, "the client has ended");
+  }
+
+  /** @param {string} id */
+  #result(id) {
+    if (this.#endedAs) throw this.#ended();
+    const result = /** @type {Result} */ ({});
+    result.promise = new Promise((resolve, reject) => Object.assign(result, { resolve, reject }));
+    this.#results.set(id, result);
+    return result.promise;
+  }
+
+  /** @param {Outgoing} item */
+  #settle(item) {
+    const result = this.#results.get(item.client_message_id);
+    this.#results.delete(item.client_message_id);
+    if (item.status === "sent") result?.resolve(item);
+    else result?.reject(new MartletError(item.error ?? { code: "discarded", message: "the message was discarded" }));
+  }
+
+  /** Stores a change made in this tab, tells the other tabs, and applies it. @param {Outgoing} item @param {string} key */
+  #publish(item, key) {
+    const saved = record(this.#parts.people.annotate(item), key);
+    // Only IndexedDB can hold files.
+    const isKept = (item.status === "waiting" || item.status === "failed") && (isBrowser || !needsUpload(item));
+    this.#parts.store.set(key, isKept ? saved : undefined);
+    this.#parts.transport.shareOutgoing(saved);
+    this.apply(item, key);
+    // The plaintext of encrypted messages must not stay on the disk.
+    if (item.encrypted && !isKept && !this.sender.isWaiting) this.#parts.store.compact?.().catch(() => {});
+  }
+
+  /** @param {Outgoing} item @param {string} key */
+  #enqueue(item, key, isRestored = false) {
+    const entry = { item, key, to: item.recipient_id };
+    this.#dequeue(item.client_message_id);
+    this.#entries.set(item.client_message_id, entry);
+    if (item.status === "waiting" && !needsUpload(item)) this.sender.add(entry, isRestored);
+  }
+
+  /** @param {string} id */
+  #dequeue(id) {
+    const entry = this.#entries.get(id);
+    this.#entries.delete(id);
+    this.#uploads.get(id)?.abort();
+    if (entry) this.sender.remove(entry);
+  }
+
+  /** @param {OutboxEntry} entry */
+  async #upload({ item, key }) {
+    const controller = new AbortController(), { signal } = controller;
+    this.#uploads.set(item.client_message_id, controller);
+    try {
+      const media = await this.#uploadFiles(item, signal);
+      // A resend after a crash must name the same media IDs, so they are stored first.
+      await this.#parts.store.set(key, record({ ...item, media }, key));
+      if (!signal.aborted) item.media = media;
+    } catch (error) {
+      const { code, message } = /** @type {MartletError} */ (error);
+      if (isTransient(code)) await sleep(1_000);
+      else if (!signal.aborted) Object.assign(item, { status: "failed", error: { code, message } });
+    }
+    this.#uploads.delete(item.client_message_id);
+    if (signal.aborted || needsUpload(item)) this.flush();
+    else this.#publish(item, key);
+  }
+
+  /** Returns the media IDs. @param {Outgoing} item @param {AbortSignal} signal */
+  async #uploadFiles(item, signal) {
+    const { files = [], client_message_id, require_encryption } = item;
+    const media = [];
+    const { recipient_type: type, recipient_id: id } = item;
+    const to = type === "user" ? { user_id: id } : type === "group" ? { group_id: id } : id;
+    for (const [index, file] of [...files].entries()) {
+      const progress = (/** @type {number} */ fraction) => {
+        item.progress = (index + fraction) / files.length;
+        this.#parts.emitter.emit("outgoing", item);
+      };
+      const { media_id } = await this.#parts.upload(file, {
+        id: client_message_id + index,
+        signal,
+        progress,
+        to,
+        require_encryption,
+      });
+      media.push(media_id);
+    }
+    return media;
+  }
+}

@@ -1,0 +1,159 @@
+// Carries frames to and from the server, over this client's own connection or through the leader tab.
+
+/** @import { Outgoing, State } from "./martlet-types.d.ts" */
+/** @import { Credentials } from "./credentials.js" */
+/** @import { MartletError } from "./errors.js" */
+/** @import { Nodes } from "./nodes.js" */
+/** @import { Restores } from "./restores.js" */
+/** @import { Json } from "./types.d.ts" */
+
+import { isBrowser, startClock } from "./clock.js";
+import { Connection } from "./connection.js";
+import { toJSON } from "./encoding.js";
+import { failure } from "./errors.js";
+import { Tabs } from "./tabs.js";
+
+const FIRST_ELECTION_MS = 80;
+
+/**
+ * @typedef {object} TransportEvents
+ * @property {() => State} state
+ * @property {() => boolean} isWaiting Whether a sent message still has no response.
+ * @property {(state: State, error?: MartletError) => void} onState
+ * @property {(error: MartletError) => void} onSignedOut
+ * @property {(node: string) => void} onOpen
+ * @property {(wasTooLarge: boolean) => void} onLost The argument tells whether a frame exceeded the server's limit.
+ * @property {() => void} onTick Called every second.
+ * @property {(raw: Json) => Json} check Returns the frame to act on; undefined for an invalid one.
+ * @property {(frame: Json) => void} onFrame
+ * @property {(item: Outgoing, key: string) => void} onOutgoing Another tab changed a message in the outbox.
+ * @property {(user_ids: string[]) => void} onUnwatched Another tab ended a presence subscription.
+ */
+
+export class Transport {
+  #events;
+  /** @type {Tabs | undefined} */
+  #tabs;
+  /** @type {Json} */
+  #welcome;
+  #stopClock = () => {};
+  #pageListeners = new AbortController();
+
+  /** @param {Nodes} nodes @param {Credentials} credentials @param {Restores} restores @param {TransportEvents} events */
+  constructor(nodes, credentials, restores, events) {
+    this.#events = events;
+    /** Runs only in the leader. */
+    this.connection = new Connection(nodes, credentials, restores, {
+      onStart: () => {
+        events.onState("connecting");
+        this.#tabs?.announce();
+      },
+      onOpen: events.onOpen,
+      check: events.check,
+      onFrame: (frame) => {
+        // Followers learn of a sent message from `shareOutgoing`.
+        if (frame.type !== "sent") this.#tabs?.post({ frame });
+        this.#receive(frame);
+      },
+      onLost: (wasTooLarge) => {
+        events.onLost(wasTooLarge);
+        events.onState("connecting");
+      },
+      onReplaced: () => {
+        if (this.#tabs) this.#tabs.elect(1_000);
+        else events.onState("replaced", failure("replaced", "another program connected as this device"));
+      },
+      onSignedOut: events.onSignedOut,
+    });
+  }
+
+  /** @param {string | undefined} channel Browser tabs with the same channel name share a connection. */
+  start(channel) {
+    this.#stopClock = startClock(() => this.#tick());
+    if (isBrowser) this.#observePage();
+    if (!isBrowser || !channel || !globalThis.BroadcastChannel) return this.connection.start();
+    this.#tabs = new Tabs(channel, this.connection, {
+      status: () => ({ state: this.#events.state(), welcome: this.#welcome }),
+      onState: this.#events.onState,
+      onFrame: (raw) => {
+        // The leader may be of an earlier release, which checks nothing.
+        const frame = this.#events.check(raw);
+        if (frame) this.#receive(frame);
+      },
+      onWrite: (frame) => this.#relay(frame),
+      onOutgoing: this.#events.onOutgoing,
+    });
+    this.#tabs.elect(FIRST_ELECTION_MS);
+  }
+
+  /** @param {State} state The client's final state. */
+  stop(state) {
+    this.#tabs?.post(state === "signed_out" ? { here: { state } } : { bye: this.connection.isRunning });
+    this.connection.stop();
+    this.#stopClock();
+    this.#pageListeners.abort();
+    this.#tabs?.close();
+    this.#tabs = undefined;
+  }
+
+  /** Sends a frame from any tab. It is lost if there is no connection. @param {Json} frame */
+  write(frame) {
+    this.#tabs?.post({ write: frame });
+    this.writeIfLeader(frame);
+  }
+
+  /** Sends a frame that every tab would send. @param {Json} frame */
+  writeIfLeader(frame) {
+    if (this.connection.isOpen) this.connection.send(toJSON(frame));
+  }
+
+  /** @param {{ item: Json, key: string }} record */
+  shareOutgoing(record) {
+    this.#tabs?.post(record);
+  }
+
+  /** @param {Json} frame */
+  #receive(frame) {
+    if (frame.type === "welcome") this.#welcome = frame;
+    if (frame.type === "cursor" || frame.type === "sync_done") this.connection.cursor = frame.cursor;
+    this.#events.onFrame(frame);
+    if (frame.type !== "welcome" || !this.connection.isRunning) return;
+    this.#tabs?.announce();
+    if (isBrowser && document.hidden) this.write({ type: "away" });
+  }
+
+  /** Handles another tab's frame, and undoes its effect if this tab still needs the opposite. @param {Json} frame */
+  #relay(frame) {
+    this.writeIfLeader(frame);
+    if (frame.type === "away" && !document.hidden) this.write({ type: "active" });
+    if (frame.type === "presence_unsubscribe") this.#events.onUnwatched(frame.user_ids);
+  }
+
+  #tick() {
+    if (this.connection.isRunning) this.connection.checkHealth(this.#events.isWaiting());
+    else this.#tabs?.checkLeader();
+    this.#events.onTick();
+  }
+
+  #observePage() {
+    const options = { signal: this.#pageListeners.signal };
+    const wake = () => {
+      this.connection.wake();
+      this.#tick();
+    };
+    addEventListener("online", wake, options);
+    document.addEventListener("visibilitychange", () => {
+      this.write({ type: document.hidden ? "away" : "active" });
+      if (!document.hidden) wake();
+    }, options);
+    addEventListener("pagehide", () => {
+      if (this.connection.isRunning) this.#tabs?.post({ bye: true });
+      this.connection.stop();
+    }, options);
+    addEventListener("pageshow", ({ persisted }) => {
+      if (!persisted) return;
+      if (this.#tabs) this.#tabs.elect(FIRST_ELECTION_MS);
+      else this.connection.start();
+    }, options);
+  }
+}

@@ -1,0 +1,101 @@
+// Types that the modules share. The public types are in ../martlet-types.d.ts.
+
+import type { Outgoing } from "./martlet-types.d.ts";
+
+/** A frame or response body, as parsed from JSON. The API documents define its fields. */
+// deno-lint-ignore no-explicit-any
+export type Json = any;
+
+/** Makes an authenticated request and resolves to the response body. */
+export type Request = (method: string, path: string, body?: object) => Promise<Json>;
+
+/** The signed-in user. The ID can change at the first connection; see `Credentials.identify`. */
+export interface Self {
+  readonly user_id: string;
+}
+
+/** A persistent key-value store. */
+export interface Store {
+  /** Removes deleted values from a file. */
+  compact?(): Promise<void>;
+  get(key: string): Promise<Json>;
+  /** Deletes the key if there is no value. Resolves even if the write fails. */
+  set(key: string, value?: Json): Promise<void>;
+  /**
+   * Replaces a value atomically, and resolves with the new one. Rejects if the write fails.
+   * `change` can run more than once.
+   */
+  update(key: string, change: (value: Json) => Json): Promise<Json>;
+  clear(): Promise<void>;
+  /** The values of all keys with this prefix, sorted by key. */
+  all(prefix: string): Promise<Json[]>;
+}
+
+/** A message in the outbox. */
+export interface OutboxEntry {
+  item: Outgoing;
+  /** Its key in the store. Keys sort in the order of sending. */
+  key: string;
+  /** The recipient as first given. Messages with the same value stay in order. */
+  to: string;
+}
+
+/** The decrypted body of a message, an edit or a reaction. docs/encryption.md lists the fields of each kind. */
+export interface Payload {
+  kind: "message" | "edit" | "reaction";
+  client_message_id?: string;
+  timestamp?: number;
+  message_type?: string;
+  content?: string;
+  reply_to?: string;
+  reply_fingerprint?: string;
+  mentions?: string[];
+  forwarded?: boolean;
+  expires_in_ms?: number;
+  files?: { media_id: string; key: string; hash: string; name?: string; type?: string }[];
+  target?: string;
+  revision?: number;
+  emoji?: string;
+  fingerprint?: string;
+}
+
+/** A body for which this device has a key. */
+export interface Opened {
+  /** The body's hash. */
+  id?: string;
+  /** Undefined unless it is valid, and was encrypted for this conversation by the user whom the server names. */
+  payload?: Payload;
+  /** Why its sender cannot be confirmed. */
+  doubt?: "keys_changed" | "retired_key" | "not_admitted";
+  isFromRetiredArchive?: boolean;
+  generation?: number;
+  position?: number;
+  expiresAt?: number;
+}
+
+/** What a message ID stood for when this device first saw it. */
+export interface MessageRecord {
+  conversation_id: string;
+  sender: string;
+  fingerprint?: string;
+  /** That of its latest edit. */
+  revision?: number;
+  /** The hashes of its bodies, and its files. Their keys are deleted with it. */
+  bodies: string[];
+  media: string[];
+}
+
+/** What this device knows about something that the server has sent. */
+export interface Evidence {
+  opened?: Opened;
+  whyNoKey?: "not_for_device" | "locked" | "unsupported";
+  record?: MessageRecord;
+  /** The record of the message that it answers. */
+  quoted?: MessageRecord;
+  /** Where a message with the same fingerprint was first seen. */
+  first?: { message_id: string; generation: number };
+  reactions?: { user_id: string; opened?: Opened }[];
+  /** The seq at which this device last joined the group. */
+  joinedSeq?: number;
+  now?: number;
+}

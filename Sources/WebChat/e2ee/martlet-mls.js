@@ -1,7 +1,0 @@
-// The entry point of /martlet-mls.js: the MLS protocol, and the engine with which martlet.js encrypts conversations.
-// docs/encryption-protocol.md describes the design. It has not been audited.
-
-export * from "../mls/mls.js";
-export { Engine as CheckingEngine } from "./engine.js";
-export { createLinkKeys } from "./linking.js";
-export { ReleasedEngine as Engine } from "./released-engine.js";
