@@ -2,8 +2,7 @@ import Logging
 
 /// The names of all structured log data. A log message is a constant sentence; what varies goes here.
 ///
-/// Message bodies and secrets are never logged. Keys marked sensitive name people: an operator may filter
-/// them.
+/// Message bodies and secrets are never logged.
 package enum LogKey: String, CaseIterable, Sendable {
     case clusterID = "cluster.id"
     case clusterName = "cluster.name"
@@ -39,20 +38,9 @@ package enum LogKey: String, CaseIterable, Sendable {
     case httpPath = "http.path"
     case httpStatus = "http.status"
     case sessionID = "session.id"
-    /// Sensitive.
     case userID = "user.id"
-    /// Sensitive.
     case deviceID = "device.id"
-    /// Sensitive.
     case conversationID = "conversation.id"
-
-    /// Whether the value names a person or what they do.
-    package var isSensitive: Bool {
-        switch self {
-        case .userID, .deviceID, .conversationID: true
-        default: false
-        }
-    }
 }
 
 extension Logger.Metadata {
