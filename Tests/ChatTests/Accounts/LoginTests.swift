@@ -239,7 +239,7 @@ import Vocabulary
             try store.apply(command)
             samples.append(("command", Command.encode([command])))
         }
-        let tables = [Tables.PeopleTable.profiles, .logins, .aliases, .renewals].map(\.rawValue)
+        let tables = [Tables.Table.profiles, .logins, .aliases, .renewals].map(\.rawValue)
         samples += store.content.filter { tables.contains($0.key[0]) }.map { ("row", $0.key + $0.value) }
             .sorted {
                 $0.1.lexicographicallyPrecedes($1.1)

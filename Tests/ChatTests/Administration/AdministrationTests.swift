@@ -7,6 +7,10 @@ import Vocabulary
 
 @testable import Chat
 
+private func adminTable(ofKey key: [UInt8]) -> Tables.Table? {
+    [.suspensions, .audit, .reports, .reportTimes, .reportParties].first { $0.rawValue == key[0] }
+}
+
 extension TestCluster {
     func audit() -> AuditEntry {
         AuditEntry(
@@ -209,7 +213,7 @@ extension TestCluster {
         #expect(cluster.administer(.account(user, .erase)) == nil)
         cluster.advance(3_000)
         let tables = cluster.partitions.flatMap {
-            $0.store.content.keys.compactMap { Tables.AdminTable(rawValue: $0[0]) }
+            $0.store.content.keys.compactMap { adminTable(ofKey: $0) }
         }
         #expect(Set(tables) == [.audit])
         #expect(!users("").contains(user.text))
@@ -306,7 +310,7 @@ extension TestCluster {
         }
         samples.append(("control request", ControlRequest.drain(true).encoded()))
         let rows = cluster.partitions.flatMap(\.store.content).filter {
-            Tables.AdminTable(rawValue: $0.key[0]) != nil
+            adminTable(ofKey: $0.key) != nil
         }
         for row in rows.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
             samples.append(("row", row.key + row.value))

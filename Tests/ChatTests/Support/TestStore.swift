@@ -22,7 +22,10 @@ final class TestStore: StateView, @unchecked Sendable {
 
     func write(_ changes: StateChanges) {
         for key in changes.writes.new { precondition(content[key] == nil, "what is added as new is there") }
-        for (key, value) in changes.writes.sorted { content[key] = value }
+        for (key, value) in changes.writes.sorted {
+            precondition(Tables.Table(rawValue: key[0]) != nil, "allocate this key's byte in Tables.Table")
+            content[key] = value
+        }
     }
 
     /// Applies commands as one entry, through their bytes.

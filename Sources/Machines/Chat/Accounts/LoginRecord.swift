@@ -39,22 +39,17 @@ struct LoginRecord: Hashable, Sendable {
     var signOn: SignOn?
 }
 
-/// | table | key after the table byte | value |
-/// |---|---|---|
-/// | 0x82 logins | user | `LoginRecord` |
-/// | 0x83 aliases | SHA-256 of the alias, so that no username outlives its account | `AliasClaim` |
-/// | 0x84 renewals | time (8), user | nothing: the user's single sign-on must be renewed then |
 extension Tables {
-    static func login(_ user: UserID) -> [UInt8] { [PeopleTable.logins.rawValue] + user.text.utf8 }
+    static func login(_ user: UserID) -> [UInt8] { [Table.logins.rawValue] + user.text.utf8 }
 
     static func alias(_ alias: UserID) -> [UInt8] {
-        [PeopleTable.aliases.rawValue] + SHA256.hash(alias.text.utf8)
+        [Table.aliases.rawValue] + SHA256.hash(alias.text.utf8)
     }
 
     static func renewal(_ time: Timestamp, _ user: UserID) -> [UInt8] { renewals(at: time) + user.text.utf8 }
 
     static func renewals(before time: Timestamp) -> KeyRange {
-        KeyRange(lower: [PeopleTable.renewals.rawValue], upper: renewals(at: time))
+        KeyRange(lower: [Table.renewals.rawValue], upper: renewals(at: time))
     }
 
     static func user(ofRenewal key: [UInt8]) -> UserID {
@@ -63,7 +58,7 @@ extension Tables {
 
     private static func renewals(at time: Timestamp) -> [UInt8] {
         var writer = ByteWriter(capacity: 9)
-        writer.u8(PeopleTable.renewals.rawValue)
+        writer.u8(Table.renewals.rawValue)
         writer.u64BigEndian(UInt64(clamping: time.milliseconds))
         return writer.bytes
     }

@@ -35,11 +35,11 @@ extension ChatReader {
         case .reports:
             var query = query
             query.limit = min(query.limit, Self.reportsPerPage)
-            return scan([KeyRange(prefix: [Tables.AdminTable.reportTimes.rawValue])], query) { pair in
+            return scan([KeyRange(prefix: [Tables.Table.reportTimes.rawValue])], query) { pair in
                 view.report(atEndOf: pair.key).map { .report($0) }
             }
         case .audit:
-            return scan([KeyRange(prefix: [Tables.AdminTable.audit.rawValue])], query) {
+            return scan([KeyRange(prefix: [Tables.Table.audit.rawValue])], query) {
                 .audit(view.decoded($0))
             }
         }

@@ -37,7 +37,7 @@ extension ChatReader {
 
     /// A conversation that does not exist is new and not encrypted: a commit can start a direct one.
     private func page(
-        of id: ConversationID, for user: UserID, _ table: Tables.EncryptionTable, after: UInt64?,
+        of id: ConversationID, for user: UserID, _ table: Tables.Table, after: UInt64?,
         withMembers: Bool
     ) -> Result<EncryptionResult, Refusal> {
         var page = EncryptionPage.empty

@@ -75,14 +75,14 @@ extension StateTransaction {
 
     /// Removes only rows that exist, because the state's digest counts every removal, and older releases make none.
     mutating func removeMLSKeys(of device: DeviceID, _ user: UserID) {
-        for table in [Tables.EncryptionTable.mlsDevices, .keyPackages] {
+        for table in [Tables.Table.mlsDevices, .keyPackages] {
             let key = Tables.encryption(table, user, device)
             if value(of: key) != nil { remove(key) }
         }
     }
 
     mutating func removeAccountKeyAndArchive(of user: UserID) {
-        for table in [Tables.EncryptionTable.accountKeys, .archive, .archiveSizes] {
+        for table in [Tables.Table.accountKeys, .archive, .archiveSizes] {
             for pair in pairs(in: KeyRange(prefix: Tables.encryption(table, user))) { remove(pair.key) }
         }
     }

@@ -3,36 +3,12 @@ import Model
 import Vocabulary
 
 /// Keys of uploaded files, see `Tables`.
-///
-/// | table | key after the table byte | value |
-/// |---|---|---|
-/// | 0x40 files | media (16) | `MediaFile` |
-/// | 0x41 file chunks | media (16), number (4) | `MediaChunk` |
-/// | 0x42 file bytes | user | bytes of all of the user's files |
-/// | 0x43 files due | time (8), media (16) | nothing: look at the file then |
-/// | 0x44 file revision | | rises with every change of 0x40 |
-/// | 0x45 file releases | media (16) | nothing: its message here is gone, and its owner's partition is to know |
-/// | 0x47 file waste | media (16) | bytes that its unfinished upload has on disks in vain |
-/// | 0x46 void sends | conversation (16), length of sender (1), sender, client message id | `VoidSend` |
-///
-/// The last two are on the conversation's partition, the others on the owner's.
 extension Tables {
-    enum MediaTable: UInt8 {
-        case files = 0x40
-        case fileChunks = 0x41
-        case fileBytes = 0x42
-        case filesDue = 0x43
-        case fileRevision = 0x44
-        case fileReleases = 0x45
-        case voidSends = 0x46
-        case fileWaste = 0x47
-    }
-
     static func file(_ media: MediaID) -> [UInt8] { key(.files, media).bytes }
 
     /// Files after `media`, ascending; all without it.
     static func files(after media: MediaID?) -> KeyRange {
-        var range = KeyRange(prefix: [MediaTable.files.rawValue])
+        var range = KeyRange(prefix: [Table.files.rawValue])
         if let media { range.lower = file(media) + [0] }
         return range
     }
@@ -55,11 +31,11 @@ extension Tables {
             lower: fileChunk(media, number), upper: KeyRange(prefix: key(.fileChunks, media).bytes).upper)
     }
 
-    static func fileBytes(_ user: UserID) -> [UInt8] { [MediaTable.fileBytes.rawValue] + user.text.utf8 }
+    static func fileBytes(_ user: UserID) -> [UInt8] { [Table.fileBytes.rawValue] + user.text.utf8 }
 
     static func fileDue(_ at: Timestamp, _ media: MediaID) -> [UInt8] {
         var writer = ByteWriter(capacity: 25)
-        writer.u8(MediaTable.filesDue.rawValue)
+        writer.u8(Table.filesDue.rawValue)
         writer.u64BigEndian(UInt64(bitPattern: at.milliseconds) ^ (1 << 63))
         writer.identity(media)
         return writer.bytes
@@ -68,15 +44,15 @@ extension Tables {
     /// Files whose time has come.
     static func filesDue(at now: Timestamp) -> KeyRange {
         KeyRange(
-            lower: [MediaTable.filesDue.rawValue], upper: fileDue(now, MediaID(high: .max, low: .max)) + [0])
+            lower: [Table.filesDue.rawValue], upper: fileDue(now, MediaID(high: .max, low: .max)) + [0])
     }
 
     static func fileWaste(_ media: MediaID) -> [UInt8] { key(.fileWaste, media).bytes }
 
-    static let fileRevision: [UInt8] = [MediaTable.fileRevision.rawValue]
+    static let fileRevision: [UInt8] = [Table.fileRevision.rawValue]
 
     static func fileRelease(_ media: MediaID) -> [UInt8] { key(.fileReleases, media).bytes }
-    static let allFileReleases = KeyRange(prefix: [MediaTable.fileReleases.rawValue])
+    static let allFileReleases = KeyRange(prefix: [Table.fileReleases.rawValue])
 
     static func voidSend(_ message: MediaMessage, by sender: UserID) -> [UInt8] {
         var writer = ByteWriter(capacity: 96)
@@ -88,7 +64,7 @@ extension Tables {
 
     static func voidSends(_ conversation: ConversationID) -> KeyRange {
         var writer = ByteWriter(capacity: 17)
-        writer.u8(MediaTable.voidSends.rawValue)
+        writer.u8(Table.voidSends.rawValue)
         writer.identity(conversation)
         return KeyRange(prefix: writer.bytes)
     }
@@ -99,7 +75,7 @@ extension Tables {
         return try? reader.identity(MediaID.self)
     }
 
-    private static func key(_ table: MediaTable, _ media: MediaID) -> ByteWriter {
+    private static func key(_ table: Table, _ media: MediaID) -> ByteWriter {
         var writer = ByteWriter(capacity: 21)
         writer.u8(table.rawValue)
         writer.identity(media)

@@ -4,18 +4,12 @@ import Vocabulary
 
 /// Messages as they were before an edit, for people who left the group before it (guarantee G8).
 ///
-/// | table | key after the table byte | value |
-/// |---|---|---|
-/// | 0x31 earlier messages | conversation (16), seq (8), head (8) at the edit | member epoch, then the message before the edit |
-///
 /// Several edits share a row if the members did not change between them, so a message has at most one row for
 /// each change of members.
 extension Tables {
-    private static let earlierMessages: UInt8 = 0x31
-
     static func earlierMessage(_ id: ConversationID, _ seq: Seq, head: Seq) -> [UInt8] {
         var writer = ByteWriter(capacity: 33)
-        writer.u8(earlierMessages)
+        writer.u8(Table.earlierMessages.rawValue)
         writer.identity(id)
         writer.u64BigEndian(seq.raw)
         writer.u64BigEndian(head.raw)

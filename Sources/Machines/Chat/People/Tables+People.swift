@@ -3,32 +3,10 @@ import Model
 import Vocabulary
 
 /// Keys of what users show of themselves, see `Tables`.
-///
-/// | table | key after the table byte | value |
-/// |---|---|---|
-/// | 0x20 profiles | user | `ProfileRecord`: name, about, avatar |
-/// | 0x21 names | a text the user's name is found by, 0, user | nothing |
-/// | 0x22 accounts | user | `AccountRecord`: the user signed up here |
-/// | 0x23 sign-ins | user, 0, device | `SignInRecord`: its refresh tokens |
-/// | 0x24 seats | conversation (16), secret (16), user | nothing: the user signed up by this invite |
-/// | 0x25 spellings | user in lower case | the only spelling of this id that may sign up |
 extension Tables {
-    enum PeopleTable: UInt8 {
-        case profiles = 0x20
-        case names = 0x21
-        case accounts = 0x22
-        case signIns = 0x23
-        case seats = 0x24
-        case spellings = 0x25
-        // See `LoginRecord`.
-        case logins = 0x82
-        case aliases = 0x83
-        case renewals = 0x84
-    }
-
     static func profile(_ user: UserID) -> [UInt8] { key(.profiles, user.text) }
 
-    static let allProfiles = KeyRange(prefix: [PeopleTable.profiles.rawValue])
+    static let allProfiles = KeyRange(prefix: [Table.profiles.rawValue])
 
     static func user(ofProfile key: [UInt8]) -> UserID { user(ofUser: key) }
 
@@ -62,13 +40,13 @@ extension Tables {
 
     static func seat(_ group: ConversationID, _ secret: InviteSecret, _ user: UserID) -> [UInt8] {
         var writer = ByteWriter(capacity: 33 + user.text.utf8.count)
-        writer.u8(PeopleTable.seats.rawValue)
+        writer.u8(Table.seats.rawValue)
         writer.write(group, secret)
         writer.raw(user.text.utf8)
         return writer.bytes
     }
 
-    private static func key(_ table: PeopleTable, _ text: String) -> [UInt8] {
+    private static func key(_ table: Table, _ text: String) -> [UInt8] {
         var writer = ByteWriter(capacity: text.utf8.count + 1)
         writer.u8(table.rawValue)
         writer.raw(text.utf8)

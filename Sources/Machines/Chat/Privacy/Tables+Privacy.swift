@@ -2,24 +2,10 @@ import Codec
 import Vocabulary
 
 /// Keys of privacy, see `Tables`.
-///
-/// | table | key after the table byte | value |
-/// |---|---|---|
-/// | 0x0E flags ahead | conversation (16), user | `MemberFlags` of a direct conversation that does not exist yet |
-/// | 0x15 privacy | user | `PrivacyRecord`: settings, version, number of blocks |
-/// | 0x16 blocks | user, 0, blocked user | when it was blocked |
-/// | 0x17 flags due | user, 0, conversation (16), zero for all | version that the conversation may not have yet, and its other user |
 extension Tables {
-    enum PrivacyTable: UInt8 {
-        case flagsAhead = 0x0E
-        case privacy = 0x15
-        case blocks = 0x16
-        case flagsDue = 0x17
-    }
-
     static func flagsAhead(_ conversation: ConversationID, _ user: UserID) -> [UInt8] {
         var writer = ByteWriter(capacity: 17 + user.text.utf8.count)
-        writer.u8(PrivacyTable.flagsAhead.rawValue)
+        writer.u8(Table.flagsAhead.rawValue)
         writer.identity(conversation)
         writer.raw(user.text.utf8)
         return writer.bytes
@@ -27,7 +13,7 @@ extension Tables {
 
     static func privacy(_ user: UserID) -> [UInt8] {
         var writer = ByteWriter(capacity: 1 + user.text.utf8.count)
-        writer.u8(PrivacyTable.privacy.rawValue)
+        writer.u8(Table.privacy.rawValue)
         writer.raw(user.text.utf8)
         return writer.bytes
     }
@@ -54,20 +40,12 @@ extension Tables {
 
     static func flagsDue(of user: UserID) -> KeyRange { KeyRange(prefix: start(.flagsDue, user).bytes) }
 
-    static let allFlagsDue = KeyRange(prefix: [PrivacyTable.flagsDue.rawValue])
+    static let allFlagsDue = KeyRange(prefix: [Table.flagsDue.rawValue])
 
     /// The user at the beginning of a key of these tables, and what follows its zero byte.
     static func user(ofKey key: [UInt8]) -> (user: UserID, rest: ArraySlice<UInt8>)? {
         guard let end = key.dropFirst().firstIndex(of: 0) else { return nil }
         let text = String(decoding: key[1..<end], as: UTF8.self)
         return (UserID(unchecked: text), key[(end + 1)...])
-    }
-
-    private static func start(_ table: PrivacyTable, _ user: UserID) -> ByteWriter {
-        var writer = ByteWriter(capacity: user.text.utf8.count + 66)
-        writer.u8(table.rawValue)
-        writer.raw(user.text.utf8)
-        writer.u8(0)
-        return writer
     }
 }

@@ -175,8 +175,8 @@ extension Restoration.Stage {
         case .keys:
             // The keys of devices, the one-time keys and what was handed out lie side by side.
             KeyRange(lower: [Tables.Table.deviceKeys.rawValue], upper: [Tables.Table.keyFetches.rawValue + 1])
-        case .keyPackages: KeyRange(prefix: [Tables.EncryptionTable.keyPackages.rawValue])
-        case .privacy: KeyRange(prefix: [Tables.PrivacyTable.privacy.rawValue])
+        case .keyPackages: KeyRange(prefix: [Tables.Table.keyPackages.rawValue])
+        case .privacy: KeyRange(prefix: [Tables.Table.privacy.rawValue])
         case .conversations: KeyRange(prefix: [Tables.Table.conversations.rawValue])
         case .inboxes: KeyRange(prefix: [Tables.Table.inbox.rawValue])
         }

@@ -2,12 +2,8 @@ import Model
 import Vocabulary
 
 /// Keys and reads of what a restore leaves in a partition's state.
-///
-/// | table | key after the table byte | value |
-/// |---|---|---|
-/// | 0x3F restore | nothing | the number of the latest restore |
 extension Tables {
-    static let restore: [UInt8] = [0x3F]
+    static let restore: [UInt8] = [Table.restore.rawValue]
 }
 
 extension StateView {

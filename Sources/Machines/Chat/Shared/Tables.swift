@@ -3,81 +3,13 @@ import Model
 import Vocabulary
 
 /// Every key of a partition's chat state. The first byte is the table; numbers are big-endian, so keys sort
-/// by value; a zero byte ends a user id (user ids have no zero byte).
-///
-/// | table | key after the table byte | value |
-/// |---|---|---|
-/// | 0x01 conversations | conversation (16) | `ConversationRecord`: kind, pair or name, head, rev, ... |
-/// | 0x02 by message | hash60 (8) | the conversations with that hash, 16 bytes each: in practice one |
-/// | 0x03 messages | conversation (16), seq (8) | `StoredMessage` |
-/// | 0x04 dedup | conversation (16), length of sender (1), sender, client message id | seq, payload digest |
-/// | 0x05 members | conversation (16), user | `ConversationMember`; groups only: a pair is in the conversation |
-/// | 0x06 dirty | conversation (16) | nothing: some target partition may lack the latest rev |
-/// | 0x0F chain | conversation (16), seq (8) | `ChainRecord`: content hash and chain value |
-/// | 0x07 changes | conversation (16), rev (8) | what changed at that rev: kind, seq, user |
-/// | 0x08 message marks | conversation (16), seq (8), user | `MessageMark`: the user's reaction, or that it hid it |
-/// | 0x09 receipt times | conversation (16), user, 0, delivered or read (1), watermark (8) | when it got there |
-/// | 0x0A expiries | time (8), conversation (16), seq (8) | nothing |
-/// | 0x0B group profiles | conversation (16) | `GroupProfile` |
-/// | 0x0C join requests | conversation (16), user | when the user asked to be let in |
-/// | 0x0D invites | conversation (16), secret (16) | `GroupInvite` |
-/// | 0x32 group origins | conversation (16) | `GroupOrigin` |
-/// | 0x10 users | user | `UserRecord`: created, inbox version, last seen, devices |
-/// | 0x11 positions | user, 0, conversation (16) | `PositionsRecord`: where the user's devices stand |
-/// | 0x12 inbox | user, 0, conversation (16) | the inbox row |
-/// | 0x13 inbox versions | user, 0, version (8) | conversation (16) |
-/// | 0x14 activity | user, 0, pinned (1), last activity (8), conversation (16) | nothing |
-/// | 0x18 devices | user, 0, device | `DeviceDetails`: name, push registration |
-/// | 0x19 device keys | user, 0, device | `DeviceKeysRecord` |
-/// | 0x1A one-time prekeys | user, 0, device, 0, id (4) | the key |
-/// | 0x1C erasures | user, 0, conversation (16) | nothing: the conversation may hold what the erased user wrote |
-/// | 0x1B key fetches | user, 0, fetch (16) | `KeyFetchRecord`: what a fetch handed out |
-/// | 0x1F push outbox | user, 0, conversation (16) | `PushOutboxRecord`: what devices may have to be told |
-/// | 0x0E, 0x15 to 0x17 | see `Tables+Privacy` | |
-/// | 0x20 to 0x24 | see `Tables+People` | |
-/// | 0x40 to 0x47 | see `Tables+Media` | |
-/// | 0x8C to 0x90 | see `Tables+Admin` | |
-/// | 0xA0 to 0xA3 | see `Tables+Webhooks` | |
-/// | 0xB4 to 0xBD | see `Tables+Encryption` | |
+/// by value; a zero byte ends a user id (user ids have no zero byte). `Table` lists the tables, and each
+/// feature builds its keys in an extension.
 enum Tables {
-    enum Table: UInt8 {
-        case conversations = 0x01
-        case byMessage = 0x02
-        case messages = 0x03
-        case dedup = 0x04
-        case members = 0x05
-        case dirty = 0x06
-        case chain = 0x0F
-        case changes = 0x07
-        case messageMarks = 0x08
-        case receiptTimes = 0x09
-        case expiries = 0x0A
-        case users = 0x10
-        case positions = 0x11
-        case inbox = 0x12
-        case inboxVersions = 0x13
-        case activity = 0x14
-        case groupProfiles = 0x0B
-        case joinRequests = 0x0C
-        case invites = 0x0D
-        case groupOrigins = 0x32
-        case devices = 0x18
-        case deviceKeys = 0x19
-        case oneTimePrekeys = 0x1A
-        case keyFetches = 0x1B
-        case pushOutbox = 0x1F
-        case erasures = 0x1C
-    }
-
     /// The table of a key, as people read it: `members (0x05)`.
     static func name(ofKey key: [UInt8]) -> String {
         guard let number = key.first else { return "none" }
-        let tables: [Any?] = [
-            Table(rawValue: number), PrivacyTable(rawValue: number), PeopleTable(rawValue: number),
-            MediaTable(rawValue: number), WebhookTable(rawValue: number), AdminTable(rawValue: number),
-            EncryptionTable(rawValue: number),
-        ]
-        let name = tables.compactMap { $0 }.first.map { "\($0)" }
+        let name = Table(rawValue: number).map { "\($0)" }
         return
             "\(name ?? "unknown") (0x\(number < 16 ? "0" : "")\(String(number, radix: 16, uppercase: true)))"
     }

@@ -1,0 +1,149 @@
+extension Tables {
+    /// The first byte of every key of a partition's chat state. Bytes are allocated here and nowhere else, so the
+    /// compiler rejects one that is taken. They are stored: never change or reuse one.
+    ///
+    /// Each comment gives the rest of the key, with lengths in bytes, and then the value.
+    enum Table: UInt8, CaseIterable {
+        /// conversation (16) -> `ConversationRecord`: kind, pair or name, head, rev, ...
+        case conversations = 0x01
+        /// hash60 (8) -> the conversations with that hash, 16 bytes each: in practice one
+        case byMessage = 0x02
+        /// conversation (16), seq (8) -> `StoredMessage`
+        case messages = 0x03
+        /// conversation (16), length of sender (1), sender, client message id -> seq, payload digest
+        case dedup = 0x04
+        /// conversation (16), user -> `ConversationMember`; groups only: a pair is in the conversation
+        case members = 0x05
+        /// conversation (16) -> nothing: some target partition may lack the latest rev
+        case dirty = 0x06
+        /// conversation (16), rev (8) -> what changed at that rev: kind, seq, user
+        case changes = 0x07
+        /// conversation (16), seq (8), user -> `MessageMark`: the user's reaction, or that it hid it
+        case messageMarks = 0x08
+        /// conversation (16), user, 0, delivered or read (1), watermark (8) -> when it got there
+        case receiptTimes = 0x09
+        /// time (8), conversation (16), seq (8) -> nothing
+        case expiries = 0x0A
+        /// conversation (16) -> `GroupProfile`
+        case groupProfiles = 0x0B
+        /// conversation (16), user -> when the user asked to be let in
+        case joinRequests = 0x0C
+        /// conversation (16), secret (16) -> `GroupInvite`
+        case invites = 0x0D
+        /// conversation (16), user -> `MemberFlags` of a direct conversation that does not exist yet
+        case flagsAhead = 0x0E
+        /// conversation (16), seq (8) -> `ChainRecord`: content hash and chain value
+        case chain = 0x0F
+        /// user -> `UserRecord`: created, inbox version, last seen, devices
+        case users = 0x10
+        /// user, 0, conversation (16) -> `PositionsRecord`: where the user's devices stand
+        case positions = 0x11
+        /// user, 0, conversation (16) -> the inbox row
+        case inbox = 0x12
+        /// user, 0, version (8) -> conversation (16)
+        case inboxVersions = 0x13
+        /// user, 0, pinned (1), last activity (8), conversation (16) -> nothing
+        case activity = 0x14
+        /// user -> `PrivacyRecord`: settings, version, number of blocks
+        case privacy = 0x15
+        /// user, 0, blocked user -> when it was blocked
+        case blocks = 0x16
+        /// user, 0, conversation (16), zero for all -> version that the conversation may not have yet, and
+        /// its other user
+        case flagsDue = 0x17
+        /// user, 0, device -> `DeviceDetails`: name, push registration
+        case devices = 0x18
+        /// user, 0, device -> `DeviceKeysRecord`
+        case deviceKeys = 0x19
+        /// user, 0, device, 0, id (4) -> the key
+        case oneTimePrekeys = 0x1A
+        /// user, 0, fetch (16) -> `KeyFetchRecord`: what a fetch handed out
+        case keyFetches = 0x1B
+        /// user, 0, conversation (16) -> nothing: the conversation may hold what the erased user wrote
+        case erasures = 0x1C
+        /// user, 0, conversation (16) -> `PushOutboxRecord`: what devices may have to be told
+        case pushOutbox = 0x1F
+        /// user -> `ProfileRecord`: name, about, avatar
+        case profiles = 0x20
+        /// a text the user's name is found by, 0, user -> nothing
+        case names = 0x21
+        /// user -> `AccountRecord`: the user signed up here
+        case accounts = 0x22
+        /// user, 0, device -> `SignInRecord`: its refresh tokens
+        case signIns = 0x23
+        /// conversation (16), secret (16), user -> nothing: the user signed up by this invite
+        case seats = 0x24
+        /// user in lower case -> the only spelling of this id that may sign up
+        case spellings = 0x25
+        /// time (8), conversation (16): of its oldest message, one row for each that has one -> nothing
+        case oldestMessages = 0x30
+        /// conversation (16), seq (8), head (8) at the edit -> member epoch, then the message before the edit
+        case earlierMessages = 0x31
+        /// conversation (16) -> `GroupOrigin`
+        case groupOrigins = 0x32
+        /// nothing -> the number of the latest restore
+        case restore = 0x3F
+        /// media (16) -> `MediaFile`; on the owner's partition, like the other file tables unless noted
+        case files = 0x40
+        /// media (16), number (4) -> `MediaChunk`
+        case fileChunks = 0x41
+        /// user -> bytes of all of the user's files
+        case fileBytes = 0x42
+        /// time (8), media (16) -> nothing: look at the file then
+        case filesDue = 0x43
+        /// nothing -> rises with every change of `files`
+        case fileRevision = 0x44
+        /// media (16) -> nothing: its message here is gone, and its owner's partition is to know; on the
+        /// conversation's partition
+        case fileReleases = 0x45
+        /// conversation (16), length of sender (1), sender, client message id -> `VoidSend`; on the
+        /// conversation's partition
+        case voidSends = 0x46
+        /// media (16) -> bytes that its unfinished upload has on disks in vain
+        case fileWaste = 0x47
+        /// user -> `LoginRecord`
+        case logins = 0x82
+        /// SHA-256 of the alias, so that no username outlives its account -> `AliasClaim`
+        case aliases = 0x83
+        /// time (8), user -> nothing: the user's single sign-on must be renewed then
+        case renewals = 0x84
+        /// user -> `Suspension`
+        case suspensions = 0x8C
+        /// microseconds (8), nonce (8) -> `AuditEntry`, on the partition that it changed
+        case audit = 0x8D
+        /// report (16) -> `Report`, on the partition of its conversation
+        case reports = 0x8E
+        /// time (8), report (16) -> nothing
+        case reportTimes = 0x8F
+        /// conversation (16), user, 0, `ReportRole` (1), report (16) -> nothing
+        case reportParties = 0x90
+        /// conversation (16), hook (16) -> `Hook`
+        case hooks = 0xA0
+        /// hook (16) -> its name; kept after a revocation, for the hook's old messages
+        case botNames = 0xA1
+        /// nothing -> nothing: new messages enter the backlog
+        case eventRecording = 0xA2
+        /// conversation (16) -> the last seq that the backend has accepted; later ones are pending
+        case eventBacklog = 0xA3
+        /// conversation (16), position (8) -> `EncryptionEntry`
+        case encryptionLog = 0xB4
+        /// conversation (16), position (8) -> a commit's `EncryptionEntry` without its message
+        case proofs = 0xB5
+        /// conversation (16), position (8) -> the commit's MLS welcome
+        case welcomes = 0xB6
+        /// conversation (16) -> the MLS group info of the current epoch
+        case groupInfos = 0xB7
+        /// user, 0 -> `AccountKey`
+        case accountKeys = 0xB8
+        /// user, 0, device -> `MLSDeviceRecord`
+        case mlsDevices = 0xB9
+        /// user, 0, device -> the one-time key packages, oldest first
+        case keyPackages = 0xBA
+        /// user, 0, id -> the encrypted record
+        case archive = 0xBB
+        /// user, 0 -> the number of records
+        case archiveSizes = 0xBC
+        /// user, 0 -> `[SignedOutDevice]`, oldest first
+        case signedOutDevices = 0xBD
+    }
+}
