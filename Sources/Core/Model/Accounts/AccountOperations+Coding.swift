@@ -1,5 +1,4 @@
 import Codec
-import Vocabulary
 
 extension AccountQuery {
     func write(into writer: inout ByteWriter) {
@@ -136,18 +135,5 @@ extension AccountResult: BinaryCodable {
         case 130: self = try .login(reader.read())
         case let tag: throw .unknown(field: "account result", value: UInt64(tag))
         }
-    }
-}
-
-extension DeviceState: BinaryCodable {
-    package func write(into writer: inout ByteWriter) {
-        writer.write(device, name, createdAt, usedAt)
-        writer.write(node, push, oneTimePrekeys)
-    }
-
-    package init(from reader: inout ByteReader) throws(DecodingFailure) {
-        try self.init(
-            device: reader.read(), name: reader.read(), createdAt: reader.read(), usedAt: reader.read(),
-            node: reader.read(), push: reader.read(), oneTimePrekeys: reader.read())
     }
 }

@@ -1,5 +1,4 @@
 import Codec
-import Vocabulary
 
 extension Recipient: BinaryCodable {
     package func write(into writer: inout ByteWriter) {
@@ -49,26 +48,6 @@ extension MessageRecord: BinaryCodable {
         amendments = try reader.read()
         if amendments.reactors > 0 { reactions = try reader.read() }
         if marked.hasMedia { media = try reader.read() }
-    }
-}
-
-extension ReceiptStatus: BinaryCodable {
-    package func write(into writer: inout ByteWriter) { writer.bool(self == .read) }
-    package init(from reader: inout ByteReader) throws(DecodingFailure) {
-        self = try reader.bool() ? .read : .delivered
-    }
-}
-
-extension StatusEvent: BinaryCodable {
-    package func write(into writer: inout ByteWriter) {
-        writer.write(conversation, messageID, seq, user)
-        writer.write(status, timestamp, rev, isPrivate)
-    }
-
-    package init(from reader: inout ByteReader) throws(DecodingFailure) {
-        try self.init(
-            conversation: reader.read(), messageID: reader.read(), seq: reader.read(), user: reader.read(),
-            status: reader.read(), timestamp: reader.read(), rev: reader.read(), isPrivate: reader.read())
     }
 }
 

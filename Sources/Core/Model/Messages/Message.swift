@@ -68,38 +68,3 @@ package struct MessageRecord: Hashable, Sendable {
         self.expiresInMilliseconds = expiresInMilliseconds
     }
 }
-
-/// `delivered` or `read`; the raw value is the word of the client protocol.
-package enum ReceiptStatus: String, Hashable, Sendable {
-    case delivered, read
-}
-
-/// A member has received or read everything up to `seq`. Sent to the senders' devices; `read` also to the reader's
-/// other devices.
-package struct StatusEvent: Hashable, Sendable {
-    package var conversation: ConversationID
-    package var messageID: MessageID
-    package var seq: Seq
-    /// The member that the receipt is about.
-    package var user: UserID
-    package var status: ReceiptStatus
-    package var timestamp: Timestamp
-    /// The conversation's rev after this change.
-    package var rev: Rev
-    /// Only the member's own devices get it.
-    package var isPrivate: Bool
-
-    package init(
-        conversation: ConversationID, messageID: MessageID, seq: Seq, user: UserID, status: ReceiptStatus,
-        timestamp: Timestamp, rev: Rev, isPrivate: Bool = false
-    ) {
-        self.conversation = conversation
-        self.messageID = messageID
-        self.seq = seq
-        self.user = user
-        self.status = status
-        self.timestamp = timestamp
-        self.rev = rev
-        self.isPrivate = isPrivate
-    }
-}

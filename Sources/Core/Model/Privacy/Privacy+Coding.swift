@@ -94,13 +94,6 @@ extension MemberFlagsUpdate: BinaryCodable {
     }
 }
 
-extension PresenceSight: BinaryCodable {
-    package func write(into writer: inout ByteWriter) { writer.write(lastSeen, online, isBlocking) }
-    package init(from reader: inout ByteReader) throws(DecodingFailure) {
-        try self.init(lastSeen: reader.read(), online: reader.read(), isBlocking: reader.read())
-    }
-}
-
 // Queries and changes share their tags. The user comes after the tag and before the other fields.
 
 extension PrivacyQuery {
@@ -167,28 +160,5 @@ extension BlocksPage.Block: BinaryCodable {
     package func write(into writer: inout ByteWriter) { writer.write(user, at) }
     package init(from reader: inout ByteReader) throws(DecodingFailure) {
         try self.init(user: reader.read(), at: reader.read())
-    }
-}
-
-extension PresenceQuery: BinaryCodable {
-    package func write(into writer: inout ByteWriter) { writer.write(user, sight) }
-    package init(from reader: inout ByteReader) throws(DecodingFailure) {
-        try self.init(user: reader.read(), sight: reader.read())
-    }
-}
-
-extension PresenceSubscription: BinaryCodable {
-    package func write(into writer: inout ByteWriter) { writer.write(session, viewer, users, isEnd) }
-    package init(from reader: inout ByteReader) throws(DecodingFailure) {
-        try self.init(
-            session: reader.read(), viewer: reader.read(), users: reader.read(), isEnd: reader.read())
-    }
-}
-
-extension PresenceWatch: BinaryCodable {
-    package func write(into writer: inout ByteWriter) { writer.write(session, viewer, user, sight) }
-    package init(from reader: inout ByteReader) throws(DecodingFailure) {
-        try self.init(
-            session: reader.read(), viewer: reader.read(), user: reader.read(), sight: reader.read())
     }
 }

@@ -80,3 +80,10 @@ extension StateView {
     func account(_ user: UserID) -> AccountRecord? { record(Tables.account(user)) }
     func signIn(_ user: UserID, _ device: DeviceID) -> SignInRecord? { record(Tables.signIn(user, device)) }
 }
+
+extension ChatRules {
+    /// How long a refresh token stays valid after its successor was first used.
+    static let refreshGraceMilliseconds: Int64 = 60_000
+    /// How long repeating a sign-up returns the same account.
+    static let signUpRepeatMilliseconds: Int64 = 24 * 3_600_000
+}

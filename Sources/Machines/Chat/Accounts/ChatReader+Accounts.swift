@@ -2,34 +2,6 @@ import Model
 import Vocabulary
 
 extension ChatReader {
-    /// A user's devices in the order they registered; where each is connected is the leader's to add.
-    package func devices(of user: UserID) -> [DeviceState] {
-        (view.user(user)?.devices ?? []).map { device in
-            let details = view.deviceDetails(user, device.id)
-            return DeviceState(
-                device: device.id, name: details?.name ?? "", createdAt: details?.createdAt ?? device.usedAt,
-                usedAt: device.usedAt, push: details?.push,
-                oneTimePrekeys: view.deviceKeys(user, device.id)?.oneTimePrekeys)
-        }
-    }
-
-    /// What conversations have yet to forget of erased users.
-    package func erasures(limit: Int) -> [(user: UserID, conversation: ConversationID)] {
-        view.pairs(in: Tables.allErasures, limit: limit).compactMap { pair in
-            Tables.conversation(atEndOf: pair.key).map { (Tables.user(ofErasure: pair.key), $0) }
-        }
-    }
-
-    /// How each device of the user is woken, without those that have no registration.
-    package func pushRegistrations(
-        of user: UserID
-    ) -> [(device: DeviceID, registration: PushRegistration)] {
-        if view.isSuspended(user) { return [] }
-        return (view.user(user)?.devices ?? []).compactMap { device in
-            view.deviceDetails(user, device.id)?.push.map { (device.id, $0) }
-        }
-    }
-
     /// Answers a question about a user's account.
     ///
     /// - Parameters:
@@ -80,19 +52,6 @@ extension ChatReader {
         }
     }
 
-    /// The keys of a user's devices, without one-time keys, so that none is used up.
-    package func keysWithoutOneTime(of user: UserID) -> OperationResult {
-        if isErased(user) { return .refused(.accountErased) }
-        let bundles = (view.user(user)?.devices ?? []).compactMap { device in
-            view.deviceKeys(user, device.id).map {
-                DeviceKeyBundle(
-                    device: device.id, identityKey: $0.identityKey, signedPrekey: $0.signedPrekey,
-                    oneTimePrekey: nil)
-            }
-        }
-        return .account(.keys(bundles))
-    }
-
     func rows(
         of user: UserID, after: ConversationID?, limit: Int, pending: [InboxRow]
     ) -> ConversationsPage {
@@ -106,17 +65,11 @@ extension ChatReader {
         return ConversationsPage(rows: rows, hasMore: ids.count > limit)
     }
 
-    /// Only devices with keys count: nobody can encrypt for the others.
-    private func compare(_ named: [DeviceID], _ user: UserID) -> OperationResult {
-        guard let record = view.user(user), record.created != nil else {
-            return .refused(.noSuchRecipient)
-        }
-        let known = record.devices.map(\.id).filter { view.deviceKeys(user, $0) != nil }
-        let given = Set(named)
-        return .account(
-            .deviceDifference(
-                missing: known.filter { !given.contains($0) }, extra: given.subtracting(known).sorted()))
-    }
+    /// Whether the user has come itself, or a backend made it.
+    package func userExists(_ user: UserID) -> Bool { view.user(user)?.isActive == true }
+
+    /// The user's own row; `nil` when it never was heard of.
+    package func user(_ user: UserID) -> UserRecord? { view.user(user) }
 }
 
 extension ChatReader {

@@ -76,3 +76,8 @@ extension GroupSettings {
         ].filter(\.1).map(\.0)
     }
 }
+
+extension ChatRules {
+    /// A system message names at most this many users, and otherwise says how many there are.
+    static let eventUsersMax = 100
+}

@@ -79,3 +79,17 @@ extension StateTransaction {
         for entry in kept.prefix(kept.count - ChatRules.keyFetchesMax + 1) { remove(entry.key) }
     }
 }
+
+extension Refusal {
+    static let tooManyPrekeys = Refusal(
+        .invalidRequest, "a device can store at most \(ChatRules.oneTimePrekeysMax) one-time prekeys",
+        details: [RefusalDetail("max", .number(Int64(ChatRules.oneTimePrekeysMax)))])
+}
+
+extension ChatRules {
+    /// One-time keys that a device may have in store.
+    package static let oneTimePrekeysMax = 200
+    /// How long, and for how many requests for one user's keys, a retry gets the same keys.
+    static let keyFetchMilliseconds: Int64 = 60_000
+    static let keyFetchesMax = 128
+}

@@ -107,3 +107,10 @@ extension InboxRow {
         return row
     }
 }
+
+extension ChatRules {
+    /// How many messages one step of deleting an account checks.
+    package static let erasureStep = 64
+    /// The title of a direct conversation with a deleted user.
+    static let erasedTitle = "Deleted user"
+}

@@ -85,3 +85,9 @@ extension ConversationMember {
         return seqs
     }
 }
+
+extension ChatRules {
+    /// The periods of membership that are kept for one user in one group, including the latest. Older ones are no longer
+    /// readable.
+    package static let membershipPeriodsMax = 256
+}

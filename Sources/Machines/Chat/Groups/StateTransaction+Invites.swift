@@ -120,3 +120,10 @@ extension StateTransaction {
         put(group, profile)
     }
 }
+
+extension ChatRules {
+    /// The most valid invites of one group.
+    package static let groupInvitesMax = 64
+    /// The most people who can wait to be accepted into one group.
+    package static let groupRequestsMax = 1_024
+}

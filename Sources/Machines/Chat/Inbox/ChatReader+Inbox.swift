@@ -2,28 +2,9 @@ import Model
 import Vocabulary
 
 extension ChatReader {
-    /// Whether the user has come itself, or a backend made it.
-    package func userExists(_ user: UserID) -> Bool { view.user(user)?.isActive == true }
-
-    /// Whether the account was erased.
-    package func isErased(_ user: UserID) -> Bool { view.user(user)?.erased != nil }
-
-    /// The user's own row; `nil` when it never was heard of.
-    package func user(_ user: UserID) -> UserRecord? { view.user(user) }
-
-    /// When the user was last online, as far as it was written down.
-    package func lastSeen(_ user: UserID) -> Timestamp? { view.user(user)?.lastSeen }
-
     /// A committed inbox row.
     package func inboxRow(_ user: UserID, _ conversation: ConversationID) -> InboxRow? {
         view.inboxRow(user, conversation)
-    }
-
-    /// Where a device stands in a conversation, as committed.
-    package func position(
-        of device: DeviceID, of user: UserID, in conversation: ConversationID
-    ) -> ConversationPosition {
-        view.positions(user, conversation)?.position(of: device) ?? .start
     }
 
     /// One page of the conversation list, pinned rows first, then newest activity first, with `pending` rows laid over the committed

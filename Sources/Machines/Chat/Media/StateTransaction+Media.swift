@@ -269,3 +269,15 @@ extension MediaAppend {
         return end > offset ? end : nil
     }
 }
+
+extension ChatRules {
+    /// Files that no message or profile uses are removed after this time. So are records of sends that must not
+    /// succeed any more.
+    static let mediaUnusedMilliseconds: UInt64 = 24 * 3_600_000
+    /// How long after a claim its conversation is asked whether the message exists.
+    static let mediaClaimMilliseconds: UInt64 = 60_000
+    /// How many files are removed at once when their owner's account is deleted.
+    static let mediaErasedMax = 1_000
+    /// How many old records of this kind are checked when a new one is written.
+    static let voidSendsMax = 16
+}

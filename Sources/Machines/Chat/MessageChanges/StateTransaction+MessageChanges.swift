@@ -193,23 +193,6 @@ extension StateTransaction {
         return commit(&place, change, at: at)
     }
 
-    /// Deletes messages that have expired. Those that are deleted already are skipped.
-    mutating func apply(_ command: ExpiryCommand) -> [ConversationChange] {
-        var changes: [ConversationChange] = []
-        for expired in command.places {
-            guard let record = conversation(expired.conversation),
-                let message = message(expired.conversation, expired.seq, hash60: record.hash60),
-                let expiresAt = message.amendments.expiresAt, expiresAt <= command.at
-            else { continue }
-            let sender = ConversationMember(
-                user: message.sender, role: .member, joinedSeq: message.seq, joinedEpoch: 0,
-                markOrdinal: .zero)
-            var place = Place(id: expired.conversation, record: record, member: sender, message: message)
-            if let change = delete(&place, .expired, at: command.at).change { changes.append(change) }
-        }
-        return changes
-    }
-
     /// Removes an erased user from one message: the message becomes a tombstone if the user sent it, and the user's
     /// reaction is removed.
     mutating func erase(

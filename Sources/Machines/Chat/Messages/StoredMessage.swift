@@ -63,3 +63,18 @@ extension DedupRecord: BinaryCodable {
         digest = try reader.u64()
     }
 }
+
+extension StateView {
+    func message(_ id: ConversationID, _ seq: Seq, hash60: UInt64) -> MessageRecord? {
+        let key = Tables.message(id, seq)
+        return value(of: key).map { value in
+            decoded(StatePair(key: key, value: value)) { (bytes) throws(DecodingFailure) in
+                try StoredMessage.decode(bytes, conversation: id, hash60: hash60, seq: seq)
+            }
+        }
+    }
+
+    func dedup(_ id: ConversationID, _ sender: UserID, _ clientMessageID: ClientMessageID) -> DedupRecord? {
+        record(Tables.dedup(id, sender, clientMessageID))
+    }
+}

@@ -155,4 +155,14 @@ extension ChatReader {
         let unread = page.rows.reduce(0) { $0 + ($1.settings.isMuted(at: time) ? 0 : $1.unread) }
         return (unread, page.rows.count)
     }
+
+    /// How each device of the user is woken, without those that have no registration.
+    package func pushRegistrations(
+        of user: UserID
+    ) -> [(device: DeviceID, registration: PushRegistration)] {
+        if view.isSuspended(user) { return [] }
+        return (view.user(user)?.devices ?? []).compactMap { device in
+            view.deviceDetails(user, device.id)?.push.map { (device.id, $0) }
+        }
+    }
 }

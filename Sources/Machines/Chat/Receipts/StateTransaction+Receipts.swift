@@ -127,3 +127,17 @@ extension ConversationMember {
             timestamp: at, rev: rev, isPrivate: status == .read ? isReadPrivate : isDeliveredPrivate)
     }
 }
+
+/// The result of one member's receipt.
+package struct ReceiptOutcome: Hashable, Sendable {
+    package var conversation: ConversationID
+    package var user: UserID
+    /// `nil` if the receipt was accepted, even if it changed nothing.
+    package var refusal: Refusal?
+    package var change: ConversationChange?
+}
+
+extension ChatRules {
+    /// In groups up to this size, senders get each member's receipts. In larger ones, these are read on demand.
+    package static let statusMembersMax = 64
+}

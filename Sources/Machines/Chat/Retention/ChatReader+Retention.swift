@@ -1,3 +1,4 @@
+import Model
 import Vocabulary
 
 extension ChatReader {
@@ -12,5 +13,18 @@ extension ChatReader {
             conversations.append(oldest.conversation)
         }
         return (conversations, nil)
+    }
+
+    /// Messages whose time is over at `now`, at most `limit`; and when the next one's will be.
+    package func expired(
+        at now: Timestamp, limit: Int
+    ) -> (places: [ExpiryCommand.Place], next: Timestamp?) {
+        var places: [ExpiryCommand.Place] = []
+        for pair in view.pairs(in: Tables.allExpiries, limit: limit + 1) {
+            guard let expiry = Tables.expiry(of: pair.key) else { continue }
+            if expiry.at > now || places.count == limit { return (places, expiry.at) }
+            places.append(expiry.place)
+        }
+        return (places, nil)
     }
 }

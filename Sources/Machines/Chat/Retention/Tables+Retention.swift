@@ -1,7 +1,8 @@
 import Codec
+import Model
 import Vocabulary
 
-/// Where the operator's retention begins to look.
+/// Where the operator's retention begins to look, and when messages disappear.
 extension Tables {
     static func oldestMessage(_ at: Timestamp, _ conversation: ConversationID) -> [UInt8] {
         var writer = ByteWriter(capacity: 25)
@@ -20,5 +21,25 @@ extension Tables {
             return nil
         }
         return (Timestamp(Int64(bitPattern: time ^ (1 << 63))), id)
+    }
+
+    static func expiry(_ at: Timestamp, _ conversation: ConversationID, _ seq: Seq) -> [UInt8] {
+        var writer = start(.expiries, 32)
+        writer.u64BigEndian(UInt64(bitPattern: at.milliseconds) ^ (1 << 63))
+        writer.identity(conversation)
+        writer.u64BigEndian(seq.raw)
+        return writer.bytes
+    }
+
+    static let allExpiries = KeyRange(prefix: [Table.expiries.rawValue])
+
+    /// What a key of the expiries says.
+    static func expiry(of key: [UInt8]) -> (at: Timestamp, place: ExpiryCommand.Place)? {
+        var reader = ByteReader(key.dropFirst())
+        guard let time = try? reader.u64BigEndian(), let id = try? reader.identity(ConversationID.self),
+            let seq = try? reader.u64BigEndian()
+        else { return nil }
+        let at = Timestamp(Int64(bitPattern: time ^ (1 << 63)))
+        return (at, ExpiryCommand.Place(conversation: id, seq: Seq(seq)))
     }
 }

@@ -3,36 +3,6 @@ import Model
 import Vocabulary
 
 extension StateTransaction {
-    mutating func ensureUser(_ user: UserID, at: Timestamp) {
-        var record = self.user(user) ?? newUser
-        guard record.created == nil else { return }
-        record.created = at
-        put(user, record)
-    }
-
-    /// Adds a device; beyond the limit it takes the place of the one unused longest, the earlier registered
-    /// of two.
-    ///
-    /// - Returns: the devices whose place it took.
-    mutating func apply(_ registration: RegisterDevice) -> [DeviceID] {
-        ensureUser(registration.user, at: registration.at)
-        var record = user(registration.user) ?? newUser
-        guard record.erased == nil, record.device(registration.device) == nil else { return [] }
-        var evicted: [DeviceID] = []
-        while record.devices.count >= max(1, registration.devicesMax) {
-            let oldest = record.devices.indices.min { record.devices[$0].usedAt < record.devices[$1].usedAt }
-            evicted.append(record.evict(at: oldest ?? 0))
-        }
-        record.add(registration.device, at: registration.at)
-        put(registration.user, record)
-        sessionResumed(of: registration.device, registration.user)
-        for device in evicted { sessionEnded(of: device, registration.user) }
-        set(
-            Tables.device(registration.user, registration.device),
-            DeviceDetails(createdAt: registration.at).encoded())
-        return evicted
-    }
-
     /// Merges rows; each row that changes gets the user's next inbox version and moves in both indexes.
     mutating func apply(_ updates: [InboxUpdate]) -> [InboxOutcome] {
         var outcomes: [InboxOutcome] = []
@@ -118,52 +88,20 @@ extension StateTransaction {
         stored = record
         return row
     }
-
-    mutating func apply(_ batch: DeviceAckBatch) {
-        for ack in batch.acks { acknowledge(ack, at: batch.at) }
-        for version in batch.versions {
-            guard var record = user(version.user),
-                let index = record.devices.firstIndex(where: { $0.id == version.device })
-            else { continue }
-            let before = record.devices[index]
-            record.devices[index].version = max(before.version, version.version)
-            record.devices[index].noteUse(at: batch.at)
-            if record.devices[index] != before { put(version.user, record) }
-        }
-    }
-
-    private mutating func acknowledge(_ ack: DeviceAck, at: Timestamp) {
-        guard var record = user(ack.user), record.erased == nil else { return }
-        var positions = positions(ack.user, ack.conversation) ?? PositionsRecord()
-        if positions.acknowledge(ack.device, ack.position, known: record.devices.map(\.id)) {
-            set(Tables.positions(ack.user, ack.conversation), positions.encoded())
-        }
-        guard let index = record.devices.firstIndex(where: { $0.id == ack.device }),
-            record.devices[index].noteUse(at: at)
-        else { return }
-        put(ack.user, record)
-    }
-
-    mutating func apply(_ mark: LastSeenMark) {
-        guard var record = user(mark.user), record.erased == nil, mark.at > record.lastSeen ?? .zero else {
-            return
-        }
-        record.lastSeen = mark.at
-        put(mark.user, record)
-    }
-}
-
-extension UserRecord.Device {
-    /// True when that is to be written down.
-    @discardableResult
-    fileprivate mutating func noteUse(at: Timestamp) -> Bool {
-        guard at.since(usedAt) >= ChatRules.deviceUseMilliseconds else { return false }
-        usedAt = at
-        return true
-    }
 }
 
 extension InboxRow {
     /// Where the row stands in the list; nowhere once its user took it out and nothing came since.
     fileprivate var listedPlace: ConversationsCursor? { isListed ? place : nil }
+}
+
+package struct InboxOutcome: Hashable, Sendable {
+    package var user: UserID
+    package var version: InboxVersion
+    /// Rows whose settings the batch has changed: a new message moves a conversation out of the archive.
+    package var changed: [InboxRow] = []
+    /// Conversations about which the user's devices may need a notification.
+    package var pushes: [ConversationID] = []
+    /// New direct conversations that must be told the user's privacy settings.
+    package var flagsDue: [FlagsDue] = []
 }

@@ -2,16 +2,6 @@ import Codec
 import Model
 import Vocabulary
 
-/// Further data of a device. Stored separately, so that the user's row stays small, because every inbox batch writes
-/// it.
-package struct DeviceDetails: Hashable, Sendable {
-    package var name = ""
-    package var createdAt: Timestamp
-    package var push: PushRegistration?
-
-    init(createdAt: Timestamp) { self.createdAt = createdAt }
-}
-
 /// A device's keys in the directory. Its one-time keys have rows of their own.
 struct DeviceKeysRecord: Hashable, Sendable {
     var identityKey: String
@@ -29,15 +19,6 @@ struct DeviceKeysRecord: Hashable, Sendable {
 struct KeyFetchRecord: Hashable, Sendable {
     var at: Timestamp
     var bundles: [DeviceKeyBundle]
-}
-
-extension DeviceDetails: BinaryCodable {
-    package func write(into writer: inout ByteWriter) { writer.write(name, createdAt, push) }
-    package init(from reader: inout ByteReader) throws(DecodingFailure) {
-        name = try reader.read()
-        createdAt = try reader.read()
-        push = try reader.read()
-    }
 }
 
 extension DeviceKeysRecord: BinaryCodable {
@@ -62,10 +43,6 @@ extension KeyFetchRecord: BinaryCodable {
 }
 
 extension StateView {
-    func deviceDetails(_ user: UserID, _ device: DeviceID) -> DeviceDetails? {
-        record(Tables.device(user, device))
-    }
-
     func deviceKeys(_ user: UserID, _ device: DeviceID) -> DeviceKeysRecord? {
         record(Tables.deviceKeys(user, device))
     }

@@ -1,0 +1,36 @@
+import Codec
+import Vocabulary
+
+/// One change of a group, as its leader proposes it.
+package struct GroupCommand: Hashable, Sendable {
+    package typealias Change = GroupChange
+
+    package var group: ConversationID
+    package var actor: UserID
+    package var change: GroupChange
+    /// The leader's limit. It is part of the log entry, so that replicas with other settings apply it alike.
+    package var membersMax: Int
+    package var at: Timestamp
+    /// Earlier periods of membership are kept, removed members stay out, and invites end with the last member. Set from
+    /// `Feature.release3` on; entries without it are applied as the second release applied them.
+    package var tracksMembership = false
+
+    package init(group: ConversationID, actor: UserID, change: GroupChange, membersMax: Int, at: Timestamp) {
+        self.group = group
+        self.actor = actor
+        self.change = change
+        self.membersMax = membersMax
+        self.at = at
+    }
+}
+
+extension GroupCommand: BinaryCodable {
+    package func write(into writer: inout ByteWriter) { writer.write(group, actor, membersMax, at, change) }
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        group = try reader.read()
+        self.actor = try reader.read()
+        membersMax = try reader.read()
+        at = try reader.read()
+        change = try reader.read()
+    }
+}

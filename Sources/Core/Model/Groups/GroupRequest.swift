@@ -1,0 +1,96 @@
+import Codec
+import Vocabulary
+
+/// A change of a group. `actor` is the authenticated user.
+package struct GroupRequest: Hashable, Sendable {
+    package typealias Change = GroupChange
+
+    package var group: ConversationID
+    package var actor: UserID
+    package var change: GroupChange
+
+    package init(group: ConversationID, actor: UserID, change: GroupChange) {
+        self.group = group
+        self.actor = actor
+        self.change = change
+    }
+}
+
+/// The raw value is the word of the client protocol.
+package enum GroupRole: String, Hashable, Sendable { case owner, admin, member }
+
+/// The result of adding one user; the raw value is the word of the client protocol.
+package enum MemberResult: String, Hashable, Sendable {
+    case added, already, blocked
+    case notFound = "not_found"
+    case inviteNeeded = "invite_needed"
+}
+
+package struct GroupResult: Hashable, Sendable {
+    package struct Member: Hashable, Sendable {
+        package var user: UserID
+        package var role: GroupRole
+        package var result: MemberResult
+        package init(user: UserID, role: GroupRole, result: MemberResult) {
+            self.user = user
+            self.role = role
+            self.result = result
+        }
+    }
+    package var group: ConversationID
+    package var name: String
+    /// The seq of the system message that this change wrote, or of the last message if it wrote none.
+    package var seq: Seq
+    /// Those named in a `create` or `add`.
+    package var members: [Member]
+    /// The invite that was asked for.
+    package var invite: GroupInvite?
+    /// The user becomes a member only after an admin has agreed.
+    package var isPending: Bool
+
+    package init(
+        group: ConversationID, name: String, seq: Seq, members: [Member], invite: GroupInvite? = nil,
+        isPending: Bool = false
+    ) {
+        self.group = group
+        self.name = name
+        self.seq = seq
+        self.members = members
+        self.invite = invite
+        self.isPending = isPending
+    }
+}
+
+extension GroupRequest: BinaryCodable {
+    package func write(into writer: inout ByteWriter) { writer.write(group, actor, change) }
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        try self.init(group: reader.read(), actor: reader.read(), change: reader.read())
+    }
+}
+
+extension GroupResult: BinaryCodable {
+    package func write(into writer: inout ByteWriter) {
+        writer.write(group, name, seq, members, invite, isPending)
+    }
+
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        try self.init(
+            group: reader.read(), name: reader.read(), seq: reader.read(), members: reader.read(),
+            invite: reader.read(), isPending: reader.read())
+    }
+}
+
+extension MemberResult: BinaryCodable {}
+
+extension GroupResult.Member: BinaryCodable {
+    /// The role is a word here; everywhere else it is a byte.
+    package func write(into writer: inout ByteWriter) { writer.write(user, role.rawValue, result) }
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        user = try reader.read()
+        guard let role = GroupRole(rawValue: try reader.text()) else {
+            throw .unknown(field: "group role", value: 0)
+        }
+        self.role = role
+        result = try reader.read()
+    }
+}

@@ -1,0 +1,52 @@
+import Codec
+import Vocabulary
+
+/// A message to store, as the conversation's leader proposes it.
+package struct SendCommand: Hashable, Sendable {
+    package var conversation: ConversationID
+    package var request: SendRequest
+    /// The first eight bytes of the SHA-256 of the message. A retry must have the same.
+    package var digest: UInt64
+    /// The leader's wall clock when it proposed the command.
+    package var at: Timestamp
+    /// No message up to this seq has the sender's client message id: the leader has looked. Only for sends without files,
+    /// from `Feature.checkedSends` on.
+    package var checkedThrough: Seq?
+
+    package init(conversation: ConversationID, request: SendRequest, digest: UInt64, at: Timestamp) {
+        self.conversation = conversation
+        self.request = request
+        self.digest = digest
+        self.at = at
+    }
+}
+
+/// The files are missing here, because only some messages have them: see `Command`.
+extension SendCommand: BinaryCodable {
+    package func write(into writer: inout ByteWriter) {
+        writer.write(conversation)
+        writer.u64(digest)
+        writer.write(at, request.sender, request.device, request.clientMessageID, request.recipient)
+        writer.write(StoredType(request.type, isForwarded: request.isForwarded))
+        writer.write(request.content, request.clientTimestamp, request.replyTo)
+        writer.write(request.mentions, request.expiresInMilliseconds, request.recipientDevices)
+    }
+
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        let conversation: ConversationID = try reader.read()
+        let digest = try reader.u64()
+        let at: Timestamp = try reader.read()
+        let (sender, device): (UserID, DeviceID?) = try (reader.read(), reader.read())
+        let (id, recipient, stored): (ClientMessageID, Recipient, StoredType) = try (
+            reader.read(), reader.read(), reader.read()
+        )
+        var request = try SendRequest(
+            sender: sender, device: device, clientMessageID: id, recipient: recipient, type: stored.type,
+            content: reader.read(),
+            clientTimestamp: reader.read(), replyTo: reader.read(), mentions: reader.read(),
+            expiresInMilliseconds: reader.read())
+        request.isForwarded = stored.isForwarded
+        request.recipientDevices = try reader.read()
+        self.init(conversation: conversation, request: request, digest: digest, at: at)
+    }
+}

@@ -1,0 +1,104 @@
+import Codec
+import Vocabulary
+
+/// A client's request to send a message. Sender and recipient determine the conversation.
+package struct SendRequest: Hashable, Sendable {
+    package var sender: UserID
+    /// `nil` when sent over REST without a device.
+    package var device: DeviceID?
+    package var clientMessageID: ClientMessageID
+    package var recipient: Recipient
+    package var type: MessageType
+    package var content: String
+    package var clientTimestamp: Timestamp?
+    package var replyTo: MessageID?
+    package var mentions: [UserID]
+    package var expiresInMilliseconds: UInt64?
+    package var recipientDevices: RecipientDevices?
+    package var media: [MediaID] = []
+    /// The number under which the message has claimed its files; `nil` if the sender may not send them.
+    package var claim: UInt64?
+    /// Sent to the leader from `Feature.release3` on.
+    package var isForwarded = false
+    /// Sent by a trusted backend: no rate limit applies. Not stored in the log.
+    package var isUnlimited = false
+
+    package init(
+        sender: UserID, device: DeviceID?, clientMessageID: ClientMessageID, recipient: Recipient,
+        type: MessageType, content: String, clientTimestamp: Timestamp?, replyTo: MessageID? = nil,
+        mentions: [UserID] = [], expiresInMilliseconds: UInt64? = nil
+    ) {
+        self.sender = sender
+        self.device = device
+        self.clientMessageID = clientMessageID
+        self.recipient = recipient
+        self.type = type
+        self.content = content
+        self.clientTimestamp = clientTimestamp
+        self.replyTo = replyTo
+        self.mentions = mentions
+        self.expiresInMilliseconds = expiresInMilliseconds
+    }
+}
+
+/// The durable outcome of a send: guarantee G1.
+package struct SentResult: Hashable, Sendable {
+    package var messageID: MessageID
+    package var conversation: ConversationID
+    package var seq: Seq
+    package var timestamp: Timestamp
+    /// True when an earlier send with the same id was the one stored (guarantee G4).
+    package var duplicate: Bool
+
+    package init(
+        messageID: MessageID, conversation: ConversationID, seq: Seq, timestamp: Timestamp, duplicate: Bool
+    ) {
+        self.messageID = messageID
+        self.conversation = conversation
+        self.seq = seq
+        self.timestamp = timestamp
+        self.duplicate = duplicate
+    }
+}
+
+extension SendRequest: BinaryCodable {
+    package func write(into writer: inout ByteWriter) {
+        writer.write(
+            sender, device, clientMessageID, recipient,
+            MarkedType(type, hasMedia: !media.isEmpty, isForwarded: isForwarded))
+        writer.write(content, clientTimestamp, replyTo, mentions, expiresInMilliseconds)
+        writer.write(recipientDevices, isUnlimited)
+        if !media.isEmpty { writer.write(media, claim) }
+    }
+
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        sender = try reader.read()
+        device = try reader.read()
+        clientMessageID = try reader.read()
+        recipient = try reader.read()
+        let marked: MarkedType = try reader.read()
+        (type, isForwarded) = (marked.type, marked.isForwarded)
+        content = try reader.read()
+        clientTimestamp = try reader.read()
+        replyTo = try reader.read()
+        mentions = try reader.read()
+        expiresInMilliseconds = try reader.read()
+        recipientDevices = try reader.read()
+        isUnlimited = try reader.read()
+        guard marked.hasMedia else { return }
+        media = try reader.read()
+        claim = try reader.read()
+    }
+}
+
+extension SentResult: BinaryCodable {
+    package func write(into writer: inout ByteWriter) {
+        writer.write(messageID, conversation, seq, timestamp, duplicate)
+    }
+
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        try self.init(
+            messageID: reader.read(), conversation: reader.read(), seq: reader.read(),
+            timestamp: reader.read(), duplicate: reader.read())
+    }
+}

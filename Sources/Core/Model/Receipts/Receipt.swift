@@ -1,0 +1,98 @@
+import Codec
+import Vocabulary
+
+/// Moves a member's watermark forward. Going back or repeating changes nothing and is fine.
+package struct ReceiptRequest: Hashable, Sendable {
+    package enum Target: Hashable, Sendable {
+        case upTo(ConversationID, Seq)
+        case message(MessageID)
+    }
+    package var user: UserID
+    package var status: ReceiptStatus
+    package var target: Target
+
+    package init(user: UserID, status: ReceiptStatus, target: Target) {
+        self.user = user
+        self.status = status
+        self.target = target
+    }
+}
+
+extension ReceiptRequest: BinaryCodable {
+    package func write(into writer: inout ByteWriter) { writer.write(user, status, target) }
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        try self.init(user: reader.read(), status: reader.read(), target: reader.read())
+    }
+}
+
+extension ReceiptRequest.Target: BinaryCodable {
+    package func write(into writer: inout ByteWriter) {
+        switch self {
+        case .upTo(let conversation, let seq): writer.write(tag: 0, conversation, seq)
+        case .message(let message): writer.write(tag: 1, message)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        switch try reader.u8() {
+        case 0: self = try .upTo(reader.read(), reader.read())
+        case 1: self = try .message(reader.read())
+        case let tag: throw .unknown(field: "receipt target", value: UInt64(tag))
+        }
+    }
+}
+
+/// `delivered` or `read`; the raw value is the word of the client protocol.
+package enum ReceiptStatus: String, Hashable, Sendable {
+    case delivered, read
+}
+
+/// A member has received or read everything up to `seq`. Sent to the senders' devices; `read` also to the reader's
+/// other devices.
+package struct StatusEvent: Hashable, Sendable {
+    package var conversation: ConversationID
+    package var messageID: MessageID
+    package var seq: Seq
+    /// The member that the receipt is about.
+    package var user: UserID
+    package var status: ReceiptStatus
+    package var timestamp: Timestamp
+    /// The conversation's rev after this change.
+    package var rev: Rev
+    /// Only the member's own devices get it.
+    package var isPrivate: Bool
+
+    package init(
+        conversation: ConversationID, messageID: MessageID, seq: Seq, user: UserID, status: ReceiptStatus,
+        timestamp: Timestamp, rev: Rev, isPrivate: Bool = false
+    ) {
+        self.conversation = conversation
+        self.messageID = messageID
+        self.seq = seq
+        self.user = user
+        self.status = status
+        self.timestamp = timestamp
+        self.rev = rev
+        self.isPrivate = isPrivate
+    }
+}
+
+extension ReceiptStatus: BinaryCodable {
+    package func write(into writer: inout ByteWriter) { writer.bool(self == .read) }
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        self = try reader.bool() ? .read : .delivered
+    }
+}
+
+extension StatusEvent: BinaryCodable {
+    package func write(into writer: inout ByteWriter) {
+        writer.write(conversation, messageID, seq, user)
+        writer.write(status, timestamp, rev, isPrivate)
+    }
+
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        try self.init(
+            conversation: reader.read(), messageID: reader.read(), seq: reader.read(), user: reader.read(),
+            status: reader.read(), timestamp: reader.read(), rev: reader.read(), isPrivate: reader.read())
+    }
+}

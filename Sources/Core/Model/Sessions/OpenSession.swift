@@ -1,0 +1,187 @@
+import Codec
+import Vocabulary
+
+/// One connection of one device, unique across nodes and restarts.
+package struct SessionKey: Hashable, Sendable, Comparable {
+    package var node: NodeID
+    /// Assigned by the node that holds the socket: its boot epoch in the upper bits, a counter in the lower ones.
+    package var number: UInt64
+    package init(node: NodeID, number: UInt64) {
+        self.node = node
+        self.number = number
+    }
+    package static func < (a: Self, b: Self) -> Bool { (a.node, a.number) < (b.node, b.number) }
+}
+
+/// How much a device has of its user's conversations. Clients get it as opaque text (base64url of the binary form).
+package struct SyncCursor: Hashable, Sendable {
+    package struct Mark: Hashable, Sendable {
+        package var conversation: ConversationID
+        package var position: ConversationPosition
+        package init(conversation: ConversationID, position: ConversationPosition) {
+            self.conversation = conversation
+            self.position = position
+        }
+    }
+    /// Apart from `marks`, the device has everything of rows up to this version.
+    package var version: InboxVersion
+    /// Positions in single conversations. For all others, the position that the server has stored for the device
+    /// counts.
+    package var marks: [Mark]
+    package init(version: InboxVersion, marks: [Mark]) {
+        self.version = version
+        self.marks = marks
+    }
+}
+
+/// Registers a session with the leader of its user's partition, and asks for changes that the device has missed.
+package struct OpenSession: Hashable, Sendable {
+    package var user: UserID
+    package var device: DeviceID
+    package var session: SessionKey
+    /// `nil`: continue from the positions that the server has stored for the device.
+    package var cursor: SyncCursor?
+    /// True if the session was registered before, but the leader has changed or forgotten it. It then replaces no
+    /// other session of the device.
+    package var isRenewal: Bool
+    /// Sessions in the background do not count as online.
+    package var foreground: Bool
+    /// When the token was issued, if it is bound to this device. Revoking the device after that ends the session.
+    package var boundSince: Timestamp?
+
+    package init(
+        user: UserID, device: DeviceID, session: SessionKey, cursor: SyncCursor?, isRenewal: Bool,
+        foreground: Bool, boundSince: Timestamp? = nil
+    ) {
+        self.boundSince = boundSince
+        self.user = user
+        self.device = device
+        self.session = session
+        self.cursor = cursor
+        self.isRenewal = isRenewal
+        self.foreground = foreground
+    }
+}
+
+/// The session gets all changes from now on. `missed` lists the conversations that it must catch up with first.
+package struct SessionOpened: Hashable, Sendable {
+    package struct Missed: Hashable, Sendable {
+        package var conversation: ConversationID
+        /// The device's position.
+        package var position: ConversationPosition
+        /// The conversation's last position, as far as the inbox knows it.
+        package var head: ConversationPosition
+        package init(conversation: ConversationID, position: ConversationPosition, head: ConversationPosition)
+        {
+            self.conversation = conversation
+            self.position = position
+            self.head = head
+        }
+    }
+    /// `missed` is complete up to this version of the user's inbox.
+    package var version: InboxVersion
+    /// Oldest activity first.
+    package var missed: [Missed]
+    /// Rows whose settings may be new to the device.
+    package var settings: [InboxRow]
+    /// If the device's cursor is from before a restore: how much of what it knows its conversations still have.
+    package var kept: [Kept] = []
+
+    package struct Kept: Hashable, Sendable {
+        package var conversation: ConversationID
+        package var through: Seq
+        package init(conversation: ConversationID, through: Seq) {
+            self.conversation = conversation
+            self.through = through
+        }
+    }
+
+    /// More conversations have changed after `version`. Open the session again with a cursor of that version to get
+    /// them.
+    package var hasMore: Bool
+    package init(
+        version: InboxVersion, missed: [Missed], settings: [InboxRow] = [], hasMore: Bool = false
+    ) {
+        self.version = version
+        self.missed = missed
+        self.settings = settings
+        self.hasMore = hasMore
+    }
+}
+
+package struct SessionRefresh: Hashable, Sendable {
+    package var user: UserID
+    package var device: DeviceID
+    package var session: SessionKey
+    package var foreground: Bool
+    package init(user: UserID, device: DeviceID, session: SessionKey, foreground: Bool) {
+        self.user = user
+        self.device = device
+        self.session = session
+        self.foreground = foreground
+    }
+}
+
+extension SessionKey: BinaryCodable {
+    package func write(into writer: inout ByteWriter) { writer.write(node, number) }
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        try self.init(node: reader.read(), number: reader.read())
+    }
+}
+
+extension SyncCursor: BinaryCodable {
+    package func write(into writer: inout ByteWriter) { writer.write(version, marks) }
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        try self.init(version: reader.read(), marks: reader.read())
+    }
+}
+
+extension SyncCursor.Mark: BinaryCodable {
+    package func write(into writer: inout ByteWriter) { writer.write(conversation, position) }
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        try self.init(conversation: reader.read(), position: reader.read())
+    }
+}
+
+extension OpenSession: BinaryCodable {
+    package func write(into writer: inout ByteWriter) {
+        writer.write(user, device, session, cursor)
+        writer.write(isRenewal, foreground, boundSince)
+    }
+
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        try self.init(
+            user: reader.read(), device: reader.read(), session: reader.read(), cursor: reader.read(),
+            isRenewal: reader.read(), foreground: reader.read(), boundSince: reader.read())
+    }
+}
+
+/// `hasMore` and `kept` are missing here: only some answers have them (see `OperationResult`).
+extension SessionOpened: BinaryCodable {
+    package func write(into writer: inout ByteWriter) { writer.write(version, missed, settings) }
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        try self.init(version: reader.read(), missed: reader.read(), settings: reader.read())
+    }
+}
+
+extension SessionOpened.Missed: BinaryCodable {
+    package func write(into writer: inout ByteWriter) { writer.write(conversation, position, head) }
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        try self.init(conversation: reader.read(), position: reader.read(), head: reader.read())
+    }
+}
+
+extension SessionOpened.Kept: BinaryCodable {
+    package func write(into writer: inout ByteWriter) { writer.write(conversation, through) }
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        try self.init(conversation: reader.read(), through: reader.read())
+    }
+}
+
+extension SessionRefresh: BinaryCodable {
+    package func write(into writer: inout ByteWriter) { writer.write(user, device, session, foreground) }
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        try self.init(
+            user: reader.read(), device: reader.read(), session: reader.read(), foreground: reader.read())
+    }
+}

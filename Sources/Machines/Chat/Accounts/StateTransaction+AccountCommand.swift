@@ -1,0 +1,106 @@
+import Codec
+import Model
+import Vocabulary
+
+/// Changes of what belongs to one user: devices, their push registrations, conversation settings.
+extension StateTransaction {
+    mutating func apply(_ command: AccountCommand) -> AccountOutcome {
+        var outcome = AccountOutcome(user: command.user)
+        // These make users.
+        if case .signUp(let signUp) = command.change {
+            self.signUp(signUp, command, &outcome)
+            return outcome
+        }
+        if case .login(let change) = command.change {
+            apply(change, command, &outcome)
+            return outcome
+        }
+        if command.change == .claim {
+            claim(command, &outcome)
+            return outcome
+        }
+        if case .reserveSpelling(let spelling) = command.change {
+            outcome.result = reserve(spelling, of: command.user)
+            return outcome
+        }
+        guard let record = user(command.user), record.created != nil else {
+            outcome.result = .failure(.noSuchUser)
+            return outcome
+        }
+        switch command.change {
+        case .erase: erase(command, &outcome)
+        case .forgotten(let conversation): forgotten(conversation, command.user)
+        case _ where record.erased != nil: outcome.result = .failure(.accountErased)
+        case .renameDevice(let device, let name):
+            outcome.result = changeDetails(command, device) { $0.name = name }
+        case .setPush(let device, let registration):
+            outcome.result = changeDetails(command, device) { $0.push = registration }
+            if case .success = outcome.result, var record = user(command.user), !record.hasPush {
+                record.hasPush = true
+                put(command.user, record)
+            }
+        case .removePush(let device, let time):
+            outcome.result = changeDetails(command, device) { details in
+                if let time, let push = details.push, push.registeredAt > time { return }
+                details.push = nil
+            }
+        case .revokeDevice(let device): revoke(device, command, &outcome)
+        case .revokeTokens(let device): revoke(device, command, &outcome, isLasting: true)
+        case .uploadKeys(let device, let upload):
+            outcome.result = self.upload(upload, device, of: command.user)
+        case .takeKeys(let id): outcome.result = .success(.keys(takeKeys(id, command)))
+        case .settings(let conversation, let change, let pending):
+            set(change, conversation, pending: pending, command, &outcome)
+        case .setProfile(let change):
+            if let avatar = change.avatar, let refusal = changePicture(of: command.user, to: avatar) {
+                outcome.result = .failure(refusal)
+                break
+            }
+            let before = profile(command.user)?.shownVersion ?? 0
+            let shown = self.change(change, of: command.user)
+            outcome.result = .success(.profile(shown))
+            if shown.version != before { outcome.profile = shown }
+        case .signIn(let device): signIn(device, command, &outcome)
+        case .refresh(let device, let number): refresh(device, number, command, &outcome)
+        case .setPassword(let password, let replaced):
+            outcome.result = setPassword(password, replacing: replaced, command)
+        case .signUp, .login, .claim, .reserveSpelling: preconditionFailure("handled above")
+        }
+        return outcome
+    }
+
+    mutating func ensureUser(_ user: UserID, at: Timestamp) {
+        var record = self.user(user) ?? newUser
+        guard record.created == nil else { return }
+        record.created = at
+        put(user, record)
+    }
+}
+
+/// What a change of a user's own things did.
+package struct AccountOutcome: Hashable, Sendable {
+    package var user: UserID
+    package var result: Result<AccountResult, Refusal> = .success(.done)
+    /// Devices that are no more: their sessions end.
+    package var revoked: [DeviceID] = []
+    /// Why those devices are gone.
+    var removal = DeviceRemoval.revoked
+    /// A device has signed in.
+    var hasNewDevice = false
+    /// Rows with new settings.
+    package var changed: [InboxRow] = []
+    /// The user's inbox version when a row changed.
+    package var version: InboxVersion?
+    /// Conversations that the user's devices may have to be woken for.
+    package var pushes: [ConversationID] = []
+    /// The account is no more.
+    package var isErased = false
+    /// The user was suspended: all sessions end.
+    package var isSuspended = false
+    /// The user shows this of itself from now on.
+    package var profile: UserProfile?
+    /// The other devices are told of it.
+    package var passwordChange: PasswordChange?
+
+    init(user: UserID) { self.user = user }
+}

@@ -1,0 +1,64 @@
+import Model
+import Vocabulary
+
+/// A committed change, as inboxes and live sessions need it.
+package struct ConversationChange: Hashable, Sendable {
+    package var conversation: ConversationID
+    package var kind: ConversationKind
+    package var pair: [UserID]
+    package var title: String
+    package var memberEpoch: UInt64
+    package var memberCount: Int
+    package var head: Seq
+    package var rev: Rev
+    package var headOrdinal: Ordinal
+    /// The date of the last message. If the change wrote no message, this is zero and the preview is empty.
+    package var lastAt: Timestamp
+    package var preview: String
+    package var message: MessageRecord?
+    /// Receipts of one member. `audience` says whom they concern.
+    package var statuses: [StatusEvent]
+    /// The members whose own data has changed, with all fields.
+    package var members: [ConversationMember]
+    package var audience: Audience
+    /// The rev of a new `preview`; zero if the preview has not changed.
+    package var previewRev = Rev.zero
+    /// Changes of messages.
+    package var updates: [UpdateEvent] = []
+    /// The member whose receipt this is.
+    package var receiver: ConversationMember?
+
+    /// Who should learn of a change, in addition to `members`.
+    package enum Audience: Hashable, Sendable {
+        /// Nobody else.
+        case none
+        /// All members.
+        case everyone
+        /// Members who sent something after this seq, because the receipts are new for them.
+        case sendersAfter(Seq)
+        /// The same in a large group. These members get counts, later and combined.
+        case countedAfter(Seq)
+    }
+
+    init(
+        _ id: ConversationID, _ conversation: ConversationRecord, message: MessageRecord? = nil,
+        statuses: [StatusEvent] = [], members: [ConversationMember], audience: Audience
+    ) {
+        self.conversation = id
+        kind = conversation.kind
+        pair = conversation.pair
+        title = conversation.name
+        memberEpoch = conversation.memberEpoch
+        memberCount = conversation.memberCount
+        head = conversation.head
+        rev = conversation.rev
+        headOrdinal = conversation.ordinal
+        lastAt = message.map { conversation.countedTime(of: $0) } ?? .zero
+        preview = message?.preview ?? ""
+        if message != nil { previewRev = conversation.previewRev }
+        self.message = message
+        self.statuses = statuses
+        self.members = members
+        self.audience = audience
+    }
+}

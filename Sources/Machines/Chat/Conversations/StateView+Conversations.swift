@@ -1,0 +1,43 @@
+import Codec
+import Model
+import Vocabulary
+
+extension StateView {
+    func conversation(_ id: ConversationID) -> ConversationRecord? { record(Tables.conversation(id)) }
+
+    /// The last seq of a conversation; `nil` if it does not exist.
+    func head(of id: ConversationID) -> Seq? {
+        let key = Tables.conversation(id)
+        return value(of: key).map { decoded(StatePair(key: key, value: $0), ConversationRecord.head(in:)) }
+    }
+
+    /// A present or former member.
+    func member(
+        _ user: UserID, of id: ConversationID, _ conversation: ConversationRecord
+    ) -> ConversationMember? {
+        if conversation.kind == .direct { return conversation.sides.first { $0.user == user } }
+        return record(Tables.member(id, user))
+    }
+
+    /// All present and former members, ordered by id.
+    func members(of id: ConversationID, _ conversation: ConversationRecord) -> [ConversationMember] {
+        if conversation.kind == .direct { return conversation.sides }
+        return members(in: Tables.members(id), limit: .max)
+    }
+
+    /// Rows of a group's members.
+    func members(in range: KeyRange, limit: Int) -> [ConversationMember] {
+        pairs(in: range, limit: limit).map { decoded($0) }
+    }
+}
+
+extension StateTransaction {
+    mutating func put(_ id: ConversationID, _ conversation: ConversationRecord) {
+        set(Tables.conversation(id), conversation.encoded(capacity: 256))
+    }
+
+    /// Stores a member of a group. The members of a direct conversation are stored with the conversation.
+    mutating func put(_ member: ConversationMember, of id: ConversationID) {
+        set(Tables.member(id, member.user), member.encoded())
+    }
+}

@@ -1,0 +1,28 @@
+import Codec
+import Model
+import Vocabulary
+
+/// Further data of a device. Stored separately, so that the user's row stays small, because every inbox batch writes
+/// it.
+package struct DeviceDetails: Hashable, Sendable {
+    package var name = ""
+    package var createdAt: Timestamp
+    package var push: PushRegistration?
+
+    init(createdAt: Timestamp) { self.createdAt = createdAt }
+}
+
+extension DeviceDetails: BinaryCodable {
+    package func write(into writer: inout ByteWriter) { writer.write(name, createdAt, push) }
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        name = try reader.read()
+        createdAt = try reader.read()
+        push = try reader.read()
+    }
+}
+
+extension StateView {
+    func deviceDetails(_ user: UserID, _ device: DeviceID) -> DeviceDetails? {
+        record(Tables.device(user, device))
+    }
+}

@@ -1,0 +1,10 @@
+import Model
+
+/// The result of a group change.
+package struct GroupOutcome: Hashable, Sendable {
+    package var command: GroupCommand
+    package var result: Result<GroupResult, Refusal>
+    /// The members that the command has changed, as they are now.
+    package var members: [ConversationMember]
+    package var change: ConversationChange?
+}

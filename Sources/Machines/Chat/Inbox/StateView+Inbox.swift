@@ -1,0 +1,35 @@
+import Codec
+import Model
+import Vocabulary
+
+extension StateView {
+    func inboxRow(_ user: UserID, _ conversation: ConversationID) -> InboxRow? {
+        record(Tables.inbox(user, conversation), StoredRow.self)?.row
+    }
+}
+
+extension StateTransaction {
+    mutating func put(_ user: UserID, _ row: InboxRow) {
+        set(Tables.inbox(user, row.conversation), StoredRow(row: row).encoded(capacity: 256))
+    }
+}
+
+/// A row of the inbox table.
+private struct StoredRow: BinaryCodable {
+    var row: InboxRow
+
+    init(row: InboxRow) { self.row = row }
+
+    func write(into writer: inout ByteWriter) {
+        writer.write(row.version, UnversionedRow(row))
+        // Added later: a row without them keeps its old bytes.
+        if !row.restores.isEmpty { writer.write(row.restores) }
+    }
+
+    init(from reader: inout ByteReader) throws(DecodingFailure) {
+        let version: InboxVersion = try reader.read()
+        row = try reader.read(UnversionedRow.self).row
+        row.version = version
+        if !reader.isAtEnd { row.restores = try reader.read() }
+    }
+}

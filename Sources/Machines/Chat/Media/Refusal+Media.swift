@@ -1,0 +1,27 @@
+import Model
+
+/// Refusals about uploaded files.
+extension Refusal {
+    /// The same for every reason, so that nobody learns whether another user's file exists.
+    static let mediaUnknown = Refusal(
+        .mediaUnknown, "the file does not exist, or you do not have access to it")
+    static let mediaInUse = Refusal(
+        .forbidden, "the file is in use by a message or profile; delete that to delete the file")
+
+    static func mediaQuota(_ max: Int) -> Refusal {
+        mediaFull("your files exceed the quota of \(max) bytes; delete some", max)
+    }
+
+    static func mediaWaste(_ max: Int) -> Refusal {
+        mediaFull("your unfinished uploads have too many short or corrupt chunks; finish or delete them", max)
+    }
+
+    private static func mediaFull(_ reason: String, _ max: Int) -> Refusal {
+        Refusal(
+            .storageFull, reason,
+            details: [
+                RefusalDetail("limit", .text("media_bytes_per_user")),
+                RefusalDetail("max", .number(Int64(max))),
+            ])
+    }
+}

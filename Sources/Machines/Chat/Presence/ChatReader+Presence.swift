@@ -1,0 +1,38 @@
+import Codec
+import Model
+import Vocabulary
+
+extension ChatReader {
+    /// When the user was last online, as far as it was written down.
+    package func lastSeen(_ user: UserID) -> Timestamp? { view.user(user)?.lastSeen }
+
+    /// What the viewer's own settings let it see of others.
+    package func sights(of users: [UserID], for viewer: UserID) -> [PresenceSight] {
+        let record = view.privacy(viewer) ?? PrivacyRecord()
+        return users.map { user in
+            PresenceSight(
+                lastSeen: record.settings.lastSeen, online: record.settings.online,
+                isBlocking: record.blockCount > 0 && view.isBlocked(user, by: viewer))
+        }
+    }
+
+    /// What of a user's presence the viewer is shown: an audience holds both ways, and behind a block everybody
+    /// looks offline.
+    package func shown(_ state: PresenceState, to viewer: UserID, _ sight: PresenceSight) -> PresenceState {
+        let user = state.user
+        if viewer == user { return state }
+        let hidden = PresenceState(user: user, online: false, lastSeen: nil)
+        // The leader may still remember when a deleted account was last online.
+        if !state.online, state.lastSeen != nil, isErased(user) { return hidden }
+        let record = view.privacy(user) ?? PrivacyRecord()
+        let isBlocked = sight.isBlocking || record.blockCount > 0 && view.isBlocked(viewer, by: user)
+        if isBlocked, !Mutant.plants(.presencePastBlock) { return hidden }
+        func shows(_ own: PrivacyAudience, _ viewers: PrivacyAudience) -> Bool {
+            // Contacts are so for both.
+            view.admits(own, viewer, of: user) && view.admits(viewers, viewer, of: user)
+        }
+        return PresenceState(
+            user: user, online: state.online && shows(record.settings.online, sight.online),
+            lastSeen: shows(record.settings.lastSeen, sight.lastSeen) ? state.lastSeen : nil)
+    }
+}

@@ -1,0 +1,45 @@
+import Codec
+import Model
+import Vocabulary
+
+extension StateTransaction {
+    mutating func apply(_ batch: DeviceAckBatch) {
+        for ack in batch.acks { acknowledge(ack, at: batch.at) }
+        for version in batch.versions {
+            guard var record = user(version.user),
+                let index = record.devices.firstIndex(where: { $0.id == version.device })
+            else { continue }
+            let before = record.devices[index]
+            record.devices[index].version = max(before.version, version.version)
+            record.devices[index].noteUse(at: batch.at)
+            if record.devices[index] != before { put(version.user, record) }
+        }
+    }
+
+    private mutating func acknowledge(_ ack: DeviceAck, at: Timestamp) {
+        guard var record = user(ack.user), record.erased == nil else { return }
+        var positions = positions(ack.user, ack.conversation) ?? PositionsRecord()
+        if positions.acknowledge(ack.device, ack.position, known: record.devices.map(\.id)) {
+            set(Tables.positions(ack.user, ack.conversation), positions.encoded())
+        }
+        guard let index = record.devices.firstIndex(where: { $0.id == ack.device }),
+            record.devices[index].noteUse(at: at)
+        else { return }
+        put(ack.user, record)
+    }
+}
+
+extension UserRecord.Device {
+    /// True when that is to be written down.
+    @discardableResult
+    fileprivate mutating func noteUse(at: Timestamp) -> Bool {
+        guard at.since(usedAt) >= ChatRules.deviceUseMilliseconds else { return false }
+        usedAt = at
+        return true
+    }
+}
+
+extension ChatRules {
+    /// The use of a device is recorded at most this often.
+    static let deviceUseMilliseconds: Int64 = 60_000
+}
