@@ -456,6 +456,21 @@ export class Chat {
     return this.request("DELETE", messagePath(message) + query({ for: who }));
   }
 
+  /** @type {T.Chat["pin"]} */
+  pin(message) {
+    return this.#setPin("PUT", message);
+  }
+
+  /** @type {T.Chat["unpin"]} */
+  unpin(message) {
+    return this.#setPin("DELETE", message);
+  }
+
+  /** @param {string} method @param {Pick<T.Message, "conversation_id" | "message_id">} message */
+  async #setPin(method, message) {
+    await this.request(method, `${this.#places.path(message)}/pins/${segment(messageID(message))}`);
+  }
+
   /** @type {T.Chat["info"]} */
   info(message) {
     return this.request("GET", messagePath(message) + "/info");
@@ -470,6 +485,11 @@ export class Chat {
   /** @type {T.Chat["person"]} */
   person(user_id) {
     return this.#people.get(user_id);
+  }
+
+  /** @type {T.Chat["profile"]} */
+  profile(user_id) {
+    return this.#people.lookUp(user_id);
   }
 
   /** @type {T.Chat["people"]} */

@@ -93,6 +93,13 @@ export const PROFILE = object({ user_id, name: text }, {
   avatar: name,
 });
 
+export const INVITE = object({ code: name, creator_id: name, created_at: number, uses: count }, {
+  expires_at: number,
+  uses_max: count,
+});
+
+export const JOIN_REQUEST = object({ user_id, requested_at: number });
+
 /** The frames that the client acts on, without `type`. @type {Map<string, Schema>} */
 const FRAMES = new Map(Object.entries({
   welcome: object({ user_id }, { device_id: name, nodes: list(text), cluster_id: name }),
@@ -152,9 +159,13 @@ export function checkFrame(raw, self) {
   return type === "group" ? { type, group_id: frame.conversation_id, ...frame } : { type, ...frame };
 }
 
+/** The valid items of a list. @param {Schema} schema @param {Json} raw @returns {Json[]} */
+export const checkItems = (schema, raw) =>
+  (Array.isArray(raw) ? raw : []).map((each) => conform(schema, each)).filter(Boolean);
+
 /** The valid messages of a list, once each. @param {Json} raw @returns {Json[]} */
 export function checkMessages(raw) {
-  const valid = (Array.isArray(raw) ? raw : []).map((each) => conform(MESSAGE, each)).filter(Boolean);
+  const valid = checkItems(MESSAGE, raw);
   return [...new Map(valid.map((message) => [`${message.seq} ${message.message_id}`, addressed(message)])).values()];
 }
 

@@ -55,6 +55,7 @@ export function encryptionAPI(encryption, places) {
     requestKeys: async (show, options) => (await keys()).requestKeys(show, options),
     safetyNumber: async (user_id) => (await keys()).safetyNumber(user_id),
     verify: async (user_id, number, isVerified) => (await keys()).verify(user_id, number, isVerified),
+    devices: async () => (await encryption.engine()).ownDevices.listed(),
     newDevices: async () => (await encryption.engine()).ownDevices.unacknowledged(),
     acknowledgeDevices: async (device_ids) => (await encryption.engine()).ownDevices.acknowledge(device_ids),
   };

@@ -1,6 +1,7 @@
 /** @import { Groups, Place } from "./martlet-types.d.ts" */
 /** @import { Json, Request } from "./types.d.ts" */
 
+import { checkItems, checkPage, INVITE, JOIN_REQUEST } from "./claims.js";
 import { query, segment } from "./encoding.js";
 import { placeID, randomID } from "./ids.js";
 
@@ -31,7 +32,19 @@ export function groupsAPI(request) {
     role: (group, user_id, role) => call("PUT", group, `/members/${segment(user_id)}/role`, { role }),
     leave: (group) => call("POST", group, "/leave"),
     invite: (group, options = {}) => call("POST", group, "/invites", options),
+    invites: async (group) => {
+      const invites = checkItems(INVITE, (await call("GET", group, "/invites")).invites);
+      return { invites: invites.map((invite) => ({ ...invite, group_id: placeID(group).toLowerCase() })) };
+    },
+    // The server must not see the key in the fragment. Without the parameter, it would revoke every invite.
+    revokeInvite: (group, code) => call("DELETE", group, "/invites?code=" + segment(String(code).split("#")[0])),
     join: (code) => request("POST", `/v1/invites/${segment(code)}/join`).then(about),
+    requests: async (group, options = {}) => {
+      const page = await call("GET", group, "/requests" + query(options));
+      return { ...checkPage(page), requests: checkItems(JOIN_REQUEST, page.requests) };
+    },
+    approve: (group, user_id) => call("POST", group, `/requests/${segment(user_id)}/approve`),
+    reject: (group, user_id) => call("POST", group, `/requests/${segment(user_id)}/reject`),
     hooks: (group) => call("GET", group, "/hooks"),
     createHook: (group, name) => call("POST", group, "/hooks", { request_id: randomID(), name }),
     revokeHook: (group, hook_id) => call("DELETE", group, "/hooks/" + segment(hook_id)),

@@ -111,6 +111,8 @@ export interface Conversation {
   archived: boolean;
   /** After how long messages disappear, 0 for never; only in the answers to `conversation` and `set`. */
   disappearing_ms?: number;
+  /** The IDs of the pinned messages; only in the responses to `conversation` and `set`. */
+  pins?: string[];
   /** Messages up to here are gone from the own list. */
   cleared_seq?: number;
   deleted?: boolean;
@@ -252,6 +254,16 @@ export interface ConversationEncryption {
   partly_able?: string[];
 }
 
+export interface EncryptionDevice {
+  device_id: string;
+  /** The account's key has certified it, so it can read encrypted conversations. */
+  has_keys: boolean;
+  /** It is this device. */
+  current: boolean;
+  /** Its session has ended, but it keeps its keys. */
+  signed_out: boolean;
+}
+
 export interface Encryption {
   /** A `locked` device needs `restore`, `requestKeys` or `replaceKeys`. */
   status(): Promise<"ready" | "locked" | "unsupported">;
@@ -259,6 +271,8 @@ export interface Encryption {
   conversation(place: Place, options?: { check?: boolean }): Promise<ConversationEncryption>;
   /** Acknowledges these notices, or all. That accepts the new keys of contacts who were not verified. */
   acknowledge(place: Place, notice_ids?: number[]): Promise<void>;
+  /** The account's devices, including this one. */
+  devices(): Promise<EncryptionDevice[]>;
   /** The account's devices that this one has seen appear, until they are acknowledged. */
   newDevices(): Promise<{ device_id: string; has_keys: boolean; timestamp: number }[]>;
   acknowledgeDevices(device_ids?: string[]): Promise<void>;
@@ -412,6 +426,28 @@ export interface Hook {
   created_at: number;
 }
 
+export interface Invite {
+  code: string;
+  group_id: string;
+  creator_id: string;
+  created_at: number;
+  expires_at?: number;
+  uses_max?: number;
+  uses: number;
+}
+
+export interface JoinRequest {
+  user_id: string;
+  requested_at: number;
+}
+
+export interface GroupResult {
+  group_id: string;
+  conversation_id: string;
+  name: string;
+  seq: number;
+}
+
 export interface Groups {
   /**
    * Retried safely after a lost response. Pass your own `request_id` to retry across calls or restarts too.
@@ -429,7 +465,16 @@ export interface Groups {
   leave(group: Place): Promise<any>;
   /** Makes a code that others `join` with. */
   invite(group: Place, options?: { expires_in_ms?: number; uses_max?: number }): Promise<any>;
+  /** The valid invites. Their codes have no key; `encryption.inviteCode` adds it. */
+  invites(group: Place): Promise<{ invites: Invite[] }>;
+  /** `code` may include its key, which is not sent. */
+  revokeInvite(group: Place, code: string): Promise<GroupResult>;
   join(code: string): Promise<any>;
+  /** The users who wait for approval, if the group has `approve_joins`. Only admins can list and decide requests. */
+  requests(group: Place, options?: Pick<PageOptions, "cursor" | "limit">): Promise<{ requests: JoinRequest[]; next_cursor: string | null; has_more?: boolean }>;
+  /** In an encrypted group, a user who asked without an invite's key also needs `encryption.admit`. */
+  approve(group: Place, user_id: string): Promise<GroupResult>;
+  reject(group: Place, user_id: string): Promise<GroupResult>;
   /** The group's incoming webhooks. Only admins can list, create and revoke them. */
   hooks(group: Place): Promise<{ hooks: Hook[] }>;
   /** Only this response contains the hook's URL. */
@@ -550,6 +595,9 @@ export interface Chat {
   editCaption(message: MessageRef, caption: string): Promise<any>;
   /** Deletes a message for everyone (own ones, within 60 hours; the default) or for oneself. */
   remove(message: MessageRef, who?: "everyone" | "me"): Promise<any>;
+  /** Pins a message for all members. A fourth one is rejected with `pins_full`. `conversation` lists the `pins`. */
+  pin(message: Pick<Message, "conversation_id" | "message_id">): Promise<void>;
+  unpin(message: Pick<Message, "conversation_id" | "message_id">): Promise<void>;
   /** Who has a message, and since when. */
   info(message: MessageRef): Promise<Info>;
 
@@ -557,6 +605,8 @@ export interface Chat {
   people(wanted: string | string[], options?: { limit?: number }): Promise<Person[] & { partial?: boolean }>;
   /** What is known of somebody now; the rest follows, with a `profile` event. */
   person(user_id: string): Person;
+  /** Fetches the profile of the user with exactly this ID, or rejects with `not_found`. Works without a directory. */
+  profile(user_id: string): Promise<Person>;
   /** Whether people are online: `presence` events, now and at every change, until the answer is called. */
   watch(user_ids: string | string[]): () => void;
 

@@ -4,7 +4,8 @@
 
 import { PROFILE } from "./claims.js";
 import { sleep } from "./clock.js";
-import { query } from "./encoding.js";
+import { query, segment } from "./encoding.js";
+import { failure } from "./errors.js";
 import { conform, list, name } from "./schema.js";
 
 const BATCH_MAX = 100;
@@ -53,6 +54,13 @@ export class People {
     const people = checked(users).map((user) => this.#update(user));
     // Not enumerable, so that the result still compares equal to a plain array.
     return Object.defineProperty(people, "partial", { value: !!partial });
+  }
+
+  /** @param {string} user_id */
+  async lookUp(user_id) {
+    const profile = conform(PROFILE, await this.#request("GET", "/v1/users/" + segment(user_id)));
+    if (profile?.user_id !== user_id) throw failure("not_found", "the server described another user");
+    return this.#update(profile);
   }
 
   /** Adds `sender`, `mine` and `text` to a message. @param {Json} message */

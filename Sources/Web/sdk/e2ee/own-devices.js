@@ -1,5 +1,6 @@
 // The user's other devices, as this device has seen them. Every new one is announced until the user acknowledges it.
 
+import { listKeys } from "./responses.js";
 import { isCertified } from "./roster.js";
 
 /** @import { DeviceProof, Host, Json } from "./types.d.ts" */
@@ -58,19 +59,33 @@ export class OwnDevices {
     });
   }
 
+  /** The devices that the directory lists now, including this one. */
+  async listed() {
+    const [listing] = await listKeys(this.#host, [this.#host.user_id]);
+    return await Promise.all((listing?.devices ?? []).map(async (/** @type {Json} */ device) => ({
+      device_id: device.device_id,
+      has_keys: await this.#hasKeys(listing, device),
+      current: device.device_id === this.#host.device_id,
+      signed_out: !!device.signed_out,
+    })));
+  }
+
+  /** Whether the account's current key certifies a device of the directory. @param {Json} listing @param {Json} device */
+  async #hasKeys({ user_id, account_key }, { device_id, signature_key, certificate }) {
+    const current = this.#identity.proof?.account_key;
+    return (!current || current === account_key) &&
+      await isCertified({ user_id, device_id, signature_key, account_key, certificate });
+  }
+
   /** Takes the directory's entry for this user. The devices in the first one count as known. @param {Json} listing */
-  async noteListing({ user_id, account_key, devices }) {
-    const current = this.#identity.proof?.account_key, listed = [];
-    for (const { device_id, signature_key, certificate } of devices) {
-      if (device_id === this.#host.device_id || signature_key === this.#identity.key) continue;
-      const hasKeys = await isCertified({ user_id, device_id, signature_key, account_key, certificate });
-      listed.push({
-        device_id,
-        key: signature_key,
-        account: hasKeys && (!current || current === account_key) && account_key,
-      });
+  async noteListing(listing) {
+    /** @type {Omit<OwnDevice, "seenAt">[]} */
+    const seen = [];
+    for (const device of listing.devices) {
+      const { device_id, signature_key: key } = device;
+      if (device_id === this.#host.device_id || key === this.#identity.key) continue;
+      seen.push({ device_id, key, account: await this.#hasKeys(listing, device) ? listing.account_key : undefined });
     }
-    const seen = listed.map(({ account, ...device }) => ({ ...device, account: account || undefined }));
     await this.update((known) => {
       if (!known) return seen.map((device) => ({ ...device, seenAt: Date.now() }));
       // A device that the server leaves out still has the secret. It is announced again if it comes back.
