@@ -1,8 +1,8 @@
 import Foundation
 import MartletClient
 
-/// Lets Tests/process/test_sdk_conformance.py drive the SDK through its public API. conformance.mjs does the same for
-/// martlet.js.
+/// Lets Tests/process/clients/test_sdk_conformance.py drive the SDK through its public API. conformance.mjs does
+/// the same for martlet.js.
 ///
 /// Each input line is a command with an `id`. Each output line is the `value` or `error` of a command, or an `event`.
 @main actor Driver {

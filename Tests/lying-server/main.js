@@ -1,4 +1,4 @@
-// Runs one job of the lying-server test. Tests/process/lying_server.py writes the job to standard input, as JSON:
+// Runs one job of the lying-server test. Tests/process/encryption/lying_server.py writes the job to standard input, as JSON:
 // { url, bundle, sources, documents, concurrency, honest, seeds, sweeps, match, lies, scenarios }.
 // Each run prints one line of JSON.
 

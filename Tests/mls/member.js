@@ -1,4 +1,4 @@
-// One device of the built bundle, driven by Tests/process/mls_partners.py: member.js BUNDLE IDENTITY
+// One device of the built bundle, driven by Tests/process/encryption/mls_partners.py: member.js BUNDLE IDENTITY
 // Each line of input is a JSON array of an operation and its arguments. Bytes are hexadecimal.
 
 import process from "node:process";

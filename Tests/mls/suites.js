@@ -1,4 +1,4 @@
-// Runs the tests in any runtime. Tests/process/test_mls.py calls this through run.js and through a page.
+// Runs the tests in any runtime. Tests/process/encryption/test_mls.py calls this through run.js and through a page.
 
 import { groupTests } from "./groups.js";
 import { propertyTests } from "./properties.js";

@@ -16,8 +16,20 @@ from cluster import BINARY, ROOT, Cluster
 BROWSER_PACKAGES = ("chromium", "fonts-dejavu-core")
 
 
+def pytest_addoption(parser):
+    parser.addoption("--area", help="run only the tests and scripts of this folder")
+
+
+def area_of(item):
+    marker = item.get_closest_marker("area")
+    return marker.args[0] if marker else item.path.parent.name
+
+
 @pytest.hookimpl(tryfirst=True)
-def pytest_collection_modifyitems(items):
+def pytest_collection_modifyitems(config, items):
+    if area := config.getoption("area"):
+        config.hook.pytest_deselected(items=[item for item in items if area_of(item) != area])
+        items[:] = [item for item in items if area_of(item) == area]
     for item in items:
         if "browser" in item.fixturenames:
             item.add_marker(pytest.mark.browser)

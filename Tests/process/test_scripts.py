@@ -11,18 +11,29 @@ import pytest
 from cluster import ROOT
 
 HERE = pathlib.Path(__file__).parent
+MODULES = sorted(HERE.glob("*/*.py"))
 browser, root = pytest.mark.browser, pytest.mark.root
 # These run with `main`, but produce files and check nothing.
 GENERATORS = {"pictures", "released_data"}
 
 
+def path_of(command):
+    name = command.split()[0]
+    return HERE / f"{name}.py" if "/" in name else next(HERE.glob(f"*/{name}.py"))
+
+
+def area_of(command):
+    folder = path_of(command).parent.name
+    return pytest.mark.area("cluster" if folder == "chaos" else folder)
+
+
 def default(name, command, *marks):
-    return pytest.param(command, id=name, marks=[pytest.mark.timeout(900), *marks])
+    return pytest.param(command, id=name, marks=[pytest.mark.timeout(900), area_of(command), *marks])
 
 
 def slow(command, *marks):
     name = pathlib.Path(command).name
-    return pytest.param(command, id=name, marks=[pytest.mark.slow, pytest.mark.timeout(3600), *marks])
+    return pytest.param(command, id=name, marks=[pytest.mark.slow, pytest.mark.timeout(3600), area_of(command), *marks])
 
 
 SCRIPTS = [
@@ -68,7 +79,7 @@ def test_script(command, request):
     name, *arguments = command.split()
     if name in ("guides", "package"):
         request.getfixturevalue("debian_package")
-    path = HERE / f"{name}.py"
+    path = path_of(command)
     script = subprocess.Popen([sys.executable, "-u", path, *arguments], cwd=ROOT, stdin=subprocess.DEVNULL)
     try:
         status = script.wait()
@@ -83,6 +94,13 @@ def test_script(command, request):
 
 
 def test_every_script_is_listed():
-    scripts = {path.stem for path in HERE.glob("*.py") if re.search(r"^ *main\(.*, ", path.read_text(), re.MULTILINE)}
+    scripts = {path.stem for path in MODULES if re.search(r"^ *main\(.*, ", path.read_text(), re.MULTILINE)}
     listed = {script.values[0].split()[0] for script in SCRIPTS}
     assert scripts - GENERATORS == listed - {"../chaos/chaos"}
+
+
+def test_bare_names_are_unambiguous():
+    """Imports and `run` find a module by its name alone, and `run` prefers an area to a script."""
+    names = [path.stem for path in MODULES]
+    assert {name for name in names if names.count(name) > 1} == set()
+    assert {path.parent.name for path in MODULES} & {script.values[0].split()[0] for script in SCRIPTS} == set()

@@ -14,7 +14,7 @@ import re
 from checks import Failed, check, equal, main, say
 from cluster import Cluster
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+ROOT = pathlib.Path(__file__).resolve().parent.parent.parent.parent
 
 
 def steps(text):

@@ -20,7 +20,7 @@ from client import Client
 from cluster import Cluster
 from javascript import deno, node
 
-DOCS = pathlib.Path(__file__).resolve().parent.parent.parent / "docs"
+DOCS = pathlib.Path(__file__).resolve().parent.parent.parent.parent / "docs"
 RUNNERS = {
     "echo.js": lambda path: deno("run", "--allow-net", "--allow-import", path),
     "echo.mjs": lambda path: node(path),

@@ -20,7 +20,7 @@ import time
 import page_server
 from checks import Failed, poll, say
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 TOOL = ROOT / "tools" / "cluster"
 BINARY = os.environ.get("MARTLET_BINARY", str(ROOT / ".build" / "release" / "martlet"))
 

@@ -6,7 +6,7 @@ import os
 import pathlib
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "chaos"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "chaos"))
 
 from checks import Failed, poll, say
 from cluster import BINARY, Cluster

@@ -8,7 +8,7 @@ import subprocess
 
 from checks import Failed
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 IS_ENABLED = os.environ.get("MARTLET_TEST_PAGES", "") not in ("", "0")
 
 

@@ -22,7 +22,7 @@ import tempfile
 
 import pytest
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 REQUIREMENTS = pathlib.Path(__file__).with_name("mls-requirements.txt")
 DENO = [str(pathlib.Path(sys.executable).with_name("deno")), "run", "--quiet", "--no-config", "--allow-read"]
 
