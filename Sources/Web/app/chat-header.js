@@ -58,7 +58,7 @@ export function ChatHeader({ model, talk, onBack, onInfo, onSearch }) {
 /** A click goes to one pinned message after the other. @param {{ model: Model, talk: Talk, onShow: (id: string) => void }} props */
 export function Pinned({ model, talk, onShow }) {
   const [turn, setTurn] = useState(0);
-  const total = talk.pins.length, at = turn % total, id = talk.pins[at];
+  const { pins = [] } = talk, total = pins.length, at = turn % total, id = pins[at];
   const message = model.quoted(talk, id);
   const show = () => {
     onShow(id);
