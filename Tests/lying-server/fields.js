@@ -128,7 +128,7 @@ export class API {
 
   #addOutputs(site, schemaName, path) {
     if (!OUTPUTS[schemaName]) return;
-    const [, body] = this.#types.match(new RegExp(`^export interface ${OUTPUTS[schemaName]} {(.*?)^}`, "ms"));
+    const [, body] = this.#types.match(new RegExp(`^export interface ${OUTPUTS[schemaName]} [^{]*{(.*?)^}`, "ms"));
     for (const [, name, type] of `${body}\n  encrypted: true;`.matchAll(/^ {2}(\w+)\??:\s+([^;]*);/gm)) {
       const choices = [...type.matchAll(/"(\w+)"/g)].map(([, choice]) => choice);
       const kind = { true: "boolean", boolean: "boolean", number: "number", Person: "object" }[type] ?? "string";

@@ -128,7 +128,7 @@ export const encryptingAccount = (account, { encryption, incoming }) => ({
       // The new device can still sign in, and get the keys from elsewhere.
       if (isForKeys || canRetry(error)) throw error;
     }
-    return isForKeys ? {} : account.approve(code);
+    return isForKeys ? /** @type {Json} */ ({}) : account.approve(code);
   },
   revoke: async (device_id) => {
     const request = () => account.revoke(device_id);

@@ -41,7 +41,7 @@ export function groupsAPI(request) {
     join: (code) => request("POST", `/v1/invites/${segment(code)}/join`).then(about),
     requests: async (group, options = {}) => {
       const page = await call("GET", group, "/requests" + query(options));
-      return { ...checkPage(page), requests: checkItems(JOIN_REQUEST, page.requests) };
+      return { has_more: false, ...checkPage(page), requests: checkItems(JOIN_REQUEST, page.requests) };
     },
     approve: (group, user_id) => call("POST", group, `/requests/${segment(user_id)}/approve`),
     reject: (group, user_id) => call("POST", group, `/requests/${segment(user_id)}/reject`),

@@ -3,6 +3,9 @@
 // Objects that come from the server are those of the API (docs/protocol.md), with its field names, plus a few that save
 // a look-up: `sender`, `person`, `text`, `mine`, `status`. Times are milliseconds since 1970.
 
+import type { API } from "./api-types.d.ts";
+export type { API };
+
 export interface Person {
   user_id: string;
   /** The id until the profile is there; the object stays the same and is filled in. */
@@ -19,7 +22,7 @@ export interface Person {
   deleted?: boolean;
 }
 
-export interface Message {
+export interface Message extends Omit<API.Message, "message_type"> {
   message_id: string;
   conversation_id: string;
   /** Its place in the conversation: 1, 2, 3, ... */
@@ -89,7 +92,7 @@ export interface Outgoing extends Omit<Partial<Message>, "status"> {
   error?: { code: string; message: string };
 }
 
-export interface Conversation {
+export interface Conversation extends API.Conversation {
   conversation_id: string;
   kind: "direct" | "group";
   title: string;
@@ -131,11 +134,11 @@ export interface Receipt {
   timestamp?: number;
 }
 
-export interface Update {
+export interface Update extends Partial<API.Update> {
   conversation_id: string;
   message_id: string;
   seq: number;
-  change: "edited" | "deleted" | "reaction";
+  change: "edited" | "deleted" | "reaction" | "pinned" | "unpinned";
   content?: string;
   edited_at?: number;
   emoji?: string | null;
@@ -148,6 +151,9 @@ export interface Update {
   person?: Person;
   timestamp?: number;
 }
+
+/** A change that this client has made. */
+export type OwnUpdate = API.Update & Pick<Update, "encrypted">;
 
 export interface Typing {
   conversation_id: string;
@@ -163,7 +169,7 @@ export interface Presence {
   last_seen?: number;
 }
 
-export interface GroupEvent {
+export interface GroupEvent extends Omit<API.GroupFrame, "type" | "settings"> {
   group_id: string;
   conversation_id: string;
   seq: number;
@@ -198,7 +204,7 @@ export interface Events {
   /** A message of this device was queued, sent, refused or discarded; in all tabs of a browser. */
   outgoing: Outgoing;
   receipt: Receipt;
-  /** A message was edited, deleted or reacted to. */
+  /** A message was edited, deleted, reacted to, pinned or unpinned. */
   update: Update;
   typing: Typing;
   /** Of the people given to `watch`. */
@@ -409,76 +415,50 @@ export interface ConnectOptions {
   patience?: number;
 }
 
-export interface Session {
-  user_id: string;
-  device_id: string;
-  token: string;
-  expires_at: number;
-  refresh_token: string;
-}
+export type Session = API.Session;
 
 /** An incoming webhook, which posts to its group as the bot `sender_id`. */
-export interface Hook {
-  hook_id: string;
-  name: string;
-  sender_id: string;
-  created_by: string;
-  created_at: number;
-}
+export type Hook = API.Hook;
 
-export interface Invite {
-  code: string;
-  group_id: string;
-  creator_id: string;
-  created_at: number;
-  expires_at?: number;
-  uses_max?: number;
-  uses: number;
-}
+export type Invite = API.Invite;
 
-export interface JoinRequest {
-  user_id: string;
-  requested_at: number;
-}
+export type JoinRequest = API.ListJoinRequestsResponse["requests"][number];
 
-export interface GroupResult {
-  group_id: string;
-  conversation_id: string;
-  name: string;
-  seq: number;
-}
+export type Group = API.Group;
+
+export type GroupResult = API.GroupResult;
 
 export interface Groups {
   /**
    * Retried safely after a lost response. Pass your own `request_id` to retry across calls or restarts too.
    * `encrypted` turns encryption on at once or, if false, keeps it from being turned on by default.
    */
-  create(name: string, member_ids?: string[], more?: { description?: string; settings?: object; request_id?: string; encrypted?: boolean }): Promise<any>;
-  get(group: Place): Promise<any>;
-  change(group: Place, changes: { name?: string; description?: string; avatar?: string | null; settings?: object }): Promise<any>;
-  delete(group: Place): Promise<any>;
-  members(group: Place, options?: PageOptions): Promise<any>;
-  add(group: Place, user_ids: string[]): Promise<any>;
+  create(name: string, member_ids?: string[], more?: { description?: string; settings?: API.GroupSettings | object; request_id?: string; encrypted?: boolean }): Promise<Required<GroupResult>>;
+  get(group: Place): Promise<Group>;
+  change(group: Place, changes: { name?: string; description?: string; avatar?: string | null; settings?: API.GroupSettings | object }): Promise<GroupResult>;
+  delete(group: Place): Promise<GroupResult>;
+  members(group: Place, options?: PageOptions): Promise<API.ListMembersResponse>;
+  add(group: Place, user_ids: string[]): Promise<Required<GroupResult>>;
   /** In an encrypted group, rejects with `removal_pending` if the other members could not be told yet. */
-  remove(group: Place, user_id: string): Promise<any>;
-  role(group: Place, user_id: string, role: "member" | "admin" | "owner"): Promise<any>;
-  leave(group: Place): Promise<any>;
+  remove(group: Place, user_id: string): Promise<GroupResult>;
+  role(group: Place, user_id: string, role: "member" | "admin" | "owner"): Promise<GroupResult>;
+  leave(group: Place): Promise<GroupResult>;
   /** Makes a code that others `join` with. */
-  invite(group: Place, options?: { expires_in_ms?: number; uses_max?: number }): Promise<any>;
+  invite(group: Place, options?: { expires_in_ms?: number; uses_max?: number }): Promise<Invite>;
   /** The valid invites. Their codes have no key; `encryption.inviteCode` adds it. */
-  invites(group: Place): Promise<{ invites: Invite[] }>;
+  invites(group: Place): Promise<API.ListInvitesResponse>;
   /** `code` may include its key, which is not sent. */
   revokeInvite(group: Place, code: string): Promise<GroupResult>;
-  join(code: string): Promise<any>;
+  join(code: string): Promise<API.JoinByInviteResponse>;
   /** The users who wait for approval, if the group has `approve_joins`. Only admins can list and decide requests. */
-  requests(group: Place, options?: Pick<PageOptions, "cursor" | "limit">): Promise<{ requests: JoinRequest[]; next_cursor: string | null; has_more?: boolean }>;
+  requests(group: Place, options?: Pick<PageOptions, "cursor" | "limit">): Promise<API.ListJoinRequestsResponse>;
   /** In an encrypted group, a user who asked without an invite's key also needs `encryption.admit`. */
   approve(group: Place, user_id: string): Promise<GroupResult>;
   reject(group: Place, user_id: string): Promise<GroupResult>;
   /** The group's incoming webhooks. Only admins can list, create and revoke them. */
-  hooks(group: Place): Promise<{ hooks: Hook[] }>;
+  hooks(group: Place): Promise<API.ListHooksResponse>;
   /** Only this response contains the hook's URL. */
-  createHook(group: Place, name: string): Promise<Hook & { url: string }>;
+  createHook(group: Place, name: string): Promise<API.CreateHookResponse>;
   revokeHook(group: Place, hook_id: string): Promise<void>;
 }
 
@@ -487,46 +467,73 @@ export interface PasswordChange {
   device_id?: string;
 }
 
-export interface LoginState {
-  user_id: string;
-  /** The device that asked. */
-  device_id?: string;
-  username?: string;
-  has_password: boolean;
-  /** A reset link was used, and no password has been set since. */
-  needs_password: boolean;
-  oidc_linked: boolean;
-  password_changed?: PasswordChange;
-}
+export type LoginState = API.GetLoginResponse;
 
 export interface Account {
   profile(changes: { name?: string; username?: string | null; about?: string; avatar?: string | null }): Promise<Person>;
   /** Privacy and quiet hours: reads them, or changes those given. */
-  settings(changes?: object): Promise<any>;
-  blocks(options?: PageOptions): Promise<any>;
-  block(user_id: string): Promise<any>;
-  unblock(user_id: string): Promise<any>;
-  devices(): Promise<any>;
+  settings(changes?: API.SettingsChange | object): Promise<API.Settings>;
+  blocks(options?: PageOptions): Promise<API.ListBlocksResponse>;
+  block(user_id: string): Promise<API.BlockResponse>;
+  unblock(user_id: string): Promise<API.UnblockResponse>;
+  devices(): Promise<API.ListDevicesResponse>;
   /** Signs another device out. If it had the encryption keys, they are replaced, and the result has the new `recovery_code`. */
-  revoke(device_id: string): Promise<any>;
+  revoke(device_id: string): Promise<API.RevokeDeviceResponse & { recovery_code?: string }>;
   /**
    * Lets a new device in that shows this code. A `qr_code` also gives it the encryption keys. If the code came by a link,
    * ask the user for the short code on the new device and pass that as `confirmation`.
    */
-  approve(code: string, options?: { confirmation?: string }): Promise<any>;
+  approve(code: string, options?: { confirmation?: string }): Promise<void>;
   /** How the user can sign in. */
   login(): Promise<LoginState>;
   /** Links the account to the identity in the provider's response. */
-  linkOIDC(response: Record<string, string>): Promise<any>;
+  linkOIDC(response: Record<string, string>): Promise<void>;
   /** Without `old`, replaces a forgotten password. */
-  password(password: string, old?: string): Promise<any>;
+  password(password: string, old?: string): Promise<void>;
   /** Notifications for a device; null ends them. */
-  push(device_id: string, registration: object | null): Promise<any>;
+  push(device_id: string, registration: API.PushRegistration | object | null): Promise<API.RegisterPushResponse>;
   /** Everything that is kept of the user, as JSON lines. */
   export(): Promise<string>;
   /** Ends the account, for ever. */
-  delete(): Promise<any>;
+  delete(): Promise<API.DeleteMeResponse>;
 }
+
+/** A JSON object whose fields are not known. */
+export type UntypedBody = Record<string, any>;
+
+/** A `{name}` in the pattern matches any one segment of the path. */
+type Matches<Path, Pattern> = Pattern extends `${infer Expected}/${infer PatternRest}`
+  ? Path extends `${infer Segment}/${infer Rest}`
+    ? Matches<Segment, Expected> extends true ? Matches<Rest, PatternRest> : false
+    : false
+  : Path extends `${string}/${string}` ? false
+  : Pattern extends `{${string}}` ? true
+  : Path extends Pattern ? true
+  : false;
+
+/** The key in `API.Routes` for a request such as "GET /v1/users/ann?x=1", or `never`. A fixed path beats a pattern. */
+type RouteOf<Request> = Request extends `${infer Bare}?${string}` ? RouteOf<Bare>
+  : Request extends keyof API.Routes ? Request
+  : { [Route in keyof API.Routes]: Matches<Request, Route> extends true ? Route : never }[keyof API.Routes];
+
+/**
+ * Rejects only fields of the wrong JSON type. TypeScript widens the literals of a body that is kept in a variable, and
+ * a newer server may know more fields.
+ */
+type Lenient<T> = T extends string ? T | string & {}
+  : T extends (infer Item)[] ? readonly Lenient<Item>[]
+  : T extends object ? { [Field in keyof T]?: Lenient<T[Field]> | null } & UntypedBody
+  : T;
+
+type BodyOf<Route> = Route extends { request: infer Body extends object } ? Lenient<Body> : object;
+
+/** What `request` accepts as the body. */
+export type RequestBody<Method extends string, Path extends string> = [RouteOf<`${Method} ${Path}`>] extends [never] ? object
+  : BodyOf<API.Routes[RouteOf<`${Method} ${Path}`>]>;
+
+/** What `request` resolves to. */
+export type ResponseBody<Method extends string, Path extends string, Otherwise = UntypedBody> =
+  [RouteOf<`${Method} ${Path}`>] extends [never] ? Otherwise : API.Routes[RouteOf<`${Method} ${Path}`>]["response"];
 
 /** A signed-in client. */
 export interface Chat {
@@ -583,18 +590,18 @@ export interface Chat {
     disappearing_ms?: number | null;
   }): Promise<Conversation>;
   /** Takes a conversation out of the own list, with its messages. */
-  clear(place: Place): Promise<any>;
+  clear(place: Place): Promise<API.DeleteConversationResponse>;
 
   /** One reaction per person and message; null takes it back. */
-  react(message: MessageRef, emoji: string | null): Promise<any>;
+  react(message: MessageRef, emoji: string | null): Promise<OwnUpdate>;
   /** Shows a message to the operator. Of an encrypted one it discloses `text`, by default its content. */
-  report(message: MessageRef, reason: string, text?: string): Promise<{ report_id: string }>;
+  report(message: MessageRef, reason: string, text?: string): Promise<API.ReportMessageResponse>;
   /** Changes an own text, within 15 minutes. */
-  edit(message: MessageRef, content: string): Promise<any>;
+  edit(message: MessageRef, content: string): Promise<OwnUpdate>;
   /** Changes the caption of an own image, video or file, within 15 minutes. An empty caption removes it. */
-  editCaption(message: MessageRef, caption: string): Promise<any>;
+  editCaption(message: MessageRef, caption: string): Promise<OwnUpdate>;
   /** Deletes a message for everyone (own ones, within 60 hours; the default) or for oneself. */
-  remove(message: MessageRef, who?: "everyone" | "me"): Promise<any>;
+  remove(message: MessageRef, who?: "everyone" | "me"): Promise<OwnUpdate>;
   /** Pins a message for all members. A fourth one is rejected with `pins_full`. `conversation` lists the `pins`. */
   pin(message: Pick<Message, "conversation_id" | "message_id">): Promise<void>;
   unpin(message: Pick<Message, "conversation_id" | "message_id">): Promise<void>;
@@ -622,8 +629,16 @@ export interface Chat {
   /** A file's address for `<img>`, `<video>` and downloads. It needs no token, and ends at `expires_at`. An encrypted file is
    * downloaded and decrypted first: `url` is a `blob:` URL, and `file` its content. */
   link(media_id: string): Promise<{ url: string; expires_at: number; file?: File }>;
-  /** Any other request of the API; it is repeated where that is safe. */
-  request(method: string, path: string, body?: object): Promise<any>;
+  /**
+   * Any other request of the API; it is repeated where that is safe. The response is not checked or decrypted.
+   * If `method` and `path` are literals or templates that name a route, they determine the types. Otherwise the
+   * response is a `T`.
+   */
+  request<T = UntypedBody, Method extends string = string, Path extends string = string>(
+    method: Method,
+    path: Path,
+    body?: RequestBody<Method, Path>,
+  ): Promise<ResponseBody<Method, Path, T>>;
 
   /** Signs this device out, also when no node answers, and empties the store. */
   signOut(): Promise<void>;

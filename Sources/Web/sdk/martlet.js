@@ -18,7 +18,7 @@ export function connect(options = {}) {
 
 /**
  * @preserve
- * @type {(url?: string) => Promise<any>}
+ * @type {(url?: string) => Promise<import("./martlet-types.d.ts").API.Server>}
  */
 export async function server(url) {
   return new Nodes(await resolveAddress(url)).call("GET", "/v1/server");

@@ -208,7 +208,7 @@ paths:
       summary: Lists the members of a group.
       parameters: [{$ref: '#/components/parameters/Cursor'}, {$ref: '#/components/parameters/Limit'}, {$ref: '#/components/parameters/ActingFor'}]
       responses:
-        '200': {description: A page, content: {application/json: {schema: {type: object, required: [members, next_cursor, has_more], properties: {members: {type: array, items: {type: object, required: [user_id, role], properties: {user_id: {$ref: '#/components/schemas/UserID'}, role: {$ref: '#/components/schemas/Role'}, joined_seq: {$ref: '#/components/schemas/Seq'}}}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}, has_more: {type: boolean}}}}}}
+        '200': {description: A page, content: {application/json: {schema: {type: object, required: [members, next_cursor, has_more], properties: {members: {type: array, items: {$ref: '#/components/schemas/GroupMember'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}, has_more: {type: boolean}}}}}}
         default: {$ref: '#/components/responses/Refusal'}
     post:
       operationId: addMembers
@@ -1024,6 +1024,7 @@ components:
         history: {type: string, enum: [none, last, all], description: The earlier messages that new members can read. Defaults to none.}
         history_last: {type: integer, minimum: 1, maximum: 1000000, description: The number of earlier messages shown when history is last.}
     GroupAudience: {type: string, enum: [all, admins]}
+    GroupMember: {type: object, required: [user_id, role, joined_seq], properties: {user_id: {$ref: '#/components/schemas/UserID'}, role: {$ref: '#/components/schemas/Role'}, joined_seq: {$ref: '#/components/schemas/Seq'}}}
     GroupResult:
       type: object
       required: [group_id, conversation_id, name, seq]
@@ -1035,7 +1036,7 @@ components:
         members: {type: array, items: {type: object, required: [user_id, result], properties: {user_id: {$ref: '#/components/schemas/UserID'}, result: {type: string, enum: [added, already, not_found, blocked, invite_needed]}}}}
     Group:
       type: object
-      required: [group_id, conversation_id, name, seq, member_count]
+      required: [group_id, conversation_id, name, description, settings, seq, member_count, role, creator_id, created_at, deleted, members, next_cursor]
       properties:
         group_id: {$ref: '#/components/schemas/ID'}
         conversation_id: {$ref: '#/components/schemas/ID'}
@@ -1049,7 +1050,7 @@ components:
         creator_id: {$ref: '#/components/schemas/UserID'}
         created_at: {$ref: '#/components/schemas/Time'}
         deleted: {type: boolean}
-        members: {type: array, description: The first page of the member list., items: {type: object}}
+        members: {type: array, description: The first page of the member list., items: {$ref: '#/components/schemas/GroupMember'}}
         next_cursor: {$ref: '#/components/schemas/NextCursor'}
     Invite:
       type: object
@@ -1103,7 +1104,7 @@ components:
         online: {$ref: '#/components/schemas/Audience'}
         group_add: {$ref: '#/components/schemas/Audience'}
         read_receipts: {type: boolean}
-        quiet_hours: {type: [object, 'null'], properties: {start: {type: string}, end: {type: string}, time_zone: {type: string}}}
+        quiet_hours: {type: [object, 'null'], required: [start, end, time_zone], properties: {start: {type: string}, end: {type: string}, time_zone: {type: string}}}
     SettingsChange:
       type: object
       properties:
