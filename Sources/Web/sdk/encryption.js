@@ -9,6 +9,7 @@
 
 import { segment } from "./encoding.js";
 import { failure, isTransient, MartletError } from "./errors.js";
+import { importBundle } from "./hosting.js";
 import { messageID } from "./ids.js";
 import { conform, uuid } from "./schema.js";
 
@@ -19,28 +20,11 @@ export const KEY_MARK = "#key=";
 /** @param {Json} error */
 export const canRetry = ({ code }) => isTransient(code) || code === "storage_failed" || code === "token_unavailable";
 
-let failedLoads = 0;
-
-/** @returns {Promise<typeof import("./e2ee/martlet-mls.js")>} */
 export async function loadBundle() {
-  const missing = failure("encryption_unsupported", "encryption needs martlet-mls.js beside martlet.js");
-  if (!globalThis.crypto?.subtle) throw failure(missing.code, "encryption needs HTTPS: this page has no WebCrypto");
-  let url;
-  try {
-    // Browsers remember a failed import.
-    url = new URL("martlet-mls.js" + (failedLoads ? "?" + failedLoads : ""), import.meta.url);
-    // Deno would ask for permission.
-    const permissions = url.protocol === "file:" && /** @type {Json} */ (globalThis).Deno?.permissions;
-    if (permissions && permissions.querySync({ name: "read", path: url }).state !== "granted") throw missing;
-    return await import(url.href);
-  } catch {
-    if (!url?.protocol.startsWith("http") || !globalThis.document) throw missing;
-    failedLoads++;
-    const response = await fetch(url).catch(() => {});
-    const isThere = !response || response.status >= 429 ||
-      response.ok && /script/.test(response.headers.get("content-type") ?? "");
-    throw isThere ? failure("unavailable", "martlet-mls.js could not be loaded") : missing;
+  if (!globalThis.crypto?.subtle) {
+    throw failure("encryption_unsupported", "encryption needs HTTPS: this page has no WebCrypto");
   }
+  return await importBundle();
 }
 
 /**

@@ -2,7 +2,7 @@
 // imports into /martlet.js. It keeps the two comments below, so that editors still find the types.
 
 import { Chat } from "./chat.js";
-import { runClockIfWorker } from "./clock.js";
+import { tickIfWorker } from "./hosting.js";
 import { Nodes, resolveAddress } from "./nodes.js";
 
 export { MartletError } from "./errors.js";
@@ -24,4 +24,4 @@ export async function server(url) {
   return new Nodes(await resolveAddress(url)).call("GET", "/v1/server");
 }
 
-runClockIfWorker();
+tickIfWorker();

@@ -5,6 +5,7 @@
 import { backoff, now, sleep } from "./clock.js";
 import { toJSON } from "./encoding.js";
 import { failure, isTransient, MartletError } from "./errors.js";
+import { homeURL } from "./hosting.js";
 
 const RETRY_FOR_MS = 20_000;
 const TIMEOUT_MS = { request: 12_000, longPoll: 37_000, upload: 600_000, probe: 3_000 };
@@ -31,8 +32,8 @@ const isLoopback = (url) => /^https?:\/\/(localhost|127\.|\[::1\])/.test(url);
  */
 export async function resolveAddress(url) {
   if (url) return url;
-  if (!import.meta.url.startsWith("http")) throw failure("missing_field", "pass the address of a node as url");
-  const folder = new URL(".", import.meta.url);
+  if (!homeURL().startsWith("http")) throw failure("missing_field", "pass the address of a node as url");
+  const folder = new URL(".", homeURL());
   if (folder.pathname === "/") return folder.origin;
   // The nodes may be down: only a definite response rules an address out.
   const [atFolder, atRoot] = await Promise.all([probe(folder.href), probe(folder.origin + "/")]);

@@ -6,6 +6,7 @@
 import { isBrowser } from "./clock.js";
 import { Database } from "./database.js";
 import { failure } from "./errors.js";
+import { loadFileSystem } from "./file-system.js";
 
 /**
  * Opens the store that the options name. By default, browsers have one for each `name` and path prefix.
@@ -77,7 +78,7 @@ function memoryStore(map, onChange) {
 
 /** An append-only log with one JSON line per change, compacted when it has grown. @param {string} path */
 async function fileStore(path) {
-  const fs = await import("node:fs");
+  const fs = await loadFileSystem();
   /** @type {Map<string, Json>} */
   const map = new Map();
   for (const line of fs.existsSync(path) ? fs.readFileSync(path, "utf8").split("\n") : []) {

@@ -7,11 +7,12 @@
 /** @import { Restores } from "./restores.js" */
 /** @import { Json } from "./types.d.ts" */
 
-import { isBrowser, startClock } from "./clock.js";
+import { isBrowser } from "./clock.js";
 import { Connection } from "./connection.js";
 import { toJSON } from "./encoding.js";
 import { failure } from "./errors.js";
 import { Tabs } from "./tabs.js";
+import { startTicker } from "./ticker.js";
 
 const FIRST_ELECTION_MS = 80;
 
@@ -36,7 +37,7 @@ export class Transport {
   #tabs;
   /** @type {Json} */
   #welcome;
-  #stopClock = () => {};
+  #stopTicker = () => {};
   #pageListeners = new AbortController();
 
   /** @param {Nodes} nodes @param {Credentials} credentials @param {Restores} restores @param {TransportEvents} events */
@@ -69,7 +70,7 @@ export class Transport {
 
   /** @param {string | undefined} channel Browser tabs with the same channel name share a connection. */
   start(channel) {
-    this.#stopClock = startClock(() => this.#tick());
+    this.#stopTicker = startTicker(() => this.#tick());
     if (isBrowser) this.#observePage();
     if (!isBrowser || !channel || !globalThis.BroadcastChannel) return this.connection.start();
     this.#tabs = new Tabs(channel, this.connection, {
@@ -90,7 +91,7 @@ export class Transport {
   stop(state) {
     this.#tabs?.post(state === "signed_out" ? { here: { state } } : { bye: this.connection.isRunning });
     this.connection.stop();
-    this.#stopClock();
+    this.#stopTicker();
     this.#pageListeners.abort();
     this.#tabs?.close();
     this.#tabs = undefined;

@@ -1,5 +1,6 @@
 // The key store outside browsers: in memory, or in a file that one process uses at a time.
 
+import { loadFileSystem } from "../file-system.js";
 import { decode, encode } from "./encoding.js";
 
 /** @import { Json, Storage } from "./types.d.ts" */
@@ -67,7 +68,7 @@ const heldLocks = new Set();
  */
 export async function fileStorage(path) {
   /** @type {Json} */
-  const fs = await import("node:fs");
+  const fs = await loadFileSystem();
   const lock = path + ".lock";
   await lockFile(fs, lock);
   const close = () => heldLocks.delete(lock) && fs.rmSync(lock, { force: true });

@@ -1,0 +1,42 @@
+// Everything that depends on where the client's files are. This version is for /martlet.js, which is one file with
+// /martlet-mls.js beside it. The npm package uses package/hosting.js instead.
+
+/** @import { Json } from "./types.d.ts" */
+
+import { isBrowser, TICK_MS } from "./clock.js";
+import { failure } from "./errors.js";
+
+const WORKER_HASH = "#beat";
+
+/** The URL from which the default address of the API is derived. */
+export const homeURL = () => import.meta.url;
+
+let failedLoads = 0;
+
+/** @returns {Promise<typeof import("./e2ee/martlet-mls.js")>} */
+export async function importBundle() {
+  const missing = failure("encryption_unsupported", "encryption needs martlet-mls.js beside martlet.js");
+  let url;
+  try {
+    // Browsers remember a failed import.
+    url = new URL("martlet-mls.js" + (failedLoads ? "?" + failedLoads : ""), import.meta.url);
+    // Deno would ask for permission.
+    const permissions = url.protocol === "file:" && /** @type {Json} */ (globalThis).Deno?.permissions;
+    if (permissions && permissions.querySync({ name: "read", path: url }).state !== "granted") throw missing;
+    return await import(url.href);
+  } catch {
+    if (!url?.protocol.startsWith("http") || !globalThis.document) throw missing;
+    failedLoads++;
+    const response = await fetch(url).catch(() => {});
+    const isThere = !response || response.status >= 429 ||
+      response.ok && /script/.test(response.headers.get("content-type") ?? "");
+    throw isThere ? failure("unavailable", "martlet-mls.js could not be loaded") : missing;
+  }
+}
+
+/** A worker that posts a message at every tick. It loads this same file, marked by a URL fragment. */
+export const createTickWorker = () => new Worker(import.meta.url + WORKER_HASH, { type: "module" });
+
+export function tickIfWorker() {
+  if (!isBrowser && globalThis.location?.hash === WORKER_HASH) setInterval(() => postMessage(0), TICK_MS);
+}
