@@ -2,7 +2,8 @@
 
     Tests/process/run sdk_examples
 
-Only the port is another one: that of the test's cluster. Needs Chromium (apt-get install chromium).
+Only the port is another one: that of the test's cluster. The bot for Node imports the downloaded module here, and the npm
+package in test_npm_package.py. Needs Chromium (apt-get install chromium).
 """
 
 import asyncio
@@ -80,7 +81,7 @@ async def test():
             folder = pathlib.Path(directory)
             here = f"127.0.0.1:{cluster.client_port(1)}"
             for name, text in found.items():
-                (folder / name).write_text(text.replace("127.0.0.1:8410", here))
+                (folder / name).write_text(text.replace("127.0.0.1:8410", here).replace('"martlet"', '"./martlet.mjs"'))
             urllib.request.urlretrieve(f"http://{here}/martlet.js", folder / "martlet.mjs")
             for name in RUNNERS:
                 await program(cluster, folder, name)
