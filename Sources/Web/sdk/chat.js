@@ -1,25 +1,27 @@
-// The public client. It wires the other modules together; martlet-types.d.ts documents its members.
+// The public client. It wires the other modules together, and follows the connection's state. Methods that only make
+// requests are in the *-api.js files, groups.js and account.js. martlet-types.d.ts documents all members.
 
 /** @import * as T from "./martlet-types.d.ts" */
 /** @import { StoredSession } from "./credentials.js" */
 /** @import { MartletError } from "./errors.js" */
-/** @import { Json, Request, Store } from "./types.d.ts" */
+/** @import { Json, Parts, Request, Store } from "./types.d.ts" */
 
 import { accountAPI } from "./account.js";
 import { Acknowledgements } from "./acknowledgements.js";
-import { checkFrame, checkPage, checkRow } from "./claims.js";
-import { sleep } from "./clock.js";
+import { checkFrame } from "./claims.js";
+import { conversationsAPI } from "./conversations-api.js";
 import { canResume, Credentials, signIn } from "./credentials.js";
 import { Emitter } from "./emitter.js";
-import { query, segment } from "./encoding.js";
+import { segment } from "./encoding.js";
 import { EncryptedConversations } from "./encrypted-conversations.js";
 import { encryptingAccount, encryptingGroups, encryptionAPI } from "./encryption-api.js";
-import { canRetry, Encryption } from "./encryption.js";
+import { Encryption } from "./encryption.js";
 import { failure, isTransient } from "./errors.js";
+import { download, filesAPI } from "./files-api.js";
 import { groupsAPI } from "./groups.js";
-import { looksLikeUUID, messageID } from "./ids.js";
 import { Inbox } from "./inbox.js";
 import { Incoming } from "./incoming.js";
+import { messagesAPI } from "./messages-api.js";
 import { Nodes, resolveAddress } from "./nodes.js";
 import { Outbox } from "./outbox.js";
 import { People } from "./people.js";
@@ -27,7 +29,6 @@ import { Places } from "./places.js";
 import { Presence, Typing } from "./presence.js";
 import { Receipts } from "./receipts.js";
 import { Restores } from "./restores.js";
-import { findMessages } from "./search.js";
 import { openStore } from "./store.js";
 import { Transport } from "./transport.js";
 import { Uploader } from "./upload.js";
@@ -36,9 +37,6 @@ const CONNECT_TIMEOUT_MS = 20_000;
 /** How long signing in and out waits for the encryption keys to be published and archived. */
 const KEYS_TIMEOUT_MS = 5_000;
 
-/** @param {T.MessageRef} message */
-const messagePath = (message) => "/v1/messages/" + segment(messageID(message));
-
 /** Waits for `work` up to a time limit, and ignores its failure. @param {Promise<unknown> | undefined} work */
 const briefly = (work) =>
   new Promise((resolve) => {
@@ -46,7 +44,6 @@ const briefly = (work) =>
     Promise.allSettled([work]).then(() => resolve(clearTimeout(timer)));
   });
 
-/** @implements {T.Chat} */
 export class Chat {
   user_id = "";
   node = "";
@@ -67,15 +64,15 @@ export class Chat {
   #places;
   #presence;
   #typing;
-  #receipts;
   #acknowledgements;
   #inbox;
-  #uploader;
   #outbox;
   #restores;
   #encrypted;
   #encryption;
   #incoming;
+  /** `connect` adds these to the client. */
+  #methods;
   /** Resolves when this device's keys are published. @type {Promise<void> | undefined} */
   #keysPublished;
 
@@ -93,26 +90,28 @@ export class Chat {
     const transport = this.#transport = this.#makeTransport();
     const people = this.#people = new People(this, request, emitter);
     const places = this.#places = new Places(this, request, encrypted);
-    const receipts = this.#receipts = new Receipts(this, emitter, (id) => this.info(id));
+    const receipts = new Receipts(this, emitter, (id) => this.#methods.info(id));
     const mayAcknowledge = () => this.state === "online" && !restores.isCatchingUp;
     const acknowledgements = this.#acknowledgements = new Acknowledgements(transport, mayAcknowledge);
-    const uploader = this.#uploader = new Uploader(nodes, this.#credentials, store);
+    const uploader = new Uploader(nodes, this.#credentials, store);
     this.#presence = new Presence(transport);
     this.#typing = new Typing(transport);
     this.#inbox = new Inbox({ self: this, emitter, people, places, receipts, acknowledgements });
     host.upload = uploader.upload.bind(uploader);
-    host.download = (/** @type {string} */ id) => this.#download(id);
+    host.download = (/** @type {string} */ id) => download(parts, id);
     host.emit = (/** @type {Json} */ event) => emitter.emit("encryption", event);
     const encryption = this.#encryption = new Encryption({ self: this, options, request, encrypted, places, host });
     const incoming = this.#incoming = new Incoming(this, encrypted, encryption);
+    /** @type {Parts} */
+    const parts = { self: this, request, nodes, people, places, receipts, uploader, encryption, incoming };
+    const { upload } = this.#methods = { ...conversationsAPI(parts), ...messagesAPI(parts), ...filesAPI(parts) };
     this.encryption = encryptionAPI(encryption, places);
-    this.groups = encryptingGroups(groupsAPI(request), { self: this, encryption, places });
-    this.account = encryptingAccount(accountAPI(request, () => this.#deviceID), { encryption, incoming });
-    const upload = this.upload.bind(this);
+    this.groups = encryptingGroups(groupsAPI(request), parts);
+    this.account = encryptingAccount(accountAPI(request, () => this.#deviceID), parts);
     this.#outbox = new Outbox({ self: this, request, store, emitter, transport, people, places, encryption, upload });
   }
 
-  /** @param {T.ConnectOptions} options @returns {Promise<Chat>} */
+  /** @param {T.ConnectOptions} options @returns {Promise<T.Chat>} */
   static async connect(options) {
     if (!globalThis.WebSocket) throw failure("unsupported", "WebSocket is not available: use Node 22 or later");
     const nodes = new Nodes(await resolveAddress(options.url));
@@ -129,7 +128,7 @@ export class Chat {
       await chat.#start(options.store === null ? undefined : scope, patience);
       // Others can encrypt for a new device as soon as it has connected.
       if (patience === undefined) await briefly(chat.#keysPublished);
-      return chat;
+      return Object.assign(chat, chat.#methods);
     } catch (error) {
       // The stored user no longer exists, for example because the cluster was wiped. Sign up again.
       if (isResumed && options.name && chat.state === "signed_out") return Chat.connect(options);
@@ -316,77 +315,6 @@ export class Chat {
     return this.#outbox.discard(client_message_id);
   }
 
-  // Conversations
-
-  /** @type {T.Chat["conversations"]} */
-  async conversations(options = {}) {
-    const page = await this.request("GET", "/v1/conversations" + query(options));
-    const checked = [page.conversations].flat().map((raw) => checkRow(raw, this.user_id)).filter(Boolean);
-    const rows = await Promise.all(checked.map((row) => this.#incoming.row(this.#places.remember(row))));
-    return Object.assign(rows, checkPage(page));
-  }
-
-  /** @type {T.Chat["conversation"]} */
-  async conversation(place) {
-    return this.#row(place, await this.request("GET", this.#places.path(place)));
-  }
-
-  /** @param {T.Place} place @param {Json} raw */
-  #row(place, raw) {
-    return this.#incoming.row(this.#places.row(this.#places.conversationID(place), raw));
-  }
-
-  /** @type {T.Chat["encrypt"]} */
-  async encrypt(place) {
-    const engine = await this.#encryption.engine(true);
-    await engine.activation.encrypt(await this.#places.resolve(place));
-  }
-
-  /** @type {T.Chat["history"]} */
-  async history(place, options = {}) {
-    const id = this.#places.conversationID(place);
-    const path = `${this.#places.path(place)}/messages${query(options)}`;
-    const page = await this.request("GET", path).catch((error) => {
-      // A direct conversation does not exist until its first message.
-      if (error.code !== "not_found" || looksLikeUUID(place)) throw error;
-      return { messages: [], next_cursor: null, has_more: false };
-    });
-    const messages = await this.#incoming.history(id, page.messages);
-    for (const message of messages) this.#people.annotate(message);
-    // Receipts and profiles that take longer arrive as events.
-    const senders = messages.map((/** @type {T.Message} */ message) => message.sender_id);
-    await Promise.race([sleep(500), this.#receipts.discover(id, messages).then(() => this.#people.ready(senders))]);
-    for (const message of messages) if (message.mine) message.status = this.#receipts.status(id, message.seq);
-    return Object.assign(messages, checkPage(page));
-  }
-
-  /** @type {T.Chat["search"]} */
-  search(text, { conversation, ...options } = {}) {
-    const conversation_id = conversation && this.#places.conversationID(conversation);
-    const fields = { query: text, conversation_id, ...options };
-    return this.#find("/v1/search", fields, { conversation_id: fields.conversation_id });
-  }
-
-  /** @type {T.Chat["attachments"]} */
-  attachments(place, options = {}) {
-    return this.#find(this.#places.path(place) + "/attachments", options, {
-      conversation_id: this.#places.conversationID(place),
-      has: "attachment",
-    });
-  }
-
-  /** @param {string} path @param {object} fields @param {object} scope */
-  #find(path, fields, scope) {
-    const parts = {
-      request: this.request.bind(this),
-      people: this.#people,
-      places: this.#places,
-      encryption: this.#encryption,
-      incoming: this.#incoming,
-    };
-    return findMessages(parts, path, fields, scope);
-  }
-
   /** @type {T.Chat["read"]} */
   read({ conversation_id, seq, last_seq }) {
     this.#acknowledgements.advance("read", conversation_id, seq ?? last_seq ?? 0);
@@ -395,85 +323,6 @@ export class Chat {
   /** @type {T.Chat["typing"]} */
   typing(place, isTyping = true) {
     this.#typing.report(this.#places.conversationID(place), isTyping);
-  }
-
-  /** @type {T.Chat["set"]} */
-  async set(place, settings) {
-    const request = () => this.request("PATCH", this.#places.path(place) + "/settings", settings);
-    const { disappearing_ms } = settings, target = this.#places.target(this.#places.recipient(place));
-    // A client without MLS can only ask the server.
-    const engine = disappearing_ms !== undefined &&
-      await this.#encryption.engineFor(target).catch((error) => canRetry(error) && Promise.reject(error));
-    return this.#row(place, await (engine ? engine.timers.set(target, disappearing_ms ?? 0, request) : request()));
-  }
-
-  /** @type {T.Chat["clear"]} */
-  clear(place) {
-    return this.request("DELETE", this.#places.path(place));
-  }
-
-  // Messages
-
-  /** @type {T.Chat["react"]} */
-  react(message, emoji) {
-    const path = messagePath(message) + "/reaction";
-    if (!emoji) return this.request("DELETE", path);
-    const plain = () => this.request("PUT", path, { emoji });
-    return this.#encryption.change(message, (engine, target, id) => engine.sending.react(target, id, emoji), plain);
-  }
-
-  /** @type {T.Chat["report"]} */
-  async report(message, reason, text) {
-    // The operator cannot read an encrypted message, so the report discloses it. No key leaves the device.
-    const disclosed = text ??
-      await this.#encryption.change(
-        message,
-        (engine, target, id) => engine.reading.disclose(target, id),
-        () => Promise.resolve(),
-      )
-        .catch(() => {});
-    return this.request("POST", messagePath(message) + "/report", { reason, text: disclosed });
-  }
-
-  /** @type {T.Chat["edit"]} */
-  edit(message, content) {
-    return this.#edit(message, { content });
-  }
-
-  /** @type {T.Chat["editCaption"]} */
-  editCaption(message, caption) {
-    return this.#edit(message, { caption });
-  }
-
-  /** @param {T.MessageRef} message @param {{ content?: string, caption?: string }} change */
-  #edit(message, change) {
-    const plain = () => this.request("PATCH", messagePath(message), change);
-    return this.#encryption.change(message, (engine, target, id) => engine.sending.edit(target, id, change), plain);
-  }
-
-  /** @type {T.Chat["remove"]} */
-  remove(message, who = "everyone") {
-    return this.request("DELETE", messagePath(message) + query({ for: who }));
-  }
-
-  /** @type {T.Chat["pin"]} */
-  pin(message) {
-    return this.#setPin("PUT", message);
-  }
-
-  /** @type {T.Chat["unpin"]} */
-  unpin(message) {
-    return this.#setPin("DELETE", message);
-  }
-
-  /** @param {string} method @param {Pick<T.Message, "conversation_id" | "message_id">} message */
-  async #setPin(method, message) {
-    await this.request(method, `${this.#places.path(message)}/pins/${segment(messageID(message))}`);
-  }
-
-  /** @type {T.Chat["info"]} */
-  info(message) {
-    return this.request("GET", messagePath(message) + "/info");
   }
 
   // People
@@ -502,36 +351,5 @@ export class Chat {
   /** @type {T.Chat["watch"]} */
   watch(user_ids) {
     return this.#presence.watch([user_ids].flat());
-  }
-
-  // Files
-
-  /** @type {T.Chat["upload"]} */
-  async upload(file, { to, require_encryption, ...options } = {}) {
-    if (require_encryption && !to) throw failure("invalid_request", "require_encryption needs `to`");
-    const engine = to && await this.#encryption.engineForSend(await this.#places.resolve(to), require_encryption);
-    return (engine ? engine.files : this.#uploader).upload(file, options);
-  }
-
-  /** @type {T.Chat["link"]} */
-  async link(media_id) {
-    return await (await this.#encryption.engineIfUsed())?.files.link(media_id) ?? this.#storedLink(media_id);
-  }
-
-  /** The file as the server has it. @param {string} media_id */
-  async #download(media_id) {
-    const { url } = await this.#storedLink(media_id);
-    try {
-      const response = await fetch(url);
-      if (response.ok) return await response.blob();
-    } catch { /* The node has failed. */ }
-    throw failure("unavailable", "the file could not be downloaded");
-  }
-
-  /** @param {string} media_id */
-  async #storedLink(media_id) {
-    const { url, expires_at } = await this.request("GET", `/v1/media/${segment(media_id)}/link`);
-    // Behind a proxy, the server may not know its public address or path prefix.
-    return { url: this.#nodes.current + url.slice(url.lastIndexOf("/v1/media/")), expires_at };
   }
 }

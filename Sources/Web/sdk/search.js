@@ -1,11 +1,7 @@
 // Message search and the list of a conversation's attachments.
 
 /** @import { Message, SearchPage } from "./martlet-types.d.ts" */
-/** @import { Encryption } from "./encryption.js" */
-/** @import { Incoming } from "./incoming.js" */
-/** @import { People } from "./people.js" */
-/** @import { Places } from "./places.js" */
-/** @import { Json, Request } from "./types.d.ts" */
+/** @import { Json, Parts, Request } from "./types.d.ts" */
 
 import { checkPage } from "./claims.js";
 import { query } from "./encoding.js";
@@ -14,7 +10,7 @@ import { query } from "./encoding.js";
 const EMPTY_PAGES_MAX = 10;
 
 /**
- * @param {{ request: Request, people: People, places: Places, encryption: Encryption, incoming: Incoming }} parts
+ * @param {Parts} parts
  * @param {string} path
  * @param {Json} fields The query parameters.
  * @param {{ conversation_id?: string, has?: string }} scope What the path implies. Encrypted conversations are searched locally.

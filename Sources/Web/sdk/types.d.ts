@@ -1,6 +1,13 @@
-// Types that the modules share. The public types are in ../martlet-types.d.ts.
+// Types that the modules share. The public types are in martlet-types.d.ts.
 
+import type { Encryption } from "./encryption.js";
+import type { Incoming } from "./incoming.js";
 import type { Outgoing } from "./martlet-types.d.ts";
+import type { Nodes } from "./nodes.js";
+import type { People } from "./people.js";
+import type { Places } from "./places.js";
+import type { Receipts } from "./receipts.js";
+import type { Uploader } from "./upload.js";
 
 /** A frame or response body, as parsed from JSON. The API documents define its fields. */
 // deno-lint-ignore no-explicit-any
@@ -12,6 +19,19 @@ export type Request = (method: string, path: string, body?: object) => Promise<J
 /** The signed-in user. The ID can change at the first connection; see `Credentials.identify`. */
 export interface Self {
   readonly user_id: string;
+}
+
+/** What the client's public methods work with. */
+export interface Parts {
+  self: Self;
+  request: Request;
+  nodes: Nodes;
+  people: People;
+  places: Places;
+  receipts: Receipts;
+  uploader: Uploader;
+  encryption: Encryption;
+  incoming: Incoming;
 }
 
 /** A persistent key-value store. */

@@ -1,0 +1,40 @@
+// The methods of `chat` that upload files and link to them.
+
+/** @import { Chat } from "./martlet-types.d.ts" */
+/** @import { Parts } from "./types.d.ts" */
+
+import { segment } from "./encoding.js";
+import { failure } from "./errors.js";
+
+/** @param {Parts} parts @returns {Pick<Chat, "upload" | "link">} */
+export function filesAPI(parts) {
+  const { places, encryption, uploader } = parts;
+  return {
+    async upload(file, { to, require_encryption, ...options } = {}) {
+      if (require_encryption && !to) throw failure("invalid_request", "require_encryption needs `to`");
+      const engine = to && await encryption.engineForSend(await places.resolve(to), require_encryption);
+      return (engine ? engine.files : uploader).upload(file, options);
+    },
+
+    async link(media_id) {
+      return await (await encryption.engineIfUsed())?.files.link(media_id) ?? storedLink(parts, media_id);
+    },
+  };
+}
+
+/** The file as the server has it. @param {Parts} parts @param {string} media_id */
+export async function download(parts, media_id) {
+  const { url } = await storedLink(parts, media_id);
+  try {
+    const response = await fetch(url);
+    if (response.ok) return await response.blob();
+  } catch { /* The node has failed. */ }
+  throw failure("unavailable", "the file could not be downloaded");
+}
+
+/** @param {Parts} parts @param {string} media_id */
+async function storedLink({ request, nodes }, media_id) {
+  const { url, expires_at } = await request("GET", `/v1/media/${segment(media_id)}/link`);
+  // Behind a proxy, the server may not know its public address or path prefix.
+  return { url: nodes.current + url.slice(url.lastIndexOf("/v1/media/")), expires_at };
+}

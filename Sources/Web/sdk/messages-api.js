@@ -1,0 +1,49 @@
+// The methods of `chat` that act on a stored message.
+
+/** @import { Chat, MessageRef } from "./martlet-types.d.ts" */
+/** @import { Parts } from "./types.d.ts" */
+
+import { query, segment } from "./encoding.js";
+import { messageID } from "./ids.js";
+
+/** @param {MessageRef} message */
+const pathOf = (message) => "/v1/messages/" + segment(messageID(message));
+
+/**
+ * @param {Parts} parts
+ * @returns {Pick<Chat, "react" | "report" | "edit" | "editCaption" | "remove" | "pin" | "unpin" | "info">}
+ */
+export function messagesAPI({ request, places, encryption }) {
+  /** @param {MessageRef} message @param {{ content?: string, caption?: string }} change */
+  const edit = (message, change) => {
+    const plain = () => request("PATCH", pathOf(message), change);
+    return encryption.change(message, (engine, target, id) => engine.sending.edit(target, id, change), plain);
+  };
+  /** @param {string} method @returns {Chat["pin"]} */
+  const pinning = (method) => async (message) => {
+    await request(method, `${places.path(message)}/pins/${segment(messageID(message))}`);
+  };
+  return {
+    react(message, emoji) {
+      const path = pathOf(message) + "/reaction";
+      if (!emoji) return request("DELETE", path);
+      const plain = () => request("PUT", path, { emoji });
+      return encryption.change(message, (engine, target, id) => engine.sending.react(target, id, emoji), plain);
+    },
+
+    async report(message, reason, text) {
+      // The operator cannot read an encrypted message, so the report discloses it. No key leaves the device.
+      const plain = () => Promise.resolve();
+      text ??= await encryption.change(message, (engine, target, id) => engine.reading.disclose(target, id), plain)
+        .catch(() => {});
+      return request("POST", pathOf(message) + "/report", { reason, text });
+    },
+
+    edit: (message, content) => edit(message, { content }),
+    editCaption: (message, caption) => edit(message, { caption }),
+    remove: (message, who = "everyone") => request("DELETE", pathOf(message) + query({ for: who })),
+    pin: pinning("PUT"),
+    unpin: pinning("DELETE"),
+    info: (message) => request("GET", pathOf(message) + "/info"),
+  };
+}
