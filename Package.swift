@@ -127,7 +127,8 @@ let package = Package(
         // The target spans Sources/WebChat and Sources/Web, because SwiftPM notices a new file only inside a target.
         .target(
             name: "WebChat", path: "Sources",
-            exclude: ["Adapters", "Clients", "Commands", "Core", "Machines", "Node", "System"], swiftSettings: strict,
+            exclude: ["Adapters", "Clients", "Commands", "Core", "Machines", "Node", "System"],
+            swiftSettings: strict,
             plugins: ["BundlePages"]),
 
         // Core: types, schemas and pure functions; no decisions.
