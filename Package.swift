@@ -308,3 +308,8 @@ let package = Package(
             ] + nio + nioHTTP),
     ]
 )
+
+// Set by tools/test-target. SwiftPM links all test targets into one program, so it would otherwise build them all.
+if let only = Context.environment["MARTLET_TEST_TARGET"] {
+    package.targets.removeAll { $0.type == .test && $0.name != only }
+}
