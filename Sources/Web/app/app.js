@@ -1,25 +1,34 @@
 // @ts-nocheck
 // The web chat of a Martlet node. It talks to the cluster through martlet.js only.
 
-import { Chats, NewChat, NewGroup } from "./chats.js";
-import { Conversation } from "./conversation.js";
-import { loadEmoji } from "./emoji.js";
-import { reason } from "./errors.js";
-import { language, loadLanguage, t } from "./i18n.js";
-import { lazy, loadScreens } from "./lazy.js";
 import { connect, server } from "martlet";
-import { ChatSearch } from "./message-search.js";
-import { Model } from "./model.js";
-import { navigate, onNavigation } from "./navigation.js";
-import { Notifier, worker } from "./notifications.js";
-import { confirm, Overlays, toast, toastError } from "./overlays.js";
 import { Component, html, render } from "preact";
-import { forgetView } from "./saved-view.js";
-import { BASE, SiteStorage, SUFFIX, withKey } from "./site.js";
-import { focusOn, isComposing, isNarrow, Logo, serverName } from "./ui.js";
-import { Welcome } from "./welcome.js";
-import { previewOf } from "./wording.js";
+import { Chats, NewChat } from "./features/chat-list/index.js";
+import { followDrafts } from "./features/composer/index.js";
+import { OpenConversation } from "./features/conversation/index.js";
+import { loadEmoji } from "./features/emoji/index.js";
+import { followEncryption } from "./features/encryption/index.js";
+import { NewGroup } from "./features/groups/index.js";
+import { Notifier, worker } from "./features/notifications/index.js";
+import { ChatSearch } from "./features/search/index.js";
+import { deviceName, Suspended, Welcome } from "./features/sign-in/index.js";
+import { addChat, applyServer, chatWith, followConnection, followEvents, followView, forgetView, highlight, meet, openConversation, reveal } from "./features/sync/index.js";
+import { reason } from "./lib/errors.js";
+import { filesOf } from "./lib/file-links.js";
+import { language, loadLanguage, t } from "./lib/i18n.js";
+import { BASE, SiteStorage, SUFFIX, withKey } from "./lib/site.js";
+import { serverName } from "./lib/text.js";
+import { dayOf } from "./lib/times.js";
+import { isMuted, unreadTotal } from "./state/conversations.js";
+import { Logo } from "./ui/icons.js";
+import { focusOn, isComposing, isNarrow } from "./ui/input.js";
+import { lazy, loadScreens, provideScreens } from "./ui/lazy.js";
+import { navigate, onNavigation } from "./ui/navigation.js";
+import { Overlays, toast, toastError } from "./ui/overlays.js";
+import { Session } from "./ui/session.js";
+import { previewOf } from "./ui/wording.js";
 
+provideScreens(() => import("./screens.js"));
 const Settings = lazy("Settings");
 
 const query = new URLSearchParams(location.search);
@@ -42,26 +51,27 @@ function place() {
 class App extends Component {
   place = place();
   // What the server said the last time holds until it answers.
-  state = { phase: "starting", panel: undefined, open: undefined, server: JSON.parse(this.place.storage.getItem("martlet server") ?? "null"), notice: "" };
+  state = { phase: "starting", panel: undefined, server: JSON.parse(this.place.storage.getItem("martlet server") ?? "null"), notice: "" };
 
   componentDidMount() {
     server(BASE.href).then((about) => {
       this.setState({ server: about }, this.repairPush);
-      if (this.model) this.place.storage.setItem("martlet server", JSON.stringify(about));
+      if (!this.session) return;
+      applyServer(this.session, about);
+      this.place.storage.setItem("martlet server", JSON.stringify(about));
     }, () => {});
     // A file that misses its goal must not replace the page.
     for (const event of ["dragover", "drop"]) addEventListener(event, (drag) => drag.preventDefault());
     onNavigation(this.route);
     addEventListener("languagechosen", () => {
       keepLanguage();
-      this.drawn();
+      this.setState({});
     });
-    addEventListener("pagehide", () => this.model?.saveNow());
     addEventListener("keydown", this.pressed);
     document.addEventListener("visibilitychange", () => document.hidden || this.repairPush());
     navigator.serviceWorker?.addEventListener("message", ({ data }) => {
       if (data.type === "subscription_changed") this.repairPush();
-      if (data.type === "open" && data.conversation_id) this.model?.meet(data.conversation_id).then(this.open, () => {});
+      if (data.type === "open" && data.conversation_id && this.session) meet(this.session, data.conversation_id).then(this.open, () => {});
     });
     const token = new URLSearchParams(location.hash.slice(1)).get("token");
     if (token) history.replaceState(null, "", location.pathname + location.search);
@@ -78,11 +88,12 @@ class App extends Component {
     // A session that has only ended leaves drafts and settings for its user.
     if ((this.place.storage.getItem("martlet user") ?? chat.user_id) !== chat.user_id) this.forget();
     this.place.storage.setItem("martlet user", chat.user_id);
-    const model = this.model = new Model(chat, this.place.storage);
-    model.observe(() => this.drawn());
-    model.onNews = this.news;
     const notifier = this.notifier = new Notifier(chat, this.place.storage, () => this.state.server);
-    model.onRead = (talk, seq) => notifier.clear(talk.conversation_id, seq);
+    const session = this.session = new Session(chat, this.place.storage, { onNews: this.news, onRead: (id, seq) => notifier.clear(id, seq) });
+    filesOf(chat, this.place.storage);
+    for (const follow of [followView, followDrafts, followEvents, followEncryption, followConnection]) follow(session);
+    applyServer(session, this.state.server);
+    session.subscribe(this.changed);
     worker.then((registration) => registration?.active?.postMessage({ type: "encryption" }));
     this.repairPush();
     chat.on("state", (state) => {
@@ -100,7 +111,7 @@ class App extends Component {
 
   /** A browser has one subscription for the page, so a `?new` tab must not take it over by itself. */
   repairPush = () => {
-    if (this.model?.chat.state === "online" && !query.has("new")) this.notifier.repair();
+    if (this.session?.chat.state === "online" && !query.has("new")) this.notifier.repair();
   };
 
   /** Opens the conversation that an invite is for. */
@@ -108,12 +119,12 @@ class App extends Component {
     query.delete("invite");
     history.replaceState(history.state, "", BASE.pathname + (query.size ? "?" + query : "") + location.hash);
     try {
-      const group = code && await this.model.chat.groups.join(withKey(code));
+      const group = code && await this.session.chat.groups.join(withKey(code));
       if (!group) toast(incompleteInvite(), { isError: true, stays: true });
       else if (group.status === "pending") {
         const close = toast(t("Request sent. You'll join the group once an admin approves it."), { stays: true });
-        this.model.chat.on("group", ({ group_id }) => group_id === group.group_id && close());
-      } else this.open(await this.model.meet(group.conversation_id ?? group.group_id));
+        this.session.chat.on("group", ({ group_id }) => group_id === group.group_id && close());
+      } else this.open(await meet(this.session, group.conversation_id ?? group.group_id));
     } catch (error) {
       const invalid = t("This invite link is no longer valid. Ask for a new one.");
       const forbidden = t("You can't join with this link. Ask a group admin to add you.");
@@ -125,7 +136,7 @@ class App extends Component {
   /** Also after the account was deleted: then there is nothing left to sign out of, and the device forgets it. */
   signOut = async (notice = "") => {
     this.isLeaving = true;
-    await this.model.chat.signOut();
+    await this.session.chat.signOut();
     this.leave(notice);
   };
 
@@ -137,62 +148,69 @@ class App extends Component {
   }
 
   leave(notice, mayReturn = false) {
-    if (this.model) this.model.isOver = true;
-    this.model = undefined;
+    this.session?.end();
+    this.session = undefined;
     if (mayReturn) forgetView(this.place.storage);
     else this.forget();
     document.title = "Martlet";
     this.isLeaving = false;
     history.replaceState(null, "", BASE.pathname + (query.has("new") ? "?new" : ""));
-    this.setState({ phase: "welcome", open: undefined, panel: undefined, notice });
+    this.setState({ phase: "welcome", panel: undefined, notice });
   }
 
   // Where one is: the conversation in the address, the panel in the browser's history, so that Back closes it.
 
   route = async () => {
-    if (!this.model) return;
+    const { session } = this;
+    if (!session) return;
     let panel = history.state?.panel ?? (query.has("link") ? "settings" : undefined);
     let open;
     try {
       const id = decodeURIComponent(location.hash.slice(1));
-      open = id.startsWith("@") ? this.model.withPerson(id.slice(1)) : id && !id.startsWith("key=") ? await this.model.meet(id) : undefined;
+      open = id.startsWith("@") ? chatWith(session, id.slice(1)) : id && !id.startsWith("key=") ? await meet(session, id) : undefined;
     } catch { /* The conversation of an old address. */ }
-    if (open && open !== this.state.open) this.model.open(open).catch(() => {});
+    if (open) addChat(session, open);
+    openConversation(session, open?.conversation_id);
     if (panel === "search" && !open) panel = undefined;
-    this.setState({ open, panel });
+    this.setState({ panel });
   };
 
-  go(open, panel, replaces = false) {
-    const hash = open ? "#" + open.conversation_id : "";
+  get openID() {
+    return this.session?.state.openID;
+  }
+
+  go(id, panel, replaces = false) {
+    const hash = id ? "#" + id : "";
     // Whether the list is the previous entry of the history.
-    const isAboveList = !history.state?.layer && (replaces ? history.state?.isAboveList : !this.state.open && !this.state.panel);
+    const isAboveList = !history.state?.layer && (replaces ? history.state?.isAboveList : !this.openID && !this.state.panel);
     navigate({ panel, isOurs: true, isAboveList }, location.pathname + location.search + hash, replaces);
     this.route();
   }
 
   open = (talk) => {
-    const { open, panel } = this.state;
-    if (talk === open && (!panel || panel === "archive")) focusOn(".composer textarea");
+    const { panel } = this.state;
+    addChat(this.session, talk);
+    if (talk.conversation_id === this.openID && (!panel || panel === "archive")) focusOn(".composer textarea");
     // Back from a new chat leads to the list, not to the form that began it.
-    else this.go(talk, panel === "archive" ? panel : undefined, panel === "new" || panel === "group");
+    else this.go(talk.conversation_id, panel === "archive" ? panel : undefined, panel === "new" || panel === "group");
   };
 
   /** Opens the conversation at a message that a search has found. */
   openHit = async ({ conversation_id, message_id }, words) => {
     try {
-      const talk = await this.model.meet(conversation_id), { open, panel } = this.state;
-      if (talk !== open) {
-        talk.found = { message_id, query: words };
+      const talk = await meet(this.session, conversation_id), { panel } = this.state;
+      if (conversation_id !== this.openID) {
+        highlight(this.session, conversation_id, { message_id, query: words });
         return this.open(talk);
       }
       if (panel === "search" && isNarrow()) this.back();
-      await this.model.reveal(talk, message_id, words);
+      await reveal(this.session, conversation_id, message_id, words);
     } catch (error) {
       toastError(error);
     }
   };
 
-  panel = (panel) => this.go(this.state.open, panel);
+  panel = (panel) => this.go(this.openID, panel);
   back = () => {
     query.delete("link");
     if (history.state?.isOurs) history.back();
@@ -204,89 +222,65 @@ class App extends Component {
   close = () => history.state?.isAboveList || this.state.panel === "archive" && isNarrow() ? this.back() : this.go(undefined);
 
   pressed = (event) => {
-    if ((event.ctrlKey || event.metaKey) && event.key.toLowerCase() === "k" && this.model) {
+    if ((event.ctrlKey || event.metaKey) && event.key.toLowerCase() === "k" && this.session) {
       event.preventDefault();
       if (this.state.panel) this.panel(undefined);
       setTimeout(() => focusOn(".side .search input"));
     } else if (event.key === "Escape" && !event.defaultPrevented && !isComposing(event) && !document.querySelector("dialog[open]")) {
       if (this.state.panel) this.back();
-      else if (this.state.open) this.close();
+      else if (this.openID) this.close();
     }
   };
 
   // What is new
 
-  drawn() {
-    const { unread } = this.model ?? { unread: 0 };
+  /** Renders the whole page only for what concerns all of it. Each view follows its own slice. */
+  changed = () => {
+    if (!this.session) return;
+    const { account, conversations, openID } = this.session.state, unread = unreadTotal(conversations, Date.now());
     const title = (unread ? `(${unread}) ` : "") + serverName(this.state.server);
     if (document.title !== title) document.title = title;
-    this.setState({});
-  }
-
-  news = (talk, message) => {
-    const isWatched = talk === this.state.open && !document.hidden;
-    if (isWatched || this.model.isMuted(talk) && !message.mentions?.includes(this.model.me)) return;
-    const { conversation_id, message_id, seq } = message;
-    const body = (talk.kind === "group" ? this.model.name(message.sender_id) + ": " : "") + (previewOf(message) || t("New message"));
-    this.notifier.show({ title: this.model.title(talk), body, conversation_id, message_id, seq });
+    const shown = { account, openID, today: dayOf(Date.now()) };
+    if (Object.keys(shown).some((name) => shown[name] !== this.state[name])) this.setState(shown);
   };
 
-  render(_, { phase, panel, open, server: about, notice }) {
-    const { model } = this;
+  news = (talk, message) => {
+    const isWatched = talk.conversation_id === this.openID && !document.hidden;
+    if (isWatched || isMuted(talk, Date.now()) && !message.mentions?.includes(this.session.me)) return;
+    const { conversation_id, message_id, seq } = message;
+    const body = (talk.kind === "group" ? this.session.name(message.sender_id) + ": " : "") + (previewOf(message) || t("New message"));
+    this.notifier.show({ title: this.session.title(talk), body, conversation_id, message_id, seq });
+  };
+
+  render(_, { phase, panel, server: about, notice }) {
+    const { session, openID: open } = this;
     if (phase === "starting") return html`<main class="starting"><${Logo} size="56" /></main>`;
-    if (phase === "suspended") return html`<${Suspended} onSignOut=${model && this.signOut} />`;
+    if (phase === "suspended") return html`<${Suspended} onSignOut=${session && this.signOut} />`;
     if (phase === "welcome") {
       const problem = query.has("invite") && !inviteCode() && incompleteInvite();
       return html`<${Welcome} server=${about} invite=${inviteCode()} notice=${problem || notice} onSignIn=${this.signIn} />`;
     }
-    model.limits = about?.limits ?? {};
-    model.encryptsByDefault = !!about?.encryption?.default;
-    const shared = { model, server: about, open, onOpen: this.open, onHit: this.openHit, onPanel: this.panel, onClose: this.back };
+    const shared = { session, server: about, onOpen: this.open, onHit: this.openHit, onPanel: this.panel, onClose: this.back };
     const onSearch = about?.search === false ? undefined : () => panel === "search" ? focusOn(".side .search input") : this.panel("search");
     const sides = {
       new: () => html`<${NewChat} ...${shared} />`,
       group: () => html`<${NewGroup} ...${shared} />`,
-      search: () => html`<${ChatSearch} key=${open.conversation_id} ...${shared} />`,
+      search: open && (() => html`<${ChatSearch} key=${open} id=${open} ...${shared} />`),
       settings: () => html`<${Settings} ...${shared} link=${query.get("link")} notifier=${this.notifier} onSignOut=${this.signOut} />`,
     };
     return html`
       <main class="app ${open && (!panel || panel === "archive") ? "reads" : ""}">
         ${(sides[panel] ?? (() => html`<${Chats} ...${shared} isArchive=${panel === "archive"} />`))()}
         ${open
-          ? html`<${Conversation} key=${open.conversation_id} model=${model} talk=${open} limit=${about?.limits?.media_bytes_max}
+          ? html`<${OpenConversation} key=${open} session=${session} id=${open} limit=${about?.limits?.media_bytes_max}
               onClose=${this.close} onOpen=${this.open} onSearch=${onSearch} />`
-          : html`<section class="nothing"><${Logo} size="72" /><p>${model.isCutOff ? t("Connecting…") : t("Select a chat or start a new one.")}</p></section>`}
+          : html`<section class="nothing"><${Logo} size="72" /><p>${session.account.isCutOff ? t("Connecting…") : t("Select a chat or start a new one.")}</p></section>`}
       </main>`;
   }
 }
 
-function Suspended({ onSignOut }) {
-  const signOut = async () => {
-    const text = t("Without a password or another device, you won't be able to sign in again.");
-    if (await confirm({ title: t("Sign out?"), text, action: t("Sign out") })) onSignOut();
-  };
-  return html`
-    <main class="welcome">
-      <div class="card">
-        <span class="mark"><${Logo} size="56" /></span>
-        <h1>${t("Account suspended")}</h1>
-        <p class="soft" role="alert">${t("An administrator has suspended your account. Contact them to get it back.")}</p>
-        <button type="button" class="button" onClick=${() => location.reload()}>${t("Try again")}</button>
-        ${onSignOut && html`<button type="button" class="button quiet" onClick=${signOut}>${t("Sign out")}</button>`}
-      </div>
-    </main>`;
-}
-
 /** Has the service worker cache the catalogue in use. */
 const keepLanguage = () => worker.then((registration) => registration?.active?.postMessage({ type: "language", language }));
-
-/** What the list of devices calls this one. */
-function deviceName() {
-  const has = (word) => navigator.userAgent.includes(word);
-  const browser = has("Firefox") ? "Firefox" : has("Edg/") ? "Edge" : has("Chrome") ? "Chrome" : has("Safari") ? "Safari" : "Browser";
-  const system = has("Android") ? "Android" : has("iPhone") ? "iPhone" : has("iPad") ? "iPad" : has("Mac") ? "Mac" : has("Windows") ? "Windows" : "Linux";
-  return `${browser} on ${system}`;
-}
 
 // English is the fallback if the catalogue cannot be fetched.
 loadLanguage().catch(() => {}).then(() => {

@@ -1,8 +1,12 @@
 // The screens that the page does not need to start. They are bundled into one file, which lazy.js loads.
 
-export { ChatInfo } from "./chat-info.js";
-export { MissingMessages, SafetyNumber, WaitingMembers } from "./encryption-screens.js";
-export { Forward } from "./forward.js";
-export { MessageInfo, ReactionList, Report } from "./message-dialogs.js";
-export { KeepRecoveryCode, Unlock } from "./recovery-screens.js";
-export { Settings } from "./settings.js";
+export { ChatInfo } from "./features/chat-info/screens.js";
+export { Forward, MessageInfo, ReactionList, Report } from "./features/conversation/screens.js";
+export {
+  KeepRecoveryCode,
+  MissingMessages,
+  SafetyNumber,
+  Unlock,
+  WaitingMembers,
+} from "./features/encryption/screens.js";
+export { Settings } from "./features/settings/screens.js";

@@ -162,7 +162,7 @@ async def test_the_page_matches_names_as_the_server_does():
         ("O’Brien", "obrien"), ("김민수", "민수"),
     ]
     missed = [("Marit", "arit"), ("Anna Lind", "anna x"), ("林小雨", "小林")]
-    async with Program(module=ROOT / "Sources" / "Web" / "app" / "names.js") as program:
+    async with Program(module=ROOT / "Sources" / "Web" / "app" / "lib" / "names.js") as program:
         results = await program.run(f"{json.dumps(found + missed)}.filter(([name, query]) => matchesName(name, query))")
     assert [tuple(each) for each in results] == found
 

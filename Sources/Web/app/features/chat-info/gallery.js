@@ -1,0 +1,70 @@
+// A chat's photos and videos, files and links.
+
+/** @import { Message } from "../../../sdk/martlet-types.d.ts" */
+/** @import { Talk } from "../../state/types.d.ts" */
+/** @import { Session } from "../../ui/session.js" */
+
+import { html, useState } from "preact";
+import { textOf } from "../../lib/content.js";
+import { parse, targets } from "../../lib/formatting.js";
+import { formatDate, isolate, t } from "../../lib/i18n.js";
+import { whenText } from "../../lib/times.js";
+import { Dialog } from "../../ui/dialog.js";
+import { IconButton } from "../../ui/icons.js";
+import { Attachment, Viewer } from "../media/index.js";
+import { PagesEnd, usePages } from "../search/index.js";
+
+const PAGE = 60;
+
+/** @param {{ session: Session, talk: Talk, onShow: (message: Message) => void, onClose: () => void }} props */
+export function Gallery({ session, talk, onShow, onClose }) {
+  const [has, setHas] = useState("media");
+  const [viewed, setViewed] = useState();
+  const pages = usePages(session, has, (cursor) => session.chat.attachments(talk, { has, cursor, limit: PAGE }));
+  const messages = pages.isDone ? pages.messages : [];
+  /** @type {Map<string, Message[]>} */
+  const months = new Map();
+  for (const message of messages) {
+    const month = formatDate(message.timestamp, { month: "long", year: "numeric" });
+    months.set(month, [...months.get(month) ?? [], message]);
+  }
+  const tab = (/** @type {string[]} */ [key, label]) =>
+    html`<button type="button" key=${key} aria-pressed=${has === key} onClick=${() => setHas(key)}>${label}</button>`;
+  /** @param {Message} message */
+  const item = (message) => {
+    const attachment = has !== "link" &&
+      html`<${Attachment} message=${message} chat=${session.chat} onView=${setViewed} />`;
+    if (has === "media") return html`<li key=${message.message_id}>${attachment}</li>`;
+    const links = () =>
+      targets(parse(textOf(message)), "link").map((url) =>
+        html`<a href=${url} target="_blank" rel="noopener noreferrer nofollow" dir="ltr">${url}</a>`
+      );
+    return html`
+      <li key=${message.message_id}>
+        <span>${attachment || links()}<small>${`${isolate(session.nameOrYou(message.sender_id))} · ${
+          whenText(message.timestamp)
+        }`}</small></span>
+        <${IconButton} icon="unread" label=${t("Show in chat")} onClick=${() => onShow(message)} />
+      </li>
+    `;
+  };
+  return html`
+    <${Dialog} title=${t("Media, files and links")} kind="sheet gallery" onClose=${onClose}>
+      <div class="segments">${[["media", t("Media")], ["file,audio", t("Files")], ["link", t("Links")]].map(tab)}</div>
+      ${[...months].map(([month, all]) =>
+        html`
+          <section key=${has + month}>
+            <h3 class="heading">${month}</h3>
+            <ul class=${has === "media" ? "tiles" : "lines"}>${all.map(item)}</ul>
+          </section>
+        `
+      )}
+      ${!pages.isDone && html`<p class="empty late">${t("Loading…")}</p>`}
+      ${pages.isDone && !messages.length && !pages.hasFailed && !pages.cursor &&
+        html`<p class="empty">${t("Nothing here yet")}</p>`}
+      <${PagesEnd} pages=${pages} />
+    <//>
+    ${viewed &&
+      html`<${Viewer} messages=${messages} message=${viewed} onShow=${onShow} onClose=${() => setViewed(undefined)} />`}
+  `;
+}

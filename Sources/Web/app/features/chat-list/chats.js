@@ -1,0 +1,95 @@
+// @ts-nocheck
+// The side of the page: the list of chats with its search.
+
+import { html, useEffect, useMemo, useState } from "preact";
+import { formatNumber, locale, rich, t } from "../../lib/i18n.js";
+import { matchesName } from "../../lib/names.js";
+import { plain, serverName } from "../../lib/text.js";
+import { dayOf } from "../../lib/times.js";
+import { listed } from "../../state/conversations.js";
+import { IconButton, Logo } from "../../ui/icons.js";
+import { SearchField, walk } from "../../ui/search-field.js";
+import { useSlice } from "../../ui/use-slice.js";
+import { KeysBanner, NewDevicesBanner } from "../encryption/index.js";
+import { PersonRow, usePeople, watchPresence } from "../people/index.js";
+import { Hits, useHits } from "../search/index.js";
+import { AccountNotices } from "../sign-in/index.js";
+import { chatWith } from "../sync/index.js";
+import { ChatRow, RowMenu } from "./chat-row.js";
+
+/** Rows on the page at first; more come with scrolling. */
+const ROWS = 60;
+/** More people than this would push the messages that were found out of view. */
+const PEOPLE_BEFORE_HITS = 4;
+
+/** The server runs on this computer: somebody is trying it out. */
+const isAtHome = /^(localhost|127\.|\[::1\])/.test(location.hostname);
+
+/** The list, with one search box for chats, people and messages. */
+export function Chats({ session, isArchive, onOpen, onHit, onPanel, onClose, server }) {
+  const { conversations, openID } = useSlice(session, ({ conversations, openID }) => ({ conversations, openID }));
+  const [text, setText] = useState("");
+  const [rows, setRows] = useState(ROWS);
+  const [isExpanded, setExpanded] = useState(false);
+  const [menu, setMenu] = useState();
+  const found = usePeople(session, text);
+  const part = plain(text).toLowerCase();
+  const hits = useHits(session, server?.search === false ? "" : text.trim());
+  const all = part ? [...listed(conversations), ...listed(conversations, true)] : listed(conversations, isArchive);
+  const talks = part ? all.filter((talk) => matchesName(session.title(talk), part) || talk.peer_id?.toLowerCase().startsWith(part)) : all;
+  const known = new Set(talks.map((talk) => talk.peer_id));
+  const people = part ? found.people.filter(({ user_id }) => !known.has(user_id)) : [];
+  const shownPeople = hits.messages.length && !isExpanded ? people.slice(0, PEOPLE_BEFORE_HITS) : people;
+  const archived = part || isArchive ? 0 : listed(conversations, true).length;
+  const show = useMemo(() => (talk) => {
+    setText("");
+    onOpen(talk);
+  }, [onOpen]);
+  const today = dayOf(Date.now());
+  const first = () => {
+    if (talks.length) show(talks[0]);
+    else if (people.length) show(chatWith(session, people[0].user_id));
+    else if (hits.isDone && hits.messages.length) onHit(hits.messages[0], text.trim());
+  };
+  const isNothing = part && !talks.length && !people.length && found.isDone && hits.isDone && !hits.messages.length && !hits.hasFailed;
+  useEffect(() => watchPresence(session, [conversations.get(openID)?.peer_id, ...talks.slice(0, ROWS).map((talk) => talk.peer_id)].filter(Boolean)));
+  return html`
+    <section class="side" onKeyDown=${walk}>
+      <header class="bar">
+        ${isArchive
+          ? html`<${IconButton} icon="back" label=${t("Back")} onClick=${onClose} /><h1>${t("Archived")}</h1>`
+          : html`<span class="brand"><${Logo} size="26" /></span><h1>${serverName(server)}</h1>`}
+        <${IconButton} icon="write" label=${t("New chat")} onClick=${() => onPanel("new")} />
+        <${IconButton} icon="settings" label=${t("Settings")} onClick=${() => onPanel("settings")} />
+      </header>
+      <${AccountNotices} chat=${session.chat} server=${server} storage=${session.storage} />
+      <${NewDevicesBanner} session=${session} />
+      <${KeysBanner} session=${session} />
+      <${SearchField} value=${text} onText=${setText} onEnter=${first} />
+      <div class="rows" onScroll=${({ target }) => target.scrollTop + target.clientHeight > target.scrollHeight - 400 && rows < talks.length &&
+        setRows(rows + ROWS)}>
+        ${hits.messages.length > 0 && talks.length + people.length > 0 && html`<h2 class="heading">${t("Chats and people")}</h2>`}
+        <ul role="list" aria-label=${t("Chats")}>
+          ${talks.slice(0, rows).map((talk) => html`
+            <${ChatRow} key=${talk.conversation_id} talk=${talk} session=${session} isOpen=${talk.conversation_id === openID}
+              locale=${locale} today=${today} onOpen=${show} onMenu=${setMenu} />`)}
+          ${shownPeople.map((person) => html`
+            <${PersonRow} key=${person.user_id} person=${person} onPick=${() => show(chatWith(session, person.user_id))} />`)}
+        </ul>
+        ${shownPeople.length < people.length && html`
+          <div class="pages-end"><button type="button" class="button quiet" onClick=${() => setExpanded(true)}>${t("Show more")}</button></div>`}
+        ${part && html`<${Hits} session=${session} hits=${hits} query=${text.trim()} onPick=${onHit} />`}
+        ${archived > 0 && html`<button type="button" class="archive" onClick=${() => onPanel("archive")}>${t("Archived")} <span>${formatNumber(archived)}</span></button>`}
+        ${isNothing && html`<p class="empty">${t("No results")}</p>`}
+        ${!part && !talks.length && !session.account.isListed && html`<p class="empty late">${t("Loading…")}</p>`}
+        ${!part && !talks.length && isArchive && html`<p class="empty">${t("No archived chats")}</p>`}
+        ${!part && !talks.length && !archived && !isArchive && session.account.isListed && html`
+          <div class="empty">
+            <p>${t("No chats yet")}</p>
+            <button type="button" class="button" onClick=${() => onPanel("new")}>${t("Start a chat")}</button>
+            ${isAtHome && html`<p class="small">${rich("Trying it alone? {link}", { link: html`<a href="./?new" target="_blank">${t("Open a tab as another user")}</a>` })}</p>`}
+          </div>`}
+      </div>
+      ${menu && html`<${RowMenu} talk=${conversations.get(menu.id)} anchor=${menu.anchor} session=${session} onClose=${() => setMenu(undefined)} />`}
+    </section>`;
+}

@@ -1,0 +1,40 @@
+// The panel that starts a chat.
+
+/** @import { Person } from "../../../sdk/martlet-types.d.ts" */
+/** @import { Talk } from "../../state/types.d.ts" */
+/** @import { Session } from "../../ui/session.js" */
+
+import { html, useState } from "preact";
+import { t } from "../../lib/i18n.js";
+import { Icon, IconButton } from "../../ui/icons.js";
+import { SearchField, walk } from "../../ui/search-field.js";
+import { PersonRow, usePeople } from "../people/index.js";
+import { chatWith } from "../sync/index.js";
+
+/** Finds a person to write to, or begins a group. @param {{ session: Session, onOpen: (talk: Talk) => void, onPanel: (panel: string) => void, onClose: () => void }} props */
+export function NewChat({ session, onOpen, onPanel, onClose }) {
+  const [text, setText] = useState("");
+  const { people, isDone } = usePeople(session, text);
+  const pick = (/** @type {Person} */ person) => onOpen(chatWith(session, person.user_id));
+  return html`
+    <section class="side" onKeyDown=${walk}>
+      <header class="bar">
+        <${IconButton} icon="back" label=${t("Back")} onClick=${onClose} />
+        <h1>${t("New chat")}</h1>
+      </header>
+      <${SearchField} value=${text} onText=${setText} focus onEnter=${() => people[0] && pick(people[0])} />
+      <div class="rows">
+        <button type="button" class="row action" onClick=${() => onPanel("group")}>
+          <span class="name">${t(
+            "New group",
+          )}</span><span class="avatar plain" aria-hidden="true"><${Icon} name="group" /></span>
+        </button>
+        <ul role="list" aria-label=${t("Chats")}>
+          ${people.map((person) => html`<${PersonRow} key=${person.user_id} person=${person} onPick=${pick} />`)}
+        </ul>
+        ${!people.length &&
+          html`<p class="empty">${text.trim() && isDone ? t("No results") : t("Search by name or username")}</p>`}
+      </div>
+    </section>
+  `;
+}

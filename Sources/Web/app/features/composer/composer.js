@@ -1,0 +1,249 @@
+// @ts-nocheck
+// Where messages are written: it grows with the text, keeps drafts, answers and edits, and takes emoji, files and voice.
+
+import { Component, html } from "preact";
+import { textOf } from "../../lib/content.js";
+import { reason } from "../../lib/errors.js";
+import { plural, t } from "../../lib/i18n.js";
+import { draftOf } from "../../state/state.js";
+import { Name } from "../../ui/avatar.js";
+import { Icon, IconButton, SendButton } from "../../ui/icons.js";
+import { isComposing, isTouch, settle } from "../../ui/input.js";
+import { toast } from "../../ui/overlays.js";
+import { rightsIn } from "../../ui/rights.js";
+import { previewOf } from "../../ui/wording.js";
+import { EmojiPicker } from "../emoji/index.js";
+import { Thumbnail } from "../media/index.js";
+import { addMention, clearDraft, saveDraft, sendDraft, setReply } from "./actions.js";
+import { CAPTION_MAX, isSendKey, Outbox, Speaking } from "./attach.js";
+import { complete, Suggestions } from "./mentions.js";
+import { canRecord } from "./recording.js";
+
+const LETTERS_MAX = 65_536;
+const FILES_MAX = 30;
+
+export class Composer extends Component {
+  state = { edited: undefined, completion: undefined, picks: false, files: undefined, caption: "", isSpeaking: false, hasText: false, problem: "" };
+
+  get id() {
+    return this.props.talk.conversation_id;
+  }
+
+  get draft() {
+    return draftOf(this.props.session.state, this.id).text;
+  }
+
+  componentDidMount() {
+    if (this.draft) this.field.value = this.draft;
+    this.grow();
+    addEventListener("pagehide", this.keepNow);
+    // A phone's keyboard would cover half of the conversation that one came to read.
+    if (!isTouch && !this.props.timeline.found) this.field.focus();
+  }
+
+  componentWillUnmount() {
+    this.keepNow();
+    removeEventListener("pagehide", this.keepNow);
+  }
+
+  /** Writes the draft down; what is being edited is none. */
+  keepNow = () => {
+    if (!this.state.edited && this.field) saveDraft(this.props.session, this.id, this.field.value);
+  };
+  keep = settle(150, this.keepNow);
+
+  grow() {
+    this.field.style.height = "auto";
+    this.field.style.height = this.field.scrollHeight + "px";
+    if (!!this.field.value !== this.state.hasText) this.setState({ hasText: !!this.field.value });
+  }
+
+  typed = () => {
+    const { chat } = this.props.session;
+    this.grow();
+    this.keep();
+    if (this.state.problem) this.setState({ problem: "" });
+    if (this.state.edited) return;
+    chat.typing(this.props.talk, !!this.field.value);
+    this.suggest();
+  };
+
+  suggest = async () => {
+    const completion = this.state.edited ? undefined : await complete(this.props.session, this.props.talk, this.field);
+    if (completion || this.state.completion) this.setState({ completion });
+  };
+
+  mention = (person) => {
+    const { start, end } = this.state.completion, label = addMention(this.props.session, this.id, this.field.value, person);
+    this.field.setRangeText(`@${label} `, start, end, "end");
+    this.setState({ completion: undefined });
+    this.typed();
+  };
+
+  /** Handles the keys of the list of suggestions, and returns whether this was one. */
+  steer({ key, shiftKey }) {
+    const { completion } = this.state, { people, chosen } = completion;
+    const step = { ArrowDown: 1, ArrowUp: people.length - 1 }[key];
+    if (step !== undefined) this.setState({ completion: { ...completion, chosen: (chosen + step) % people.length } });
+    else if (["Enter", "Tab"].includes(key) && !shiftKey) this.mention(people[chosen]);
+    else if (key === "Escape") this.setState({ completion: undefined });
+    else return false;
+    return true;
+  }
+
+  set(text) {
+    this.field.value = text;
+    this.grow();
+    this.field.focus();
+  }
+
+  setReply(message) {
+    setReply(this.props.session, this.id, message);
+  }
+
+  reply = (message) => {
+    if (this.state.edited) this.cancel();
+    this.setReply(message);
+    this.field.focus();
+  };
+
+  edit = (message, text = textOf(message)) => {
+    this.keepNow();
+    this.setState({ edited: message });
+    this.set(text);
+  };
+
+  cancel = () => {
+    if (this.state.edited) this.set(this.draft);
+    else this.setReply(undefined);
+    this.setState({ edited: undefined, problem: "" });
+    this.field.focus();
+  };
+
+  clear() {
+    clearDraft(this.props.session, this.id);
+    this.field.value = "";
+    this.grow();
+    this.props.session.chat.typing(this.props.talk, false);
+  }
+
+  send = () => {
+    const { session, onSent } = this.props, { edited } = this.state;
+    const text = this.field.value.trim(), isCaption = edited && edited.message_type !== "text";
+    if (!text && !isCaption) return;
+    const limit = isCaption ? CAPTION_MAX : session.account.limits.text_scalars_max ?? LETTERS_MAX;
+    const excess = text.length > limit && [...text].length - limit;
+    if (excess > 0) return this.setState({ problem: plural(excess, "This message is {count} character too long.", "This message is {count} characters too long.") });
+    if (edited) {
+      this.cancel();
+      if (text === textOf(edited)) return;
+      return (isCaption ? session.chat.editCaption(edited, text) : session.chat.edit(edited, text)).catch((error) => {
+        // What was written is not lost: it can be tried again.
+        this.edit(edited, text);
+        this.setState({ problem: reason(error, { forbidden: t("This message can no longer be edited.") }) });
+      });
+    }
+    sendDraft(session, this.id, text);
+    this.setReply(undefined);
+    this.setState({ completion: undefined, picks: false, problem: "" });
+    this.clear();
+    onSent();
+  };
+
+  /** Shows files before they are sent. The text that was typed becomes the first one's caption, if it fits. */
+  attach = (files) => {
+    if (!files.length || !this.props.limit) return;
+    if (files.length > FILES_MAX) toast(t("You can send up to {number} files at a time.", { number: FILES_MAX }));
+    const text = this.state.edited ? "" : this.field.value.trim();
+    this.setState({ files: [...files].slice(0, FILES_MAX), caption: text.length <= CAPTION_MAX ? text : "" });
+  };
+
+  pasted = (event) => {
+    const { files } = event.clipboardData;
+    // Office programs add a picture to every text.
+    if (!files.length || event.clipboardData.getData("text/plain")) return;
+    event.preventDefault();
+    this.attach(files);
+  };
+
+  /** Each file is a message; the first one answers what is being answered. */
+  sendFiles = (messages) => {
+    messages.forEach(({ content, ...options }, at) => sendDraft(this.props.session, this.id, content, { ...options, ...(at && { reply_to: undefined }) }));
+    if (this.state.files && this.state.caption) this.clear();
+    this.setReply(undefined);
+    this.setState({ files: undefined, isSpeaking: false }, () => isTouch || this.field.focus());
+    this.props.onSent();
+  };
+
+  pressed = (event) => {
+    const { talk, timeline, replyTo, session } = this.props;
+    // Enter also ends the choice of a character in Chinese, Japanese and Korean.
+    if (isComposing(event)) return;
+    if (this.state.completion && this.steer(event)) {
+      event.preventDefault();
+    } else if (isSendKey(event)) {
+      event.preventDefault();
+      this.send();
+    } else if (event.key === "Escape" && (this.state.edited || replyTo || this.state.picks)) {
+      event.stopPropagation();
+      if (this.state.picks) this.setState({ picks: false });
+      else this.cancel();
+    } else if (event.key === "ArrowUp" && !this.field.value && !this.state.edited) {
+      const last = timeline.messages.findLast((m) => m.mine && !m.deleted && m.message_type !== "system" && textOf(m));
+      if (!last || !rightsIn(session, talk).canEdit(last)) return;
+      event.preventDefault();
+      this.edit(last);
+    }
+  };
+
+  insert = (emoji) => {
+    const { selectionStart, selectionEnd } = this.field;
+    this.field.setRangeText(emoji, selectionStart, selectionEnd, "end");
+    this.typed();
+  };
+
+  render({ session, replyTo, limit }, { edited, completion, picks, files, caption, isSpeaking, hasText, problem }) {
+    const isEdit = !!edited, about = edited ?? replyTo;
+    return html`
+      <form class="composer" onSubmit=${(event) => {
+        event.preventDefault();
+        this.send();
+      }}>
+        ${picks && html`<${EmojiPicker} onPick=${this.insert} onClose=${() => {
+          this.setState({ picks: false });
+          this.field.focus();
+        }} />`}
+        ${completion && html`<${Suggestions} completion=${completion} onPick=${this.mention} />`}
+        ${about && html`
+          <div class="about">
+            <${Icon} name=${isEdit ? "edit" : "reply"} size="20" />
+            <p class="quote"><${Thumbnail} message=${about} /><b>${isEdit ? t("Edit message") : html`<${Name} text=${session.nameOrYou(about.sender_id)} />`}</b>
+              <span dir="auto">${previewOf(about)}</span></p>
+            <${IconButton} icon="close" label=${t("Cancel")} onClick=${this.cancel} />
+          </div>`}
+        ${problem && html`<p class="problem" role="alert">${problem}</p>`}
+        ${isSpeaking && html`<${Speaking} onSend=${(message) => this.sendFiles([message])} onClose=${(problem = "") => {
+          this.setState({ isSpeaking: false, problem });
+          this.field.focus();
+        }} />`}
+        <div class="line" hidden=${isSpeaking}>
+          <${IconButton} icon="smile" label=${t("Emoji")} aria-expanded=${picks} onClick=${() => this.setState({ picks: !picks })} />
+          <textarea aria-label=${t("Message")} placeholder=${t("Message")} rows="1" dir=${hasText ? "auto" : null} enterkeyhint=${isTouch ? "enter" : "send"} autocomplete="off"
+            aria-controls=${completion && "mentions"} aria-activedescendant=${completion && `mention-${completion.chosen}`}
+            onClick=${this.suggest} onKeyUp=${({ key }) => /^(ArrowLeft|ArrowRight|Home|End)$/.test(key) && this.suggest()}
+            onBlur=${() => completion && this.setState({ completion: undefined })}
+            ref=${(field) => field && (this.field = field)} onInput=${this.typed} onKeyDown=${this.pressed} onPaste=${this.pasted}></textarea>
+          ${limit && !isEdit && html`
+            <input type="file" multiple hidden ref=${(input) => this.input = input} onChange=${({ target }) => {
+              this.attach(target.files);
+              target.value = "";
+            }} />
+            <${IconButton} icon="attach" label=${t("Attach files")} onClick=${() => this.input.click()} />`}
+          ${limit && canRecord && !hasText && html`
+            <${IconButton} icon="mic" label=${t("Voice message")} onClick=${() => this.setState({ isSpeaking: true, picks: false })} />`}
+          <${SendButton} onMouseDown=${(event) => event.preventDefault()} />
+        </div>
+      </form>
+      ${files && html`<${Outbox} files=${files} caption=${caption} limit=${limit} onSend=${this.sendFiles} onClose=${() => this.setState({ files: undefined })} />`}`;
+  }
+}

@@ -1,0 +1,4 @@
+// Writing messages.
+
+export { followDrafts } from "./actions.js";
+export { Composer } from "./composer.js";

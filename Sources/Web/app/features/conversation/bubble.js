@@ -1,0 +1,198 @@
+// One message in a conversation.
+
+/** @import { Message } from "../../../sdk/martlet-types.d.ts" */
+/** @import { Session } from "../../ui/session.js" */
+
+import { html } from "preact";
+import { isFile, textOf } from "../../lib/content.js";
+import { reason } from "../../lib/errors.js";
+import { formatList, formatNumber, t } from "../../lib/i18n.js";
+import { isOnlyEmoji } from "../../lib/text.js";
+import { timeText } from "../../lib/times.js";
+import { hue, Name } from "../../ui/avatar.js";
+import { Icon, Tick } from "../../ui/icons.js";
+import { held } from "../../ui/input.js";
+import { RichText } from "../../ui/rich-text.js";
+import { Still } from "../../ui/still.js";
+import { doubtText, previewOf } from "../../ui/wording.js";
+import { Attachment, Thumbnail } from "../media/index.js";
+
+/** Longer texts begin folded. */
+const FOLD_LETTERS = 1_500, FOLD_LINES = 24;
+
+/**
+ * What a bubble can ask its conversation to do.
+ * @typedef {object} BubbleActions
+ * @property {(message: Message, bubble: Element) => void} menu
+ * @property {(message: Message) => void} reply
+ * @property {(message: Message) => void} view
+ * @property {(message: Message) => void} toggle
+ * @property {(message: Message) => void} reactions
+ * @property {(message_id: string) => void} show
+ */
+
+/**
+ * A bubble is drawn again only when one of these changes. That is why it also gets `names` and `locale`.
+ * @typedef {object} BubbleProps
+ * @property {Session} session
+ * @property {Message & { error?: { code: string } }} message
+ * @property {BubbleActions} actions
+ * @property {boolean} isJoined Whether it continues the block of the message above.
+ * @property {string} sender The name to show, if any.
+ * @property {Message} [quote]
+ * @property {boolean} [isPlain] It is not encrypted, although its chat is.
+ * @property {{ query?: string }} [found]
+ * @property {boolean} [isSelected] Undefined unless messages are being selected.
+ */
+
+export class Bubble extends Still {
+  /** @override */
+  state = { isOpen: false };
+
+  /** @override @param {BubbleProps} props @param {object} [state] */
+  shouldComponentUpdate(props, state) {
+    return state !== this.state || super.shouldComponentUpdate(props);
+  }
+
+  /** @param {any} event */
+  menu = (event) => {
+    const { message, actions } = this.props;
+    // Text that is being selected and links have menus of their own.
+    const isNative = event.type === "contextmenu" && (event.target.closest("a") || String(getSelection()));
+    if (isNative || !message.message_id) return;
+    event.preventDefault();
+    if (event.type !== "contextmenu" || event.pointerType !== "touch") {
+      actions.menu(message, event.currentTarget.closest("article"));
+    }
+  };
+
+  /** @param {any} event */
+  hold = (event) => {
+    const { message, actions, isSelected } = this.props, bubble = event.currentTarget;
+    if (
+      !message.message_id || isSelected !== undefined || event.target.closest("a, input, button:not(.frame, .paper)")
+    ) return;
+    held(() => actions.menu(message, bubble), !message.deleted && (() => actions.reply(message)))(event);
+  };
+
+  /** While selecting, a click anywhere on the message toggles it. @param {any} event */
+  select = (event) => {
+    const { message, actions, isSelected } = this.props;
+    if (isSelected === undefined) return;
+    event.stopPropagation();
+    if (!event.target.matches(".select")) event.preventDefault();
+    actions.toggle(message);
+  };
+
+  /** @param {BubbleProps} props @param {{ isOpen: boolean }} state */
+  render({ session, message, actions, isJoined, sender, quote, isPlain, found, isSelected }, { isOpen }) {
+    const { mine, deleted, status, edited_at, reply_to } = message, query = found?.query;
+    const hasFile = isFile(message), hasText = hasFile || message.message_type === "text";
+    const text = hasText && !deleted ? textOf(message) : "";
+    // A match can be in the folded part.
+    const shown = isOpen || query ? text : fold(text);
+    const isBig = !hasFile && !reply_to && !message.forwarded && isOnlyEmoji(text);
+    const tick = mine && !deleted && status !== "failed" && (status ?? "sent");
+    const classes = [
+      mine ? "mine" : "theirs",
+      isJoined && "joined",
+      isBig && "big",
+      found && "found",
+      query && "hit",
+      isSelected && "selected",
+    ];
+    const content = deleted || !hasText
+      ? previewOf(message)
+      : html`<${RichText} session=${session} message=${message} text=${shown} query=${query} />`;
+    const more = shown !== text &&
+      [
+        "… ",
+        html`<button type="button" class="more" onClick=${() => this.setState({ isOpen: true })}>${
+          t("Read more")
+        }</button>`,
+      ];
+    const doubt = doubtText(message.unverified);
+    const notes = deleted
+      ? []
+      : [isPlain && t("not encrypted"), message.unverified && !doubt && t("unconfirmed"), edited_at && t("edited")];
+    const foot = html`<span class=${notes.some(Boolean) ? "foot noted" : "foot"}>${
+      notes.filter(Boolean).map((note) => note + " ").join("· ")
+    }<time dir=${document.dir}>${timeText(message.timestamp)}</time>${tick && html`<${Tick} state=${tick} />`}</span>`;
+    return html`
+      <article class="bubble ${classes.filter(Boolean).join(" ")}" tabindex="-1" data-seq=${message
+        .seq} data-id=${message.message_id}
+        aria-current=${query ? "true" : null} onContextMenu=${this.menu} onPointerDown=${this
+          .hold} onClickCapture=${this.select}>
+        ${isSelected !== undefined && message.message_id &&
+          html`<input type="checkbox" class="select" tabindex="-1" aria-label=${t("Select")} checked=${isSelected} />`}
+        <div class="body ${hasFile ? message.message_type : ""} ${hasFile && !text ? "wordless" : ""}">
+          ${sender && !isJoined &&
+            html`<b class="sender ${hue(message.sender_id)}"><${Name} text=${sender} />${
+              message.bot && html`<span class="tag">${t("Bot")}</span>`
+            }</b>`}
+          ${doubt && !deleted && html`<span class="doubt"><${Icon} name="unlocked" size="14" />${doubt}</span>`}
+          ${message.forwarded && !deleted &&
+            html`<span class="forwarded"><${Icon} name="forward" size="14" />${t("Forwarded")}</span>`}
+          ${reply_to && !deleted && html`
+            <button type="button" class="quote" onClick=${() => actions.show(reply_to)}>
+              <${Thumbnail} message=${quote} />
+              <b><${Name} text=${quote ? session.nameOrYou(quote.sender_id) : t("Message")} /></b>
+              <span dir="auto">${quote ? previewOf(quote) : "…"}</span>
+            </button>
+          `}
+          ${hasFile &&
+            html`<${Attachment} message=${message} chat=${session.chat} query=${query} onView=${actions.view} />`}
+          <div class="text ${deleted ? "deleted" : ""}" dir=${text ? "auto" : null}>${[content, more, foot]}</div>
+          ${message.message_id && html`
+            <button type="button" class="open" tabindex="-1" aria-label=${t("Message menu")}
+              onClick=${this.menu}><${Icon} name="down" size="16" /></button>
+          `}
+        </div>
+        <${Reactions} session=${session} message=${message} onOpen=${() => actions.reactions(message)} />
+        ${status === "failed" && html`<${Failure} session=${session} message=${message} />`}
+      </article>
+    `;
+  }
+}
+
+/** @param {{ session: Session, message: Message, onOpen: () => void }} props */
+function Reactions({ session, message, onOpen }) {
+  /** @param {{ emoji: string, user_ids: string[] }} reaction */
+  const chip = ({ emoji, user_ids }) =>
+    html`
+      <button type="button" key=${emoji} class=${user_ids.includes(session.me) ? "own" : ""} aria-haspopup="dialog"
+        title=${formatList(
+          user_ids.slice(0, 5).map(session.nameOrYou),
+        )} onClick=${onOpen}>${emoji}${user_ids.length > 1 &&
+          html`<span>${formatNumber(user_ids.length)}</span>`}</button>
+    `;
+  return !!message.reactions?.length && html`<div class="reactions">${message.reactions.map(chip)}</div>`;
+}
+
+/** @param {{ session: Session, message: BubbleProps["message"] }} props */
+function Failure({ session: { chat }, message: { error, client_message_id = "" } }) {
+  const again = error?.code === "not_encrypted" ? t("Send without encryption") : t("Retry");
+  return html`
+    <p class="failed" role="alert">
+      <span>${reason(error)}</span>
+      <button type="button" onClick=${() => chat.retry(client_message_id).catch(() => {})}>${again}</button>
+      <button type="button" onClick=${() => chat.discard(client_message_id)}>${t("Delete")}</button>
+    </p>
+  `;
+}
+
+/** The beginning of a long text, cut at a space where there is one. @param {string} text */
+function fold(text) {
+  let end = text.length > FOLD_LETTERS * 1.2 ? FOLD_LETTERS : text.length;
+  for (let at = -1, line = 0; line < FOLD_LINES * 1.2; line++) {
+    at = text.indexOf("\n", at + 1);
+    if (at < 0) break;
+    if (line === FOLD_LINES - 1 && text.length - at > 40) end = Math.min(end, at);
+  }
+  if (end === text.length) return text;
+  const space = text.lastIndexOf(" ", end);
+  if (space > end - 40) end = space;
+  // Not between the halves of a character.
+  if (/[\ud800-\udbff]/.test(text[end - 1])) end -= 1;
+  return text.slice(0, end);
+}

@@ -1,0 +1,3 @@
+// The open conversation.
+
+export { OpenConversation } from "./conversation.js";

@@ -1,0 +1,4 @@
+// The parts of this feature that load on demand.
+
+export { Forward } from "./forward.js";
+export { MessageInfo, ReactionList, Report } from "./message-dialogs.js";

@@ -1,0 +1,78 @@
+// Actions on one or several messages, and the bar that offers them while messages are selected.
+
+/** @import { Message } from "../../../sdk/martlet-types.d.ts" */
+/** @import { Talk } from "../../state/types.d.ts" */
+/** @import { Session } from "../../ui/session.js" */
+
+import { html, useLayoutEffect } from "preact";
+import { textOf } from "../../lib/content.js";
+import { formatDate, plural, t } from "../../lib/i18n.js";
+import { copy } from "../../ui/controls.js";
+import { IconButton } from "../../ui/icons.js";
+import { useBack } from "../../ui/navigation.js";
+import { choose, toast, toastError } from "../../ui/overlays.js";
+import { rightsIn } from "../../ui/rights.js";
+import { previewOf } from "../../ui/wording.js";
+
+/** @param {Session} session @param {Message[]} messages Several are copied with their times and senders. */
+export async function copyMessages(session, messages) {
+  const lines = messages.map((message) => {
+    const text = textOf(message) || previewOf(message);
+    const time = formatDate(message.timestamp, { dateStyle: "short", timeStyle: "short" });
+    return messages.length > 1 ? `[${time}] ${session.name(message.sender_id)}: ${text}` : text;
+  });
+  await copy(lines.join("\n"));
+  toast(t("Copied"));
+}
+
+/**
+ * Asks, then deletes. Returns whether the user agreed.
+ * @param {Session} session
+ * @param {Message[]} messages
+ * @param {("me" | "everyone")[]} scopes The choices to offer.
+ */
+export async function deleteMessages(session, messages, scopes) {
+  const labels = { me: t("Delete for me"), everyone: t("Delete for everyone") };
+  const title = messages.length > 1
+    ? plural(messages.length, "Delete {count} message?", "Delete {count} messages?")
+    : t("Delete this message?");
+  const scope =
+    scopes[await choose({ title, text: t("This can't be undone."), actions: scopes.map((each) => labels[each]) })];
+  if (!scope) return false;
+  try {
+    for (const message of messages) await session.chat.remove(message, scope);
+  } catch (error) {
+    toastError(error);
+  }
+  return true;
+}
+
+/** @param {{ session: Session, talk: Talk, messages: Message[], onForward: () => void, onClose: () => void }} props */
+export function SelectionBar({ session, talk, messages, onForward, onClose }) {
+  useBack(onClose);
+  useLayoutEffect(() => {
+    /** @param {KeyboardEvent} event */
+    const pressed = (event) => {
+      if (event.key !== "Escape" || document.querySelector("dialog[open]")) return;
+      event.preventDefault();
+      onClose();
+    };
+    addEventListener("keydown", pressed, true);
+    return () => removeEventListener("keydown", pressed, true);
+  }, []);
+  const hasDeleted = messages.some(({ deleted }) => deleted);
+  const remove = async () => {
+    const isForAll = messages.every(rightsIn(session, talk).canDeleteForAll);
+    if (await deleteMessages(session, messages, isForAll ? ["me", "everyone"] : ["me"])) onClose();
+  };
+  return html`
+    <header class="bar selection">
+      <${IconButton} icon="close" label=${t("Cancel")} onClick=${onClose} />
+      <h2 aria-live="polite">${plural(messages.length, "{count} selected", "{count} selected")}</h2>
+      <${IconButton} icon="copy" label=${t("Copy")} disabled=${hasDeleted} onClick=${() =>
+        copyMessages(session, messages).then(onClose)} />
+      <${IconButton} icon="forward" label=${t("Forward")} disabled=${hasDeleted} onClick=${onForward} />
+      <${IconButton} icon="trash" label=${t("Delete")} onClick=${remove} />
+    </header>
+  `;
+}

@@ -1,0 +1,113 @@
+// The emoji picker, for messages and reactions.
+
+import { html, useEffect, useLayoutEffect, useRef, useState } from "preact";
+import { locale, t } from "../../lib/i18n.js";
+import { isOnlyEmoji } from "../../lib/text.js";
+import { isComposing, isTouch, sideways } from "../../ui/input.js";
+
+/** @typedef {{ name: string, entries: [sign: string, words: string][] }} EmojiGroup */
+
+/** @type {Promise<EmojiGroup[]> | undefined} */
+let loading;
+
+/** Fetches the groups of emoji with their English search words, once. A flag has no words. */
+export function loadEmoji() {
+  /** @param {string} entry @returns {[string, string]} */
+  const split = (entry) => [entry.split(" ")[0], entry.split(" ").slice(1).join(" ")];
+  return loading ??= fetch(new URL("emoji.txt", import.meta.url))
+    .then((response) => response.text())
+    .then((text) => text.trim().split("\n").map((line) => line.split("\t")))
+    .then((lines) => lines.map(([name, ...entries]) => ({ name, entries: entries.map(split) })))
+    .catch(() => (loading = undefined, []));
+}
+
+/** Names each flag by its country, whose code is in the emoji. @param {EmojiGroup[]} groups @returns {EmojiGroup[]} */
+function withCountries(groups) {
+  const countries = new Intl.DisplayNames(locale, { type: "region" });
+  /** @param {string} flag */
+  const country = (flag) =>
+    countries.of(String.fromCharCode(...[...flag].map((letter) => Number(letter.codePointAt(0)) - 0x1f1a5)));
+  return groups.map(({ name, entries }) => ({
+    name,
+    entries: entries.map(([sign, words]) => [sign, words || String(country(sign)).toLowerCase()]),
+  }));
+}
+
+/** @param {string} name */
+const groupName = (name) =>
+  ({
+    Smileys: t("Smileys"),
+    People: t("People"),
+    Nature: t("Nature"),
+    Food: t("Food"),
+    Travel: t("Travel"),
+    Activities: t("Activities"),
+    Objects: t("Objects"),
+    Symbols: t("Symbols"),
+    Flags: t("Flags"),
+  })[name] ?? name;
+
+/** @param {{ onPick: (emoji: string) => void, onClose: () => void }} props */
+export function EmojiPicker({ onPick, onClose }) {
+  const [groups, setGroups] = useState(/** @type {EmojiGroup[]} */ ([]));
+  const [group, setGroup] = useState(0);
+  const [search, setSearch] = useState("");
+  const box = useRef();
+  useEffect(() => void loadEmoji().then(withCountries).then(setGroups), []);
+  useLayoutEffect(() => void (isTouch || box.current.querySelector("input").focus()), []);
+  const words = search.toLowerCase().split(/\s+/).filter(Boolean);
+  /** @param {[string, string]} entry */
+  const fits = ([, text]) => words.every((word) => text.startsWith(word) || text.includes(" " + word));
+  // An emoji that is typed or pasted offers itself, which covers skin tones.
+  const shown = isOnlyEmoji(search.trim())
+    ? [[search.trim(), search.trim()]]
+    : words.length
+    ? groups.flatMap(({ entries }) => entries.filter(fits)).slice(0, 120)
+    : groups[group]?.entries ?? [];
+  /** @param {KeyboardEvent} event */
+  const move = (event) => {
+    if (isComposing(event)) return;
+    if (event.key === "Escape") {
+      event.preventDefault();
+      return onClose();
+    }
+    const field = box.current.querySelector("input"), all = [...box.current.querySelectorAll(".grid button")];
+    const at = all.indexOf(document.activeElement);
+    const columns = all.findIndex((button) => button.offsetTop > all[0].offsetTop);
+    const step = { ...sideways(), ArrowDown: columns, ArrowUp: -columns }[event.key] ?? 0;
+    if (event.target === field && event.key === "Enter") {
+      event.preventDefault();
+      all[0]?.click();
+    } else if (at < 0 ? event.key === "ArrowDown" : step) {
+      event.preventDefault();
+      (all[at < 0 ? 0 : at + step] ?? field).focus();
+    }
+  };
+  /** @param {string[]} entry @param {number} at */
+  const cell = ([sign, text], at) =>
+    html`
+      <button type="button" key=${sign} tabindex=${at ? -1 : 0} title=${text} aria-label=${text}
+        onClick=${() => onPick(sign)}>${sign}</button>
+    `;
+  /** @param {EmojiGroup} each @param {number} at */
+  const tab = ({ name, entries }, at) =>
+    html`
+      <button type="button" key=${name} class=${at === group
+        ? "on"
+        : ""} aria-pressed=${at === group} aria-label=${groupName(name)}
+        title=${groupName(name)} onClick=${() => setGroup(at)}>${entries[0][0]}</button>
+    `;
+  return html`
+    <div class="picker" role="group" aria-label=${t("Emoji")} ref=${box} onKeyDown=${move}>
+      <input class="field" type="text" data-first aria-label=${t("Search emoji")} placeholder=${t(
+        "Search emoji",
+      )} value=${search}
+        onInput=${(/** @type {any} */ event) => setSearch(event.target.value)} />
+      <div class="grid">
+        ${shown.map(cell)}
+        ${words.length > 0 && !shown.length && html`<p class="soft">${t("No results")}</p>`}
+      </div>
+      ${!words.length && html`<div class="tabs">${groups.map(tab)}</div>`}
+    </div>
+  `;
+}

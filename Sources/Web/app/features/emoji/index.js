@@ -1,0 +1,3 @@
+// The emoji picker.
+
+export { EmojiPicker, loadEmoji } from "./emoji.js";

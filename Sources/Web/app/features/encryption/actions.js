@@ -1,0 +1,102 @@
+// Fetching the state of the account's keys and of a chat's encryption, and acting on their changes.
+
+/** @import { Events, Message, Outgoing, SecurityNotice } from "../../../sdk/martlet-types.d.ts" */
+/** @import { Talk } from "../../state/types.d.ts" */
+/** @import { Session } from "../../ui/session.js" */
+
+import { placeOf, withSecurity } from "../../state/conversations.js";
+import { changeAccount, changeTalk, talkOf } from "../../state/state.js";
+import { loadList, reload } from "../sync/index.js";
+
+const RECOVERY_SEEN_KEY = "martlet recovery seen";
+
+/** @param {Session} session */
+export function followEncryption(session) {
+  const { chat, storage, signal } = session;
+  const loadKeys = async () => {
+    session.dispatch(changeAccount, { keys: await chat.encryption.status() });
+    await loadNewDevices(session);
+  };
+  const readStorage = () =>
+    session.dispatch(changeAccount, { hasSeenRecoveryCode: !!storage.getItem(RECOVERY_SEEN_KEY) });
+  chat.on("encryption", (event) => onEncryption(session, event));
+  chat.on("state", (state) => void (state === "online" && loadKeys().catch(() => {})));
+  if (chat.state === "online") loadKeys().catch(() => {});
+  storage.watch(readStorage, signal);
+  readStorage();
+}
+
+/** @param {Session} session @param {Events["encryption"]} event */
+function onEncryption(session, event) {
+  const id = "conversation_id" in event ? event.conversation_id : undefined;
+  const isUnlocked = event.kind === "status" && event.status === "ready";
+  if (event.kind === "status") session.dispatch(changeAccount, { keys: event.status });
+  if (event.kind === "device_added" || session.account.newDevices.length) loadNewDevices(session);
+  if (isUnlocked) retry(session, session.chat.outgoing(), "keys_locked");
+  if (id) session.dispatch(changeTalk, id, (talk) => ({ ...talk, securityChanges: talk.securityChanges + 1 }));
+  if (event.kind !== "readable" && !isUnlocked) return;
+  reloadWhere(session, ({ unreadable }) => !!unreadable, id);
+  if (!id) loadList(session).catch(() => {});
+}
+
+/** Reloads the conversations that hold such a message. @param {Session} session @param {(message: Message) => boolean} isAffected @param {string} [only] */
+function reloadWhere(session, isAffected, only) {
+  for (const [id, { messages, request }] of session.state.timelines) {
+    const missed = request?.missed.flatMap((change) => "message" in change ? [change.message] : []) ?? [];
+    if ((only ?? id) === id && [...messages, ...missed].some(isAffected)) reload(session, id);
+  }
+}
+
+/** Sends the messages again that failed for a reason that has ended. @param {Session} session @param {readonly Outgoing[]} items @param {string} code */
+function retry({ chat }, items, code) {
+  for (const { error, client_message_id } of items) {
+    if (error?.code === code) chat.retry(client_message_id).catch(() => {});
+  }
+}
+
+/** @param {Session} session */
+export async function loadNewDevices(session) {
+  const newDevices = await session.chat.encryption.newDevices().catch(() => []);
+  if (newDevices.length || session.account.newDevices.length) session.dispatch(changeAccount, { newDevices });
+}
+
+/** @param {Session} session @param {boolean} hasSeenRecoveryCode False once there is a new code. */
+export function setRecoveryCodeSeen(session, hasSeenRecoveryCode) {
+  if (hasSeenRecoveryCode) session.storage.setItem(RECOVERY_SEEN_KEY, "yes");
+  else session.storage.removeItem(RECOVERY_SEEN_KEY);
+  session.dispatch(changeAccount, { hasSeenRecoveryCode });
+}
+
+/** Returns nothing if the lookup fails or is superseded. @param {Session} session @param {Talk} talk */
+export async function loadSecurity(session, talk) {
+  const id = talk.conversation_id, { me } = session;
+  const response = session.chat.encryption.conversation(placeOf(talk));
+  const security = await session.latest("security " + id, response).catch(() => {});
+  if (!security) return;
+  const { security: before, waiting } = talkOf(session.state, id);
+  session.dispatch(changeTalk, id, (each) => withSecurity(each, security));
+  if (before?.waiting.includes(me) && !security.waiting.includes(me)) retry(session, waiting, "not_admitted");
+  if (before?.changed.length && !security.changed.length) retry(session, waiting, "keys_changed");
+  return security;
+}
+
+/** The user has seen these notices. @param {Session} session @param {Talk} talk @param {SecurityNotice[]} notices */
+export async function acknowledgeNotices(session, talk, notices) {
+  await session.chat.encryption.acknowledge(placeOf(talk), notices.flatMap(({ id }) => id ?? []));
+  if (notices.some(({ kind }) => kind === "keys_changed")) recheckSenders(session);
+  await loadSecurity(session, talk);
+}
+
+/** Call this when the user has accepted somebody's keys. @param {Session} session */
+export const recheckSenders = (session) => reloadWhere(session, ({ unverified }) => unverified === "keys_changed");
+
+/** @param {Session} session @param {Talk} talk */
+export async function turnOnEncryption(session, talk) {
+  await session.chat.encrypt(placeOf(talk));
+  session.dispatch(changeTalk, talk.conversation_id, (each) => ({ ...each, encrypted: true }));
+}
+
+/** Encrypts a new group at once, if every member can read it. @param {Session} session @param {string} group_id */
+export async function encryptIfPossible({ chat }, group_id) {
+  if ((await chat.encryption.conversation({ group_id })).by_default) await chat.encrypt({ group_id });
+}

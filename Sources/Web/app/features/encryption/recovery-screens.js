@@ -1,0 +1,180 @@
+// The screens for the account's keys: the recovery code, unlocking a device, and creating new keys.
+
+/** @import { Session } from "../../ui/session.js" */
+
+import { html, useEffect, useLayoutEffect, useState } from "preact";
+import { Problem, unsupportedText } from "../../lib/errors.js";
+import { t } from "../../lib/i18n.js";
+import { linkWith } from "../../lib/site.js";
+import { hasEncryptedChats } from "../../state/conversations.js";
+import { bind, copy, Pending, QR, submitting, useAction, useAnswer } from "../../ui/controls.js";
+import { Dialog } from "../../ui/dialog.js";
+import { confirm, toast } from "../../ui/overlays.js";
+import { setRecoveryCodeSeen } from "./actions.js";
+
+/** A long code, in groups of characters. @param {{ text: string }} props */
+export const Groups = ({ text }) =>
+  html`<p class="secret" dir="ltr">${text.split(/[ -]/).map((group) => html`<span>${group + " "}</span>`)}</p>`;
+
+/** @param {{ text: string, label: string }} props */
+function Copy({ text, label }) {
+  const [isCopied, setCopied] = useState(false);
+  const onClick = () => copy(text).then(() => setCopied(true));
+  return html`<button type="button" class="button quiet" onClick=${onClick}>${isCopied ? t("Copied") : label}</button>`;
+}
+
+/** @param {Session} session @param {string} text Why. @returns {Promise<string | false>} The new recovery code. */
+async function replaceKeys(session, text) {
+  if (!await confirm({ title: t("Create new keys?"), text, action: t("Create new keys") })) return false;
+  setRecoveryCodeSeen(session, false);
+  return session.chat.encryption.replaceKeys();
+}
+
+/** @param {{ session: Session, onDone: () => void }} props */
+export function RecoveryForm({ session, onDone }) {
+  const [code, setCode] = useState("");
+  const wrong = t("This recovery code is incorrect.");
+  const [run, isBusy, problem] = useAction({ invalid_recovery_code: wrong, wrong_recovery_code: wrong });
+  const restore = async () => {
+    // An unlocked device takes only earlier codes, which do not replace saving the current one.
+    const isCurrent = session.account.keys === "locked";
+    await session.chat.encryption.restore(code).catch((/** @type {{ was_replaced?: boolean }} */ error) => {
+      if (!error.was_replaced) throw error;
+      throw new Problem(
+        t("This code has been replaced. The new one is in the settings of the device that created new keys."),
+      );
+    });
+    if (isCurrent) setRecoveryCodeSeen(session, true);
+    toast(t("Your encrypted chats are unlocked."));
+    onDone();
+  };
+  return html`
+    <form class="encryption" onSubmit=${submitting(() => run(restore))}>
+      <input class="field" type="text" dir="ltr" autocomplete="off" autocapitalize="characters" spellcheck=${false}
+        aria-label=${t("Recovery code")} placeholder=${t("Recovery code")} ...${bind(code, setCode)} />
+      ${problem}
+      <button type="submit" class="button" disabled=${isBusy || !code.trim()}>${t("Unlock")}</button>
+    </form>
+  `;
+}
+
+/** The three ways to get keys onto a device. @param {{ session: Session, onDone: () => void }} props */
+function Unlocking({ session, onDone }) {
+  const [[code, confirmation], setCodes] = useState(["", ""]);
+  const [run, isBusy, problem] = useAction();
+  useEffect(() => {
+    const controller = new AbortController();
+    const unlocked = () => {
+      setRecoveryCodeSeen(session, true);
+      onDone();
+    };
+    const show = (/** @type {string[]} */ ...codes) => setCodes(codes);
+    session.chat.encryption.requestKeys(show, controller).then(unlocked, () => setCodes(["", ""]));
+    return () => controller.abort();
+  }, []);
+  const loss = t(
+    "You won't be able to read earlier encrypted messages. Your contacts will see that your keys have changed.",
+  );
+  return html`
+    <div class="encryption">
+      <p class="soft">${t("Scan this with a device that has your encrypted chats, or enter your recovery code.")}</p>
+      ${code && html`
+        <${QR} text=${linkWith("link", code)} />
+        <p class="soft small">${t("Then type this code there:")}</p>
+        <p class="code" dir="ltr">${confirmation}</p>
+        <${Copy} text=${linkWith("link", code)} label=${t("Copy link")} />
+      `}
+      <${RecoveryForm} session=${session} onDone=${onDone} />
+      ${problem}
+      <button type="button" class="button bad" disabled=${isBusy}
+        onClick=${() => run(async () => await replaceKeys(session, loss) && onDone())}>${t("I have neither")}</button>
+    </div>
+  `;
+}
+
+/** @param {{ session: Session, onClose: () => void }} props */
+export const Unlock = ({ session, onClose }) =>
+  html`
+    <${Dialog} title=${t("Unlock encrypted chats")} onClose=${onClose}>
+      <${Unlocking} session=${session} onDone=${onClose} />
+      <//>
+  `;
+
+/** @param {{ session: Session, code: string }} props */
+function RecoveryCode({ session, code }) {
+  useLayoutEffect(() => setRecoveryCodeSeen(session, true), []);
+  return html`
+    <${Groups} text=${code} />
+    <${Copy} text=${code} label=${t("Copy")} />
+  `;
+}
+
+const codeHint = () =>
+  t("Your recovery code unlocks your encrypted chats on a new device. Keep it somewhere safe: nobody can reset it for you.");
+
+const whyReplace = () =>
+  t("Do this if a device was lost or stolen. You'll get a new recovery code, and your other devices must be unlocked again.");
+
+/** Shown after signing out a device that knew the account's secret. @param {{ session: Session, code: string, onClose: () => void }} props */
+export function ReplacedCode({ session, code, onClose }) {
+  const text = t(
+    "That device had your encryption keys, so they were replaced. Save this new recovery code instead of the old one.",
+  );
+  return html`
+    <${Dialog} title=${t("Recovery code")} onClose=${onClose}>
+      <p>${text}</p>
+      <${RecoveryCode} session=${session} code=${code} />
+      <//>
+  `;
+}
+
+/** @param {{ session: Session }} props */
+export function EncryptionSettings({ session }) {
+  const [code, setCode] = useState("");
+  const [isEntering, setEntering] = useState(false);
+  const [run, isBusy, problem] = useAction();
+  if (session.account.keys === "unsupported") return html`<p class="soft">${unsupportedText()}</p>`;
+  if (session.account.keys === "locked") return html`<${Unlocking} session=${session} onDone=${() => {}} />`;
+  /** @param {string} label @param {() => unknown} action */
+  const button = (label, action, kind = "quiet") =>
+    html`<button type="button" class="button ${kind}" disabled=${isBusy} onClick=${() =>
+      run(action)}>${label}</button>`;
+  return html`
+    <div class="encryption">
+      <p class="soft">${codeHint()}</p>
+      ${code
+        ? html`<${RecoveryCode} session=${session} key=${code} code=${code} />`
+        : button(t("Show recovery code"), () => session.chat.encryption.recoveryCode().then(setCode), "")}
+      ${isEntering
+        ? html`<${RecoveryForm} session=${session} onDone=${() => setEntering(false)} />`
+        : button(t("Enter an earlier recovery code"), () => setEntering(true))}
+      ${button(t("Create new keys"), async () => setCode(await replaceKeys(session, whyReplace()) || code), "bad")}
+      ${problem}
+    </div>
+  `;
+}
+
+/** Whether signing out would delete the only copy of the keys. @param {Session} session */
+export async function hasOnlyKeys({ chat, account, state }) {
+  if (account.keys !== "ready" || !hasEncryptedChats(state.conversations)) return false;
+  return account.connection !== "online" || (await devicesWithKeys(chat)).length <= 1;
+}
+
+/** The IDs of the user's unlocked devices; none if the lookup fails. @param {Session["chat"]} chat @returns {Promise<string[]>} */
+export async function devicesWithKeys(chat) {
+  const devices = await chat.encryption.devices().catch(() => []);
+  return devices.filter(({ has_keys }) => has_keys).map(({ device_id }) => device_id);
+}
+
+/** @param {{ session: Session, onSignOut?: () => void, onClose: () => void }} props */
+export function KeepRecoveryCode({ session, onSignOut, onClose }) {
+  const [code] = useAnswer(() => session.chat.encryption.recoveryCode());
+  return html`
+    <${Dialog} title=${t("Recovery code")} onClose=${onClose}>
+      <p class="soft">${codeHint()}</p>
+      ${code ? html`<${RecoveryCode} session=${session} code=${code} />` : html`<${Pending} response=${code} />`}
+      ${onSignOut &&
+        html`<button type="button" class="button bad" onClick=${() => onSignOut()}>${t("Sign out")}</button>`}
+    <//>
+  `;
+}

@@ -1,0 +1,40 @@
+// Encrypted messages that this device cannot read.
+
+/** @import { Message } from "../../../sdk/martlet-types.d.ts" */
+/** @import { Talk } from "../../state/types.d.ts" */
+/** @import { Session } from "../../ui/session.js" */
+
+import { html, useState } from "preact";
+import { t } from "../../lib/i18n.js";
+import { Icon } from "../../ui/icons.js";
+import { lazy } from "../../ui/lazy.js";
+
+const MissingMessages = lazy("MissingMessages");
+
+/** @param {Message} message */
+export function unreadableText({ unreadable, expires_in_ms }) {
+  if (unreadable === "not_for_device" && expires_in_ms) {
+    return t("Disappearing messages can be read only on the devices that received them.");
+  }
+  if (unreadable === "not_for_device") {
+    return t("Some messages can't be shown, because this device doesn't have their keys.");
+  }
+  if (unreadable === "locked" || unreadable === "unsupported") {
+    return t("Encrypted messages can't be shown on this device yet.");
+  }
+  return t("A message that failed its security check is not shown.");
+}
+
+/** One line for a run of unreadable messages that starts with `message`. @param {{ session: Session, talk: Talk, message: Message }} props */
+export function Unreadable({ session, talk, message }) {
+  const [isOpen, setOpen] = useState(false);
+  const canHelp = message.unreadable === "not_for_device" && !message.expires_in_ms;
+  return html`
+    <div class="notice security">
+      <span><${Icon} name="lock" size="14" />${unreadableText(message)}${canHelp &&
+        html`<button type="button" onClick=${() => setOpen(true)}>${t("What can I do?")}</button>`}</span>
+    </div>
+    ${isOpen &&
+      html`<${MissingMessages} session=${session} talk=${talk} message=${message} onClose=${() => setOpen(false)} />`}
+  `;
+}

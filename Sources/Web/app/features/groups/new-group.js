@@ -1,0 +1,94 @@
+// The panel that creates a group.
+
+/** @import { Person } from "../../../sdk/martlet-types.d.ts" */
+/** @import { Talk } from "../../state/types.d.ts" */
+/** @import { Session } from "../../ui/session.js" */
+
+import { html, useLayoutEffect, useRef, useState } from "preact";
+import { reason } from "../../lib/errors.js";
+import { formatList, t } from "../../lib/i18n.js";
+import { bind, submitting, Switch } from "../../ui/controls.js";
+import { IconButton } from "../../ui/icons.js";
+import { toast } from "../../ui/overlays.js";
+import { SearchField, walk } from "../../ui/search-field.js";
+import { encryptIfPossible } from "../encryption/index.js";
+import { PersonRow, usePeople } from "../people/index.js";
+import { meet } from "../sync/index.js";
+
+/** A group's name and its first members. @param {{ session: Session, onOpen: (talk: Talk) => void, onClose: () => void }} props */
+export function NewGroup({ session, onOpen, onClose }) {
+  const [name, setName] = useState("");
+  const [text, setText] = useState("");
+  const [chosen, setChosen] = useState(/** @type {Person[]} */ ([]));
+  const [problem, setProblem] = useState("");
+  const [isBusy, setBusy] = useState(false);
+  const [isEncrypted, setEncrypted] = useState(true);
+  const field = useRef();
+  useLayoutEffect(() => field.current.focus(), []);
+  const found = usePeople(session, text);
+  const ids = chosen.map(({ user_id }) => user_id);
+  const people = [...chosen, ...found.people.filter(({ user_id }) => !ids.includes(user_id))];
+  const toggle = (/** @type {Person} */ person) => {
+    setChosen(
+      ids.includes(person.user_id) ? chosen.filter(({ user_id }) => user_id !== person.user_id) : [...chosen, person],
+    );
+    setText("");
+  };
+  const create = async () => {
+    if (!name.trim()) return setProblem(t("Enter a group name."));
+    setBusy(true);
+    try {
+      const group = await session.chat.groups.create(name.trim(), ids, isEncrypted ? {} : { encrypted: false });
+      // If this fails, whoever writes first turns encryption on.
+      if (isEncrypted && session.account.encryptsByDefault) {
+        await encryptIfPossible(session, group.group_id).catch(() => {});
+      }
+      const missing = (group.members ?? []).filter(({ result }) => !["added", "already"].includes(result));
+      if (missing.length) {
+        toast(
+          t("Couldn't add {people}. Send them an invite link instead.", {
+            people: formatList(missing.map(({ user_id }) => session.name(user_id))),
+          }),
+          { stays: true },
+        );
+      }
+      onOpen(await meet(session, group.group_id));
+    } catch (error) {
+      setProblem(reason(error));
+      setBusy(false);
+    }
+  };
+  return html`
+    <section class="side" onKeyDown=${walk}>
+      <header class="bar">
+        <${IconButton} icon="back" label=${t("Back")} onClick=${onClose} />
+        <h1>${t("New group")}</h1>
+      </header>
+      <form class="group-form" onSubmit=${submitting(create)}>
+        <input class="field" type="text" aria-label=${t("Group name")} placeholder=${t(
+          "Group name",
+        )} maxlength="80" dir="auto" autocomplete="off" ref=${field} ...${bind(name, setName)} />
+        ${session.account.encryptsByDefault && html`
+          <${Switch} icon="lock" label=${t("End-to-end encryption")} note=${t(
+            "Only members can read the messages. Turn it off to use webhooks.",
+          )} isOn=${isEncrypted} onPick=${setEncrypted} />
+        `}
+        <button type="submit" class="button" disabled=${isBusy}>${t("Create group")}</button>
+        ${problem && html`<p class="error" role="alert">${problem}</p>`}
+      </form>
+      <${SearchField} value=${text} onText=${setText} onEnter=${() =>
+        people[ids.length] && toggle(people[ids.length])} />
+      <div class="rows">
+        <ul role="list" aria-label=${t("People")}>
+          ${people.map((person) =>
+            html`
+              <${PersonRow} key=${person.user_id} person=${person} isChosen=${ids.includes(
+                person.user_id,
+              )} onPick=${toggle} />
+            `
+          )}
+        </ul>
+      </div>
+    </section>
+  `;
+}

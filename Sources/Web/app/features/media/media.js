@@ -1,0 +1,195 @@
+// @ts-nocheck
+// Pictures, videos, voice messages and other files: in bubbles and at full size.
+
+import { html, useEffect, useLayoutEffect, useRef, useState } from "preact";
+import { contentOf, isFile } from "../../lib/content.js";
+import { addressOf, forget, localURL, save } from "../../lib/file-links.js";
+import { formatNumber, t } from "../../lib/i18n.js";
+import { plain } from "../../lib/text.js";
+import { useModal } from "../../ui/dialog.js";
+import { Icon, IconButton } from "../../ui/icons.js";
+import { sideways } from "../../ui/input.js";
+import { toastError } from "../../ui/overlays.js";
+import { marked } from "../../ui/rich-text.js";
+
+/** A picture that is this much higher than wide, such as a long screenshot, scrolls instead of shrinking. */
+const TALL = 2.5;
+const WIDTH_MAX = 320, HEIGHT_MAX = 340;
+
+export function sizeText(bytes) {
+  const at = Math.min(3, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
+  const unit = ["byte", "kilobyte", "megabyte", "gigabyte"][at];
+  return formatNumber(bytes / 1_000 ** at, { style: "unit", unit, unitDisplay: at ? "short" : "long", maximumFractionDigits: at > 1 ? 1 : 0 });
+}
+
+export const lengthText = (seconds) => `${Math.floor(seconds / 60)}:${String(Math.floor(seconds % 60)).padStart(2, "0")}`;
+
+/** A picture's preview beside the words about it. */
+export function Thumbnail({ message }) {
+  const preview = message && isFile(message) && contentOf(message).preview;
+  return preview ? html`<img class="thumbnail" src=${preview} alt="" />` : null;
+}
+
+/** The address of a message's file, once that is wanted, and what to call when it leads nowhere. */
+function useAddress(message, at = 0, isWanted = true) {
+  const file = message.files?.[at], id = message.media?.[at];
+  const [found, setFound] = useState();
+  const [tries, setTries] = useState(0);
+  const again = () => {
+    forget(id);
+    setTimeout(() => setTries(tries + 1), Math.min(30_000, 500 * 2 ** tries));
+  };
+  useEffect(() => {
+    if (file || !id || !isWanted) return;
+    let isOver = false;
+    addressOf(id).then((url) => isOver || setFound(url), (error) => isOver || error.code === "unavailable" && again());
+    return () => {
+      isOver = true;
+    };
+  }, [id, !file, isWanted, tries]);
+  return [file ? localURL(file) : found, () => tries < 8 && again()];
+}
+
+/** Whether an element has come near the view. */
+function useNear() {
+  const element = useRef();
+  const [isNear, setNear] = useState(false);
+  useEffect(() => {
+    const options = { root: element.current.closest(".scroll"), rootMargin: "800px" };
+    const watcher = new IntersectionObserver((entries) => {
+      if (!entries.some((entry) => entry.isIntersecting)) return;
+      setNear(true);
+      watcher.disconnect();
+    }, options);
+    watcher.observe(element.current);
+    return () => watcher.disconnect();
+  }, []);
+  return [element, isNear];
+}
+
+/** How much of an own file is on the server; a click cancels it. */
+const Progress = ({ message, chat }) => message.files && message.status === "waiting" && html`
+  <button type="button" class="progress" aria-label=${t("Cancel")} title=${t("Cancel")} onClick=${() => chat.discard(message.client_message_id)}>
+    <svg width="44" height="44" viewBox="0 0 44 44" fill="none" stroke="currentColor" stroke-width="3" aria-hidden="true">
+      <circle cx="22" cy="22" r="19" opacity="0.3" /><circle cx="22" cy="22" r="19" pathLength="100" stroke-dasharray=${`${Math.max(4, 100 * (message.progress ?? 0))} 100`} />
+    </svg><${Icon} name="close" size="18" /></button>`;
+
+/** A message's file in its bubble. */
+export function Attachment({ message, chat, query, onView }) {
+  const Kind = { image: Frame, video: Frame, audio: Voice }[message.message_type] ?? Paper;
+  return html`<div class="attachment"><${Kind} message=${message} content=${contentOf(message)} query=${query} onView=${onView} /><${Progress} message=${message} chat=${chat} /></div>`;
+}
+
+/** A picture, or a video's still. Its place is as large as the message says, so nothing moves when it comes. */
+function Frame({ message, content, onView }) {
+  const isFilm = message.message_type === "video";
+  const [element, isNear] = useNear();
+  const [url, again] = useAddress(message, isFilm ? 1 : 0, isNear);
+  const [isThere, setThere] = useState(false);
+  const scale = Math.min(WIDTH_MAX / (content.width || 240), HEIGHT_MAX / (content.height || 180), 1);
+  const width = Math.max(160, (content.width || 240) * scale), height = Math.max(80, (content.height || 180) * scale);
+  return html`
+    <button type="button" class="frame ${content.height > TALL * content.width ? "tall" : ""}" ref=${element} style=${{ width: width + "px", aspectRatio: `${width} / ${height}` }}
+      aria-label=${isFilm ? t("Play the video") : t("Open the picture")} onClick=${() => message.media && onView(message)}>
+      ${content.preview && !isThere && html`<img class="preview" src=${content.preview} alt="" />`}
+      ${url && html`<img src=${url} alt=${content.text} decoding="async" onLoad=${() => setThere(true)} onError=${again} />`}
+      ${isFilm && html`<span class="play"><${Icon} name="play" size="28" /></span>
+        ${content.duration > 0 && html`<span class="length">${lengthText(content.duration)}</span>`}`}
+    </button>`;
+}
+
+/** Only one is heard at a time. */
+let speaking;
+
+function Voice({ message, content }) {
+  const [element, isNear] = useNear();
+  const [url, again] = useAddress(message, 0, isNear);
+  const [at, setAt] = useState(0);
+  const [isPlaying, setPlaying] = useState(false);
+  const [rate, setRate] = useState(1);
+  const audio = useRef();
+  const length = content.duration || 1;
+  const levels = content.waveform.length ? content.waveform : Array(48).fill(4);
+  const bar = (level, index) => `M${index * 4 + 2} ${14 - level * 0.36 - 1}v${level * 0.72 + 2}`;
+  const played = Math.round(levels.length * at / length);
+  const play = () => {
+    if (isPlaying) return audio.current.pause();
+    if (speaking !== audio.current) speaking?.pause();
+    speaking = audio.current;
+    audio.current.playbackRate = rate;
+    audio.current.play().catch(() => {});
+  };
+  const faster = () => {
+    const next = rate === 1 ? 1.5 : rate === 1.5 ? 2 : 1;
+    audio.current.playbackRate = next;
+    setRate(next);
+  };
+  return html`
+    <div class="voice" dir="ltr" ref=${element}>
+      <audio ref=${audio} src=${url} preload="metadata" onError=${again} onPlay=${() => setPlaying(true)} onPause=${() => setPlaying(false)}
+        onTimeUpdate=${(event) => setAt(event.target.currentTime)} onEnded=${() => setAt(0)}></audio>
+      <${IconButton} icon=${isPlaying ? "pause" : "play"} label=${isPlaying ? t("Pause") : t("Play")} onClick=${play} disabled=${!url} />
+      <span class="wave">
+        <svg viewBox=${`0 0 ${levels.length * 4} 28`} preserveAspectRatio="none" fill="none" stroke="currentColor" stroke-width="2.4" stroke-linecap="round" aria-hidden="true">
+          <path d=${levels.slice(0, played).map(bar).join("")} /><path opacity="0.4" d=${levels.map(bar).slice(played).join("") || "M0 0"} /></svg>
+        <input type="range" aria-label=${t("Position")} min="0" max=${length} step="0.1" value=${at}
+          onInput=${(event) => audio.current.currentTime = Number(event.target.value)} />
+      </span>
+      ${isPlaying || rate !== 1
+        ? html`<button type="button" class="rate" aria-label=${t("Speed")} onClick=${faster}>${formatNumber(rate)}×</button>`
+        : html`<span class="rate">${lengthText(at || content.duration)}</span>`}
+    </div>`;
+}
+
+function Paper({ message, content, query }) {
+  const name = plain(content.name) || t("File");
+  return html`
+    <button type="button" class="paper" aria-label=${t("Save {name}", { name })} onClick=${() => message.media && save(message).catch(toastError)}>
+      <span class="avatar plain medium"><${Icon} name="file" /></span>
+      <span><b dir="auto">${marked(name, query)}</b><small>${[content.size && sizeText(content.size), name.split(".").length > 1 && name.split(".").at(-1).slice(0, 6).toUpperCase()]
+        .filter(Boolean).join(" · ")}</small></span>
+    </button>`;
+}
+
+/** Shows a picture or video at full size, and steps through those among `messages`. */
+export function Viewer({ messages, message, onShow, onClose }) {
+  const [id, setID] = useState(message.message_id);
+  const element = useModal(onClose);
+  const all = messages.filter((item) => isFile(item) && item.media && ["image", "video"].includes(item.message_type));
+  const at = all.findIndex((item) => item.message_id === id);
+  useLayoutEffect(() => element.current.focus(), []);
+  const go = (step) => all[at + step] && setID(all[at + step].message_id);
+  const shown = all[at] ?? message;
+  return html`
+    <dialog class="viewer" tabindex="-1" ref=${element} aria-label=${t("Photo")}
+      onClick=${({ target }) => target.matches(".viewer, .stage") && onClose()}
+      onKeyDown=${(event) => {
+        const step = sideways()[event.key];
+        if (step && event.target.localName !== "video") go(step);
+      }}>
+      <header>
+        ${onShow && html`<${IconButton} icon="unread" label=${t("Show in chat")} onClick=${() => onShow(shown)} />`}
+        <${IconButton} icon="export" label=${t("Save")} onClick=${() => save(shown).catch(toastError)} />
+        <${IconButton} icon="close" label=${t("Close")} onClick=${onClose} />
+      </header>
+      <${Stage} key=${shown.message_id} message=${shown} />
+      ${all[at - 1] && html`<${IconButton} icon="back" label=${t("Previous")} onClick=${() => go(-1)} />`}
+      ${all[at + 1] && html`<${IconButton} icon="next" label=${t("Next")} data-next onClick=${() => go(1)} />`}
+    </dialog>`;
+}
+
+/** A click on a picture switches between fitting the window and its natural size. */
+function Stage({ message }) {
+  const [url, again] = useAddress(message);
+  const { text, preview, width, height } = contentOf(message);
+  const isTall = height > TALL * width;
+  const [isZoomed, setZoomed] = useState(isTall && message.message_type === "image");
+  const size = { aspectRatio: width && height ? `${width} / ${height}` : undefined, width: width ? width + "px" : undefined };
+  return html`
+    <div class="stage ${isZoomed ? "zoomed" : ""} ${isTall ? "tall" : ""}" tabindex=${isZoomed ? 0 : null}>
+      ${message.message_type === "video"
+        ? html`<video src=${url} poster=${preview} style=${size} controls autoplay playsinline onError=${again}></video>`
+        : html`<img src=${url ?? preview} style=${size} alt=${text} onError=${again} onClick=${() => setZoomed(!isZoomed)} />`}
+      ${text && html`<p dir="auto">${text}</p>`}
+    </div>`;
+}

@@ -1,0 +1,3 @@
+// Notifications and Web Push.
+
+export { Notifier, worker } from "./notifications.js";

@@ -1,0 +1,4 @@
+// Finding people, and their presence.
+
+export { watchPresence } from "./actions.js";
+export { PersonRow, usePeople } from "./people.js";

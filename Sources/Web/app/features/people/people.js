@@ -1,0 +1,72 @@
+// Finding and listing people, for new chats, groups and forwarding.
+
+/** @import { Person } from "../../../sdk/martlet-types.d.ts" */
+/** @import { Session } from "../../ui/session.js" */
+
+import { html, useEffect, useState } from "preact";
+import { findPeople, matchesName } from "../../lib/names.js";
+import { plain } from "../../lib/text.js";
+import { listed } from "../../state/conversations.js";
+import { Avatar, Name, Username } from "../../ui/avatar.js";
+import { Check } from "../../ui/search-field.js";
+import { useSlice } from "../../ui/use-slice.js";
+
+const DEBOUNCE_MS = 80;
+const KNOWN_MAX = 200;
+
+/** @param {Session} session @param {string} query @returns {Promise<Person[]>} */
+async function search(session, query) {
+  try {
+    return await findPeople(session.chat, query);
+  } catch {
+    // An exact ID works where there is no directory.
+    if (!/^[\w.@|+:='~-]{1,64}$/.test(query)) return [];
+    return await session.chat.profile(query).then((person) => [person], () => []);
+  }
+}
+
+/**
+ * The people who match a text while it is typed: those from the user's chats, then those from the server's directory.
+ * Without a text, these are the people from the user's chats.
+ * @param {Session} session
+ * @param {string} text
+ */
+export function usePeople(session, text) {
+  const { conversations } = useSlice(session, ({ conversations }) => ({ conversations }));
+  const query = text.trim().replace(/^@/, "");
+  const [found, setFound] = useState({ query: "", people: /** @type {Person[]} */ ([]) });
+  useEffect(() => {
+    if (!query) return setFound({ query, people: [] });
+    let isCurrent = true;
+    const timer = setTimeout(
+      () => search(session, query).then((people) => isCurrent && setFound({ query, people })),
+      DEBOUNCE_MS,
+    );
+    return () => {
+      isCurrent = false;
+      clearTimeout(timer);
+    };
+  }, [query]);
+  const isDone = found.query === query;
+  /** @param {Person} person */
+  const matches = ({ name, username, user_id }) => matchesName(name, query) || matchesName(username ?? user_id, query);
+  const known = listed(conversations).flatMap(({ peer_id }) => peer_id ?? []).slice(0, KNOWN_MAX)
+    .map((user_id) => session.chat.person(user_id));
+  const all = [...(query ? known.filter(matches) : known), ...(isDone ? found.people : found.people.filter(matches))];
+  const people = [...new Map(all.map((person) => [person.user_id, person])).values()];
+  return { people: people.filter(({ user_id, deleted, bot }) => user_id !== session.me && !deleted && !bot), isDone };
+}
+
+/** @param {{ person: Person, isChosen?: boolean, onPick: (person: Person) => void }} props */
+export const PersonRow = ({ person, isChosen, onPick }) =>
+  html`
+    <li aria-label=${plain(person.name)}>
+      <button type="button" class="row" aria-pressed=${isChosen} onClick=${() => onPick(person)}>
+        <span class="name"><${Name} text=${person.name} /></span>
+        <span class="preview"><${Username} person=${person} />${person.about &&
+          [" · ", html`<${Name} text=${person.about} />`]}</span>
+        <${Check} isOn=${isChosen} />
+        <${Avatar} id=${person.user_id} name=${person.name} />
+      </button>
+    </li>
+  `;

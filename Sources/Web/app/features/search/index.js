@@ -1,0 +1,3 @@
+// Message search.
+
+export { ChatSearch, Hits, PagesEnd, useHits, usePages } from "./message-search.js";

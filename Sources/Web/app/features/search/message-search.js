@@ -1,0 +1,169 @@
+// Searching messages: in all chats from the list's search box, or in one chat from its header.
+
+/** @import { Message } from "../../../sdk/martlet-types.d.ts" */
+/** @import { Talk } from "../../state/types.d.ts" */
+/** @import { Session } from "../../ui/session.js" */
+
+import { html, useEffect, useRef, useState } from "preact";
+import { contentOf, textOf } from "../../lib/content.js";
+import { unformatted } from "../../lib/formatting.js";
+import { isolate, t } from "../../lib/i18n.js";
+import { findWords } from "../../lib/names.js";
+import { plain } from "../../lib/text.js";
+import { whenText } from "../../lib/times.js";
+import { talkOf } from "../../state/state.js";
+import { Avatar, ChatAvatar, Name } from "../../ui/avatar.js";
+import { IconButton } from "../../ui/icons.js";
+import { marked } from "../../ui/rich-text.js";
+import { SearchField, walk } from "../../ui/search-field.js";
+
+const PAGE = 30;
+const DEBOUNCE_MS = 200;
+/** The characters that a snippet shows before the first match, and in all. */
+const LEAD = 24, SNIPPET = 160;
+
+/** @typedef {{ messages: Message[], cursor?: string | null, isPartial?: boolean, hasFailed?: boolean }} Results */
+/** @typedef {Results & { isDone: boolean, more: () => void }} Pages */
+
+/**
+ * Loads pages of messages. A response to an earlier key is dropped, and so is a message that is deleted meanwhile.
+ * @param {Session} session
+ * @param {string} key Identifies the request; nothing is loaded while it is empty.
+ * @param {(cursor?: string | null) => Promise<any>} request
+ * @param {number} [delay]
+ * @returns {Pages}
+ */
+export function usePages(session, key, request, delay = 0) {
+  const [results, setResults] = useState(/** @type {Results & { key?: string }} */ ({ messages: [] }));
+  const latest = useRef();
+  /** @param {Results} before */
+  const load = async (before) => {
+    const loading = latest.current = request(before.cursor).then(
+      (page) => ({
+        messages: [...before.messages, ...page],
+        cursor: page.next_cursor,
+        isPartial: before.isPartial || page.partial,
+      }),
+      (error) => ({ ...before, hasFailed: error.code !== "invalid_request" }),
+    );
+    const next = await loading;
+    if (latest.current !== loading) return;
+    latest.current = undefined;
+    setResults({ ...next, key });
+  };
+  useEffect(() => {
+    if (!key) return setResults({ messages: [] });
+    const timer = setTimeout(() => load({ messages: [] }), delay);
+    const stop = session.chat.on("update", (/** @type {any} */ { change, message_id }) => {
+      if (change !== "deleted") return;
+      setResults((old) => ({ ...old, messages: old.messages.filter((each) => each.message_id !== message_id) }));
+    });
+    return () => {
+      latest.current = undefined;
+      clearTimeout(timer);
+      stop();
+    };
+  }, [key]);
+  const isDone = !key || results.key === key;
+  const more = () => void (isDone && !latest.current && (results.cursor || results.hasFailed) && load(results));
+  return { ...(key ? results : { messages: [] }), isDone, more };
+}
+
+/** @param {Session} session @param {string} query @param {Talk} [talk] */
+export const useHits = (session, query, talk) =>
+  usePages(
+    session,
+    query,
+    (cursor) => session.chat.search(query, { conversation: talk, cursor, limit: PAGE }),
+    DEBOUNCE_MS,
+  );
+
+/** What follows a list of pages: a note about missing results, and the button for the next page. @param {{ pages: Pages }} props */
+export const PagesEnd = ({ pages }) =>
+  pages.isDone && html`
+    <div class="pages-end">
+      ${pages.hasFailed &&
+        html`<p class="soft small" role="status">${t("Couldn't load this. Try again in a moment.")}</p>`}
+      ${pages.isPartial &&
+        html`<p class="soft small" role="status">${
+          t("Some chats couldn't be searched, so results may be missing.")
+        }</p>`}
+      ${(pages.cursor || pages.hasFailed) &&
+        html`<button type="button" class="button quiet" onClick=${pages.more}>${
+          pages.hasFailed ? t("Retry") : t("Show more")
+        }</button>`}
+    </div>
+  `;
+
+/** The part of a message around the first match. @param {Message} message @param {string} query */
+function snippet(message, query) {
+  const name = message.message_type === "file" ? contentOf(message).name : "";
+  const text = plain([name, unformatted(textOf(message))].filter(Boolean).join(" · "));
+  const [first = 0] = findWords(text, query)[0] ?? [];
+  if (first <= LEAD) return text.slice(0, SNIPPET);
+  const lead = [...text.slice(0, first)].slice(-LEAD).join("");
+  return "…" + lead.slice(lead.indexOf(" ") + 1) + text.slice(first, first + SNIPPET);
+}
+
+/**
+ * @param {{ session: Session, hits: Pages, query: string, isOneChat?: boolean, onPick: (message: Message, query: string) => void }} props
+ */
+export function Hits({ session, hits, query, isOneChat, onPick }) {
+  const [picked, setPicked] = useState("");
+  /** @param {Message} message */
+  const row = (message) => {
+    const { message_id, sender_id } = message;
+    const talk = isOneChat ? undefined : session.state.conversations.get(message.conversation_id);
+    const writer = talk && (talk.kind === "group" || message.mine)
+      ? isolate(message.mine ? t("You") : session.firstName(sender_id)) + ": "
+      : "";
+    const pick = () => {
+      setPicked(message_id);
+      onPick(message, query);
+    };
+    return html`
+      <li key=${message_id}>
+        <button type="button" class="row hit" aria-current=${picked === message_id ? "true" : null} onClick=${pick}>
+              <span class="name"><${Name} text=${talk ? session.title(talk) : session.nameOrYou(sender_id)} /></span>
+              <time class="when">${whenText(message.timestamp)}</time>
+              <span class="preview">${writer}<bdi>${marked(snippet(message, query), query)}</bdi></span>
+              ${talk
+                ? html`<${ChatAvatar} session=${session} talk=${talk} />`
+                : html`<${Avatar} id=${sender_id} name=${session.name(sender_id)} />`}
+            </button>
+      </li>
+    `;
+  };
+  return html`
+    ${hits.messages.length > 0 && html`
+      ${!isOneChat && html`<h2 class="heading">${t("Messages")}</h2>`}
+      <ul role="list" aria-label=${t("Messages")} aria-busy=${!hits.isDone}>${hits.messages.map(row)}</ul>
+    `}
+    <${PagesEnd} pages=${hits} />
+  `;
+}
+
+/** @param {{ session: Session, id: string, onHit: (message: Message, query: string) => void, onClose: () => void }} props */
+export function ChatSearch({ session, id, onHit, onClose }) {
+  const open = talkOf(session.state, id);
+  const [text, setText] = useState("");
+  const query = text.trim(), hits = useHits(session, query, open);
+  const isEmpty = hits.isDone && !hits.messages.length && !hits.hasFailed;
+  return html`
+    <section class="side" onKeyDown=${walk}>
+      <header class="bar">
+        <${IconButton} icon="back" label=${t("Back")} onClick=${onClose} />
+        <h1>${t("Search in chat")}</h1>
+      </header>
+      <${SearchField} value=${text} onText=${setText} focus onEnter=${() =>
+        hits.isDone && hits.messages[0] && onHit(hits.messages[0], query)} />
+      <div class="rows">
+        <${Hits} session=${session} hits=${hits} query=${query} isOneChat onPick=${onHit} />
+        ${isEmpty &&
+          html`<p class="empty">${
+            query ? t("No results") : t("Search for messages in {name}", { name: session.title(open) })
+          }</p>`}
+      </div>
+    </section>
+  `;
+}

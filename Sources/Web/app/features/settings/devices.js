@@ -1,0 +1,87 @@
+// The list of the user's devices in the settings.
+
+/** @import { Session } from "../../ui/session.js" */
+
+import { html, useState } from "preact";
+import { t } from "../../lib/i18n.js";
+import { momentText } from "../../lib/times.js";
+import { hasEncryptedChats } from "../../state/conversations.js";
+import { Name } from "../../ui/avatar.js";
+import { Pending, useAction, useAnswer } from "../../ui/controls.js";
+import { confirm } from "../../ui/overlays.js";
+import { loadNewDevices, setRecoveryCodeSeen } from "../encryption/index.js";
+import { devicesWithKeys, ReplacedCode } from "../encryption/screens.js";
+import { Approve } from "./device-linking.js";
+
+/** @typedef {{ device_id: string, name?: string, current?: boolean, connected?: boolean, last_active_at?: number, isSignedOut?: boolean }} Device */
+
+/** @param {Device} device */
+function stateText({ current, connected, last_active_at, isSignedOut }) {
+  if (current) return t("This device");
+  if (isSignedOut) return t("Session ended. It still has your encrypted chats.");
+  if (connected) return t("Connected");
+  return last_active_at ? t("Last active {when}", { when: momentText(last_active_at) }) : "";
+}
+
+/** @param {{ session: Session }} props */
+export function Devices({ session }) {
+  const { chat } = session;
+  const [response, load] = useAnswer(() => chat.account.devices(), [session.account.newDevices.length]);
+  const [run, isBusy, problem] = useAction();
+  const [outcome, setOutcome] = useState(/** @type {{ code?: string, isExposed?: boolean }} */ ({}));
+  /** @param {string} device_id */
+  const revoke = async (device_id) => {
+    const unlocked = hasEncryptedChats(session.state.conversations) ? await devicesWithKeys(chat) : [],
+      hadKeys = unlocked.includes(device_id);
+    const text = t("It's the only device that has your encrypted chats. Without your recovery code, you'll lose them.");
+    if (
+      hadKeys && unlocked.length === 1 && !await confirm({ title: t("Sign out anyway?"), text, action: t("Sign out") })
+    ) return;
+    const { recovery_code: code } = await chat.account.revoke(device_id);
+    if (code) setRecoveryCodeSeen(session, false);
+    setOutcome(hasEncryptedChats(session.state.conversations) ? { code, isExposed: hadKeys && !code } : {});
+    await Promise.all([load(), loadNewDevices(session)]);
+  };
+  /** @type {Device[]} */
+  const listed = [
+    ...response?.devices ?? [],
+    ...(response?.signed_out_devices ?? []).map((/** @type {Device} */ device) => ({ ...device, isSignedOut: true })),
+  ];
+  // The server may leave out a device that it has let in.
+  const hidden = response
+    ? session.account.newDevices.filter(({ device_id }) => !listed.some((each) => each.device_id === device_id))
+    : [];
+  /** @param {Device} device */
+  const addedText = ({ device_id }) => {
+    const added = session.account.newDevices.find((each) => each.device_id === device_id);
+    return added && t("Added {when}", { when: momentText(added.timestamp) });
+  };
+  /** @param {Device} device */
+  const row = (device) =>
+    html`
+      <li key=${device.device_id}>
+        <span><b><${Name} text=${device.name || device.device_id} /></b><small>${[stateText(device), addedText(device)]
+          .filter(Boolean).join(" · ")}</small></span>
+        ${!device.current && html`
+          <button type="button" class="button bad" disabled=${isBusy} onClick=${() =>
+            run(() => revoke(device.device_id))}>
+            ${t("Sign out")}
+          </button>
+        `}
+      </li>
+    `;
+  const effect = t(
+    "Signing out a device that has your encrypted chats changes your keys and recovery code. The other devices keep access.",
+  );
+  const exposed = t("That device had your encryption keys. If it was lost or stolen, create new ones.");
+  return html`
+    <${Approve} chat=${chat} onDone=${load} />
+    <${Pending} response=${response} />
+    <ul class="lines">${[...listed, ...hidden].map(row)}</ul>
+    ${listed.length > 1 && hasEncryptedChats(session.state.conversations) && session.account.keys === "ready" &&
+      html`<p class="soft small">${effect}</p>`}
+    ${problem} ${outcome.code &&
+      html`<${ReplacedCode} session=${session} code=${outcome.code} onClose=${() => setOutcome({})} />`}
+    ${outcome.isExposed && html`<p class="soft" role="status">${exposed}</p>`}
+  `;
+}

@@ -1,0 +1,68 @@
+// The settings for the user's profile and data.
+
+/** @import { Session } from "../../ui/session.js" */
+
+import { html, useEffect, useState } from "preact";
+import { rich, t } from "../../lib/i18n.js";
+import { Avatar, Username } from "../../ui/avatar.js";
+import { bind, submitting, useAction } from "../../ui/controls.js";
+import { ExportButton } from "../export/screens.js";
+import { PhotoButtons } from "../media/screens.js";
+import { changeProfile } from "./actions.js";
+
+/** @param {{ session: Session }} props */
+export function Profile({ session }) {
+  const { chat } = session, { me } = chat;
+  const [name, setName] = useState(me.name);
+  const [about, setAbout] = useState(me.about ?? "");
+  const [run, isBusy, problem] = useAction();
+  useEffect(() => {
+    setName(me.name);
+    setAbout(me.about ?? "");
+  }, [me.name, me.about]);
+  const isChanged = name.trim() !== me.name || about.trim() !== (me.about ?? "");
+  /** @param {Parameters<typeof changeProfile>[1]} changes */
+  const change = (changes) => changeProfile(session, changes);
+  return html`
+    <form class="profile" onSubmit=${submitting(() => run(() => change({ name: name.trim(), about: about.trim() })))}>
+      <${Avatar} id=${chat.user_id} name=${name || chat.user_id} size="large" />
+      <${PhotoButtons} session=${session} hasPhoto=${!!me.avatar} onChange=${(/** @type {string} */ avatar) =>
+        change({ avatar })} />
+      <label>${t("Name")}<input class="field" type="text" dir="auto" maxlength="64" ...${bind(name, setName)} /></label>
+      <label>${t("About")}<input class="field" type="text" maxlength="140" placeholder=${t(
+        "A few words about you",
+      )} ...${bind(about, setAbout)} /></label>
+      <p class="soft small">${rich("People can find you as {username}", {
+        username: html`<b><${Username} person=${me} /></b>`,
+      })}</p>
+      ${problem}
+      ${isChanged &&
+        html`<button type="submit" class="button" disabled=${isBusy || !name.trim()}>${t("Save")}</button>`}
+    </form>
+  `;
+}
+
+/** @param {{ session: Session, onSignOut: (notice: string) => Promise<void> }} props */
+export function Data({ session, onSignOut }) {
+  const { chat } = session, username = chat.me.username ?? chat.user_id;
+  const [run, isBusy, problem] = useAction();
+  const [typed, setTyped] = useState("");
+  const erase = async () => {
+    await chat.account.delete();
+    await onSignOut(t("Your account has been deleted."));
+  };
+  return html`
+    <${ExportButton} session=${session} />
+    <p class="soft small">${rich(
+      "Deleting your account removes your messages for everyone and can't be undone. Type {username} to confirm.",
+      { username: html`<b><bdi>${username}</bdi></b>` },
+    )}</p>
+    <input class="field" type="text" aria-label=${t("Username")} autocomplete="off" autocapitalize="off" ...${bind(
+      typed,
+      setTyped,
+    )} />
+    <button type="button" class="button bad" disabled=${isBusy || typed.trim() !== username} onClick=${() =>
+      run(erase)}>${t("Delete my account")}</button>
+    ${problem}
+  `;
+}

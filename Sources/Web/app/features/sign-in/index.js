@@ -1,0 +1,6 @@
+// Signing up, in and out.
+
+export { AccountNotices, AccountSettings, SignOut } from "./account.js";
+export { deviceName } from "./device-name.js";
+export { Suspended } from "./suspended.js";
+export { Welcome } from "./welcome.js";

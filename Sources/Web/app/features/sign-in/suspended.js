@@ -1,0 +1,27 @@
+// The screen for a suspended account.
+
+import { html } from "preact";
+import { t } from "../../lib/i18n.js";
+import { Logo } from "../../ui/icons.js";
+import { confirm } from "../../ui/overlays.js";
+
+/** @param {{ onSignOut?: () => void }} props */
+export function Suspended({ onSignOut }) {
+  const signOut = async () => {
+    const text = t("Without a password or another device, you won't be able to sign in again.");
+    if (await confirm({ title: t("Sign out?"), text, action: t("Sign out") })) onSignOut?.();
+  };
+  return html`
+    <main class="welcome">
+      <div class="card">
+        <span class="mark"><${Logo} size="56" /></span>
+        <h1>${t("Account suspended")}</h1>
+        <p class="soft" role="alert">${t(
+          "An administrator has suspended your account. Contact them to get it back.",
+        )}</p>
+        <button type="button" class="button" onClick=${() => location.reload()}>${t("Try again")}</button>
+        ${onSignOut && html`<button type="button" class="button quiet" onClick=${signOut}>${t("Sign out")}</button>`}
+      </div>
+    </main>
+  `;
+}

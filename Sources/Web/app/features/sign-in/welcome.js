@@ -1,0 +1,166 @@
+// Signing in: with just a name, with single sign-on, from another device, with a password, or by a reset link.
+
+/** @import { ConnectOptions } from "../../../sdk/martlet-types.d.ts" */
+/** @import { Server } from "./account.js" */
+
+import { html, useEffect, useRef, useState } from "preact";
+import { reason } from "../../lib/errors.js";
+import { rich, t } from "../../lib/i18n.js";
+import { linkWith } from "../../lib/site.js";
+import { serverName } from "../../lib/text.js";
+import { QR, useAction } from "../../ui/controls.js";
+import { Logo } from "../../ui/icons.js";
+import { PasswordField, signOnErrors } from "./account.js";
+import { departTo, takeArrival } from "./arrival.js";
+
+/** @typedef {(options: ConnectOptions) => Promise<void>} SignIn */
+
+/** @param {{ server: Server, invite?: string, notice?: string, onSignIn: SignIn }} props */
+export function Welcome({ server, invite, notice, onSignIn }) {
+  const [way, setWay] = useState("name");
+  const [arrival] = useState(takeArrival);
+  const [isArriving, setArriving] = useState(!!arrival && !arrival.isLinking);
+  const [problem, setProblem] = useState("");
+  useEffect(() => {
+    if (!arrival || !isArriving) return;
+    onSignIn({ reset: arrival.reset, oidc: arrival.oidc }).catch((error) => {
+      setProblem(reason(error, arrival.oidc ? signOnErrors() : resetErrors()));
+      setArriving(false);
+    });
+  }, []);
+  /** @param {string} next @param {string} label */
+  const to = (next, label, kind = "quiet") => {
+    const go = () => {
+      setProblem("");
+      setWay(next);
+    };
+    return html`<button type="button" class="button ${kind}" onClick=${go}>${label}</button>`;
+  };
+  const oidc = server?.oidc;
+  const isClosed = server?.sign_up === "off" || server?.sign_up === "invite" && !invite;
+  const closed = server?.sign_up === "off"
+    ? t("This server doesn't accept new accounts.")
+    : t("You need an invite link to join this server.");
+  /** @type {Record<string, () => unknown>} */
+  const ways = {
+    name: () =>
+      html`
+        ${oidc && html`
+          <button type="button" class="button sign-on" onClick=${() => departTo(oidc.url, false)}>
+            ${oidc.label ? t("Sign in with {provider}", { provider: oidc.label }) : t("Sign in with single sign-on")}
+          </button>
+        `} ${isClosed
+          ? !oidc && html`<p class="soft">${closed}</p>`
+          : html`<${SignUp} invite=${invite} isAlternative=${!!oidc} onSignIn=${onSignIn} />`}
+        ${to("link", t("I have an account"), isClosed && !oidc ? "" : "quiet")}
+      `,
+    link: () => html`<${Link} onSignIn=${onSignIn} />${to("password", t("Use a password"))}${to("name", t("Back"))}`,
+    password: () => html`<${Password} onSignIn=${onSignIn} />${to("name", t("Back"))}`,
+  };
+  return html`
+    <main class="welcome">
+      <div class="card">
+        <span class="mark"><${Logo} size="56" /></span>
+        <h1>${serverName(server)}</h1>
+        ${notice && !arrival && html`<p class="soft" role="alert">${notice}</p>`}
+        ${problem && html`<p class="error" role="alert">${problem}</p>`}
+        ${isArriving ? html`<p class="soft" role="status">${t("Signing in…")}</p>` : ways[way]()}
+      </div>
+    </main>
+  `;
+}
+
+function resetErrors() {
+  const incomplete = t("This reset link is incomplete. Copy the whole link and try again.");
+  return {
+    gone: t("This reset link has already been used or has expired. Ask your administrator for a new one."),
+    invalid_request: incomplete,
+    no_session: incomplete,
+  };
+}
+
+/** A ref for the field that gets the focus when its form appears. */
+function useFocus() {
+  const field = useRef(/** @type {HTMLInputElement | null} */ (null));
+  useEffect(() => field.current?.focus(), []);
+  return field;
+}
+
+/** @param {{ invite?: string, isAlternative: boolean, onSignIn: SignIn }} props */
+function SignUp({ invite, isAlternative, onSignIn }) {
+  const [name, setName] = useState("");
+  const [run, isBusy, problem] = useAction({
+    gone: t("This invite has expired. Ask for a new one."),
+    not_found: t("This invite link isn't valid. Ask for a new one."),
+    suspended: t("This invite link isn't valid. Ask for a new one."),
+    ...isAlternative && { sign_up_closed: t("Use single sign-on to join this server.") },
+  });
+  const field = useFocus();
+  /** @param {Event} event */
+  const submit = (event) => {
+    event.preventDefault();
+    if (name.trim()) run(() => onSignIn({ name: name.trim(), invite }));
+    else field.current?.focus();
+  };
+  return html`
+    <p class="soft">${invite && t("You've been invited.") + " "}${t("What's your name?")}</p>
+    <form onSubmit=${submit}>
+      <input class="field" type="text" dir="auto" aria-label=${t("Your name")} placeholder=${t("Your name")}
+        maxlength="64" autocomplete="name" ref=${field} value=${name}
+        onInput=${(/** @type {any} */ event) => setName(event.target.value)} />
+      <button type="submit" class="button ${isAlternative ? "quiet" : ""}" disabled=${isBusy}>
+        ${t("Start chatting")}
+      </button>
+      ${problem}
+    </form>
+  `;
+}
+
+/** @param {{ onSignIn: SignIn }} props */
+function Password({ onSignIn }) {
+  const [username, setUsername] = useState("");
+  const [password, setPassword] = useState("");
+  const [run, isBusy, problem] = useAction({
+    forbidden: t("Use single sign-on to sign in to this account."),
+    invalid_request: t("Incorrect username or password."),
+  });
+  const field = useFocus();
+  /** @param {Event} event */
+  const submit = (event) => {
+    event.preventDefault();
+    // Nodes of the previous release know only `user_id`, which also takes a username.
+    run(() => onSignIn({ user_id: username.trim(), password }));
+  };
+  return html`
+    <form onSubmit=${submit}>
+      <input class="field" type="text" dir="auto" aria-label=${t("Username")} placeholder=${t("Username or user ID")}
+        autocomplete="username" autocapitalize="off" spellcheck=${false} ref=${field} value=${username}
+        onInput=${(/** @type {any} */ event) => setUsername(event.target.value)} />
+      <${PasswordField} label=${t("Password")} placeholder=${t("Password")} autocomplete="current-password"
+        value=${password} onInput=${setPassword} />
+      <button type="submit" class="button" disabled=${isBusy || !username.trim() || !password}>${t("Sign in")}</button>
+      ${problem}
+    </form>
+    <p class="soft small">
+      ${t("Forgot your password? Set a new one on a device that's signed in, or ask your administrator for a reset link.")}
+    </p>
+  `;
+}
+
+/** Shows the code that a signed-in device approves. @param {{ onSignIn: SignIn }} props */
+function Link({ onSignIn }) {
+  const [code, setCode] = useState("");
+  const [run, , problem] = useAction({ gone: t("The code has expired.") });
+  const begin = () => {
+    setCode("");
+    run(() => onSignIn({ link: (link) => setCode(link.qr_code) }));
+  };
+  useEffect(begin, []);
+  if (problem) return html`${problem}<button type="button" class="button" onClick=${begin}>${t("New code")}</button>`;
+  const places = { settings: html`<b>${t("Settings")}</b>`, devices: html`<b>${t("Devices")}</b>` };
+  return html`
+    <p class="soft">${rich("Scan this with your other device, or enter the code there in {settings}, {devices}.", places)}</p>
+    ${code ? html`<${QR} text=${linkWith("link", code)} /><p class="code" dir="ltr">${code.split("#")[0]}</p>` : html`<p class="soft">…</p>`}
+    ${code.includes("#") && html`<p class="soft small">${t("Only scanning also brings your encrypted chats.")}</p>`}
+  `;
+}

@@ -1,0 +1,55 @@
+// What the page fetches whenever it comes online.
+
+/** @import { State as Connection } from "../../../sdk/martlet-types.d.ts" */
+/** @import { Session } from "../../ui/session.js" */
+
+import { listed } from "../../state/conversations.js";
+import { changeAccount } from "../../state/state.js";
+import { loadBlocks } from "./block-actions.js";
+import { applyRow, refresh } from "./list-actions.js";
+import { loadIfMissing, reload } from "./timeline-actions.js";
+
+const CUT_OFF_MS = 3_000;
+
+/** Fetches the whole list once, and after that only its first page, because events tell the rest. @param {Session} session */
+export async function loadList(session) {
+  const unlisted = new Set(listed(session.state.conversations).map(({ conversation_id }) => conversation_id));
+  /** @type {string | null | undefined} */
+  let cursor;
+  do {
+    const rows = await session.chat.conversations({ limit: 100, cursor });
+    for (const row of rows) unlisted.delete(applyRow(session, row).conversation_id);
+    cursor = session.account.isListed ? undefined : rows.next_cursor;
+    if (rows.next_cursor && !cursor) unlisted.clear();
+  } while (cursor);
+  // A restore from a backup can lose a whole conversation that the page still has.
+  for (const id of unlisted) {
+    refresh(session, id).catch(({ code }) => code === "not_found" ? reload(session, id) : undefined);
+  }
+  session.dispatch(changeAccount, { isListed: true });
+}
+
+/** @param {Session} session @param {{ limits?: Record<string, number>, encryption?: { default?: boolean } } | null} server The response of `/v1/server`. */
+export const applyServer = (session, server) =>
+  session.dispatch(changeAccount, { limits: server?.limits ?? {}, encryptsByDefault: !!server?.encryption?.default });
+
+/** @param {Session} session */
+export function followConnection(session) {
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  let timer;
+  /** @param {Connection} connection */
+  const changed = (connection) => {
+    clearTimeout(timer);
+    session.dispatch(changeAccount, { connection });
+    if (connection === "connecting") {
+      timer = setTimeout(() => session.dispatch(changeAccount, { isCutOff: true }), CUT_OFF_MS);
+    } else if (connection === "online") {
+      session.dispatch(changeAccount, { isCutOff: false });
+      loadList(session).catch(() => {});
+      loadBlocks(session).catch(() => {});
+      if (session.state.openID) loadIfMissing(session, session.state.openID);
+    }
+  };
+  session.chat.on("state", changed);
+  changed(session.chat.state);
+}

@@ -1,0 +1,18 @@
+// Keeps the state in step with the server.
+
+export { loadBlocks, setBlocked } from "./block-actions.js";
+export { applyServer, followConnection, loadList } from "./connection-actions.js";
+export { followEvents, profileChanged } from "./event-actions.js";
+export { addChat, changeSettings, chatWith, markRead, meet, refresh } from "./list-actions.js";
+export {
+  highlight,
+  loadMore,
+  loadQuotes,
+  openConversation,
+  reload,
+  reveal,
+  sendMessage,
+  setReadingUp,
+  showNewest,
+} from "./timeline-actions.js";
+export { followView, forgetView } from "./view-actions.js";

@@ -1,0 +1,57 @@
+// Fetching and changing the list of conversations.
+
+/** @import { Chat } from "../../../sdk/martlet-types.d.ts" */
+/** @import { Row, Talk } from "../../state/types.d.ts" */
+/** @import { Session } from "../../ui/session.js" */
+
+import { directConversation } from "martlet";
+import { blank } from "../../state/conversations.js";
+import { readUpTo, rowArrived } from "../../state/reducers.js";
+import { addTalk, changeTalk, talkOf } from "../../state/state.js";
+import { loadBlocks } from "./block-actions.js";
+
+/** @param {Session} session @param {Row} row */
+export function applyRow(session, row) {
+  session.dispatch(rowArrived, row);
+  const talk = talkOf(session.state, row.conversation_id);
+  // The user may have blocked or unblocked the person on another device.
+  const isBlocked = session.account.blocks.has(talk.peer_id ?? "");
+  if ("pins" in row && !!row.blocked !== isBlocked) loadBlocks(session).catch(() => {});
+  return talk;
+}
+
+/** Fetches a row, which also has what the list omits, such as pinned messages. @param {Session} session @param {string} conversation_id */
+export async function refresh(session, conversation_id) {
+  const known = session.state.conversations.get(conversation_id);
+  return applyRow(session, await session.chat.conversation(known ?? { conversation_id }));
+}
+
+/** A conversation, which is fetched if it is not known yet. @param {Session} session @param {string} id */
+export const meet = async (session, id) => session.state.conversations.get(id) ?? await refresh(session, id);
+
+/** The conversation with a person. It enters the state when it is opened or has a message. @param {Session} session @param {string} user_id */
+export function chatWith(session, user_id) {
+  const conversation_id = directConversation(session.me, user_id);
+  return session.state.conversations.get(conversation_id) ??
+    blank({ conversation_id, peer_id: user_id, title: user_id });
+}
+
+/** @param {Session} session @param {Talk} talk The result of `chatWith`. */
+export const addChat = (session, talk) => session.dispatch(addTalk, talk);
+
+/** Mutes, pins, archives and the like. @param {Session} session @param {Talk} talk @param {Parameters<Chat["set"]>[1]} settings */
+export const changeSettings = async (session, talk, settings) =>
+  applyRow(session, await session.chat.set(talk, settings));
+
+/** @param {Session} session @param {string} conversation_id @param {number} seq */
+export function markRead(session, conversation_id, seq) {
+  const talk = talkOf(session.state, conversation_id);
+  if (talk.marked_unread) {
+    session.chat.set(talk, { marked_unread: false }).catch(() => {});
+    session.dispatch(changeTalk, conversation_id, (each) => ({ ...each, marked_unread: false }));
+  }
+  if (!talk.unread_count || seq <= talk.readSeq) return;
+  session.chat.read({ conversation_id, seq });
+  session.observers.onRead(conversation_id, seq);
+  session.dispatch(readUpTo, conversation_id, seq);
+}

@@ -1,0 +1,114 @@
+// The URLs of files: those on the server, and the user's own on this device.
+
+/** @import { Chat, Message, Outgoing } from "../../sdk/martlet-types.d.ts" */
+/** @import { SiteStorage } from "./site.js" */
+
+import { contentOf } from "./content.js";
+
+/** @typedef {{ url: string, expires_at: number, file?: Blob }} Link */
+
+/** Own files of this size need not come back from the server. */
+const KEPT_BYTES_MAX = 4_000_000;
+
+/** @type {Chat} */
+let chat;
+/** @type {SiteStorage} */
+let storage;
+/** By media ID. @type {Map<string, Promise<Link>>} */
+const links = new Map();
+/** @type {WeakMap<Blob, string>} */
+const local = new WeakMap();
+/** The media IDs whose links lead to the server. @type {Set<string>} */
+const plainIDs = new Set();
+const LINKS = "martlet links", LINKS_MAX = 200;
+
+/** @returns {[media_id: string, link: Link][]} */
+const storedLinks = () => JSON.parse(storage.getItem(LINKS) ?? "[]");
+
+/** Whose files these are: the page has one client at a time. @param {Chat} client @param {SiteStorage} place */
+export function filesOf(client, place) {
+  chat = client;
+  storage = place;
+  links.clear();
+  // The same address again, and the browser still has the picture.
+  for (const [id, link] of storedLinks()) {
+    links.set(id, Promise.resolve(link));
+    plainIDs.add(id);
+  }
+}
+
+/** @param {string} media_id @param {Link} link */
+function remember(media_id, link) {
+  if (link.url.startsWith("blob:")) return;
+  plainIDs.add(media_id);
+  const others = storedLinks().filter(([id, { expires_at }]) => id !== media_id && expires_at > Date.now());
+  try {
+    storage.setItem(LINKS, JSON.stringify([...others.slice(1 - LINKS_MAX), [media_id, link]]));
+  } catch { /* No space: it is asked for again. */ }
+}
+
+/** @param {string} user_id */
+export const personOf = (user_id) => chat?.person(user_id);
+
+/** The address of a file on this device. @param {Blob} file */
+export function localURL(file) {
+  const url = local.get(file) ?? URL.createObjectURL(file);
+  local.set(file, url);
+  return url;
+}
+
+/** The address of a file on the server, for the next hours. Nothing else in the page turns a media ID into a URL. @param {string} media_id */
+export async function addressOf(media_id) {
+  const known = await links.get(media_id);
+  if (known && known.expires_at > Date.now() + 60_000) return known.url;
+  const asked = chat.link(media_id);
+  links.set(media_id, asked);
+  asked.then((link) => remember(media_id, link), () => links.delete(media_id));
+  return (await asked).url;
+}
+
+/** The content of a file, or undefined if it is gone. @param {string} media_id @param {AbortSignal} [signal] */
+export function fileOf(media_id, signal) {
+  const get = async () => {
+    const url = await addressOf(media_id), file = (await links.get(media_id))?.file;
+    // The content security policy does not allow fetching a `blob:` URL.
+    if (file) return file;
+    const response = await fetch(url, { signal });
+    if (!response.ok) throw { code: response.status < 429 ? "gone" : "unavailable" };
+    return response.blob();
+  };
+  // The first address can be that of a node that has failed since.
+  return get().catch(() => (forget(media_id), get())).catch((error) => {
+    if (!["media_unknown", "not_found", "gone"].includes(error.code)) throw error;
+  });
+}
+
+/** Its address leads nowhere, perhaps because that node is gone. @param {string} media_id */
+export const forget = (media_id) => links.delete(media_id);
+
+/** The server could have shown a plain file under the ID that an encrypted message has now. @param {Message} message */
+export function forgetPlain({ encrypted, media = [] }) {
+  for (const media_id of encrypted ? media : []) {
+    if (plainIDs.delete(media_id)) links.delete(media_id);
+  }
+}
+
+/** An own message was sent: its files are here already. @param {Outgoing} item */
+export function keepFiles({ files = [], media = [] }) {
+  files.forEach((file, at) => {
+    if (file.size < KEPT_BYTES_MAX) {
+      links.set(media[at], Promise.resolve({ url: localURL(file), file, expires_at: Infinity }));
+    }
+  });
+}
+
+/** @param {Message} message */
+export async function save(message) {
+  const link = document.createElement("a");
+  link.href = await addressOf(message.media?.[0] ?? "");
+  link.download = contentOf(message).name;
+  // Another node's address would replace the page.
+  link.target = "_blank";
+  link.rel = "noopener";
+  link.click();
+}

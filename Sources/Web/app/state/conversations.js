@@ -1,0 +1,156 @@
+// The list of conversations: each one's row, unread count and unsent messages.
+
+/** @import { ConversationEncryption, GroupEvent, Message, Outgoing } from "../../sdk/martlet-types.d.ts" */
+/** @import { Group, Row, Talk } from "./types.d.ts" */
+
+import { countsAsUnread, listedText } from "./message.js";
+
+/** A conversation of which only these fields are known. @param {Row} row @returns {Talk} */
+export const blank = (row) => ({
+  kind: "direct",
+  title: "",
+  last_seq: 0,
+  last_message_at: 0,
+  last_message_preview: "",
+  unread_count: 0,
+  pinned: false,
+  archived: false,
+  waiting: [],
+  readSeq: 0,
+  mentionSeq: 0,
+  requests: [],
+  groupChanges: 0,
+  securityChanges: 0,
+  isPromised: false,
+  arrivals: [],
+  viewedSeq: 0,
+  ...row,
+});
+
+/** What the SDK takes for a conversation. A bare ID could name a user as well as a group. @param {Talk} talk */
+export const placeOf = (talk) => talk.kind === "group" ? { group_id: talk.conversation_id } : { user_id: talk.peer_id };
+
+/** @param {Talk} talk @param {number} now */
+export const isMuted = (talk, now) => (talk.muted_until ?? 0) > now;
+
+/** The list or the archive: pinned first, then the latest. @param {ReadonlyMap<string, Talk>} talks */
+export function listed(talks, isArchived = false) {
+  /** @param {Talk} talk */
+  const time = (talk) => Math.max(talk.last_message_at ?? 0, talk.waiting.at(-1)?.timestamp ?? 0);
+  return [...talks.values()]
+    .filter((talk) => !!talk.archived === isArchived && !talk.deleted && time(talk))
+    .sort((a, b) => Number(!!b.pinned) - Number(!!a.pinned) || time(b) - time(a));
+}
+
+/** The count for the page's title. @param {ReadonlyMap<string, Talk>} talks @param {number} now */
+export function unreadTotal(talks, now) {
+  let sum = 0;
+  for (const talk of talks.values()) if (!talk.archived && !isMuted(talk, now)) sum += talk.unread_count;
+  return sum;
+}
+
+/** @param {ReadonlyMap<string, Talk>} talks */
+export const hasEncryptedChats = (talks) => [...talks.values()].some(({ encrypted }) => encrypted);
+
+/** Merges a row from a list, a response or an event. @param {Talk} talk @param {Row} row @returns {Talk} */
+export function withRow(talk, row) {
+  const next = { ...talk, ...row, deleted: !!row.deleted };
+  // The server omits these fields when they are unset. Lists never have `blocked`, and events never have `avatar`.
+  if ("pins" in row || "disappearing_ms" in row) next.blocked = row.blocked;
+  if ("pinned" in row) next.muted_until = row.muted_until;
+  // A row can be older than a message that arrived after it was requested.
+  if ((row.last_seq ?? Infinity) < talk.last_seq) {
+    const { last_seq, last_message_at, last_message_preview, last_message_unverified, unread_count } = talk;
+    return { ...next, last_seq, last_message_at, last_message_preview, last_message_unverified, unread_count };
+  }
+  return "title" in row ? { ...next, avatar: row.avatar, last_message_unverified: row.last_message_unverified } : next;
+}
+
+/** Makes a message the last one, unless a later one is known. @param {Talk} talk @param {Message} message @returns {Talk} */
+export function withLast(talk, message) {
+  if (message.seq < talk.last_seq) return talk;
+  const next = { ...talk, last_seq: message.seq, last_message_at: message.timestamp };
+  if (message.message_type === "system") return next;
+  return { ...next, last_message_preview: listedText(message), last_message_unverified: message.unverified };
+}
+
+/** Whether the user should be told about a message that has just arrived. @param {Talk} talk @param {Message} message */
+export const isNews = (talk, message) => message.seq > talk.last_seq && countsAsUnread(message);
+
+/** @param {Talk} talk @param {Message} message @param {string} me @param {number} now @returns {Talk} */
+export function withMessage(talk, message, me, now) {
+  const next = { ...withLast(talk, message), deleted: false };
+  if (message.encrypted) next.encrypted = true;
+  // The first readable message shows that this device has been let in.
+  if (talk.security?.waiting.length && !message.unreadable) next.securityChanges += 1;
+  // After a broken connection, the user's message can come back before its acknowledgement.
+  if (message.mine) next.waiting = without(talk.waiting, message);
+  if (message.seq <= talk.last_seq) return next;
+  if (!isMuted(talk, now)) next.archived = false;
+  if (message.mine) next.unread_count = 0;
+  if (countsAsUnread(message)) {
+    next.unread_count += 1;
+    if (message.mentions?.includes(me)) next.mentionSeq = message.seq;
+  }
+  return next;
+}
+
+/** @param {Talk["waiting"]} waiting @param {{ client_message_id?: string }} message */
+const without = (waiting, message) => waiting.filter((item) => item.client_message_id !== message.client_message_id);
+
+/** @param {Talk} talk @param {Outgoing} item @returns {Talk} */
+export function withOutgoing(talk, item) {
+  if (item.status === "discarded") return { ...talk, waiting: without(talk.waiting, item) };
+  if (item.status === "sent") {
+    return { ...talk, waiting: without(talk.waiting, item), isPromised: false, unread_count: 0 };
+  }
+  const at = talk.waiting.findIndex(({ client_message_id }) => client_message_id === item.client_message_id);
+  const unsent = { ...item, mine: /** @type {const} */ (true) };
+  const next = { ...talk, waiting: at < 0 ? [...talk.waiting, unsent] : talk.waiting.with(at, unsent) };
+  if (!item.error || talk.waiting[at]?.status !== "waiting") return next;
+  // A refusal can be the first sign that the user may no longer write here.
+  return outdated({ ...next, blocked: talk.blocked || item.error.code === "blocked" });
+}
+
+/**
+ * The user has read up to `seq`. This lowers the unread count, because a row can be older than the receipt.
+ * @param {Talk} talk
+ * @param {number} seq
+ * @param {readonly Message[]} messages Those that are known.
+ * @returns {Talk}
+ */
+export function withRead(talk, seq, messages) {
+  const readSeq = Math.max(seq, talk.readSeq);
+  const uncounted = messages.filter((message) => message.seq > readSeq && !countsAsUnread(message)).length;
+  const unread_count = Math.max(0, Math.min(talk.unread_count, talk.last_seq - readSeq - uncounted));
+  return { ...talk, readSeq, unread_count };
+}
+
+/** Has the open conversation fetch its group and its encryption state again. @param {Talk} talk @returns {Talk} */
+export const outdated = (talk) => (
+  { ...talk, groupChanges: talk.groupChanges + 1, securityChanges: talk.securityChanges + 1 }
+);
+
+/** @param {Talk} talk @param {GroupEvent & { disappearing_ms?: number }} event @returns {Talk} */
+export function withGroupEvent(talk, event) {
+  const next = { ...outdated(talk) };
+  if (event.event === "encrypted") next.encrypted = true;
+  if (event.name) next.title = event.name;
+  if (event.event === "picture") next.avatar = event.avatar;
+  // In an encrypted chat, the timer comes from a member's commit, not from the server's event.
+  if (event.event === "disappearing" && !talk.encrypted) next.disappearing_ms = event.disappearing_ms;
+  return next;
+}
+
+/** @param {Talk} talk @param {Group | null} group @param {Talk["requests"]} requests @returns {Talk} */
+export const withGroup = (talk, group, requests) => (
+  { ...talk, group, requests, avatar: group ? group.avatar : talk.avatar }
+);
+
+/** @param {Talk} talk @param {ConversationEncryption} security @returns {Talk} */
+export const withSecurity = (talk, security) => ({
+  ...talk,
+  security,
+  encrypted: security.encrypted || talk.encrypted,
+  isPromised: !!security.by_default || talk.isPromised,
+});

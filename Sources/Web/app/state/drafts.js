@@ -1,0 +1,42 @@
+// What the user has written in a conversation but not sent: the text, its mentions and the message that it answers.
+
+/** @import { Update } from "../../sdk/martlet-types.d.ts" */
+/** @import { Draft } from "./types.d.ts" */
+
+import { parse, targets } from "../lib/formatting.js";
+import { updated } from "./message.js";
+
+/** @type {Draft} */
+export const NO_DRAFT = Object.freeze({ text: "", mentioned: [] });
+
+/** White space alone is no draft. @param {Draft} draft @param {string} text @returns {Draft} */
+export function withText(draft, text) {
+  const kept = text.trim() ? text : "";
+  return kept === draft.text ? draft : { ...draft, text: kept };
+}
+
+/** The quoted message follows its edits, and a deleted one cannot be answered. @param {Draft} draft @param {Update} update @returns {Draft} */
+export function withUpdate(draft, update) {
+  if (draft.replyTo?.message_id !== update.message_id) return draft;
+  return { ...draft, replyTo: update.change === "deleted" ? undefined : updated(draft.replyTo, update) };
+}
+
+/** The completed mentions that are still in the text. @param {Draft} draft @param {string} text */
+export function mentionsIn({ mentioned }, text) {
+  const present = targets(parse(text, [...mentioned]), "mention");
+  return mentioned.filter(([, user_id]) => present.includes(user_id));
+}
+
+/**
+ * Adds a mention. It becomes the last one, whose label is to be put into the text.
+ * @param {Draft} draft
+ * @param {string} text As it is before that.
+ * @param {{ user_id: string, name: string, username?: string }} person
+ * @returns {Draft}
+ */
+export function withMention(draft, text, { user_id, name, username }) {
+  const others = mentionsIn(draft, text).filter(([, id]) => id !== user_id);
+  // A namesake who is already mentioned keeps the name.
+  const label = others.some(([each]) => each === name) ? username ?? user_id : name;
+  return { ...draft, mentioned: [...others, [label, user_id]] };
+}

@@ -1,0 +1,122 @@
+// The events that concern several slices. Each returns the state after the event.
+
+/** @import { GroupEvent, Message, Outgoing, Presence, Receipt, Update } from "../../sdk/martlet-types.d.ts" */
+/** @import { HistoryPage, Row, State } from "./types.d.ts" */
+
+import * as conversations from "./conversations.js";
+import * as drafts from "./drafts.js";
+import { listedText } from "./message.js";
+import { withPresence, withTyping } from "./presence.js";
+import { addTalk, changeDraft, changeTalk, changeTimeline, talkOf, timelineOf } from "./state.js";
+import * as timelines from "./timeline.js";
+
+/** @param {State} state @param {Row} row @returns {State} */
+export function rowArrived(state, row) {
+  const id = row.conversation_id;
+  state = changeTalk(addTalk(state, row), id, (talk) => conversations.withRow(talk, row));
+  const { readSeq, last_seq } = talkOf(state, id);
+  if (readSeq) state = readUpTo(state, id, readSeq);
+  return row.deleted || row.cleared_seq ? messagesGone(state, id, row.cleared_seq ?? last_seq) : state;
+}
+
+/** @param {State} state @param {string} id @param {number} cut The last seq that is gone. */
+export const messagesGone = (state, id, cut) => changeTimeline(state, id, (each) => timelines.changed(each, { cut }));
+
+/** @param {State} state @param {string} id @param {Message} message */
+function placed(state, id, message) {
+  state = changeTalk(state, id, (talk) => conversations.withLast(talk, message));
+  return changeTimeline(state, id, (timeline) => timelines.changed(timeline, { message }));
+}
+
+/** @param {State} state @param {string} id @param {Message} message @param {number} now @returns {State} */
+export function messageArrived(state, id, message, now) {
+  const { me } = state.account;
+  state = changeTalk(state, id, (talk) => conversations.withMessage(talk, message, me, now));
+  state = changeTimeline(state, id, (timeline) => timelines.changed(timeline, { message }));
+  return typingChanged(state, id, message.sender_id, false);
+}
+
+/** @param {State} state @param {string} id @param {Outgoing} item @returns {State} */
+export function outgoingChanged(state, id, item) {
+  state = changeTalk(state, id, (talk) => conversations.withOutgoing(talk, item));
+  if (item.status !== "sent") return state;
+  return placed(state, id, /** @type {Message} */ ({ ...item, mine: true, files: undefined, conversation_id: id }));
+}
+
+/** @param {State} state @param {string} id @param {number} seq */
+export const readUpTo = (state, id, seq) =>
+  changeTalk(state, id, (talk) => conversations.withRead(talk, seq, timelineOf(state, id).messages));
+
+/** @param {State} state @param {Receipt} receipt @returns {State} */
+export function receiptArrived(state, { conversation_id: id, seq, status, all, user_id }) {
+  if (user_id === state.account.me) return status === "read" ? readUpTo(state, id, seq) : state;
+  return all ? changeTimeline(state, id, (timeline) => timelines.ticked(timeline, status, seq)) : state;
+}
+
+/** An edit, a deletion or a reaction. @param {State} state @param {Update} update @returns {State} */
+export function updateArrived(state, update) {
+  const id = update.conversation_id;
+  state = changeTimeline(state, id, (timeline) => timelines.changed(timeline, { update }));
+  state = changeDraft(state, id, (draft) => drafts.withUpdate(draft, update));
+  if (update.seq !== talkOf(state, id).last_seq) return state;
+  const edited = update.change === "edited" && timelines.findMessage(timelineOf(state, id), update.message_id);
+  if (!edited && update.change !== "deleted") return state;
+  return changeTalk(state, id, (talk) => ({ ...talk, last_message_preview: edited ? listedText(edited) : "" }));
+}
+
+/** The event also becomes a system message, as in history. @param {State} state @param {string} id @param {GroupEvent} event @returns {State} */
+export function groupEventArrived(state, id, event) {
+  const message = {
+    ...event,
+    conversation_id: id,
+    sender_id: event.actor ?? "",
+    message_type: "system",
+    content: JSON.stringify(event),
+    // The `message_id` of a pin event is that of the pinned message.
+    message_id: `${id} ${event.seq}`,
+  };
+  state = changeTalk(state, id, (talk) => conversations.withGroupEvent(talk, event));
+  return placed(state, id, /** @type {Message} */ (/** @type {Partial<Message>} */ (message)));
+}
+
+/** @param {State} state @param {string} id @param {string} user_id @param {boolean} isTyping @returns {State} */
+export function typingChanged(state, id, user_id, isTyping) {
+  const presence = withTyping(state.presence, id, user_id, isTyping);
+  return presence === state.presence ? state : { ...state, presence };
+}
+
+/** @param {State} state @param {Presence} presence @returns {State} */
+export const presenceChanged = (state, presence) => ({ ...state, presence: withPresence(state.presence, presence) });
+
+/** Forgets a conversation's messages, so that they are fetched again. @param {State} state @param {string} id @returns {State} */
+export function logDiscarded(state, id) {
+  state = changeTalk(state, id, (talk) => conversations.outdated({ ...talk, last_seq: 0, readSeq: 0 }));
+  return changeTimeline(state, id, timelines.reset);
+}
+
+/**
+ * @param {State} state
+ * @param {string} id
+ * @param {{ id: number, lastSeq: number }} request With the conversation's last seq when it was made.
+ * @param {HistoryPage & { newestSeq: number }} page
+ * @returns {State}
+ */
+export function pageArrived(state, id, request, page) {
+  const pending = timelineOf(state, id).request;
+  if (pending?.id !== request.id) return state;
+  // The server has less than it had, as after a restore.
+  if (page.newestSeq < request.lastSeq) {
+    state = changeTalk(state, id, (talk) => ({ ...talk, last_seq: page.newestSeq, readSeq: 0 }));
+    const missed = pending.missed;
+    state = changeTimeline(state, id, (each) => ({ ...timelines.reset(each), request: { id: request.id, missed } }));
+  }
+  return changeTimeline(state, id, (timeline) => timelines.pageLoaded(timeline, request.id, page));
+}
+
+/** Closes the open conversation and opens another, if any. @param {State} state @param {string | undefined} id @returns {State} */
+export function conversationOpened(state, id) {
+  if (state.openID) state = changeTimeline(state, state.openID, timelines.closed);
+  if (!id) return { ...state, openID: undefined };
+  const { unread_count, last_seq } = talkOf(state, id);
+  return { ...changeTimeline(state, id, (each) => timelines.opened(each, unread_count, last_seq)), openID: id };
+}

@@ -1,0 +1,67 @@
+// What a reload shows before any node has responded: the top of the chat list, with each chat's last messages.
+// Browsers keep this format across releases.
+
+/** @import { Message } from "../../sdk/martlet-types.d.ts" */
+/** @import { Draft, State, Talk, Timeline } from "./types.d.ts" */
+
+import { listed } from "./conversations.js";
+import { addTalk, changeDraft, changeTimeline, draftOf, timelineOf } from "./state.js";
+import { EMPTY } from "./timeline.js";
+
+const ROWS_MAX = 40, MESSAGES_MAX = 30, TEXT_MAX = 2_000, MEMBERS_MAX = 12;
+/** Browsers keep five million characters for a page. */
+const CHARACTERS_MAX = 1_500_000;
+
+/**
+ * @typedef {Omit<Talk, "waiting" | "requests"> & Pick<Timeline, "messages"> & Partial<Pick<Timeline, "ticks">>
+ *   & Partial<Pick<Draft, "replyTo" | "mentioned">>} SavedTalk
+ */
+
+/** The plaintext of an encrypted message must not outlive its key. @param {Message | undefined} message */
+const disappears = (message) => !!(message?.encrypted && message.expires_in_ms);
+
+/** @param {State} state @returns {string} JSON. */
+export function savedView(state) {
+  let room = CHARACTERS_MAX;
+  /** @param {Message} message */
+  const isOmitted = (message) =>
+    disappears(message) || message.text?.length > TEXT_MAX || (room -= message.content?.length ?? 0) < 0;
+  const talks = listed(state.conversations).slice(0, ROWS_MAX).map((talk) => {
+    const { messages, hasNewer, ticks } = timelineOf(state, talk.conversation_id);
+    const { replyTo, mentioned } = draftOf(state, talk.conversation_id);
+    const hidesPreview = talk.encrypted && talk.disappearing_ms || disappears(messages.at(-1));
+    // The saved messages have no gap.
+    const last = hasNewer ? [] : messages.slice(-MESSAGES_MAX);
+    return {
+      ...talk,
+      waiting: undefined,
+      requests: undefined,
+      group: talk.group && { ...talk.group, members: talk.group.members.slice(0, MEMBERS_MAX) },
+      last_message_preview: hidesPreview ? "" : talk.last_message_preview,
+      messages: last.slice(last.findLastIndex(isOmitted) + 1).map((message) => ({ ...message, sender: undefined })),
+      ticks,
+      replyTo: replyTo && !disappears(replyTo) ? { ...replyTo, sender: undefined } : undefined,
+      mentioned,
+    };
+  });
+  return JSON.stringify({ me: state.account.me, talks });
+}
+
+/** Another user's view is ignored, and so is a damaged one. @param {State} state @param {string | null} json @returns {State} */
+export function withSavedView(state, json) {
+  try {
+    const { me, talks } = JSON.parse(json ?? "{}");
+    return me === state.account.me ? talks.reduce(withSavedTalk, state) : state;
+  } catch {
+    return state;
+  }
+}
+
+/** @param {State} state @param {SavedTalk} saved @returns {State} */
+function withSavedTalk(state, { messages, ticks = EMPTY.ticks, replyTo, mentioned = [], ...row }) {
+  const id = row.conversation_id;
+  if (typeof id !== "string" || !Array.isArray(messages)) return state;
+  const hasOlder = messages[0]?.seq !== 1;
+  state = changeTimeline(addTalk(state, row), id, (timeline) => ({ ...timeline, messages, ticks, hasOlder }));
+  return changeDraft(state, id, (draft) => ({ ...draft, replyTo, mentioned }));
+}

@@ -1,0 +1,126 @@
+// The page's state. It is immutable: a reducer returns a new value, which shares everything that has not changed.
+
+import type {
+  Conversation,
+  ConversationEncryption,
+  Group,
+  JoinRequest,
+  Message,
+  Outgoing,
+  Presence,
+  State as Connection,
+  Update,
+} from "../../sdk/martlet-types.d.ts";
+
+export type { Group };
+
+export type State = Readonly<{
+  account: Account;
+  conversations: ReadonlyMap<string, Talk>;
+  timelines: ReadonlyMap<string, Timeline>;
+  drafts: ReadonlyMap<string, Draft>;
+  presence: People;
+  /** The ID of the conversation on the screen. */
+  openID?: string;
+}>;
+
+/** What concerns the whole page. A change renders every screen again. */
+export type Account = Readonly<{
+  me: string;
+  connection: Connection;
+  /** No node has been reachable for three seconds. */
+  isCutOff: boolean;
+  /** The whole list of conversations has been fetched. */
+  isListed: boolean;
+  limits: Readonly<Record<string, number>>;
+  encryptsByDefault: boolean;
+  /** The result of `encryption.status`, once it is known. */
+  keys?: "ready" | "locked" | "unsupported";
+  /** The user has seen or entered the recovery code, or has dismissed the reminder. */
+  hasSeenRecoveryCode: boolean;
+  newDevices: readonly { device_id: string; has_keys: boolean; timestamp: number }[];
+  /** The IDs of the people whom the user has blocked. */
+  blocks: ReadonlySet<string>;
+  /** The SDK updates profiles in place. This counts those updates. */
+  profileChanges: number;
+}>;
+
+/** Some fields of a row of the API's conversation list. */
+export type Row = Partial<Conversation> & { conversation_id: string };
+
+/** A conversation: its row of the list, and what the page adds to that. */
+export type Talk = Readonly<
+  Conversation & {
+    /** The user's messages that have no seq yet, or were refused. */
+    waiting: readonly Unsent[];
+    /** The user has read up to here. */
+    readSeq: number;
+    /** The last message that mentioned the user. */
+    mentionSeq: number;
+    /** Null if the user is not a member. */
+    group?: Group | null;
+    /** The people who wait for an admin's approval. */
+    requests: readonly JoinRequest[];
+    /** Counts the reasons to fetch `group` again. */
+    groupChanges: number;
+    security?: ConversationEncryption;
+    /** Counts the reasons to fetch `security` again. */
+    securityChanges: number;
+    /** The page has announced encryption, and the user has not agreed to plaintext since. */
+    isPromised: boolean;
+    /** Who has joined in the lines that the user was shown, and when they were shown. */
+    arrivals: readonly (readonly [user_id: string, time: number])[];
+    /** Where the lines that the user was shown end. */
+    viewedSeq: number;
+  }
+>;
+
+export type Unsent = Outgoing & { mine: true };
+
+export type Side = "older" | "newer";
+
+/** A live change to a conversation's log. `cut` removes all messages up to a seq. */
+export type Change = { message: Message } | { update: Update } | { cut: number };
+
+/** A page of history, in any order, and whether the log continues on either side of it. */
+export type HistoryPage = { messages: readonly Message[]; hasOlder: boolean; hasNewer: boolean };
+
+export type Timeline = Readonly<{
+  /** A contiguous part of the log, oldest first. Seqs can skip the messages that the user cannot see. */
+  messages: readonly Message[];
+  hasOlder: boolean;
+  hasNewer: boolean;
+  /** A page has been loaded. Before that, the messages come from the saved view and from events. */
+  isFresh: boolean;
+  /** The seqs up to which everybody else has received and read the user's messages. */
+  ticks: Readonly<{ delivered: number; read: number }>;
+  /** The request for a page that is in flight, the seq from which it extends the messages, and the changes since. */
+  request?: Readonly<{ id: number; side?: Side; edge?: number; missed: readonly Change[] }>;
+  requestCount: number;
+  /** Quoted and pinned messages outside `messages`, by ID. Null if the server has none. */
+  quotes: ReadonlyMap<string, Message | null>;
+  /** Counts the changes that could outdate a quote while it is being fetched. */
+  revision: number;
+  /** Set from opening the conversation until its first page has arrived. `seq` estimates the first unread message. */
+  opening?: Readonly<{ unread: number; seq: number }>;
+  /** The seq of the first message that was unread when the conversation was opened. */
+  divider?: number;
+  /** The message to scroll to and highlight, with the query that found it, if any. */
+  found?: Readonly<{ message_id: string; query?: string }>;
+  /** The user has scrolled away from the end. */
+  isReadingUp: boolean;
+}>;
+
+export type Draft = Readonly<{
+  text: string;
+  replyTo?: Message;
+  /** The mentions that were completed while typing. */
+  mentioned: readonly [label: string, user_id: string][];
+}>;
+
+export type People = Readonly<{
+  /** By user ID. */
+  users: ReadonlyMap<string, Pick<Presence, "status" | "last_seen">>;
+  /** The IDs of those who are typing, by conversation ID. */
+  typists: ReadonlyMap<string, readonly string[]>;
+}>;

@@ -1,0 +1,63 @@
+// The names and pictures of people and chats.
+
+/** @import { Person } from "../../sdk/martlet-types.d.ts" */
+/** @import { Talk } from "../state/types.d.ts" */
+/** @import { Session } from "./session.js" */
+
+import { html, useEffect, useState } from "preact";
+import { addressOf, personOf } from "../lib/file-links.js";
+import { plain } from "../lib/text.js";
+import { Icon } from "./icons.js";
+
+/** Somebody's name. It is isolated, so that right-to-left text does not move what stands around it. @param {{ text: string }} props */
+export const Name = ({ text }) => html`<bdi>${plain(text)}</bdi>`;
+
+/** What tells apart two people with the same name. @param {{ person: Person }} props */
+export const Username = ({ person }) => html`<bdi dir="ltr">@${person.username ?? person.user_id}</bdi>`;
+
+/** @param {string} name */
+function initials(name) {
+  const words = plain(name).split(" ").filter((word) => /[\p{L}\p{N}]/u.test(word));
+  const first = (word = "") => word.match(/[\p{L}\p{N}]/u)?.[0] ?? "";
+  if (words.length === 0) return [...plain(name)][0] ?? "?";
+  // Two Arabic letters would join into a word.
+  return (words.length > 1 && !/\p{sc=Arabic}/u.test(name) ? first(words[0]) + first(words.at(-1)) : first(words[0]))
+    .toUpperCase();
+}
+
+/** One of eight colours, always the same for the same id. @param {string} id */
+export function hue(id) {
+  let hash = 0x811c9dc5;
+  for (const letter of String(id)) hash = Math.imul(hash ^ Number(letter.codePointAt(0)), 0x01000193);
+  return `hue${hash >>> 13 & 7}`;
+}
+
+/**
+ * A person's picture is looked up; a group's is passed as `avatar`.
+ * @param {{ id: string, name: string, group?: boolean, avatar?: string, online?: boolean, size?: string }} props
+ */
+export function Avatar({ id, name, group, avatar, online, size = "" }) {
+  const person = group ? undefined : personOf(id), media_id = group ? avatar : person?.avatar;
+  const icon = group ? "group" : person?.deleted && "user";
+  const [found, setFound] = useState(/** @type {{ media_id?: string, url?: string }} */ ({}));
+  useEffect(() => void (media_id && addressOf(media_id).then((url) => setFound({ media_id, url }), () => {})), [
+    media_id,
+  ]);
+  const picture = media_id && found.media_id === media_id && found.url;
+  return html`
+    <span class="avatar ${hue(id)} ${size}" aria-hidden="true" data-letters=${icon || picture ? null : initials(name)}>
+      ${picture
+        ? html`<img src=${picture} alt="" onError=${() => setFound({})} />`
+        : icon && html`<${Icon} name=${icon} size=${{ small: 16, large: 44 }[size] ?? 24} />`}
+      ${online && html`<i class="online"></i>`}
+    </span>
+  `;
+}
+
+/** Other props go to `Avatar`. @param {{ session: Session, talk: Talk }} props */
+export const ChatAvatar = ({ session, talk, ...more }) =>
+  html`
+    <${Avatar} id=${talk.peer_id ?? talk.conversation_id} name=${session.title(
+      talk,
+    )} group=${talk.kind === "group"} avatar=${talk.avatar} ...${more} />
+  `;

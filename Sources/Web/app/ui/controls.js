@@ -1,0 +1,128 @@
+// Form controls and hooks that the settings and the dialogs share.
+
+import { html, useEffect, useRef, useState } from "preact";
+import { reason } from "../lib/errors.js";
+import { t } from "../lib/i18n.js";
+import { qrPath } from "../lib/qr.js";
+import { Icon } from "./icons.js";
+
+/**
+ * Returns `run`, which runs an action, whether one is running, and an element that says why the last one failed.
+ * @param {Record<string, string>} [texts] As for `reason`.
+ * @returns {[(action: () => unknown) => Promise<any>, boolean, unknown]}
+ */
+export function useAction(texts) {
+  const [problem, setProblem] = useState("");
+  const [isBusy, setBusy] = useState(false);
+  /** @param {() => unknown} action */
+  const run = async (action) => {
+    setBusy(true);
+    setProblem("");
+    try {
+      return await action();
+    } catch (error) {
+      setProblem(reason(error, texts));
+    } finally {
+      setBusy(false);
+    }
+  };
+  return [run, isBusy, problem && html`<p class="error" role="alert">${problem}</p>`];
+}
+
+/**
+ * Returns a request's response (undefined until it arrives, null if it failed) and a function that repeats the request.
+ * @template T
+ * @param {() => Promise<T>} request
+ * @param {unknown[]} [inputs] The request is repeated when one of these changes.
+ * @returns {[T | undefined | null, () => Promise<void>]}
+ */
+export function useAnswer(request, inputs = []) {
+  const [response, setResponse] = useState(/** @type {T | undefined | null} */ (undefined));
+  const latest = useRef(0);
+  const load = async () => {
+    const number = ++latest.current;
+    const value = await request().catch(() => null);
+    if (number === latest.current) setResponse(value);
+  };
+  useEffect(() => void load(), inputs);
+  return [response, load];
+}
+
+/** Stands in for a response of `useAnswer` that is not there. @param {{ response: unknown }} props */
+export const Pending = ({ response }) =>
+  response === undefined
+    ? html`<p class="soft late">${t("Loading…")}</p>`
+    : response === null && html`<p class="soft">${t("Couldn't load this. Try again in a moment.")}</p>`;
+
+/** @param {{ icon?: string, label: string, value: string, options: Record<string, string>, onPick: (value: string) => void }} props */
+export const Choice = ({ icon, label, value, options, onPick }) =>
+  html`
+    <label class="choice">${icon && html`<${Icon} name=${icon} />`}<span>${label}</span>
+      <select aria-label=${label} value=${value} onChange=${(/** @type {any} */ event) => onPick(event.target.value)}>
+        ${Object.entries(options).map(([key, text]) => html`<option key=${key} value=${key}>${text}</option>`)}
+      </select>
+    </label>
+  `;
+
+/** @param {{ icon?: string, label: string, note?: string, isOn: boolean, isDisabled?: boolean, onPick: (isOn: boolean) => void }} props */
+export const Switch = ({ icon, label, note, isOn, isDisabled, onPick }) =>
+  html`
+    <label class="choice">${icon && html`<${Icon} name=${icon} />`}<span>${label}${note &&
+      html`<small>${note}</small>`}</span>
+      <input type="checkbox" role="switch" aria-label=${label} checked=${isOn} disabled=${isDisabled} onChange=${() =>
+        onPick(!isOn)} />
+    </label>
+  `;
+
+/** A heading that unfolds. Its children are mounted only then. @param {{ title: string, icon: string, children: unknown }} props */
+export function Section({ title, icon, children }) {
+  const [isOpen, setOpen] = useState(false);
+  return html`
+    <details class="section" onToggle=${(/** @type {any} */ event) => setOpen(event.target.open)}>
+      <summary><${Icon} name=${icon} /><span>${title}</span><${Icon} name="down" size="16" /></summary>
+      ${isOpen && html`<div class="inside">${children}</div>`}
+    </details>
+  `;
+}
+
+/** A QR code, or nothing if the text is too long for one. @param {{ text: string }} props */
+export function QR({ text }) {
+  const { path, size = 0 } = qrPath(text) ?? {};
+  const side = size + 8;
+  return path && html`
+    <svg class="qr" role="img" aria-label=${t("QR code")} viewBox="-4 -4 ${side} ${side}" shape-rendering="crispEdges">
+      <path fill="#fff" d="M-4-4h${side}v${side}h-${side}z" />
+      <path fill="#000" d=${path} />
+    </svg>
+  `;
+}
+
+/** Copies a text. Pages served over plain HTTP have no `navigator.clipboard`. @param {string} text */
+export async function copy(text) {
+  try {
+    await navigator.clipboard.writeText(text);
+  } catch {
+    const field = document.createElement("textarea");
+    field.value = text;
+    ([...document.querySelectorAll("dialog[open]")].at(-1) ?? document.body).append(field);
+    field.select();
+    document.execCommand("copy");
+    field.remove();
+  }
+}
+
+/** Saves a file on this device. @param {Blob} file @param {string} name */
+export function download(file, name) {
+  const link = Object.assign(document.createElement("a"), { href: URL.createObjectURL(file), download: name });
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+}
+
+/** The props of a text field that edits a piece of state. @param {string} value @param {(text: string) => void} set */
+export const bind = (value, set) => ({ value, onInput: (/** @type {any} */ event) => set(event.target.value) });
+
+/** @param {() => unknown} action */
+export const submitting = (action) => (/** @type {Event} */ event) => {
+  event.preventDefault();
+  action();
+};

@@ -1,0 +1,134 @@
+// What every view gets: the signed-in client, the current state, and the names of people and chats.
+
+/** @import { Chat, Message } from "../../sdk/martlet-types.d.ts" */
+/** @import { SiteStorage } from "../lib/site.js" */
+/** @import { State, Talk } from "../state/types.d.ts" */
+
+import { t } from "../lib/i18n.js";
+import { plain } from "../lib/text.js";
+import { noteArrivals } from "../state/arrivals.js";
+import { initialState } from "../state/state.js";
+
+const PAUSE_MS_MAX = 250;
+
+/** @param {number} milliseconds */
+const pause = (milliseconds) => new Promise((done) => setTimeout(done, milliseconds));
+
+/**
+ * @typedef {object} Observers
+ * @property {(talk: Talk, message: Message) => void} onNews Somebody else has written.
+ * @property {(conversation_id: string, seq: number) => void} onRead The user has read up to a seq, on any device.
+ */
+
+export class Session {
+  /** @type {State} */
+  #state;
+  /** @type {Set<() => void>} */
+  #subscribers = new Set();
+  #isStale = false;
+  #isNotifying = false;
+  #lifetime = new AbortController();
+  /** The latest request of each kind that is in flight. @type {Map<string, object>} */
+  #requests = new Map();
+
+  /** @param {Chat} chat @param {SiteStorage} storage @param {Observers} observers */
+  constructor(chat, storage, observers) {
+    this.chat = chat;
+    this.storage = storage;
+    this.observers = observers;
+    this.me = chat.user_id;
+    this.#state = initialState(this.me);
+  }
+
+  get state() {
+    return this.#state;
+  }
+
+  get account() {
+    return this.#state.account;
+  }
+
+  /** Aborted once the user is signed out. From then on, nothing may be stored on this device. */
+  get signal() {
+    return this.#lifetime.signal;
+  }
+
+  end() {
+    this.#lifetime.abort();
+  }
+
+  /**
+   * Replaces the state with a reducer's result. Only actions call this.
+   * @template {unknown[]} Values
+   * @param {(state: State, ...values: Values) => State} reducer
+   * @param {Values} values
+   */
+  dispatch(reducer, ...values) {
+    const state = reducer(this.#state, ...values);
+    if (state === this.#state) return;
+    this.#state = noteArrivals(state, Date.now());
+    this.#isStale = true;
+    if (!this.#isNotifying) this.#notify();
+  }
+
+  /** @param {() => void} subscriber @returns {() => void} Unsubscribes. */
+  subscribe(subscriber) {
+    this.#subscribers.add(subscriber);
+    return () => void this.#subscribers.delete(subscriber);
+  }
+
+  /** Notifies at once. In a burst of changes, rendering leaves half of the time to other work. */
+  async #notify() {
+    this.#isNotifying = true;
+    try {
+      // One event can dispatch several times.
+      await Promise.resolve();
+      while (this.#isStale) {
+        this.#isStale = false;
+        const began = performance.now();
+        for (const subscriber of [...this.#subscribers]) subscriber();
+        // The views have rendered by the next task.
+        await pause(0);
+        await pause(Math.min(performance.now() - began, PAUSE_MS_MAX));
+      }
+    } finally {
+      this.#isNotifying = false;
+    }
+  }
+
+  /**
+   * Awaits a response, but returns undefined if a later request with the same key was made meanwhile.
+   * @template T
+   * @param {string} key
+   * @param {Promise<T>} response
+   */
+  async latest(key, response) {
+    this.#requests.set(key, response);
+    try {
+      const value = await response;
+      return this.#requests.get(key) === response ? value : undefined;
+    } finally {
+      if (this.#requests.get(key) === response) this.#requests.delete(key);
+    }
+  }
+
+  /** Whether `latest` is waiting for a response. @param {string} key */
+  isLoading = (key) => this.#requests.has(key);
+
+  /** @param {string} user_id */
+  isDeleted = (user_id) => !!this.chat.person(user_id).deleted;
+  /** @param {string} user_id */
+  name = (user_id) => this.isDeleted(user_id) ? t("Deleted account") : plain(this.chat.person(user_id).name);
+  /** @param {string} user_id */
+  nameOrYou = (user_id) => user_id === this.me ? t("You") : this.name(user_id);
+  /** @param {string} user_id */
+  firstName = (user_id) => this.isDeleted(user_id) ? this.name(user_id) : this.name(user_id).split(" ")[0];
+
+  /** @param {Talk} talk */
+  title({ kind, title, peer_id = "" }) {
+    if (kind === "group") return plain(title) || t("Group");
+    if (peer_id === this.me) return t("Notes to myself");
+    const name = this.name(peer_id);
+    return (name === peer_id && plain(title)) || name || peer_id;
+  }
+}
