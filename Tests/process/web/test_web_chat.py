@@ -490,3 +490,29 @@ async def test_the_main_path_in_firefox(shared_cluster, tmp_path, unique):
         await page.tap(".row.hit")
         await page.shows("Harb", "article[aria-current] mark")
         assert await page.run("problems") == []
+
+
+async def test_a_message_renders_only_its_own_conversation(stage):
+    ann, bob, cleo, dan = await stage.users("Ann", "Bob", "Cleo", "Dan")
+    for sender in (bob, cleo):
+        await sender.send(ann, "Hello")
+    page = await ann.open("Bob")
+    await page.shows("Hello", "article")
+    await page.has('li[aria-label="Bob"]')
+    await dan.send(ann, "First")
+    await page.shows("Dan", ".row")
+    # Whatever renders a row or a list of messages works out the day of their timestamps.
+    await page.run("""{
+      const { setHours } = Date.prototype;
+      window.times = new Set();
+      Date.prototype.setHours = function (...values) {
+        times.add(this.getTime());
+        return setHours.apply(this, values);
+      };
+    }""")
+    rows = {row["title"]: row for row in (await ann.call("GET", "/conversations"))["conversations"]}
+    sent = await dan.send(ann, "Second")
+    await page.shows("Second", ".row")
+    rendered = await page.run("[...times]")
+    assert sent["timestamp"] in rendered
+    assert not {rows[name]["last_message_at"] for name in ("Bob", "Cleo")} & set(rendered)

@@ -1,0 +1,22 @@
+import assert from "node:assert/strict";
+import { mentionsIn, NO_DRAFT, withMention, withText, withUpdate } from "../../Sources/Web/app/state/drafts.js";
+import { message, update } from "./support.js";
+
+Deno.test("white space is no draft", () => {
+  assert.equal(withText(NO_DRAFT, " \n"), NO_DRAFT);
+  assert.equal(withText(NO_DRAFT, " a ").text, " a ");
+});
+
+Deno.test("the message that is answered follows its edits, and goes when it is deleted", () => {
+  const draft = { ...NO_DRAFT, replyTo: message(1) };
+  assert.equal(withUpdate(draft, update(1, { change: "edited", content: "new" })).replyTo.text, "new");
+  assert.equal(withUpdate(draft, update(1, { change: "deleted" })).replyTo, undefined);
+  assert.equal(withUpdate(draft, update(2, { change: "deleted" })), draft);
+});
+
+Deno.test("namesakes get different labels, and only the mentions still in the text count", () => {
+  const first = withMention(NO_DRAFT, "@", { user_id: "u1", name: "Sam Lee" });
+  const both = withMention(first, "@Sam Lee @", { user_id: "u2", name: "Sam Lee", username: "sam2" });
+  assert.deepEqual(mentionsIn(both, "@Sam Lee @sam2"), [["Sam Lee", "u1"], ["sam2", "u2"]]);
+  assert.deepEqual(mentionsIn(both, "Sam Lee and @sam2"), [["sam2", "u2"]]);
+});
