@@ -1,0 +1,120 @@
+#!/usr/bin/env python3
+"""Checks the structure of Sources/Web, which docs/architecture.md describes. tools/check-layers runs this."""
+
+import graphlib
+import pathlib
+import posixpath
+import re
+import sys
+from typing import NamedTuple
+
+SOURCES = pathlib.Path(__file__).resolve().parents[2] / "Sources" / "Web"
+# A file may import from its own layer and from those before it. It belongs to the longest prefix of its path.
+LAYERS = ["mls/", "sdk/", "app/lib/", "app/state/", "app/ui/", "app/features/", "app/", "console/"]
+PACKAGES = {"martlet": "sdk/martlet.js", "preact": "app/lib/preact.d.ts"}
+ENTRY_POINTS = ("index.js", "screens.js")
+# The files that the top of app/ may hold. Everything else belongs to a layer or a feature.
+ROOT_FILES = {"app/app.js", "app/screens.js", "app/worker.js"}
+
+COMMENT = re.compile(r"^[ \t]*//.*$|/\*\*.*?\*/", re.MULTILINE | re.DOTALL)
+IMPORT = re.compile(
+    r"""(?:\b(?:import|export)\s[^;"'`]*?\bfrom\s*|\bimport\s*\(\s*|^import\s*)["']([^"'\n]+)["']""", re.MULTILINE
+)
+IMPURE = re.compile(
+    r"\b(?:await|async|setTimeout|setInterval|fetch|Date|Math\.random|console\.\w+)\b"
+    r"|(?<![\w.])(?:globalThis|window|document|navigator|location|history|performance|crypto|\w+Storage)\.\w"
+)
+DISPATCH = re.compile(r"\.dispatch\(")
+
+
+class Import(NamedTuple):
+    target: str
+    # False if only the type checker follows it.
+    runs: bool
+
+
+def imports_of(path: str, source: str) -> list[Import]:
+    running = set() if path.endswith(".d.ts") else set(IMPORT.findall(COMMENT.sub("", source)))
+    found = []
+    for name in dict.fromkeys(IMPORT.findall(source)):
+        if not name.startswith("node:"):
+            relative = posixpath.normpath(posixpath.join(posixpath.dirname(path), name))
+            found.append(Import(PACKAGES.get(name, relative), name in running))
+    return found
+
+
+def layer_of(path: str) -> int:
+    prefixes = [prefix for prefix in LAYERS if path.startswith(prefix)]
+    return LAYERS.index(max(prefixes, key=len)) if prefixes else len(LAYERS)
+
+
+def feature_of(path: str) -> str | None:
+    return path.split("/")[2] if path.startswith("app/features/") else None
+
+
+def import_problem(path: str, each: Import, files: dict[str, str]) -> str | None:
+    target = each.target
+    if target not in files:
+        return "which does not exist in Sources/Web"
+    if layer_of(target) > layer_of(path):
+        return "which is in a higher layer"
+    feature = feature_of(target)
+    if feature not in (None, feature_of(path)) and target not in [f"app/features/{feature}/{n}" for n in ENTRY_POINTS]:
+        return f"which is internal to its feature; export it from {' or '.join(ENTRY_POINTS)}"
+    # The service worker is a bundle of its own, and cannot load /martlet.js.
+    is_page = path.startswith("app/") and path != "app/worker.js"
+    if is_page and each.runs and target.startswith(("mls/", "sdk/")) and target != PACKAGES["martlet"]:
+        return 'which is internal to the SDK; import from "martlet"'
+    return None
+
+
+def cycle_in(graph: dict[str, set[str]]) -> list[str]:
+    try:
+        graphlib.TopologicalSorter(graph).prepare()
+    except graphlib.CycleError as error:
+        return ["import cycle: " + " -> ".join(reversed(error.args[1]))]
+    return []
+
+
+def impurities(files: dict[str, str], graph: dict[str, set[str]]) -> list[str]:
+    """The state's modules, and all that they import, use no I/O, clock or randomness."""
+    pure = sorted(path for path in files if path.startswith("app/state/"))
+    for path in pure:
+        pure += sorted(graph.get(path, set()) - set(pure))
+    problems = [f"{path} is imported by app/state" for path in pure if path in PACKAGES.values()]
+    for path in pure:
+        if path.endswith(".js") and (found := IMPURE.search(COMMENT.sub("", files.get(path, "")))):
+            problems.append(f"{path} must be pure, but uses {found[0]}")
+    return problems
+
+
+def check(files: dict[str, str]) -> list[str]:
+    """`files` maps paths below Sources/Web to their text."""
+    problems = []
+    graph: dict[str, set[str]] = {}
+    features: dict[str, set[str]] = {}
+    for path, source in files.items():
+        if layer_of(path) == len(LAYERS) or (LAYERS[layer_of(path)] == "app/" and path not in ROOT_FILES):
+            problems.append(f"{path} belongs to no layer or feature")
+        imports = imports_of(path, source)
+        graph[path] = {each.target for each in imports if each.runs}
+        for each in imports:
+            if problem := import_problem(path, each, files):
+                problems.append(f"{path} imports {each.target}, {problem}")
+            if (own := feature_of(path)) and (other := feature_of(each.target)) and own != other:
+                features.setdefault(own, set()).add(other)
+        if path.startswith("app/") and not path.endswith("actions.js") and DISPATCH.search(source):
+            problems.append(f"{path} changes the state; only a feature's actions.js may dispatch")
+    return problems + cycle_in(graph) + cycle_in(features) + impurities(files, graph)
+
+
+def main() -> None:
+    paths = sorted([*SOURCES.rglob("[!.#]*.js"), *SOURCES.rglob("[!.#]*.ts")])
+    problems = check({path.relative_to(SOURCES).as_posix(): path.read_text() for path in paths})
+    if problems:
+        sys.exit("\n".join(f"Sources/Web: {problem}" for problem in problems))
+    print(f"{len(paths)} modules in Sources/Web keep to their layers")
+
+
+if __name__ == "__main__":
+    main()
