@@ -39,6 +39,7 @@ import Vocabulary
                         "POST", "/v1/users/me/archive/delete", #"{"ids":["AQ"]}"#,
                         feature == .release4 ? 204 : 503
                     ),
+                    ("PUT", "/v1/users/me/standby", upload, feature == .release4 ? 404 : 503),
                     ("POST", "/v1/groups", #"{"name":"club","encrypted":false}"#, 403),
                 ]
                 for (method, path, body, status) in requests {
@@ -47,7 +48,7 @@ import Vocabulary
                 }
             }
             let count = rig.cluster.operations.filter { $0.feature == .release4 }.count
-            let expected = feature == .release4 ? 3 : 0
+            let expected = feature == .release4 ? 4 : 0
             #expect(count == expected)
         }
     }

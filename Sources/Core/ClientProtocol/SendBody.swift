@@ -63,7 +63,9 @@ package struct SendBody: Hashable, Sendable {
         _ fields: ClientFields, recipient: Recipient, limits: Limits
     ) throws(Refusal) -> [DeviceID]? {
         guard let value = fields[.recipientDevices] else { return nil }
-        let countMax = max(4 * limits.devicesMax, limits.devicesMax + EncryptionLimits.signedOutDevicesMax)
+        // An encrypted message is also for the signed-out devices and the standby.
+        let countMax = max(
+            4 * limits.devicesMax, limits.devicesMax + EncryptionLimits.signedOutDevicesMax + 1)
         guard case .user = recipient else {
             throw ClientFields.bad(.recipientDevices, "is for messages to a user")
         }

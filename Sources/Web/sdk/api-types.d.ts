@@ -838,6 +838,19 @@ export namespace API {
     key_packages?: Bytes[];
   };
 
+  export type PublishStandbyQuery = {
+    /** The user for whom a backend acts. */
+    sender_id?: UserID;
+  };
+
+  export type PublishStandbyRequest = {
+    /** Like certificate, at most 256 bytes. */
+    signature_key: Bytes;
+    certificate?: Bytes;
+    /** At most 4,096 bytes. */
+    last_resort?: Bytes;
+  };
+
   export type ListKeysQuery = {
     /** The user for whom a backend acts. */
     sender_id?: UserID;
@@ -1630,6 +1643,15 @@ export namespace API {
     "PUT /v1/users/me/devices/{id}/key-packages": {
       query: PublishKeyPackagesQuery;
       request: PublishKeyPackagesRequest;
+      response: KeyListing;
+    };
+    /**
+     * Publishes the keys of the account's standby, which is listed as the signed-out device martlet-
+     * standby. Gets 404 without an account key, and 503 until an upgrade is complete.
+     */
+    "PUT /v1/users/me/standby": {
+      query: PublishStandbyQuery;
+      request: PublishStandbyRequest;
       response: KeyListing;
     };
     /** Lists users' account keys and devices, and consumes nothing. Unknown users are omitted. */

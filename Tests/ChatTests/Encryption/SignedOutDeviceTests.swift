@@ -91,6 +91,22 @@ import Vocabulary
         #expect(keyRows.isEmpty)
     }
 
+    @Test func theStandbyOutlastsAllDevicesButNotTheAccount() {
+        publish(.standby, key: 9)
+        #expect(listing().map(\.id) == [phone], "it needs an account key")
+        let key = AccountKey(key: [7], backup: [])
+        _ = cluster.call(.encryption(.write(.setAccountKey(ann, key, replacing: nil))))
+        publish(.standby, key: 9, isLasting: false)
+        #expect(listing().map(\.id) == [phone], "entries of earlier releases are applied as before")
+        publish(.standby, key: 9)
+        change(.revokeDevice(phone))
+        #expect(signedOut == [.standby])
+        let claimed = cluster.call(.encryption(.write(.claim(ann, [.standby], by: bob))))
+        #expect(claimed == .encryption(.packages([ClaimedPackage(device: .standby, message: [4])])))
+        change(.erase)
+        #expect(keyRows.isEmpty)
+    }
+
     @Test(arguments: [AccountChange.revokeDevice(phone), .erase])
     func theUserCanRemoveASignedOutDevice(_ removal: AccountChange) {
         publish(phone)

@@ -341,6 +341,15 @@ paths:
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/KeyListing'}}}}
         default: {$ref: '#/components/responses/Refusal'}
+  /v1/users/me/standby:
+    put:
+      operationId: publishStandby
+      summary: Publishes the keys of the account's standby, which is listed as the signed-out device martlet-standby. Gets 404 without an account key, and 503 until an upgrade is complete.
+      parameters: [{$ref: '#/components/parameters/ActingFor'}]
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [signature_key], properties: {signature_key: {$ref: '#/components/schemas/Bytes', description: 'Like certificate, at most 256 bytes.'}, certificate: {$ref: '#/components/schemas/Bytes'}, last_resort: {$ref: '#/components/schemas/Bytes', description: 'At most 4,096 bytes.'}}}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/KeyListing'}}}}
+        default: {$ref: '#/components/responses/Refusal'}
   /v1/encryption/devices:
     post:
       operationId: listKeys

@@ -106,6 +106,19 @@ extension RestRoutes {
             let user = try await context.own(request, more: 10)
             return try await context.respond(to: .write(.publish(user, device, upload)), for: user)
         }
+        router.put("/v1/users/me/standby") { request, context in
+            var upload = try context.object().keyPackageUpload()
+            upload.isLasting = true
+            let user = try await context.own(request, more: 10)
+            // Clients publish in the background, which must not end the window for a rollback.
+            guard context.cluster.allows(.release4) else {
+                throw Refusal(
+                    .unavailable,
+                    "a standby cannot be published until the cluster's upgrade is complete; retry later",
+                    retryAfterMilliseconds: 60_000)
+            }
+            return try await context.respond(to: .write(.publish(user, .standby, upload)), for: user)
+        }
         router.post("/v1/encryption/devices") { request, context in
             let users = try context.object().listedUsers()
             let viewer = try await context.own(request, more: users.count / 2)

@@ -48,6 +48,12 @@ extension DeviceCertificate: BinaryCodable {
     }
 }
 
+extension DeviceID {
+    /// Stands for the account itself. It has no session: its keys follow from the account's secret, so that whatever is
+    /// encrypted for it can be read after all real devices are lost. Exists from `Feature.release4` on.
+    package static let standby = DeviceID(unchecked: "martlet-standby")
+}
+
 /// What a device publishes. A new signature key or last-resort package discards its older key packages.
 package struct KeyPackageUpload: Hashable, Sendable {
     package var certificate: DeviceCertificate

@@ -19,7 +19,8 @@ extension StateTransaction {
     mutating func publish(_ upload: KeyPackageUpload, _ device: DeviceID, of user: UserID)
         -> Result<EncryptionResult, Refusal>
     {
-        guard self.user(user)?.device(device) != nil else { return .failure(.noSuchDevice) }
+        let isStandby = device == .standby && upload.isLasting && accountKey(of: user) != nil
+        guard isStandby || self.user(user)?.device(device) != nil else { return .failure(.noSuchDevice) }
         let earlier = mlsDevice(device, of: user).flatMap {
             $0.certificate.key == upload.certificate.key ? $0 : nil
         }
@@ -82,6 +83,7 @@ extension StateTransaction {
     }
 
     mutating func removeAccountKeyAndArchive(of user: UserID) {
+        removeMLSKeys(of: .standby, user)
         for table in [Tables.Table.accountKeys, .archive, .archiveSizes] {
             for pair in pairs(in: KeyRange(prefix: Tables.encryption(table, user))) { remove(pair.key) }
         }
@@ -93,6 +95,9 @@ extension StateView {
         if let refusal = absence(of: user) { return .failure(refusal) }
         var devices = (self.user(user)?.devices ?? []).map { listed($0.id, of: user, isSignedOut: false) }
         devices += signedOutDevices(of: user).map { listed($0.id, of: user, isSignedOut: true) }
+        if mlsDevice(.standby, of: user) != nil, !devices.contains(where: { $0.id == .standby }) {
+            devices.append(listed(.standby, of: user, isSignedOut: true))
+        }
         return .success(.keys(KeyListing(user: user, account: accountKey(of: user), devices: devices)))
     }
 
