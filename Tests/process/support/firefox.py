@@ -1,5 +1,6 @@
 """A headless Firefox (apt-get install firefox-esr) with one page, driven by WebDriver BiDi."""
 
+import base64
 import contextlib
 import itertools
 import json
@@ -48,6 +49,10 @@ class FirefoxPage(Page):
 
     async def press(self, key):
         await self.type(KEYS[key])
+
+    async def picture(self, path):
+        answer = await self.call("browsingContext.captureScreenshot", context=self.context)
+        path.write_bytes(base64.b64decode(answer["data"]))
 
 
 @contextlib.asynccontextmanager

@@ -1,0 +1,68 @@
+"""Whole steps in the web chat, for any engine. They also work in the released page, which writes fixtures."""
+
+import json
+
+from page_users import picture
+
+LOCK = 'header [aria-label="End-to-end encrypted"]'
+
+
+async def sign_up(page, name):
+    await page.fill("Your name", name)
+    await page.click("Start chatting")
+    await page.has(".side .search")
+
+
+async def choose_person(page, name):
+    await page.fill("Search", name)
+    buttons = "[...document.querySelectorAll('.side li button')]"
+    button = f"{buttons}.find((e) => e.innerText.trim().startsWith({json.dumps(name)}))"
+    await page.until(f"{name} is found", f"(e => !!e && (e.click(), true))({button})")
+
+
+async def await_new_chat(page, name):
+    await page.shows(name, ".about-talk")
+    await page.shows("end-to-end encrypted", ".notice")
+
+
+async def start_chat(page, name):
+    await page.click("New chat")
+    await page.shows("New chat", ".side h1")
+    await choose_person(page, name)
+    await await_new_chat(page, name)
+
+
+async def create_group(page, name, *members):
+    await page.click("New chat")
+    await page.click("New group")
+    await page.fill("Group name", name)
+    for member in members:
+        await choose_person(page, member)
+    await page.click("Create group")
+    await await_new_chat(page, name)
+
+
+async def send_picture(page, width, caption):
+    await page.attach(picture(width, 120))
+    await page.fill("Caption", caption)
+    await page.click("Send")
+    await page.has(".outbox", False)
+
+
+async def shows_picture(page, width):
+    """A decrypted picture has a blob URL."""
+    images = "[...document.querySelectorAll('article img')]"
+    await page.until(
+        f"the picture of width {width} is decrypted",
+        f"{images}.some((e) => e.src.startsWith('blob:') && e.naturalWidth === {width})",
+    )
+
+
+async def shows_messages(page, *texts):
+    """Waits until the open chat has exactly these messages, in this order."""
+    shown = "articles().map((e) => e.innerText)"
+    script = f"""((shown, texts) => {{
+      if (shown.length === texts.length && texts.every((text, index) => shown[index].includes(text))) return true;
+      throw new Error(JSON.stringify(shown));
+    }})({shown}, {json.dumps(texts)})"""
+    await page.until(f"the messages are {texts}", script)
