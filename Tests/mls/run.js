@@ -1,4 +1,4 @@
-// Runs one suite under Deno or Node: run.js vectors FOLDER | rules | groups | properties
+// Runs one suite under Deno or Node: run.js vectors FOLDER | rules | keys | groups | properties
 
 import { readFile } from "node:fs/promises";
 import process from "node:process";

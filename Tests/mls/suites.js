@@ -1,6 +1,7 @@
 // Runs the tests in any runtime. Tests/process/encryption/test_mls.py calls this through run.js and through a page.
 
 import { groupTests } from "./groups.js";
+import { keyTests } from "./keys.js";
 import { propertyTests } from "./properties.js";
 import { ruleTests } from "./rules.js";
 import { assert } from "./support.js";
@@ -18,7 +19,13 @@ function vectorTests(readVectors) {
 
 /** Returns the number of tests that passed, and a description of each failure. */
 export async function runSuite(suite, readVectors) {
-  const tests = { vectors: vectorTests(readVectors), rules: ruleTests, groups: groupTests, properties: propertyTests };
+  const tests = {
+    vectors: vectorTests(readVectors),
+    rules: ruleTests,
+    keys: keyTests,
+    groups: groupTests,
+    properties: propertyTests,
+  };
   const report = { passed: 0, failures: [] };
   for (const [name, test] of Object.entries(tests[suite])) {
     try {

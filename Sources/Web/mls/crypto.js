@@ -1,6 +1,7 @@
 // The primitives of cipher suite 1, from WebCrypto. Keys are byte strings, so that a group's state can be saved.
 
 import { concat, EMPTY } from "./bytes.js";
+import { edwardsKeys } from "./edwards.js";
 import { check, MlsError } from "./errors.js";
 
 /** @import { Bytes } from "./bytes.js" */
@@ -16,6 +17,8 @@ const CURVE_KEY_BYTES = 32;
 const X25519_BASE_POINT = concat([9], new Uint8Array(31));
 /** The last byte of each curve's object identifier (RFC 8410). */
 const CURVE_OID = { X25519: 110, Ed25519: 112 };
+/** WebKitGTK fails to generate one key in 256. */
+const GENERATION_ATTEMPTS = 8;
 
 function subtle() {
   check(globalThis.crypto?.subtle, "webcrypto");
@@ -41,12 +44,32 @@ async function attempt(operation) {
  * @type {(curve: keyof CURVE_OID, key: Bytes, usage: KeyUsage, extractable?: boolean) => Promise<CryptoKey>}
  */
 async function importPrivateKey(curve, key, usage, extractable = false) {
-  const imported = await attempt(() => {
+  let imported = await attempt(() => {
     const pkcs8 = concat([48, 46, 2, 1, 0, 48, 5, 6, 3, 43, 101, CURVE_OID[curve], 4, 34, 4, 32], key);
     return subtle().importKey("pkcs8", pkcs8, curve, extractable, [usage]);
   });
+  if (!imported && curve === "Ed25519" && key[0] === 0) imported = await importSeedAsJwk(key, extractable);
   check(imported && key.length === CURVE_KEY_BYTES, "argument", "a private key must have 32 bytes");
   return imported;
+}
+
+/** @type {(bytes: Bytes) => string} */
+const base64url = (bytes) =>
+  btoa(String.fromCharCode(...bytes)).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+
+/**
+ * WebKitGTK rejects PKCS #8 if the key starts with a zero byte. It accepts a JWK, which must include the public key.
+ * X25519 computes that up to its sign, because both algorithms clamp the scalar alike. A signature decides the sign.
+ * @type {(seed: Bytes, extractable: boolean) => Promise<CryptoKey | null>}
+ */
+async function importSeedAsJwk(seed, extractable) {
+  const scalar = new Uint8Array(await subtle().digest("SHA-512", seed), 0, CURVE_KEY_BYTES);
+  for (const publicKey of edwardsKeys((await encryptionKeyPair(scalar)).publicKey)) {
+    const jwk = { kty: "OKP", crv: "Ed25519", d: base64url(seed), x: base64url(publicKey) };
+    const key = await attempt(() => subtle().importKey("jwk", jwk, "Ed25519", extractable, ["sign"]));
+    if (key && await verify(publicKey, ZEROS, new Uint8Array(await subtle().sign("Ed25519", key, ZEROS)))) return key;
+  }
+  return null;
 }
 
 /** @type {(count: number) => Bytes} */
@@ -133,8 +156,12 @@ export async function verify(publicKey, data, signature) {
   return isValid === true;
 }
 
-/** @type {(privateKey: Bytes) => Promise<CryptoKey>} */
-export const importAgreementKey = (privateKey) => importPrivateKey("X25519", privateKey, "deriveBits");
+/**
+ * WebKitGTK rejects a key that starts with a zero byte. X25519 ignores the lowest bit, so setting it changes no result.
+ * @type {(privateKey: Bytes) => Promise<CryptoKey>}
+ */
+export const importAgreementKey = (privateKey) =>
+  importPrivateKey("X25519", concat([privateKey[0] | 1], privateKey.subarray(1)), "deriveBits");
 
 /**
  * X25519. Rejects public keys of small order, which would yield a secret of zeros.
@@ -163,7 +190,10 @@ export async function encryptionKeyPair(privateKey = random(CURVE_KEY_BYTES)) {
  * @type {() => Promise<{publicKey: Bytes, privateKey: CryptoKey}>}
  */
 export async function ephemeralKeyPair() {
-  const pair = await attempt(() => subtle().generateKey("X25519", false, ["deriveBits"]));
+  let pair = null;
+  for (let count = 0; !pair && count < GENERATION_ATTEMPTS; count++) {
+    pair = await attempt(() => subtle().generateKey("X25519", false, ["deriveBits"]));
+  }
   check(pair && "publicKey" in pair, "webcrypto");
   return { publicKey: new Uint8Array(await subtle().exportKey("raw", pair.publicKey)), privateKey: pair.privateKey };
 }

@@ -1,5 +1,7 @@
-"""Runs the suites in Tests/mls under Deno, Node, Chromium and Firefox."""
+"""Runs the suites in Tests/mls under Deno, Node, Chromium, Firefox and WebKit."""
 
+import asyncio
+import contextlib
 import http.server
 import json
 import os
@@ -12,10 +14,11 @@ import threading
 
 import pytest
 
+import webkit
 from mls_partners import DENO, ROOT
 
 VECTORS = pathlib.Path(os.environ.get("MLS_VECTORS", ROOT.parent / "shared" / "vectors" / "mls"))
-SUITES = ["vectors", "rules", "groups", "properties"]
+SUITES = ["vectors", "rules", "keys", "groups", "properties"]
 PAGE = """<!doctype html><script type="module">
 const report = await import("/Tests/mls/suites.js")
   .then(({ runSuite }) => runSuite("%s", async (name) => (await fetch(`/vectors/${name}`)).json()))
@@ -37,8 +40,9 @@ def run_script(runtime, suite):
     assert int(result.stdout.split()[0]) > 0
 
 
-def run_page(browser_command, suite):
-    """Serves the sources to a browser, and waits for the page to post its report."""
+@contextlib.contextmanager
+def suite_page(suite):
+    """Serves the sources. Yields the address of a page that runs the suite, and a queue that gets its report."""
     reports = queue.Queue()
     folders = {"/vectors": VECTORS} | {f"/{name}": ROOT / name for name in ("Tests/mls", "Sources/Web/mls")}
 
@@ -68,14 +72,23 @@ def run_page(browser_command, suite):
 
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        command = [*browser_command, f"http://127.0.0.1:{server.server_port}/"]
-        process = subprocess.Popen(command, start_new_session=True)
         try:
-            report = reports.get(timeout=120)
+            yield f"http://127.0.0.1:{server.server_port}/", reports
+        finally:
+            server.shutdown()
+
+
+def run_page(browser_command, suite):
+    with suite_page(suite) as (address, reports):
+        process = subprocess.Popen([*browser_command, address], start_new_session=True)
+        try:
+            check_report(reports.get(timeout=120))
         finally:
             os.killpg(process.pid, signal.SIGKILL)
             process.wait()
-            server.shutdown()
+
+
+def check_report(report):
     assert not report["failures"], "\n".join(report["failures"])
     assert report["passed"] > 0
 
@@ -106,3 +119,17 @@ def test_chromium(suite, tmp_path):
 def test_firefox(suite, tmp_path):
     (tmp_path / "user.js").write_text('user_pref("network.dns.disabled", true);')
     run_page(["firefox-esr", "--headless", "--no-remote", "--profile", tmp_path], suite)
+
+
+@pytest.mark.packages(*webkit.PACKAGES)
+@pytest.mark.parametrize(
+    "suite",
+    ["keys", *(pytest.param(name, marks=pytest.mark.slow) for name in ("vectors", "groups", "properties"))],
+    indirect=True,
+)
+async def test_webkit(suite, tmp_path):
+    """Without `rules`, whose invalid Ed25519 keys make libgcrypt abort WebKitGTK's web process."""
+    with suite_page(suite) as (address, reports):
+        async with webkit.webkit(tmp_path) as page:
+            await page.go(address)
+            check_report(await asyncio.to_thread(reports.get, timeout=120))
