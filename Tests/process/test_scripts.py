@@ -14,7 +14,7 @@ HERE = pathlib.Path(__file__).parent
 MODULES = sorted(HERE.glob("*/*.py"))
 browser, root = pytest.mark.browser, pytest.mark.root
 # These run with `main`, but produce files and check nothing.
-GENERATORS = {"pictures", "released_data"}
+GENERATORS = {"pictures", "released_data", "released_page"}
 
 
 def path_of(command):
@@ -49,6 +49,9 @@ SCRIPTS = [
     default("crash_all_short", "crash_all --clients 20 --rounds 2 --messages 300"),
     default("power_cut_short", "power_cut --clients 12 --rounds 2 --messages 200", root("loop")),
     default("failover_short", "failover --clients 18 --rounds 2 --max-gap 20 --max-others 20"),
+    default("corruption_short", "corruption --clients 8 --messages 300 --clean-stop"),
+    default("backup_short", "backup --seconds 2"),
+    default("tls", "tls"),
     default("hostile_values_short", "hostile_values --requests 4000 --seed 1"),
     default(
         "hostile_short",
@@ -57,7 +60,7 @@ SCRIPTS = [
     *map(slow, """
         accounts api_fuzz backup big_group corruption crash_all death dev devices failover groups guards hostile_values
         idle_cpu join lagging many_partitions media messages monitoring operations privacy reconnect_storm recover
-        retention sdk terminal_chat tls topology_load upgrade""".split()),
+        retention sdk terminal_chat topology_load upgrade""".split()),
     slow("admin_lists"),
     slow("search_speed queries --own 10000 --others 100000"),
     *(slow(name, browser) for name in ("browser", "page_push", "sdk_examples", "three_devices")),
@@ -104,3 +107,14 @@ def test_bare_names_are_unambiguous():
     names = [path.stem for path in MODULES]
     assert {name for name in names if names.count(name) > 1} == set()
     assert {path.parent.name for path in MODULES} & {script.values[0].split()[0] for script in SCRIPTS} == set()
+
+
+def test_ci_runs_the_tests_that_guarantees_cite():
+    scripts = {script.values[0].split()[0] for script in SCRIPTS if pytest.mark.slow not in script.marks}
+    suites = {path.stem for path in ROOT.glob("Tests/*Tests/**/*Tests.swift")}
+    in_ci = {name.replace("../chaos/", "tools/") for name in scripts} | suites | {"Simulation"}
+    rows = re.findall(r"^\| (G\d+) \|.*\| (.*) \|$", (ROOT / "docs" / "guarantees.md").read_text(), re.MULTILINE)
+    assert rows
+    for guarantee, tests in rows:
+        cited = {test.strip("`") for test in tests.split(", ") if not test.endswith("(slow)")}
+        assert cited and cited <= in_ci, guarantee

@@ -1,6 +1,6 @@
 """A flipped byte in a closed log segment, and one in the state store: the node refuses to vote and is rebuilt.
 
-    Tests/process/run corruption [--clients 20] [--messages 1500]
+    Tests/process/run corruption [--clients 20] [--messages 1500] [--clean-stop]
 
 The damaged node must end with exit code 65 and the reason, at every start; the others must go on; the rebuilt node, a
 new member, must come to the same content of every partition as the others.
@@ -19,6 +19,8 @@ parser = argparse.ArgumentParser()
 parser.add_argument("--clients", type=int, default=20)
 parser.add_argument("--messages", type=int, default=1500, help="acknowledged before the damage")
 parser.add_argument("--seed", type=int, default=random.randrange(1 << 32))
+parser.add_argument(
+    "--clean-stop", action="store_true", help="get a table by stopping the node, instead of waiting for a flush")
 options = parser.parse_args()
 
 
@@ -52,8 +54,11 @@ async def test():
             views = await cluster.admin(3, "/cluster/partitions?limit=64")
             persisted = [view["persisted"] for view in views["partitions"]]
             return sum(1 for index in persisted if index > 0) > 50
-        await poll("node 3 has written a table of its state store", 120, flushed)
-        await cluster.kill(3)
+        if options.clean_stop:
+            await cluster.tool("stop", "3")
+        else:
+            await poll("node 3 has written a table of its state store", 120, flushed)
+            await cluster.kill(3)
         where = flip_in_store(state, chance)
         await refuses(cluster, "corrupt", where)
         await more(senders, 300)
