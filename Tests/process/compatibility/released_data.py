@@ -2,7 +2,8 @@
 
     MARTLET_BINARY=PATH/TO/RELEASED/martlet Tests/process/run released_data OUTPUT.tar.xz
 
-fixtures/c03699b.tar.xz was written by that commit's build. Never regenerate it with a later one; add another archive.
+fixtures/c03699b.tar.xz and b561689.tar.xz were written by those commits' builds. Never regenerate one with a later
+build; add another archive. released_page.py writes encrypted chats.
 
 The same data is written twice, for different users. The first copy is flushed to RocksDB tables by a clean shutdown.
 The second exists only in the log, because the node is then killed. The archive also holds expected.json: IDs,
@@ -24,6 +25,7 @@ import tempfile
 import time
 import uuid
 
+from administration import Operator
 from checks import Failed, check, main, poll, say
 from client import Client, send_frame
 from cluster import Cluster
@@ -95,8 +97,11 @@ class Writer:
         self.reads += [(user, path) for path in paths]
 
     async def write(self):
+        self.facts["level"] = (await self.cluster.admin(1, "/cluster"))["feature_level"]
         for step in (self.users, self.accounts, self.direct_chat, self.reactions, self.groups, self.files, self.push):
             await step()
+        if self.facts["level"] >= 5:
+            await self.level_five()
 
     async def record(self):
         self.facts["responses"] = [
@@ -136,7 +141,9 @@ class Writer:
         async def sign_up(name, **more):
             return await self.call(None, "POST", "/v1/accounts", {"request_id": uuid.uuid4().hex, "name": name, **more})
 
-        self.facts["passwords"] = {f"{name}{self.copy}": password for name, password in PASSWORDS.items()}
+        # From level 5 on, new IDs must differ in more than case.
+        names = list(PASSWORDS) if self.facts["level"] < 5 else ["marta", "Marta2"]
+        self.facts["passwords"] = {n + self.copy: p for n, p in zip(names, PASSWORDS.values(), strict=True)}
         for user, password in self.facts["passwords"].items():
             await sign_up("Marta Żak", user_id=user, password=password, device_name="Телефон")
         session = self.facts["session"] = await sign_up("Νίκος")
@@ -242,6 +249,32 @@ class Writer:
                 await self.call(user, "PUT", f"/v1/users/me/devices/{body['provider']}/push", body)
             self.will_read(user, "/v1/users/me/devices")
 
+    async def level_five(self):
+        """A username, a group's picture, an incoming webhook, a report, a suspension and the audit log."""
+        ann, bob, admin = self.ann, self.bob, Operator(self.cluster)
+        login = self.facts["login"] = {"username": f"Jörg.{self.copy}", "password": "correct horse battery"}
+        body = {"request_id": uuid.uuid4().hex, "name": "Jörg", "password": login["password"]}
+        session = await self.call(None, "POST", "/v1/accounts", body)
+        await self.call(None, "PATCH", "/v1/users/me", {"username": login["username"]}, token=session["token"])
+
+        group = (await self.call(ann, "POST", "/v1/groups", {"name": "Alerts", "member_ids": [bob]}))["group_id"]
+        path = f"/v1/groups/{group}"
+        picture = transfer(self.cluster, ann, "POST", "/v1/media?name=a.png", b"\x89PNG\r\n\x1a\n", "image/png")[2]
+        await self.call(ann, "PATCH", path, {"avatar": json.loads(picture)["media_id"]})
+        hook = await self.call(ann, "POST", f"{path}/hooks", {"name": "Monitor"})
+        self.facts["hook"] = {"group": group, "path": "/hooks/" + hook["url"].split("/hooks/")[1]}
+        posted = await self.cluster.rest(1, "POST", self.facts["hook"]["path"], {"text": "Disk full"})
+        check(posted.status == 200, "the webhook posts", posted)
+        spam = await self.send(bob, group, "Buy now", group=True)
+        report = await self.call(ann, "POST", f"/v1/messages/{spam['message_id']}/report", {"reason": "spam"})
+        self.facts["report"] = report["report_id"]
+        self.will_read(ann, path, f"{path}/hooks", f"/v1/conversations/{group}/messages")
+
+        suspended = self.facts["suspended"] = f"suspended-{self.copy}"
+        await self.connect(suspended)
+        await admin.ok("POST", "/users/{}/suspend", suspended, body={"reason": "left"})
+        self.facts["audit"] = await admin.all("/audit", "entries")
+
 
 def tables(home):
     return sorted(path.name for path in (home / "state").glob("*.sst"))
@@ -289,7 +322,7 @@ async def write(output, scratch):
 def portable(entry):
     """Leaves out text logs, files that name this host's paths, and the preallocated empty log segment."""
     name = pathlib.PurePath(entry.name).name
-    if name in ("node.yaml", "output.txt", "pid", "wrong_clock", "LOG") or name.startswith("LOG.old"):
+    if name in ("node.yaml", "output.txt", "pid", "wrong_clock", "admin.cookie", "LOG") or name.startswith("LOG.old"):
         return None
     if name.endswith(".wal.new"):
         return None

@@ -1,4 +1,4 @@
-"""The current build opens a data directory that the released build wrote (see released_data.py) and reads it all back.
+"""The current build opens the data directories that released builds wrote (see released_data.py) and reads it all back.
 
 Tests that change data come last in the file. Each runs for the flushed copy and for the copy that is only in the log.
 """
@@ -17,12 +17,18 @@ from client import Client, fresh_id, send_frame
 from providers import Providers
 from released_data import COPIES, PARTITIONS, call, configure_push, transfer
 
-ARCHIVE = pathlib.Path(__file__).parent / "fixtures" / "c03699b.tar.xz"
+FIXTURES = pathlib.Path(__file__).parent / "fixtures"
+FEATURE_LEVELS = {"c03699b": 4, "b561689": 5}
 pytestmark = pytest.mark.packages("xz-utils")
 
 
+@pytest.fixture(scope="module", params=FEATURE_LEVELS)
+def release(request):
+    return request.param
+
+
 @pytest.fixture(scope="module")
-async def providers(tmp_path_factory):
+async def providers(release, tmp_path_factory):
     providers = Providers(str(tmp_path_factory.mktemp("providers")))
     await providers.start()
     yield providers
@@ -30,9 +36,9 @@ async def providers(tmp_path_factory):
 
 
 @pytest.fixture(scope="module")
-async def upgraded(start_module_cluster, providers, tmp_path_factory):
+async def upgraded(release, start_module_cluster, providers, tmp_path_factory):
     directory = tmp_path_factory.mktemp("released")
-    subprocess.run(["tar", "-xf", ARCHIVE, "-C", directory, "--no-same-owner"], check=True)
+    subprocess.run(["tar", "-xf", FIXTURES / f"{release}.tar.xz", "-C", directory, "--no-same-owner"], check=True)
     cluster = await start_module_cluster(partitions=PARTITIONS, directory=directory)
     configure_push(cluster, providers)
     await cluster.kill(1)
@@ -63,24 +69,24 @@ async def changed_responses(cluster, facts):
     return found
 
 
-async def test_requests_without_a_token_do_not_end_the_rollback_window(upgraded):
+async def test_requests_without_a_token_do_not_end_the_rollback_window(release, upgraded):
     for path, body in (
         ("/v1/accounts", {"request_id": "r1", "name": "Mallory", "user_id": "a+b@example.org"}),
         ("/v1/sessions", {"user_id": "a+b@example.org", "password": "not the password"}),
         ("/v1/links", {}),
     ):
         await upgraded.rest(1, "POST", path, body)
-        assert (await upgraded.admin(1, "/cluster"))["feature_level"] == 4, path
+        assert (await upgraded.admin(1, "/cluster"))["feature_level"] == FEATURE_LEVELS[release], path
 
 
-async def test_operators_see_old_users_and_invites_without_ending_the_rollback_window(upgraded, facts):
+async def test_operators_see_old_users_and_invites_without_ending_the_rollback_window(release, upgraded, facts):
     admin = Operator(upgraded)
     invites = await poll("the node has announced its release", 30, lambda: admin.all("/invites", "invites"))
     codes = [invite["code"] for invite in invites]
     assert facts["group"]["invite"] in codes and facts["group"]["revoked_invite"] not in codes
     assert facts["bob"] in [user["user_id"] for user in await admin.all("/users", "users")]
     await admin.ok("POST", "/invites")
-    assert (await upgraded.admin(1, "/cluster"))["feature_level"] == 4
+    assert (await upgraded.admin(1, "/cluster"))["feature_level"] == FEATURE_LEVELS[release]
 
 
 async def test_every_recorded_response_is_unchanged(upgraded, facts):
@@ -97,7 +103,7 @@ def test_files_keep_their_bytes_and_type(upgraded, facts):
 
 @pytest.mark.parametrize(("query", "name"), [
     ("Łucja", "Łucja"), ("elodie", "Élodie"), ("ольга", "Ольга"), ("brenn", "Ottla Brenning"),
-    # The released build did not find these.
+    # c03699b did not find these.
     ("lucja", "Łucja"), ("soren", "Søren"), ("duc", "Đức"), ("امينة", "أمينة"), ("森川花子", "森川\u3000花子"),
     ("小雨", "林小雨"), ("marit", "🌸Marit"),
 ])
@@ -170,6 +176,22 @@ async def test_invites_and_removals_still_apply(upgraded, facts, unique):
     for user, status in ((newcomer, 201), (facts["cem"], 403)):
         frame = send_frame(group["id"], "hello", fresh_id(), group=True)
         assert (await upgraded.rest(1, "POST", "/v1/messages", frame, user=user)).status == status
+
+
+async def test_usernames_webhooks_and_moderation_continue(release, upgraded, facts):
+    if FEATURE_LEVELS[release] < 5:
+        pytest.skip("this release has none of them")
+    assert (await call(upgraded, None, "POST", "/v1/sessions", facts["login"]))["token"]
+    assert (await upgraded.rest(1, "POST", facts["hook"]["path"], {"text": "Disk free"})).status == 200
+    history = await upgraded.history(1, facts["hook"]["group"], facts["bob"])
+    assert [message["content"] for message in history if message.get("bot")] == ["Disk full", "Disk free"]
+    assert (await upgraded.rest(1, "GET", "/v1/conversations", user=facts["suspended"])).code == "suspended"
+    admin = Operator(upgraded)
+    assert facts["report"] in [report["report_id"] for report in await admin.all("/reports", "reports")]
+    audit = await admin.all("/audit", "entries")
+    assert facts["audit"]
+    for entry in facts["audit"]:
+        assert any(not differences(entry, found) for found in audit), entry
 
 
 async def test_push_registrations_still_deliver(upgraded, facts, providers):

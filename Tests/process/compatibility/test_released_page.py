@@ -1,0 +1,137 @@
+"""The current node and page continue from a data directory and browser stores of b561689 (see released_page.py).
+
+The tests share one node and each user's one device, so they run in the order of this file.
+"""
+
+import json
+import pathlib
+import subprocess
+
+import pytest
+
+import browser_store
+from encrypted_clients import files_with
+from page_steps import LOCK, send_picture, shows_messages, shows_picture
+from page_users import Page
+from released_data import PARTITIONS
+from released_page import NAMES, SECRET, cut_off
+
+ARCHIVE = pathlib.Path(__file__).parent / "fixtures" / "b561689-page.tar.xz"
+DIRECT = ("Hello, Bob", "こんにちは 🎉", "Corrected", "Harbour")
+GROUP = ("Who comes?", "Count me in", "While Ann was away", "Thanks for adding me", "Written offline")
+DRAFT = "find('textbox', 'Message')?.value === 'Half a thought'"
+
+pytestmark = pytest.mark.packages("xz-utils")
+
+
+@pytest.fixture(scope="module")
+def directory(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("released")
+    subprocess.run(["tar", "-xf", ARCHIVE, "-C", directory, "--no-same-owner"], check=True)
+    return directory
+
+
+@pytest.fixture(scope="module")
+def facts(directory):
+    return json.loads((directory / "expected.json").read_text())
+
+
+@pytest.fixture(scope="module")
+async def upgraded(start_module_cluster, directory):
+    return await start_module_cluster(partitions=PARTITIONS, directory=directory, config={"encryption.default": True})
+
+
+@pytest.fixture(scope="module")
+def origin(upgraded):
+    return f"http://127.0.0.1:{upgraded.page_port(1)}"
+
+
+@pytest.fixture(scope="module")
+async def pages(browser, directory, origin):
+    """Each user's browser, with its store restored. None has opened the web chat yet."""
+    pages = [await Page.open(browser, browser_store.idle_address(origin)) for _ in NAMES]
+    for name, page in zip(NAMES, pages, strict=True):
+        await browser_store.write(page, origin, (directory / f"{name}.json").read_text())
+    return pages
+
+
+@pytest.fixture(autouse=True)
+async def no_errors(pages):
+    yield
+    for page in pages:
+        assert await page.run("problems.splice(0)") == []
+
+
+async def test_the_saved_list_messages_and_draft_appear_without_the_server(pages, origin):
+    ann = pages[0]
+    async with cut_off(ann):
+        await ann.go(origin)
+        await ann.shows("Half a thought", ".side")
+        await ann.shows("Written offline", ".side")
+        await ann.chat("Bob")
+        await shows_messages(ann, *DIRECT)
+        await ann.until("the draft is in the field", DRAFT)
+        await ann.chat("Club")
+        await ann.shows("Count me in", "article")
+        assert not await ann.run(f"document.body.innerText.includes({json.dumps(GROUP[2])})")
+        assert await ann.run("problems") == []
+        await ann.go(browser_store.idle_address(origin))
+
+
+async def test_a_device_catches_up_and_sends_its_unsent_message(pages, origin):
+    ann = pages[0]
+    await ann.go(origin)
+    await ann.chat("Club")
+    await shows_messages(ann, *GROUP)
+    await ann.tick("Written offline", "sent")
+    await ann.has(LOCK)
+    await ann.has(".security-banner, .doubt, .failed", False)
+    await ann.chat("Bob")
+    await shows_picture(ann, 300)
+    await ann.until("the draft is in the field", DRAFT)
+
+
+async def test_history_is_decrypted_with_the_stored_keys(pages, origin):
+    """The saved view holds plaintext, so it is removed first."""
+    bob = pages[1]
+    assert await bob.run("localStorage.getItem('martlet view')")
+    await bob.run("localStorage.removeItem('martlet view')")
+    await bob.go(origin)
+    await bob.chat("Ann")
+    await shows_messages(bob, *DIRECT)
+    await shows_picture(bob, 300)
+    await bob.chat("Club")
+    await shows_messages(bob, *GROUP)
+    await bob.has(".security-banner, .doubt", False)
+
+
+async def test_the_language_stays_and_a_late_member_reads_only_later_messages(pages, origin):
+    cat = pages[2]
+    await cat.go(origin)
+    await cat.click("Einstellungen")
+    await cat.pick("Sprache", "English")
+    await cat.click("Back")
+    await cat.chat("Club")
+    await shows_messages(cat, *GROUP[3:])
+
+
+async def test_the_chats_continue_at_the_released_feature_level(pages, upgraded, facts):
+    ann, bob, cat = pages
+    await ann.click("Send")
+    await bob.chat("Ann")
+    await shows_messages(bob, *DIRECT, "Half a thought")
+    await ann.tick("Half a thought", "read")
+    await send_picture(cat, 320, "After the upgrade")
+    for page in (ann, bob):
+        await page.chat("Club")
+        await shows_picture(page, 320)
+    assert files_with("After the upgrade", upgraded.directory) == []
+    assert (await upgraded.admin(1, "/cluster"))["feature_level"] == facts["feature_level"] == 5
+
+
+async def test_the_recovery_code_is_unchanged(pages, facts):
+    ann = pages[0]
+    await ann.click("Settings")
+    await ann.tap("summary", "End-to-end encryption")
+    await ann.click("Show recovery code")
+    assert await ann.until("the recovery code is shown", SECRET) == facts["recovery_code"]
