@@ -1,5 +1,5 @@
-// Runs one job of the lying-server test. Tests/process/encryption/lying_server.py writes the job to standard input, as JSON:
-// { url, bundle, sources, documents, concurrency, honest, seeds, sweeps, match, lies, scenarios }.
+// Runs one job of the lying-server test. Tests/process/encryption/lying_server.py writes the job to standard input,
+// as JSON: { url, bundle, sources, documents, concurrency, honest, seeds, sweeps, match, lies, scenarios }.
 // Each run prints one line of JSON.
 
 import fs from "node:fs";
