@@ -5,11 +5,13 @@ import base64
 import io
 import json
 import pathlib
+import secrets
 import subprocess
 import zipfile
 
 import pytest
 
+from checks import poll
 from firefox import firefox
 from javascript import ROOT
 from page_users import PHONE, Stage, picture
@@ -511,8 +513,16 @@ async def test_a_message_renders_only_its_own_conversation(stage):
       };
     }""")
     rows = {row["title"]: row for row in (await ann.call("GET", "/conversations"))["conversations"]}
-    sent = await dan.send(ann, "Second")
-    await page.shows("Second", ".row")
-    rendered = await page.run("[...times]")
-    assert sent["timestamp"] in rendered
-    assert not {rows[name]["last_message_at"] for name in ("Bob", "Cleo")} & set(rendered)
+    others = {rows[name]["last_message_at"] for name in ("Bob", "Cleo")}
+
+    # The responses to the page's first requests may still be arriving, and render their conversations.
+    async def renders_nothing_else():
+        text = secrets.token_hex(4)
+        await page.run("times.clear()")
+        sent = await dan.send(ann, text)
+        await page.shows(text, ".row")
+        rendered = set(await page.run("[...times]"))
+        assert sent["timestamp"] in rendered
+        return not others & rendered
+
+    await poll("a message renders no other conversation", 30, renders_nothing_else)
