@@ -16,7 +16,7 @@ ENTRY_POINTS = ("index.js", "screens.js")
 # The files that the top of app/ may hold. Everything else belongs to a layer or a feature.
 ROOT_FILES = {"app/app.js", "app/screens.js", "app/worker.js"}
 
-COMMENT = re.compile(r"^[ \t]*//.*$|/\*\*.*?\*/", re.MULTILINE | re.DOTALL)
+COMMENT = re.compile(r"^[ \t]*//[^\n]*|/\*\*.*?\*/", re.MULTILINE | re.DOTALL)
 IMPORT = re.compile(
     r"""(?:\b(?:import|export)\s[^;"'`]*?\bfrom\s*|\bimport\s*\(\s*|^import\s*)["']([^"'\n]+)["']""", re.MULTILINE
 )

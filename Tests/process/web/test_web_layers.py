@@ -45,5 +45,5 @@ def test_a_valid_tree_passes():
     ],
 )
 def test_a_violation_is_reported(path, source, problem):
-    [found] = check(VALID | {path: source})
+    [found] = check(VALID | {path: f"// A comment about fetch.\n/** Another about a Date. */\n{source}"})
     assert problem in found
