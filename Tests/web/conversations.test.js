@@ -65,6 +65,12 @@ Deno.test("an outdated row changes the settings, but not the last message or wha
   assert.equal(talkOf(read, CHAT).unread_count, 0);
 });
 
+Deno.test("an outdated row does not undo a rename", () => {
+  const renamed = reducers.groupEventArrived(stateWith({}), CHAT, { event: "renamed", name: "New", seq: 6 });
+  const state = reducers.rowArrived(renamed, { conversation_id: CHAT, title: "Chat", last_seq: 5 });
+  assert.equal(talkOf(state, CHAT).title, "New");
+});
+
 Deno.test("a row clears the fields that the server omits when they are unset", () => {
   const state = stateWith({ pinned: false, muted_until: 5, avatar: "a", blocked: true, pins: [] });
   const fields = (row) => {

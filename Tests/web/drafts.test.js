@@ -1,5 +1,14 @@
 import assert from "node:assert/strict";
-import { mentionsIn, NO_DRAFT, withMention, withText, withUpdate } from "../../Sources/Web/app/state/drafts.js";
+import {
+  mentionsIn,
+  NO_DRAFT,
+  savedDetails,
+  withCut,
+  withMention,
+  withSavedDetails,
+  withText,
+  withUpdate,
+} from "../../Sources/Web/app/state/drafts.js";
 import { message, update } from "./support.js";
 
 Deno.test("white space is no draft", () => {
@@ -12,6 +21,14 @@ Deno.test("the message that is answered follows its edits, and goes when it is d
   assert.equal(withUpdate(draft, update(1, { change: "edited", content: "new" })).replyTo.text, "new");
   assert.equal(withUpdate(draft, update(1, { change: "deleted" })).replyTo, undefined);
   assert.equal(withUpdate(draft, update(2, { change: "deleted" })), draft);
+  assert.equal(withCut(draft, 1).replyTo, undefined);
+});
+
+Deno.test("the reply and the mentions are saved, except a disappearing encrypted message", () => {
+  const draft = { ...NO_DRAFT, replyTo: message(1), mentioned: [["Bob", "bob"]] };
+  assert.deepEqual(withSavedDetails(NO_DRAFT, savedDetails(draft)), draft);
+  assert.equal(savedDetails({ ...NO_DRAFT, replyTo: message(1, { encrypted: true, expires_in_ms: 5 }) }), null);
+  assert.equal(withSavedDetails(draft, "{"), draft);
 });
 
 Deno.test("namesakes get different labels, and only the mentions still in the text count", () => {

@@ -74,6 +74,10 @@ Deno.test("the divider skips system messages and the user's own", () => {
   assert.equal(load(timelines.opened(EMPTY, 0, 5), page(1, 5)).divider, undefined);
 });
 
+Deno.test("messages that arrive while a chat opens do not move the divider", () => {
+  assert.equal(load(timelines.opened(EMPTY, 3, 5), page(1, 7)).divider, 3);
+});
+
 Deno.test("quotes follow updates and retention, and their number is bounded", () => {
   const quote = (timeline, seq) => timelines.quoteLoaded(timeline, "m" + seq, message(seq));
   const timeline = changed(quote(holding(9, 9), 1), { update: update(1, { change: "deleted" }) });

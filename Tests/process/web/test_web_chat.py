@@ -14,7 +14,7 @@ import pytest
 from checks import poll
 from firefox import firefox
 from javascript import ROOT
-from page_users import PHONE, Stage, picture
+from page_users import PHONE, Page, Stage, picture
 
 DRAFT = "find('textbox', 'Message')?.value"
 
@@ -526,3 +526,41 @@ async def test_a_message_renders_only_its_own_conversation(stage):
         return not others & rendered
 
     await poll("a message renders no other conversation", 30, renders_nothing_else)
+
+
+async def test_two_tabs_share_a_draft(stage):
+    ann, bob, cleo = await stage.users("Ann", "Bob", "Cleo")
+    question = await bob.send(ann, "Question")
+    await cleo.send(ann, "Hello")
+    one = await ann.open("Bob")
+    two = await Page.open(stage.browser, f"{stage.origin}/#token={stage.cluster.token(ann.id)}", context=one.context)
+    await two.chat("Bob")
+    await one.menu("Question")
+    await one.tap("[role=menuitem]", "Reply")
+    await one.fill("Message", "Answer")
+    await two.until("the other tab has the text", f"{DRAFT} === 'Answer'")
+    await two.shows("Question", ".composer .quote")
+    await two.click("Send")
+    await one.until("the draft is gone", f"{DRAFT} === '' && !document.querySelector('.composer .quote')")
+    await one.tick("Answer", "sent")
+    await one.chat("Cleo")
+    assert await one.run("Object.keys(localStorage).filter((key) => key.includes('draft'))") == []
+    assert (await ann.history(question["conversation_id"]))[-1]["reply_to"] == question["message_id"]
+
+
+async def test_a_chat_opened_by_its_address_starts_at_the_unread_messages(stage):
+    ann, bob = await stage.users("Ann", "Bob")
+    chat = (await bob.send(ann, "Read"))["conversation_id"]
+    page = await ann.open("Bob")
+    await page.until("the view is saved", "localStorage['martlet view']?.includes('\"readSeq\":1')")
+    await page.go(f"{stage.origin}/v1/server")
+    for number in range(25):
+        await bob.send(ann, f"Unread {number}\nwith\nmore lines")
+    # The page removes the token from its address, and then finds the chat there.
+    source = f"""{{
+      const replace = history.replaceState.bind(history);
+      history.replaceState = (state, title, url) => replace(state, title, url === '/' ? '/#{chat}' : url);
+    }}"""
+    await page.call("Page.addScriptToEvaluateOnNewDocument", source=source)
+    await page.go(f"{stage.origin}/#token={stage.cluster.token(ann.id)}")
+    await page.shows("Unread 0", ".divider + article")

@@ -18,6 +18,7 @@ export const blank = (row) => ({
   waiting: [],
   readSeq: 0,
   mentionSeq: 0,
+  infoSeq: 0,
   requests: [],
   groupChanges: 0,
   securityChanges: 0,
@@ -61,7 +62,8 @@ export function withRow(talk, row) {
   // A row can be older than a message that arrived after it was requested.
   if ((row.last_seq ?? Infinity) < talk.last_seq) {
     const { last_seq, last_message_at, last_message_preview, last_message_unverified, unread_count } = talk;
-    return { ...next, last_seq, last_message_at, last_message_preview, last_message_unverified, unread_count };
+    const info = Number(row.last_seq) < talk.infoSeq && { title: talk.title, avatar: talk.avatar };
+    return { ...next, ...info, last_seq, last_message_at, last_message_preview, last_message_unverified, unread_count };
   }
   return "title" in row ? { ...next, avatar: row.avatar, last_message_unverified: row.last_message_unverified } : next;
 }
@@ -137,6 +139,7 @@ export function withGroupEvent(talk, event) {
   if (event.event === "encrypted") next.encrypted = true;
   if (event.name) next.title = event.name;
   if (event.event === "picture") next.avatar = event.avatar;
+  if (next.title && (event.name || event.event === "picture")) next.infoSeq = event.seq;
   // In an encrypted chat, the timer comes from a member's commit, not from the server's event.
   if (event.event === "disappearing" && !talk.encrypted) next.disappearing_ms = event.disappearing_ms;
   return next;

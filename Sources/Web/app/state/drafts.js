@@ -4,7 +4,7 @@
 /** @import { Draft } from "./types.d.ts" */
 
 import { parse, targets } from "../lib/formatting.js";
-import { updated } from "./message.js";
+import { disappears, updated } from "./message.js";
 
 /** @type {Draft} */
 export const NO_DRAFT = Object.freeze({ text: "", mentioned: [] });
@@ -19,6 +19,26 @@ export function withText(draft, text) {
 export function withUpdate(draft, update) {
   if (draft.replyTo?.message_id !== update.message_id) return draft;
   return { ...draft, replyTo: update.change === "deleted" ? undefined : updated(draft.replyTo, update) };
+}
+
+/** The messages up to `cut` are gone. @param {Draft} draft @param {number} cut @returns {Draft} */
+export const withCut = (draft, cut) =>
+  draft.replyTo && draft.replyTo.seq <= cut ? { ...draft, replyTo: undefined } : draft;
+
+/** What is stored beside the text, as JSON; null if there is nothing. @param {Draft} draft */
+export function savedDetails({ replyTo, mentioned }) {
+  const quote = replyTo && !disappears(replyTo) ? { ...replyTo, sender: undefined } : undefined;
+  return quote || mentioned.length ? JSON.stringify({ replyTo: quote, mentioned }) : null;
+}
+
+/** Damaged details are ignored. @param {Draft} draft @param {string | null} json @returns {Draft} */
+export function withSavedDetails(draft, json) {
+  try {
+    const { replyTo, mentioned } = JSON.parse(json ?? "{}");
+    return { ...draft, replyTo, mentioned: Array.isArray(mentioned) ? mentioned : [] };
+  } catch {
+    return draft;
+  }
 }
 
 /** The completed mentions that are still in the text. @param {Draft} draft @param {string} text */

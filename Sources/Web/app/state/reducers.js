@@ -20,7 +20,10 @@ export function rowArrived(state, row) {
 }
 
 /** @param {State} state @param {string} id @param {number} cut The last seq that is gone. */
-export const messagesGone = (state, id, cut) => changeTimeline(state, id, (each) => timelines.changed(each, { cut }));
+export function messagesGone(state, id, cut) {
+  state = changeDraft(state, id, (draft) => drafts.withCut(draft, cut));
+  return changeTimeline(state, id, (timeline) => timelines.changed(timeline, { cut }));
+}
 
 /** @param {State} state @param {string} id @param {Message} message */
 function placed(state, id, message) {
@@ -58,6 +61,9 @@ export function updateArrived(state, update) {
   const id = update.conversation_id;
   state = changeTimeline(state, id, (timeline) => timelines.changed(timeline, { update }));
   state = changeDraft(state, id, (draft) => drafts.withUpdate(draft, update));
+  if (update.change === "deleted" && update.seq === talkOf(state, id).mentionSeq) {
+    state = changeTalk(state, id, (talk) => ({ ...talk, mentionSeq: 0 }));
+  }
   if (update.seq !== talkOf(state, id).last_seq) return state;
   const edited = update.change === "edited" && timelines.findMessage(timelineOf(state, id), update.message_id);
   if (!edited && update.change !== "deleted") return state;
@@ -90,7 +96,7 @@ export const presenceChanged = (state, presence) => ({ ...state, presence: withP
 
 /** Forgets a conversation's messages, so that they are fetched again. @param {State} state @param {string} id @returns {State} */
 export function logDiscarded(state, id) {
-  state = changeTalk(state, id, (talk) => conversations.outdated({ ...talk, last_seq: 0, readSeq: 0 }));
+  state = changeTalk(state, id, (talk) => conversations.outdated({ ...talk, last_seq: 0, readSeq: 0, infoSeq: 0 }));
   return changeTimeline(state, id, timelines.reset);
 }
 
@@ -116,7 +122,11 @@ export function pageArrived(state, id, request, page) {
 /** Closes the open conversation and opens another, if any. @param {State} state @param {string | undefined} id @returns {State} */
 export function conversationOpened(state, id) {
   if (state.openID) state = changeTimeline(state, state.openID, timelines.closed);
-  if (!id) return { ...state, openID: undefined };
+  return { ...id ? unreadCounted(state, id) : state, openID: id };
+}
+
+/** Takes the counts from which the divider will be placed. @param {State} state @param {string} id @returns {State} */
+export function unreadCounted(state, id) {
   const { unread_count, last_seq } = talkOf(state, id);
-  return { ...changeTimeline(state, id, (each) => timelines.opened(each, unread_count, last_seq)), openID: id };
+  return changeTimeline(state, id, (timeline) => timelines.opened(timeline, unread_count, last_seq));
 }

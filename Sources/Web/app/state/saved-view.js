@@ -5,7 +5,8 @@
 /** @import { Draft, State, Talk, Timeline } from "./types.d.ts" */
 
 import { listed } from "./conversations.js";
-import { addTalk, changeDraft, changeTimeline, draftOf, timelineOf } from "./state.js";
+import { disappears } from "./message.js";
+import { addTalk, changeDraft, changeTimeline, timelineOf } from "./state.js";
 import { EMPTY } from "./timeline.js";
 
 const ROWS_MAX = 40, MESSAGES_MAX = 30, TEXT_MAX = 2_000, MEMBERS_MAX = 12;
@@ -17,9 +18,6 @@ const CHARACTERS_MAX = 1_500_000;
  *   & Partial<Pick<Draft, "replyTo" | "mentioned">>} SavedTalk
  */
 
-/** The plaintext of an encrypted message must not outlive its key. @param {Message | undefined} message */
-const disappears = (message) => !!(message?.encrypted && message.expires_in_ms);
-
 /** @param {State} state @returns {string} JSON. */
 export function savedView(state) {
   let room = CHARACTERS_MAX;
@@ -28,7 +26,6 @@ export function savedView(state) {
     disappears(message) || message.text?.length > TEXT_MAX || (room -= message.content?.length ?? 0) < 0;
   const talks = listed(state.conversations).slice(0, ROWS_MAX).map((talk) => {
     const { messages, hasNewer, ticks } = timelineOf(state, talk.conversation_id);
-    const { replyTo, mentioned } = draftOf(state, talk.conversation_id);
     const hidesPreview = talk.encrypted && talk.disappearing_ms || disappears(messages.at(-1));
     // The saved messages have no gap.
     const last = hasNewer ? [] : messages.slice(-MESSAGES_MAX);
@@ -40,8 +37,6 @@ export function savedView(state) {
       last_message_preview: hidesPreview ? "" : talk.last_message_preview,
       messages: last.slice(last.findLastIndex(isOmitted) + 1).map((message) => ({ ...message, sender: undefined })),
       ticks,
-      replyTo: replyTo && !disappears(replyTo) ? { ...replyTo, sender: undefined } : undefined,
-      mentioned,
     };
   });
   return JSON.stringify({ me: state.account.me, talks });
@@ -57,7 +52,7 @@ export function withSavedView(state, json) {
   }
 }
 
-/** @param {State} state @param {SavedTalk} saved @returns {State} */
+/** Earlier releases saved the details of drafts here. @param {State} state @param {SavedTalk} saved @returns {State} */
 function withSavedTalk(state, { messages, ticks = EMPTY.ticks, replyTo, mentioned = [], ...row }) {
   const id = row.conversation_id;
   if (typeof id !== "string" || !Array.isArray(messages)) return state;

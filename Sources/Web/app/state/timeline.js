@@ -163,16 +163,20 @@ export const quoteLoaded = (timeline, message_id, quote) => (
 
 // The reader's place
 
-/** @param {Timeline} timeline @param {number} unread @param {number} last_seq @returns {Timeline} */
-export const opened = (timeline, unread, last_seq) => (
-  { ...timeline, divider: undefined, opening: { unread, seq: last_seq - unread + 1 } }
+/** @param {Timeline} timeline @param {number} unread @param {number} lastSeq @returns {Timeline} */
+export const opened = (timeline, unread, lastSeq) => (
+  { ...timeline, divider: undefined, opening: { unread, lastSeq } }
 );
+
+/** An estimate, because system messages have seqs too. @param {NonNullable<Timeline["opening"]>} opening */
+export const firstUnreadSeq = ({ unread, lastSeq }) => lastSeq - unread + 1;
 
 /** Ends the opening, and puts the divider before the first unread message. @param {Timeline} timeline @returns {Timeline} */
 export function settled(timeline) {
   if (!timeline.opening) return timeline;
-  const { unread, seq } = timeline.opening;
-  const divider = timeline.hasNewer ? seq : timeline.messages.filter(countsAsUnread).slice(-unread)[0]?.seq;
+  const { unread, lastSeq } = timeline.opening;
+  const counted = timeline.messages.filter((message) => message.seq <= lastSeq && countsAsUnread(message));
+  const divider = timeline.hasNewer ? firstUnreadSeq(timeline.opening) : counted.slice(-unread)[0]?.seq;
   return { ...timeline, opening: undefined, divider: unread ? divider : undefined };
 }
 

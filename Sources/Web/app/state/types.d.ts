@@ -57,6 +57,8 @@ export type Talk = Readonly<
     readSeq: number;
     /** The last message that mentioned the user. */
     mentionSeq: number;
+    /** The last event that changed the title or the picture. */
+    infoSeq: number;
     /** Null if the user is not a member. */
     group?: Group | null;
     /** The people who wait for an admin's approval. */
@@ -101,8 +103,8 @@ export type Timeline = Readonly<{
   quotes: ReadonlyMap<string, Message | null>;
   /** Counts the changes that could outdate a quote while it is being fetched. */
   revision: number;
-  /** Set from opening the conversation until its first page has arrived. `seq` estimates the first unread message. */
-  opening?: Readonly<{ unread: number; seq: number }>;
+  /** Set from opening the conversation until its first page has arrived. It has the counts of that time. */
+  opening?: Readonly<{ unread: number; lastSeq: number }>;
   /** The seq of the first message that was unread when the conversation was opened. */
   divider?: number;
   /** The message to scroll to and highlight, with the query that found it, if any. */

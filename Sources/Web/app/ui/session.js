@@ -28,7 +28,7 @@ export class Session {
   #isStale = false;
   #isNotifying = false;
   #lifetime = new AbortController();
-  /** The latest request of each kind that is in flight. @type {Map<string, object>} */
+  /** The fetch of each kind that is running, and the one that waits for it. @type {Map<string, { running: Promise<unknown>, next?: Promise<any> }>} */
   #requests = new Map();
 
   /** @param {Chat} chat @param {SiteStorage} storage @param {Observers} observers */
@@ -97,22 +97,21 @@ export class Session {
   }
 
   /**
-   * Awaits a response, but returns undefined if a later request with the same key was made meanwhile.
+   * Runs one `fetch` with this key at a time. All calls during a run share one more run after it.
    * @template T
    * @param {string} key
-   * @param {Promise<T>} response
+   * @param {() => Promise<T>} fetch
+   * @returns {Promise<T>}
    */
-  async latest(key, response) {
-    this.#requests.set(key, response);
-    try {
-      const value = await response;
-      return this.#requests.get(key) === response ? value : undefined;
-    } finally {
-      if (this.#requests.get(key) === response) this.#requests.delete(key);
-    }
+  refetch(key, fetch) {
+    const current = this.#requests.get(key), again = () => this.refetch(key, fetch);
+    if (current) return current.next ??= current.running.then(again, again);
+    const running = fetch().finally(() => this.#requests.delete(key));
+    this.#requests.set(key, { running });
+    return running;
   }
 
-  /** Whether `latest` is waiting for a response. @param {string} key */
+  /** Whether `refetch` is running. @param {string} key */
   isLoading = (key) => this.#requests.has(key);
 
   /** @param {string} user_id */

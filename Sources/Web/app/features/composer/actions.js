@@ -1,34 +1,58 @@
-// Drafts. Each text has an item of its own in the browser's storage, which all tabs share.
+// Drafts. Each has items of its own in the browser's storage, which all tabs share.
 
 /** @import { Message, Person, SendOptions } from "../../../sdk/martlet-types.d.ts" */
+/** @import { State } from "../../state/types.d.ts" */
 /** @import { Session } from "../../ui/session.js" */
 
-import { mentionsIn, withMention, withText } from "../../state/drafts.js";
+import { mentionsIn, savedDetails, withMention, withSavedDetails, withText } from "../../state/drafts.js";
 import { changeDraft, draftOf } from "../../state/state.js";
 import { sendMessage } from "../sync/index.js";
 
-const PREFIX = "draft ";
+const TEXT = "draft ", DETAILS = "martlet draft ";
 
-/** Loads the stored texts, and follows the changes that other tabs make to them. @param {Session} session */
+/** @param {Session} session @param {string} key @param {string | null} value */
+function store({ storage, signal }, key, value) {
+  if (signal.aborted) return;
+  try {
+    if (value) storage.setItem(key, value);
+    else storage.removeItem(key);
+  } catch { /* Without space, the draft lasts as long as the page. */ }
+}
+
+/** Loads the stored drafts, follows the changes that other tabs make to them, and stores their details. @param {Session} session */
 export function followDrafts(session) {
   const { storage, signal } = session;
   /** @param {string} key */
   const load = (key) => {
-    if (!key.startsWith(PREFIX)) return;
-    session.dispatch(changeDraft, key.slice(PREFIX.length), (draft) => withText(draft, storage.getItem(key) ?? ""));
+    if (key.startsWith(TEXT)) {
+      session.dispatch(changeDraft, key.slice(TEXT.length), (draft) => withText(draft, storage.getItem(key) ?? ""));
+    } else if (key.startsWith(DETAILS)) {
+      const id = key.slice(DETAILS.length), json = storage.getItem(key);
+      stored.set(id, json);
+      session.dispatch(changeDraft, id, (draft) => withSavedDetails(draft, json));
+    }
   };
+  /** The details in the storage, by conversation. @type {Map<string, string | null>} */
+  const stored = new Map();
+  /** @type {State["drafts"] | undefined} */
+  let seen;
   storage.keys().forEach(load);
   storage.watch(load, signal);
+  session.subscribe(() => {
+    const { drafts } = session.state;
+    for (const [id, draft] of drafts === seen ? [] : drafts) {
+      const json = savedDetails(draft);
+      if (json !== (stored.get(id) ?? null)) store(session, DETAILS + id, json);
+      stored.set(id, json);
+    }
+    seen = drafts;
+  });
 }
 
 /** @param {Session} session @param {string} id @param {string} text */
 export function saveDraft(session, id, text) {
-  if (session.signal.aborted) return;
   session.dispatch(changeDraft, id, (draft) => withText(draft, text));
-  try {
-    if (text.trim()) session.storage.setItem(PREFIX + id, text);
-    else session.storage.removeItem(PREFIX + id);
-  } catch { /* Without space, the draft lasts as long as the page. */ }
+  store(session, TEXT + id, draftOf(session.state, id).text);
 }
 
 /** @param {Session} session @param {string} id */

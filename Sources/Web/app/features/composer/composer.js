@@ -34,21 +34,32 @@ export class Composer extends Component {
   }
 
   componentDidMount() {
-    if (this.draft) this.field.value = this.draft;
-    this.grow();
+    this.follow();
+    this.unfollow = this.props.session.subscribe(this.follow);
     addEventListener("pagehide", this.keepNow);
     // A phone's keyboard would cover half of the conversation that one came to read.
     if (!isTouch && !this.props.timeline.found) this.field.focus();
   }
 
   componentWillUnmount() {
+    this.unfollow();
     this.keepNow();
     removeEventListener("pagehide", this.keepNow);
   }
 
+  /** Shows the draft, which another tab can change, unless the user has typed since it was saved. */
+  follow = () => {
+    if (this.isDirty || this.state.edited || this.shownDraft === this.draft) return;
+    this.field.value = this.shownDraft = this.draft;
+    this.grow();
+  };
+
   /** Writes the draft down; what is being edited is none. */
   keepNow = () => {
-    if (!this.state.edited && this.field) saveDraft(this.props.session, this.id, this.field.value);
+    if (this.state.edited || !this.isDirty) return;
+    this.isDirty = false;
+    saveDraft(this.props.session, this.id, this.field.value);
+    this.shownDraft = this.draft;
   };
   keep = settle(150, this.keepNow);
 
@@ -60,6 +71,7 @@ export class Composer extends Component {
 
   typed = () => {
     const { chat } = this.props.session;
+    this.isDirty = !this.state.edited;
     this.grow();
     this.keep();
     if (this.state.problem) this.setState({ problem: "" });
@@ -122,7 +134,8 @@ export class Composer extends Component {
 
   clear() {
     clearDraft(this.props.session, this.id);
-    this.field.value = "";
+    this.isDirty = false;
+    this.field.value = this.shownDraft = "";
     this.grow();
     this.props.session.chat.typing(this.props.talk, false);
   }

@@ -67,11 +67,14 @@ export function setRecoveryCodeSeen(session, hasSeenRecoveryCode) {
   session.dispatch(changeAccount, { hasSeenRecoveryCode });
 }
 
-/** Returns nothing if the lookup fails or is superseded. @param {Session} session @param {Talk} talk */
-export async function loadSecurity(session, talk) {
+/** Returns nothing if the lookup fails. @param {Session} session @param {Talk} talk */
+export const loadSecurity = (session, talk) =>
+  session.refetch("security " + talk.conversation_id, () => fetchSecurity(session, talk));
+
+/** @param {Session} session @param {Talk} talk */
+async function fetchSecurity(session, talk) {
   const id = talk.conversation_id, { me } = session;
-  const response = session.chat.encryption.conversation(placeOf(talk));
-  const security = await session.latest("security " + id, response).catch(() => {});
+  const security = await session.chat.encryption.conversation(placeOf(talk)).catch(() => {});
   if (!security) return;
   const { security: before, waiting } = talkOf(session.state, id);
   session.dispatch(changeTalk, id, (each) => withSecurity(each, security));

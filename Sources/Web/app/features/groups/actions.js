@@ -18,11 +18,10 @@ export async function loadGroup(session, talk) {
   const load = async () => {
     const group = await groups.get(talk).catch((error) => error.code === "not_member" ? null : Promise.reject(error));
     const page = group && group.role !== "member" && await groups.requests(talk, { limit: 100 });
-    return { group, requests: page ? page.requests : [] };
+    session.dispatch(changeTalk, id, (each) => withGroup(each, group, page ? page.requests : []));
   };
   try {
-    const loaded = await session.latest("group " + id, load());
-    if (loaded) session.dispatch(changeTalk, id, (each) => withGroup(each, loaded.group, loaded.requests));
+    await session.refetch("group " + id, load);
   } catch {
     const retry = () => session.dispatch(changeTalk, id, (each) => ({ ...each, groupChanges: each.groupChanges + 1 }));
     setTimeout(retry, RETRY_MS);

@@ -4,7 +4,7 @@
 /** @import { Session } from "../../ui/session.js" */
 
 import { listed } from "../../state/conversations.js";
-import { changeAccount } from "../../state/state.js";
+import { changeAccount, timelineOf } from "../../state/state.js";
 import { loadBlocks } from "./block-actions.js";
 import { applyRow, refresh } from "./list-actions.js";
 import { loadIfMissing, reload } from "./timeline-actions.js";
@@ -47,7 +47,8 @@ export function followConnection(session) {
       session.dispatch(changeAccount, { isCutOff: false });
       loadList(session).catch(() => {});
       loadBlocks(session).catch(() => {});
-      if (session.state.openID) loadIfMissing(session, session.state.openID);
+      const { openID } = session.state;
+      if (openID && !timelineOf(session.state, openID).opening) loadIfMissing(session, openID);
     }
   };
   session.chat.on("state", changed);

@@ -6,10 +6,11 @@
 
 import { forgetPlain } from "../../lib/file-links.js";
 import { placeOf } from "../../state/conversations.js";
-import { conversationOpened, logDiscarded, pageArrived } from "../../state/reducers.js";
+import { conversationOpened, logDiscarded, pageArrived, unreadCounted } from "../../state/reducers.js";
 import { changeTalk, changeTimeline, talkOf, timelineOf } from "../../state/state.js";
 import {
   findMessage,
+  firstUnreadSeq,
   middleOf,
   PAGE,
   pageFailed,
@@ -84,9 +85,16 @@ export async function openConversation(session, id) {
   if (id === session.state.openID) return;
   session.dispatch(conversationOpened, id);
   if (!id) return;
-  refresh(session, id).catch(() => {});
+  const refreshing = refresh(session, id).catch(() => {});
+  // The saved view does not know what has arrived since.
+  if (!session.account.isListed) {
+    await refreshing;
+    if (!timelineOf(session.state, id).opening) return;
+    session.dispatch(unreadCounted, id);
+  }
   const { found, opening, isFresh, hasNewer } = timelineOf(session.state, id);
-  const around = found?.message_id ?? (opening && opening.unread > UNREAD_IN_NEWEST_MAX ? opening.seq : undefined);
+  const around = found?.message_id ??
+    (opening && opening.unread > UNREAD_IN_NEWEST_MAX ? firstUnreadSeq(opening) : undefined);
   if (!around && isFresh && !hasNewer) return session.dispatch(changeTimeline, id, settled);
   // The message may be gone by now.
   await loadPage(session, id, { around }).catch(() => around ? loadIfMissing(session, id) : undefined);
@@ -141,7 +149,7 @@ export function loadQuotes(session, id, message_ids) {
   for (const message_id of message_ids) {
     const key = `quote ${id} ${message_id}`;
     if (session.isLoading(key) || findMessage(timelineOf(session.state, id), message_id) !== undefined) continue;
-    session.latest(key, load(message_id)).catch(() => {});
+    session.refetch(key, () => load(message_id)).catch(() => {});
   }
 }
 
