@@ -39,7 +39,7 @@ import Vocabulary
                         "POST", "/v1/users/me/archive/delete", #"{"ids":["AQ"]}"#,
                         feature == .release4 ? 204 : 503
                     ),
-                    ("PUT", "/v1/users/me/standby", upload, feature == .release4 ? 404 : 503),
+                    ("PUT", "/v1/users/me/standby", upload, feature == .release4 ? 200 : 503),
                     ("POST", "/v1/groups", #"{"name":"club","encrypted":false}"#, 403),
                 ]
                 for (method, path, body, status) in requests {
