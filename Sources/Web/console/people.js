@@ -72,7 +72,10 @@ const resetButton = (user) =>
     title: `Create a reset link for ${user.name}?`,
     text: (user.single_sign_on === "lapsed"
       ? "The identity provider no longer confirms this person, who may have left. A reset link bypasses it. "
-      : "") + "Anyone with the link can sign in as this person. It replaces any earlier link.",
+      : "") +
+      "Anyone with the link can sign in as this person. It replaces any earlier link. " +
+      "It does not open encrypted chats: without a passkey, the recovery code or another device, the person must " +
+      "start with new keys, and earlier messages stay unreadable. A passkey or the code also signs in without a link.",
     run: () => request("POST", path`/users/${user.user_id}/reset`, { force: user.single_sign_on === "lapsed" }),
     done: ({ url }) => showLink("Reset link", "It signs in one device within a day, and asks for a new password.", url),
   });

@@ -213,7 +213,8 @@ async def test_the_commands(node, admin):
     await run("report", "resolve", report.json["report_id"], "suspend")
     assert "suspended" in await run("user", "list", bob["user_id"])
     await run("user", "unsuspend", bob["user_id"])
-    assert "#reset=" in await run("user", "reset", bob["user_id"])
+    printed = await run("user", "reset", bob["user_id"])
+    assert "#reset=" in printed and "does not open encrypted chats" in printed
     assert bob["device_id"] in await run("user", "show", bob["user_id"])
     await run("user", "sign-out", bob["user_id"], bob["device_id"])
     assert group in await run("group", "list", "comm")

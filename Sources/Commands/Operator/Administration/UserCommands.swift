@@ -1,6 +1,7 @@
 import ArgumentParser
 import MartletClient
 import NIOHTTP1
+import NodeConfig
 
 struct UserCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -121,7 +122,12 @@ struct UserCommand: AsyncParsableCommand {
     struct Reset: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract:
-                "Print a link that signs in one device and asks for a new password. It is valid for a day.")
+                "Print a link that signs in one device and asks for a new password. It is valid for a day.",
+            discussion: warning)
+        private static let warning =
+            "A reset link does not open encrypted chats. Without a passkey, the recovery code or another device, "
+            + "the person must start with new keys: earlier messages stay unreadable, their other devices become "
+            + "locked, and their contacts are told. A passkey or the recovery code also signs in without a link."
         @OptionGroup var target: Target
 
         @Flag(help: "Also if the identity provider no longer confirms the user.")
@@ -134,6 +140,7 @@ struct UserCommand: AsyncParsableCommand {
         func run() async throws {
             let text = try await target.options.send(.POST, target.path + "/reset", ["force": force])
             print(target.options.json ? text : try target.options.decode(Link.self, from: text).url)
+            StandardStream.error.write("Warning: \(Self.warning)\n")
         }
     }
 
