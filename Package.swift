@@ -173,6 +173,8 @@ let package = Package(
             [
                 "Vocabulary", "Codec", "Sealing", "Model", "ClientProtocol", "ClientSession", "Observability",
                 "NodeConfig", "PortSecurity", "SocketErrors", "WebChat", "CAPIDocuments", log, jwt, ssl,
+                .product(name: "Crypto", package: "swift-crypto"),
+                .product(name: "CryptoExtras", package: "swift-crypto"),
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
             ] + nio + nioHTTP + hummingbird, exclude: ["Documents/openapi.yaml", "Documents/asyncapi.yaml"]),
         target(

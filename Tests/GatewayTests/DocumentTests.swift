@@ -36,7 +36,8 @@ import Vocabulary
         var routes: Set<String> = [
             "get /v1/server", "post /v1/accounts", "post /v1/sessions", "post /v1/sessions/refresh",
             "post /v1/sessions/reset", "get /v1/oidc/start", "get /v1/oidc/callback",
-            "post /v1/oidc/sessions", "post /v1/oidc/link",
+            "post /v1/oidc/sessions", "post /v1/oidc/link", "post /v1/sessions/challenge",
+            "post /v1/sessions/recovery-code", "post /v1/sessions/passkey",
             "post /v1/links", "get /v1/links/{id}", "get /v1/events", "get /v1/poll", "get /v1/openapi.yaml",
             "get /v1/asyncapi.yaml", "post /v1/media", "get /v1/media/{id}", "head /v1/media/{id}",
             "post /v1/media/{id}/copy", "get /v1/media/{id}/link", "post /v1/media/uploads",

@@ -437,6 +437,18 @@ export namespace API {
     secret?: string;
   };
 
+  export type Passkey = {
+    passkey_id: Bytes;
+    name: string;
+    /** Of the page that created it. */
+    origin: string;
+    created_at: Time;
+    used_at?: Time;
+    /** Whether sealed_secret is the account's present secret. */
+    unlocks: boolean;
+    sealed_secret?: Bytes;
+  };
+
   export type Session = {
     user_id: UserID;
     device_id: DeviceID;
@@ -1310,6 +1322,66 @@ export namespace API {
     new: string;
   };
 
+  export type CreateChallengeRequest = {
+    /** 32 bytes, derived from the recovery code. */
+    lookup?: Bytes;
+    /** A username or a user ID. */
+    username?: string;
+  };
+
+  export type CreateChallengeResponse = {
+    challenge: Bytes;
+    expires_at: Time;
+    user_id?: UserID;
+  };
+
+  export type SignInWithRecoveryCodeRequest = {
+    user_id: UserID;
+    challenge: string;
+    /** SignWithLabel of the challenge, a space and the user ID, labelled "martlet sign-in". */
+    signature: Bytes;
+    device_name?: string;
+  };
+
+  export type SignInWithPasskeyRequest = {
+    /** The user handle. */
+    user_id: UserID;
+    /** The credential ID. */
+    passkey_id: Bytes;
+    /** At most 2,048 bytes. */
+    client_data: Bytes;
+    /** At most 2,048 bytes. */
+    authenticator_data: Bytes;
+    /** At most 512 bytes. */
+    signature: Bytes;
+    device_name?: string;
+  };
+
+  export type SetRecoveryLookupRequest = {
+    /** 32 bytes, derived from the recovery code. */
+    lookup: Bytes;
+    account_key: Bytes;
+  };
+
+  export type ListPasskeysResponse = {
+    passkeys: Passkey[];
+  };
+
+  export type AddPasskeyRequest = {
+    /** At most 2,048 bytes. */
+    client_data: Bytes;
+    /** At most 8,192 bytes. */
+    attestation_object: Bytes;
+    /** As long as a device name. */
+    name?: string;
+  };
+
+  export type SealForPasskeyRequest = {
+    account_key: Bytes;
+    /** At most 256 bytes. */
+    sealed_secret: Bytes;
+  };
+
   export type OpenLinkRequest = {
     device_name?: string;
   };
@@ -1945,6 +2017,64 @@ export namespace API {
      */
     "PUT /v1/users/me/password": {
       request: SetPasswordRequest;
+      response: void;
+    };
+    /**
+     * Issues a challenge that is valid for five minutes and signs in one device. With lookup, also names
+     * the user of that recovery code, or gets 401. A username serves if the code was never registered. The
+     * routes of passkeys and recovery codes take bytes only in base64url without padding.
+     */
+    "POST /v1/sessions/challenge": {
+      request: CreateChallengeRequest;
+      response: CreateChallengeResponse;
+    };
+    /**
+     * Signs in a new device that has signed a challenge with the account key. Rate limited like passwords.
+     * A used or expired challenge gets 410.
+     */
+    "POST /v1/sessions/recovery-code": {
+      request: SignInWithRecoveryCodeRequest;
+      response: Session;
+    };
+    /**
+     * Signs in a new device with a WebAuthn assertion, made with user verification. A used or expired
+     * challenge gets 410.
+     */
+    "POST /v1/sessions/passkey": {
+      request: SignInWithPasskeyRequest;
+      response: Session;
+    };
+    /**
+     * Lets the recovery code find the caller's account. Gets 409 unless account_key is the present one,
+     * and 503 until an upgrade is complete. For built-in accounts only.
+     */
+    "PUT /v1/users/me/recovery-lookup": {
+      request: SetRecoveryLookupRequest;
+      response: void;
+    };
+    /** Lists the caller's passkeys, oldest first. For built-in accounts only. */
+    "GET /v1/users/me/passkeys": {
+      response: ListPasskeysResponse;
+    };
+    /**
+     * Adds a WebAuthn credential, up to 20. It needs a challenge from /v1/sessions/challenge, user
+     * verification, attestation none, an ES256, EdDSA or RS256 key, and the host of its origin as relying
+     * party ID.
+     */
+    "POST /v1/users/me/passkeys": {
+      request: AddPasskeyRequest;
+      response: Passkey;
+    };
+    /** Removes a passkey, if it exists. Devices that it has signed in stay signed in. */
+    "DELETE /v1/users/me/passkeys/{id}": {
+      response: void;
+    };
+    /**
+     * Stores the account's secret, encrypted for a passkey. Gets 409 unless account_key is the present
+     * one.
+     */
+    "PUT /v1/users/me/passkeys/{id}/secret": {
+      request: SealForPasskeyRequest;
       response: void;
     };
     /** Creates a five-minute code for a new device, to be approved on a signed-in device. */

@@ -17,7 +17,8 @@ struct TableTests {
         .spellings: 0x25, .oldestMessages: 0x30, .earlierMessages: 0x31, .groupOrigins: 0x32, .restore: 0x3F,
         .files: 0x40, .fileChunks: 0x41, .fileBytes: 0x42, .filesDue: 0x43, .fileRevision: 0x44,
         .fileReleases: 0x45, .voidSends: 0x46, .fileWaste: 0x47, .logins: 0x82, .aliases: 0x83,
-        .renewals: 0x84, .suspensions: 0x8C, .audit: 0x8D, .reports: 0x8E, .reportTimes: 0x8F,
+        .renewals: 0x84, .recoveries: 0x85, .suspensions: 0x8C, .audit: 0x8D, .reports: 0x8E,
+        .reportTimes: 0x8F,
         .reportParties: 0x90, .hooks: 0xA0, .botNames: 0xA1, .eventRecording: 0xA2, .eventBacklog: 0xA3,
         .encryptionLog: 0xB4, .proofs: 0xB5, .welcomes: 0xB6, .groupInfos: 0xB7, .accountKeys: 0xB8,
         .mlsDevices: 0xB9, .keyPackages: 0xBA, .archive: 0xBB, .archiveSizes: 0xBC, .signedOutDevices: 0xBD,
@@ -100,6 +101,7 @@ struct TableTests {
         case .voidSends: Tables.voidSends(club).lower
         case .fileWaste: Tables.fileWaste(media)
         case .logins: Tables.login(ann)
+        case .recoveries: Tables.recovery(ann)
         case .aliases: Tables.alias(ann)
         case .renewals: Tables.renewal(.zero, ann)
         case .suspensions: Tables.suspension(ann)

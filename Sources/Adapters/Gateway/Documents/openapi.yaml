@@ -705,6 +705,62 @@ paths:
       summary: Sets or changes the password. Without old, replaces a forgotten one. The user's other devices receive a password_changed frame.
       requestBody: {required: true, content: {application/json: {schema: {type: object, required: [new], properties: {old: {type: string}, new: {type: string, minLength: 1, maxLength: 1024}}}}}}
       responses: *done
+  /v1/sessions/challenge:
+    post:
+      operationId: createChallenge
+      summary: Issues a challenge that is valid for five minutes and signs in one device. With lookup, also names the user of that recovery code, or gets 401. A username serves if the code was never registered. The routes of passkeys and recovery codes take bytes only in base64url without padding.
+      security: []
+      requestBody: {required: false, content: {application/json: {schema: {type: object, properties: {lookup: {$ref: '#/components/schemas/Bytes', description: '32 bytes, derived from the recovery code.'}, username: {type: string, description: A username or a user ID.}}}}}}
+      responses:
+        '201': {description: A challenge, content: {application/json: {schema: {type: object, required: [challenge, expires_at], properties: {challenge: {$ref: '#/components/schemas/Bytes'}, expires_at: {$ref: '#/components/schemas/Time'}, user_id: {$ref: '#/components/schemas/UserID'}}}}}}
+        default: {$ref: '#/components/responses/Refusal'}
+  /v1/sessions/recovery-code:
+    post:
+      operationId: signInWithRecoveryCode
+      summary: Signs in a new device that has signed a challenge with the account key. Rate limited like passwords. A used or expired challenge gets 410.
+      security: []
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [user_id, challenge, signature], properties: {user_id: {$ref: '#/components/schemas/UserID'}, challenge: {type: string}, signature: {$ref: '#/components/schemas/Bytes', description: 'SignWithLabel of the challenge, a space and the user ID, labelled "martlet sign-in".'}, device_name: {type: string}}}}}}
+      responses: *signedIn
+  /v1/sessions/passkey:
+    post:
+      operationId: signInWithPasskey
+      summary: Signs in a new device with a WebAuthn assertion, made with user verification. A used or expired challenge gets 410.
+      security: []
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [user_id, passkey_id, client_data, authenticator_data, signature], properties: {user_id: {$ref: '#/components/schemas/UserID', description: The user handle.}, passkey_id: {$ref: '#/components/schemas/Bytes', description: 'The credential ID.'}, client_data: {$ref: '#/components/schemas/Bytes', description: 'At most 2,048 bytes.'}, authenticator_data: {$ref: '#/components/schemas/Bytes', description: 'At most 2,048 bytes.'}, signature: {$ref: '#/components/schemas/Bytes', description: 'At most 512 bytes.'}, device_name: {type: string}}}}}}
+      responses: *signedIn
+  /v1/users/me/recovery-lookup:
+    put:
+      operationId: setRecoveryLookup
+      summary: Lets the recovery code find the caller's account. Gets 409 unless account_key is the present one, and 503 until an upgrade is complete. For built-in accounts only.
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [lookup, account_key], properties: {lookup: {$ref: '#/components/schemas/Bytes', description: '32 bytes, derived from the recovery code.'}, account_key: {$ref: '#/components/schemas/Bytes'}}}}}}
+      responses: *done
+  /v1/users/me/passkeys:
+    get:
+      operationId: listPasskeys
+      summary: Lists the caller's passkeys, oldest first. For built-in accounts only.
+      responses:
+        '200': {description: The passkeys, content: {application/json: {schema: {type: object, required: [passkeys], properties: {passkeys: {type: array, items: {$ref: '#/components/schemas/Passkey'}}}}}}}
+        default: {$ref: '#/components/responses/Refusal'}
+    post:
+      operationId: addPasskey
+      summary: Adds a WebAuthn credential, up to 20. It needs a challenge from /v1/sessions/challenge, user verification, attestation none, an ES256, EdDSA or RS256 key, and the host of its origin as relying party ID.
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [client_data, attestation_object], properties: {client_data: {$ref: '#/components/schemas/Bytes', description: 'At most 2,048 bytes.'}, attestation_object: {$ref: '#/components/schemas/Bytes', description: 'At most 8,192 bytes.'}, name: {type: string, description: As long as a device name.}}}}}}
+      responses:
+        '201': {description: Added, content: {application/json: {schema: {$ref: '#/components/schemas/Passkey'}}}}
+        default: {$ref: '#/components/responses/Refusal'}
+  /v1/users/me/passkeys/{id}:
+    parameters: [{name: id, in: path, required: true, description: The passkey_id., schema: {type: string}}]
+    delete:
+      operationId: removePasskey
+      summary: Removes a passkey, if it exists. Devices that it has signed in stay signed in.
+      responses: *done
+  /v1/users/me/passkeys/{id}/secret:
+    parameters: [{name: id, in: path, required: true, description: The passkey_id., schema: {type: string}}]
+    put:
+      operationId: sealForPasskey
+      summary: Stores the account's secret, encrypted for a passkey. Gets 409 unless account_key is the present one.
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [account_key, sealed_secret], properties: {account_key: {$ref: '#/components/schemas/Bytes'}, sealed_secret: {$ref: '#/components/schemas/Bytes', description: 'At most 256 bytes.'}}}}}}
+      responses: *done
   /v1/links:
     post:
       operationId: openLink
@@ -1156,6 +1212,17 @@ components:
         keys: {type: object, properties: {p256dh: {type: string}, auth: {type: string}}}
         url: {type: string, description: For webhook.}
         secret: {type: string}
+    Passkey:
+      type: object
+      required: [passkey_id, name, origin, created_at, unlocks]
+      properties:
+        passkey_id: {$ref: '#/components/schemas/Bytes'}
+        name: {type: string}
+        origin: {type: string, description: Of the page that created it.}
+        created_at: {$ref: '#/components/schemas/Time'}
+        used_at: {$ref: '#/components/schemas/Time'}
+        unlocks: {type: boolean, description: Whether sealed_secret is the account's present secret.}
+        sealed_secret: {$ref: '#/components/schemas/Bytes'}
     Session:
       type: object
       required: [user_id, device_id, token, expires_at, refresh_token]

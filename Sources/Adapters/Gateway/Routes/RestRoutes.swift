@@ -29,6 +29,7 @@ struct RestRoutes: Sendable {
         addPeople(to: router)
         addSearch(to: router)
         addSessions(to: router)
+        addRecovery(to: router)
         return router
     }
 

@@ -24,6 +24,7 @@ struct SignInRoutes: Sendable {
         case signUp, signIn, refresh, reset, openLink
         case readLink(LinkID?)
         case signOn(SignOnRoutes.Route)
+        case recovery(RecoveryRoutes.Route)
 
         /// `nil` when the request is for somebody who is signed in.
         init?(_ method: HTTPMethod, _ path: String) {
@@ -36,8 +37,13 @@ struct SignInRoutes: Sendable {
             case (.GET, let path) where path.hasPrefix("/v1/links/"):
                 self = .readLink(LinkID(String(path.dropFirst("/v1/links/".count))))
             default:
-                guard let route = SignOnRoutes.Route(method, path) else { return nil }
-                self = .signOn(route)
+                if let route = RecoveryRoutes.Route(method, path) {
+                    self = .recovery(route)
+                } else if let route = SignOnRoutes.Route(method, path) {
+                    self = .signOn(route)
+                } else {
+                    return nil
+                }
             }
         }
     }
@@ -55,6 +61,8 @@ struct SignInRoutes: Sendable {
             try accounts.admitLook(from: request.customer)
             return .json(200, try await readLink(id, try Self.wait(uri), cluster))
         case .signOn(let route): return try await SignOnRoutes(services: services).answer(route, request)
+        case .recovery(let route):
+            return try await RecoveryRoutes(services: services, request: request).answer(route)
         case nil: throw Refusal(.notFound, "no such resource")
         }
     }
@@ -182,8 +190,7 @@ struct SignInRoutes: Sendable {
         if accounts.provider != nil, cluster.allows(.release3),
             try await cluster.loginState(of: user).isLapsed
         {
-            throw Refusal(
-                .forbidden, "this account's single sign-on has ended; sign in at the identity provider")
+            throw .signOnEnded
         }
         return try accounts.session(of: user, try await grant(.signIn(device), user, cluster))
     }
@@ -287,11 +294,7 @@ extension RestCluster {
         -> UserID
     {
         try services.accounts.admitGuess(from: customer)
-        var found: UserID?
-        if let id = typed.id { found = try await AccountSpellings(cluster: self).account(for: id) }
-        if found == nil, let username = typed.username {
-            found = try await Usernames(cluster: self).holder(of: username)
-        }
+        let found = try await account(for: typed)
         // All spellings share one rate limit, whether or not the account exists.
         let user = found ?? typed.id?.lowercased ?? AccountSpellings.nobody
         let stored = try await credentials(of: user, from: customer)
@@ -299,6 +302,15 @@ extension RestCluster {
             throw Refusal(.wrongCredentials, "the user id or the password is wrong")
         }
         return user
+    }
+
+    /// The account with this user ID, or else with this username.
+    func account(for typed: TypedLogin) async throws(Refusal) -> UserID? {
+        if let id = typed.id, let user = try await AccountSpellings(cluster: self).account(for: id) {
+            return user
+        }
+        guard let username = typed.username else { return nil }
+        return try await Usernames(cluster: self).holder(of: username)
     }
 
     func hash(_ password: String) async throws(Refusal) -> PasswordHash {

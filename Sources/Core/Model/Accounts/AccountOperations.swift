@@ -89,6 +89,7 @@ extension AccountQuery {
         switch self {
         case .devices, .keyStock, .compareDevices, .row, .rows, .deviceToken: .base
         case .signedIn, .credentials, .signUp: .release2
+        case .login(.recoveryState): .release4
         case .login: .release3
         }
     }
@@ -102,6 +103,7 @@ extension AccountChange {
             .forgotten:
             .base
         case .setProfile, .signUp, .claim, .signIn, .refresh, .setPassword, .revokeTokens: .release2
+        case .login(.recovery): .release4
         case .login: .release3
         case .reserveSpelling: .release3
         }

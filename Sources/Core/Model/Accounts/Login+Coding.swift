@@ -6,6 +6,7 @@ extension LoginQuery: BinaryCodable {
         switch self {
         case .state: writer.write(tag: 1)
         case .alias: writer.write(tag: 2)
+        case .recoveryState: writer.write(tag: 3)
         }
     }
 
@@ -13,6 +14,7 @@ extension LoginQuery: BinaryCodable {
         switch try reader.u8() {
         case 1: self = .state
         case 2: self = .alias
+        case 3: self = .recoveryState
         case let tag: throw .unknown(field: "login query", value: UInt64(tag))
         }
     }
@@ -32,6 +34,7 @@ extension LoginChange: BinaryCodable {
         case .takeRenewal(let ageMax): writer.write(tag: 9, ageMax)
         case .renewed(let lease, let token, let time): writer.write(tag: 10, lease, token, time)
         case .lapse(let lease): writer.write(tag: 11, lease)
+        case .recovery(let change): writer.write(tag: 12, change)
         }
     }
 
@@ -48,6 +51,7 @@ extension LoginChange: BinaryCodable {
         case 9: self = try .takeRenewal(ageMaxMilliseconds: reader.read())
         case 10: self = try .renewed(lease: reader.read(), token: reader.read(), renewAt: reader.read())
         case 11: self = try .lapse(lease: reader.read())
+        case 12: self = try .recovery(reader.read())
         case let tag: throw .unknown(field: "login change", value: UInt64(tag))
         }
     }
@@ -59,6 +63,7 @@ extension LoginResult: BinaryCodable {
         case .state(let state): writer.write(tag: 1, state)
         case .alias(let claim): writer.write(tag: 2, claim)
         case .renewal(let lease, let token): writer.write(tag: 3, lease, token)
+        case .recovery(let state): writer.write(tag: 4, state)
         }
     }
 
@@ -67,6 +72,7 @@ extension LoginResult: BinaryCodable {
         case 1: self = try .state(reader.read())
         case 2: self = try .alias(reader.read())
         case 3: self = try .renewal(lease: reader.read(), token: reader.read())
+        case 4: self = try .recovery(reader.read())
         case let tag: throw .unknown(field: "login result", value: UInt64(tag))
         }
     }

@@ -5,6 +5,8 @@ package enum LoginQuery: Hashable, Sendable {
     case state
     /// Addressed to an alias: its claim.
     case alias
+    /// Needs `Feature.release4`.
+    case recoveryState
 }
 
 /// A change of the ways to sign in to an account. Each is idempotent. Needs `Feature.release3`.
@@ -34,6 +36,8 @@ package enum LoginChange: Hashable, Sendable {
     case renewed(lease: UInt64, token: [UInt8]?, renewAt: Timestamp)
     /// The provider has rejected the refresh token: signs all devices out.
     case lapse(lease: UInt64)
+    /// Needs `Feature.release4`.
+    case recovery(RecoveryChange)
 }
 
 package enum LoginResult: Hashable, Sendable {
@@ -41,6 +45,7 @@ package enum LoginResult: Hashable, Sendable {
     case alias(AliasClaim?)
     /// `token` is the provider's refresh token, encrypted.
     case renewal(lease: UInt64, token: [UInt8]?)
+    case recovery(RecoveryState)
 }
 
 /// How the owner of an account can sign in.

@@ -5,6 +5,13 @@ extension ChatReader {
     func answer(_ query: LoginQuery, of user: UserID) -> OperationResult {
         switch query {
         case .alias: return .account(.login(.alias(view.claim(to: user))))
+        case .recoveryState:
+            do throws(Refusal) {
+                _ = try view.ownAccount(user)
+                return .account(.login(.recovery(view.recoveryState(of: user))))
+            } catch {
+                return .refused(error)
+            }
         case .state:
             do throws(Refusal) {
                 return .account(.login(.state(try loginState(of: user))))

@@ -54,7 +54,7 @@ extension StateTransaction {
     }
 
     /// Signs a device in, after a sign-up, with a password or by a link. If the user has too many devices,
-    /// the one unused longest is signed out.
+    /// `deviceToEvict` chooses one to sign out.
     mutating func signIn(_ device: NewDevice, _ command: AccountCommand, _ outcome: inout AccountOutcome) {
         guard var account = account(command.user) else {
             outcome.result = .failure(.otherSide)

@@ -73,6 +73,7 @@ extension StateTransaction {
             if let token { record.signOn?.token = token }
             schedule(&record, at: renewAt, for: command.user)
         case .lapse(let lease): if record.signOn?.lease == lease { lapse(&record, command, &outcome) }
+        case .recovery(let change): try applyRecovery(change, command, &outcome)
         }
     }
 

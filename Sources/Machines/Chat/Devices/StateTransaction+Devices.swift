@@ -64,8 +64,7 @@ extension StateTransaction {
         }
     }
 
-    /// Adds a device; beyond the limit it takes the place of the one unused longest, the earlier registered
-    /// of two.
+    /// Adds a device; beyond the limit it takes the place of the one that `deviceToEvict` chooses.
     ///
     /// - Returns: the devices whose place it took.
     mutating func apply(_ registration: RegisterDevice) -> [DeviceID] {
@@ -74,8 +73,8 @@ extension StateTransaction {
         guard record.erased == nil, record.device(registration.device) == nil else { return [] }
         var evicted: [DeviceID] = []
         while record.devices.count >= max(1, registration.devicesMax) {
-            let oldest = record.devices.indices.min { record.devices[$0].usedAt < record.devices[$1].usedAt }
-            evicted.append(record.evict(at: oldest ?? 0))
+            let index = deviceToEvict(among: record.devices, of: registration.user)
+            evicted.append(record.evict(at: index))
         }
         record.add(registration.device, at: registration.at)
         put(registration.user, record)

@@ -107,6 +107,8 @@ extension Tables {
         case aliases = 0x83
         /// time (8), user -> nothing: the user's single sign-on must be renewed then
         case renewals = 0x84
+        /// user -> `RecoveryRecord`
+        case recoveries = 0x85
         /// user -> `Suspension`
         case suspensions = 0x8C
         /// microseconds (8), nonce (8) -> `AuditEntry`, on the partition that it changed

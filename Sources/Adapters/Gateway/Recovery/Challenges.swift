@@ -1,0 +1,32 @@
+import Codec
+import Model
+import Sealing
+import Vocabulary
+
+/// Issues challenges that any node can check. Nothing is stored until one signs in, so strangers cause no writes.
+struct Challenges {
+    static let lifetimeMilliseconds: UInt64 = 300_000
+
+    private let key: [UInt8]
+
+    init(key: [UInt8]) { self.key = HMACSHA256.code(for: Array("martlet challenge".utf8), key: key) }
+
+    func issue(at now: Timestamp) -> (text: String, expires: Timestamp) {
+        var random = SystemRandomNumberGenerator()
+        let challenge = SignInChallenge(
+            nonce: UInt128ID(high: random.next(), low: random.next()),
+            expires: now.advanced(by: Self.lifetimeMilliseconds))
+        let bytes = challenge.encoded()
+        return (Base64.url(HMACSHA256.code(for: bytes, key: key) + bytes), challenge.expires)
+    }
+
+    /// Throws unless this cluster has issued the challenge and it has not expired.
+    func check(_ text: String, at now: Timestamp) throws(Refusal) -> SignInChallenge {
+        let bytes = Base64.decode(canonicalURL: text) ?? []
+        let content = Array(bytes.dropFirst(SHA256.digestByteCount))
+        guard HMACSHA256.isValid(Array(bytes.prefix(SHA256.digestByteCount)), for: content, key: key),
+            let challenge = try? SignInChallenge(decoding: content), now < challenge.expires
+        else { throw .challengeOver }
+        return challenge
+    }
+}

@@ -1,0 +1,95 @@
+import Vocabulary
+
+/// A WebAuthn credential that signs in to an account.
+package struct Passkey: Hashable, Sendable {
+    package static let countMax = 20
+    package static let idBytesMax = 1_023
+
+    package var id: [UInt8]
+    /// In COSE format.
+    package var publicKey: [UInt8]
+    /// Of the page that created it. Its host is the relying party ID.
+    package var origin: String
+    package var name: String
+    /// Zero if the authenticator does not count its signatures.
+    package var counter: UInt32
+    package var createdAt = Timestamp.zero
+    package var usedAt: Timestamp?
+    package var secret: SealedSecret?
+
+    package init(id: [UInt8], publicKey: [UInt8], origin: String, name: String, counter: UInt32) {
+        self.id = id
+        self.publicKey = publicKey
+        self.origin = origin
+        self.name = name
+        self.counter = counter
+    }
+}
+
+/// The account's secret, which a client has encrypted for a passkey.
+package struct SealedSecret: Hashable, Sendable {
+    package static let bytesMax = 256
+
+    /// Tells whether the secret is still the account's.
+    package var accountKey: [UInt8]
+    package var data: [UInt8]
+
+    package init(accountKey: [UInt8], data: [UInt8]) {
+        self.accountKey = accountKey
+        self.data = data
+    }
+}
+
+/// A challenge that a node has issued. It signs in one device.
+package struct SignInChallenge: Hashable, Sendable {
+    package var nonce: UInt128ID
+    package var expires: Timestamp
+
+    package init(nonce: UInt128ID, expires: Timestamp) {
+        self.nonce = nonce
+        self.expires = expires
+    }
+}
+
+/// What has signed a challenge. A node has verified the signature; the log decides whether the signer still counts.
+package enum ChallengeSigner: Hashable, Sendable {
+    /// Derived from the recovery code.
+    case accountKey([UInt8])
+    case passkey(id: [UInt8], counter: UInt32)
+}
+
+/// A change of an account's passkeys or of its recovery code's alias. Each is idempotent. Needs `Feature.release4`.
+package enum RecoveryChange: Hashable, Sendable {
+    /// Confirms the alias by which the recovery code of this account key finds the user.
+    case setAlias(UserID, accountKey: [UInt8])
+    case addPasskey(Passkey)
+    case removePasskey(id: [UInt8])
+    case seal(id: [UInt8], SealedSecret)
+    /// `heedsProvider`: an identity provider is configured, so a user whose single sign-on has ended is refused.
+    case signIn(ChallengeSigner, SignInChallenge, NewDevice, heedsProvider: Bool)
+}
+
+/// The ways into an account that can also unlock it.
+package struct RecoveryState: Hashable, Sendable {
+    package var accountKey: [UInt8]?
+    /// The alias that was confirmed last.
+    package var alias: UserID?
+    /// Whether `alias` belongs to the present account key.
+    package var isAliasCurrent = false
+    package var passkeys: [Passkey] = []
+
+    package init() {}
+}
+
+extension Refusal {
+    package static let wrongRecoveryCode = Refusal(
+        .wrongCredentials,
+        "this is not the current recovery code of an account here; if it is an old code, also give the username"
+    )
+    package static let unknownPasskey = Refusal(
+        .wrongCredentials, "this passkey does not belong to an account here; it may have been removed")
+    package static let challengeOver = Refusal(
+        .gone, "this challenge has been used or has expired; ask for a new one")
+    package static let signOnEnded = Refusal(
+        .forbidden, "this account's single sign-on has ended; sign in at the identity provider")
+}

@@ -1,0 +1,24 @@
+import Model
+import Vocabulary
+
+extension StateView {
+    /// The index of the device that makes room for a new one: the locked device unused longest, or else the device unused
+    /// longest. The unlocked device that was used last is spared, because it can unlock the others.
+    ///
+    /// Only lasting devices count as locked or unlocked. Those exist from `Feature.release4` on, so older entries are
+    /// applied as older releases apply them.
+    func deviceToEvict(among devices: [UserRecord.Device], of user: UserID) -> Int {
+        var locked: [Int] = []
+        var unlocked: [Int] = []
+        for (index, device) in devices.enumerated() {
+            guard let keys = mlsDevice(device.id, of: user), keys.isLasting else { continue }
+            if keys.certificate.signature == nil { locked.append(index) } else { unlocked.append(index) }
+        }
+        func isOlder(_ one: Int, _ other: Int) -> Bool {
+            devices[one].usedAt == devices[other].usedAt
+                ? one < other : devices[one].usedAt < devices[other].usedAt
+        }
+        let spared = unlocked.max(by: isOlder)
+        return locked.min(by: isOlder) ?? devices.indices.filter { $0 != spared }.min(by: isOlder) ?? 0
+    }
+}
