@@ -11,7 +11,7 @@ import { followEncryption } from "./features/encryption/index.js";
 import { NewGroup } from "./features/groups/index.js";
 import { Notifier, worker } from "./features/notifications/index.js";
 import { ChatSearch } from "./features/search/index.js";
-import { deviceName, Suspended, Welcome } from "./features/sign-in/index.js";
+import { afterSignIn, deviceName, Suspended, Welcome } from "./features/sign-in/index.js";
 import { addChat, applyServer, chatWith, followConnection, followEvents, followView, forgetView, highlight, meet, openConversation, reveal } from "./features/sync/index.js";
 import { reason } from "./lib/errors.js";
 import { filesOf } from "./lib/file-links.js";
@@ -106,6 +106,7 @@ class App extends Component {
     if (this.state.server) this.place.storage.setItem("martlet server", JSON.stringify(this.state.server));
     this.setState({ phase: "chat", notice: "" });
     this.route();
+    afterSignIn(session, options);
     if (query.has("invite")) this.join(inviteCode(), !!options.name);
   };
 
@@ -270,7 +271,7 @@ class App extends Component {
     };
     return html`
       <main class="app ${open && (!panel || panel === "archive") ? "reads" : ""}">
-        ${(sides[panel] ?? (() => html`<${Chats} ...${shared} isArchive=${panel === "archive"} />`))()}
+        ${(sides[panel] ?? (() => html`<${Chats} ...${shared} notifier=${this.notifier} isArchive=${panel === "archive"} />`))()}
         ${open
           ? html`<${OpenConversation} key=${open} session=${session} id=${open} limit=${about?.limits?.media_bytes_max}
               onClose=${this.close} onOpen=${this.open} onSearch=${onSearch} />`

@@ -14,7 +14,7 @@ import { canResume, Credentials, signIn } from "./credentials.js";
 import { Emitter } from "./emitter.js";
 import { segment } from "./encoding.js";
 import { EncryptedConversations } from "./encrypted-conversations.js";
-import { encryptingAccount, encryptingGroups, encryptionAPI } from "./encryption-api.js";
+import { encryptingAccount, encryptingGroups, encryptionAPI, passkeysAPI } from "./encryption-api.js";
 import { Encryption } from "./encryption.js";
 import { failure, isTransient } from "./errors.js";
 import { download, filesAPI } from "./files-api.js";
@@ -106,6 +106,7 @@ export class Chat {
     const parts = { self: this, request, nodes, people, places, receipts, uploader, encryption, incoming };
     const { upload } = this.#methods = { ...conversationsAPI(parts), ...messagesAPI(parts), ...filesAPI(parts) };
     this.encryption = encryptionAPI(encryption, places);
+    this.passkeys = passkeysAPI(encryption);
     this.groups = encryptingGroups(groupsAPI(request), parts);
     this.account = encryptingAccount(accountAPI(request, () => this.#deviceID), parts);
     this.#outbox = new Outbox({ self: this, request, store, emitter, transport, people, places, encryption, upload });

@@ -1,17 +1,17 @@
 // Signing in, and keeping an access token fresh.
 
 /** @import { ConnectOptions, Session } from "./martlet-types.d.ts" */
-/** @import { MartletError } from "./errors.js" */
 /** @import { Nodes } from "./nodes.js" */
 /** @import { Json, Store } from "./types.d.ts" */
 
 import { KEY_MARK, loadBundle } from "./encryption.js";
-import { failure, isRejection } from "./errors.js";
+import { failure, isRejection, MartletError } from "./errors.js";
 import { randomID } from "./ids.js";
+import { sha256 } from "./sha256.js";
 
 /**
  * @typedef {Session & { until: number, login?: string }} StoredSession `until` is the time at which to renew the
- * token, and `login` the username or ID that signed in with a password.
+ * token, and `login` the username or ID that signed in with a password, or the hash of the recovery code.
  */
 
 /** The claims of a JWT, unverified; empty for any other token. @param {string} token @returns {Json} */
@@ -38,21 +38,25 @@ function withRenewalTime(session) {
 const isDue = ({ until }) => Date.now() >= until;
 
 /** Whether the options ask for the stored session, and not for a new sign-in. @param {ConnectOptions} options @param {StoredSession} stored */
-export function canResume({ name, username, user_id = username, password, reset, oidc }, stored) {
-  if (reset || oidc) return false;
+export function canResume(
+  { name, username, user_id = username, password, reset, oidc, passkey, recovery_code },
+  stored,
+) {
+  if (reset || oidc || passkey) return false;
+  if (recovery_code) return stored.login === sha256(recovery_code);
   return !password || !!name || !!user_id && [stored.user_id, stored.login].includes(user_id);
 }
 
 /**
- * Creates and stores a session: by linking a device, by signing up, with a password, a reset link or single sign-on.
+ * Creates and stores a session: by linking a device, by signing up, or with one of the ways to sign in.
  * @param {ConnectOptions} options
  * @param {Nodes} nodes
  * @param {Store} store
- * @param {Json} host Gets the `linkKeys` with which a linked device receives the account's encryption keys.
+ * @param {Json} host Gets `linkKeys` or `signedInWith`, with which the device receives the account's encryption keys.
  * @returns {Promise<StoredSession>}
  */
 export async function signIn(options, nodes, store, host) {
-  const { name, username, user_id, password, invite, link, reset, oidc, device_name } = options;
+  const { name, username, user_id, password, invite, link, reset, oidc, recovery_code, device_name } = options;
   let session;
   if (link) {
     const { link_id, ...code } = await nodes.call("POST", "/v1/links", { body: { device_name } });
@@ -60,6 +64,11 @@ export async function signIn(options, nodes, store, host) {
     host.linkKeys = own?.keys;
     link({ ...code, qr_code: own ? code.code + KEY_MARK + own.key : code.code });
     do session = await nodes.call("GET", `/v1/links/${link_id}?wait_ms=25000`); while (!session.token);
+  } else if (recovery_code || options.passkey) {
+    /** @param {string} path @param {Json} [body] */
+    const post = (path, body) => nodes.call("POST", "/v1/sessions/" + path, { body });
+    session = await (await loadBundle()).signIn(options, post, host, MartletError);
+    session.login = recovery_code && sha256(recovery_code);
   } else if (reset) {
     const body = { code: reset.split("#reset=").at(-1), request_id: randomID(), device_name };
     session = await nodes.call("POST", "/v1/sessions/reset", { body });

@@ -1,6 +1,6 @@
 // The parts of the public client that involve the engine: `chat.encryption`, and what groups and accounts do with keys.
 
-/** @import { Account, Encryption as EncryptionAPI, Groups, Place } from "./martlet-types.d.ts" */
+/** @import { Account, Encryption as EncryptionAPI, Groups, Passkeys, Place } from "./martlet-types.d.ts" */
 /** @import { Encryption } from "./encryption.js" */
 /** @import { Incoming } from "./incoming.js" */
 /** @import { Places } from "./places.js" */
@@ -26,13 +26,29 @@ async function inviteCode(encryption, place, code) {
   return secret ? code + KEY_MARK + secret : code;
 }
 
+/** @param {Encryption} encryption */
+async function keysOf(encryption) {
+  const engine = await encryption.engine();
+  await engine.ready();
+  return engine.keys;
+}
+
+/** `chat.passkeys`. @param {Encryption} encryption @returns {Passkeys} */
+export function passkeysAPI(encryption) {
+  /** @param {keyof Passkeys} name */
+  const method = (name) => async (/** @type {Json} */ value) =>
+    /** @type {Json} */ (await keysOf(encryption)).recovery[name](value);
+  return {
+    list: /** @type {Json} */ (method("list")),
+    add: method("add"),
+    remove: method("remove"),
+    use: method("use"),
+  };
+}
+
 /** `chat.encryption`. @param {Encryption} encryption @param {Places} places @returns {EncryptionAPI} */
 export function encryptionAPI(encryption, places) {
-  const keys = async () => {
-    const engine = await encryption.engine();
-    await engine.ready();
-    return engine.keys;
-  };
+  const keys = () => keysOf(encryption);
   return {
     status: () =>
       encryption.engine().then(

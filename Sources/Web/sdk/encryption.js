@@ -96,7 +96,7 @@ export class Encryption {
         device_id: this.#device,
         limits,
         encryptsNew: this.#encryptsNew,
-        wasReset: !!options.reset,
+        wasReset: !!options.reset && !options.keep_keys,
         request,
         since: encrypted.since,
         remember: encrypted.remember,

@@ -271,7 +271,7 @@ export interface EncryptionDevice {
 }
 
 export interface Encryption {
-  /** A `locked` device needs `restore`, `requestKeys` or `replaceKeys`. */
+  /** A `locked` device needs `restore`, `requestKeys`, `passkeys.use` or `replaceKeys`. */
   status(): Promise<"ready" | "locked" | "unsupported">;
   /** With `check`, also finds the users who prevent encryption. */
   conversation(place: Place, options?: { check?: boolean }): Promise<ConversationEncryption>;
@@ -296,6 +296,18 @@ export interface Encryption {
   safetyNumber(user_id: string): Promise<{ number: string; verified: boolean; changed: boolean }>;
   /** Marks a user as verified or not, and accepts a change of keys. Rejects if `number` is not the current one. */
   verify(user_id: string, number: string, verified?: boolean): Promise<void>;
+}
+
+export type Passkey = API.Passkey;
+
+/** For built-in accounts. `add` and `use` open the browser's dialog. */
+export interface Passkeys {
+  list(): Promise<Passkey[]>;
+  /** `name` is for the list, and `user_name` for the browser's dialogs. Check the result's `unlocks`. */
+  add(options?: { name?: string; user_name?: string }): Promise<Passkey>;
+  remove(passkey_id: string): Promise<void>;
+  /** Unlocks this device with that passkey, or any. On an unlocked device, makes the passkey able to unlock. */
+  use(passkey_id?: string): Promise<void>;
 }
 
 /** A conversation: its id or a user's id, or anything that has one: a message, a row of the list, a person. */
@@ -400,6 +412,12 @@ export interface ConnectOptions {
   password?: string;
   /** Signs in with an operator's reset link, or its code. */
   reset?: string;
+  /** With `reset`: a device without the account's keys stays locked, instead of replacing them. */
+  keep_keys?: boolean;
+  /** Signs in and unlocks. A code that no device has registered also needs `username` or `user_id`. */
+  recovery_code?: string;
+  /** Signs in with a passkey, which the browser asks for. It also unlocks, if it can. */
+  passkey?: boolean;
   /** Signs in with the identity provider's response (`code` and `state`), in the browser that began the sign-in. */
   oidc?: Record<string, string>;
   /** With `name`: a code that allows to sign up. */
@@ -620,6 +638,7 @@ export interface Chat {
   /** Turns end-to-end encryption on for a conversation, for good. */
   encrypt(place: Place): Promise<void>;
   readonly encryption: Encryption;
+  readonly passkeys: Passkeys;
   readonly groups: Groups;
   /** What belongs to oneself: profile, settings, blocks, devices, password. */
   readonly account: Account;

@@ -81,7 +81,7 @@ async def test_a_new_chat_is_encrypted_and_a_second_browser_needs_the_recovery_c
     await anns.tap(".account-banner button", "Save your recovery code")
     reminded = await anns.until("the recovery code", SECRET)
     await anns.press("Escape")
-    await anns.has(".account-banner", False)
+    await anns.has(".account-banner:not(.can-wait)", False)
     await anns.click("Settings")
     await anns.tap("summary", "End-to-end encryption")
     await anns.click("Show recovery code")

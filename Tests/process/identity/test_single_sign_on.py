@@ -12,9 +12,12 @@ import pytest
 import glewlwyd
 from account_steps import open_account_settings, operator, shows
 from administration import Operator, create_group, sign_up
+from authenticator import Authenticator
 from checks import poll
 from client import Client
 from cluster import ExtraNode, martlet, node_file
+from encrypted_clients import Clients, urls
+from javascript import Program
 from mock_provider import CLIENT_ID, CLIENT_SECRET, MockProvider, Person, request
 from signing_keys import SigningKey
 from window import Window
@@ -181,6 +184,21 @@ async def test_new_keys_and_another_way_to_send_the_secret(site):
     assert site.provider.key_fetches - before <= 3 + (time.monotonic() - started) / 5
 
 
+async def add_passkey(cluster, session):
+    """Returns a function that signs in with the new passkey at a node."""
+    passkey = Authenticator()
+
+    async def challenge(node):
+        return (await cluster.rest(node, "POST", "/v1/sessions/challenge")).json["challenge"]
+
+    async def sign_in(node=1):
+        assertion = passkey.get(await challenge(node), session["user_id"])
+        return await cluster.rest(node, "POST", "/v1/sessions/passkey", assertion)
+
+    await cluster.rest(1, "POST", "/v1/users/me/passkeys", passkey.create(await challenge(1)), token=session["token"])
+    return sign_in
+
+
 async def test_only_invalid_grant_signs_out_and_it_ends_every_way_in(site, unique):
     leaver, credentials = Person(), {"user_id": unique("leaver"), "password": "correct horse"}
     sign_up = credentials | {"request_id": unique("r"), "name": "L"}
@@ -193,6 +211,7 @@ async def test_only_invalid_grant_signs_out_and_it_ends_every_way_in(site, uniqu
     session = await site.sign_in(leaver)
     assert session["user_id"] == local["user_id"]
     assert (await site.cluster.rest(1, "POST", "/v1/sessions", credentials)).status == 201
+    use_passkey = await add_passkey(site.cluster, session)
 
     refusals = [(500, None), (401, {"error": "invalid_client"}), (400, {"error": "invalid_request"})]
     for person, refusal in zip(stayers, refusals, strict=False):
@@ -202,6 +221,7 @@ async def test_only_invalid_grant_signs_out_and_it_ends_every_way_in(site, uniqu
         assert await client.closed(60) == 4003
     await site.signed_out(local)
     assert (await site.cluster.rest(1, "POST", "/v1/sessions", credentials)).code == "forbidden"
+    assert (await use_passkey()).code == "forbidden"
     assert (await site.cluster.rest(1, "POST", "/v1/sessions/refresh", session)).status == 401
     admin, path = Operator(site.cluster), f"/users/{local['user_id']}"
     assert (await admin.ok("GET", path))["single_sign_on"] == "lapsed"
@@ -213,6 +233,7 @@ async def test_only_invalid_grant_signs_out_and_it_ends_every_way_in(site, uniqu
     leaver.refusal = None
     assert (await site.sign_in(leaver))["user_id"] == local["user_id"]
     assert (await site.cluster.rest(1, "POST", "/v1/sessions", credentials)).status == 201
+    assert (await use_passkey()).status == 201
     assert site.provider.reused_tokens == 0
 
 
@@ -262,7 +283,7 @@ async def test_another_node_finishes_and_renews_and_sessions_end(start_cluster, 
 
 
 @pytest.mark.slow
-async def test_identities_usernames_and_reset_links_survive_a_restore(start_cluster, tmp_path):
+async def test_every_way_to_sign_in_survives_a_restore(start_cluster, tmp_path):
     provider, person = MockProvider(tmp_path), Person()
     cluster = await start_cluster(config=provider.config)
     site = Site(cluster, provider)
@@ -270,6 +291,11 @@ async def test_identities_usernames_and_reset_links_survive_a_restore(start_clus
     await cluster.rest(1, "PATCH", "/v1/users/me", {"username": "Zoë"}, token=session["token"])
     await cluster.rest(1, "PUT", "/v1/users/me/password", {"new": "correct horse"}, token=session["token"])
     code = (await operator(cluster, "POST", f"/users/{session['user_id']}/reset"))["url"].split("#reset=")[1]
+    use_passkey = await add_passkey(cluster, session)
+    async with Program() as program:
+        js = await Clients(program, urls(cluster), tmp_path).start()
+        await js.open("phone", username="zoe", password="correct horse")
+        recovery_code = await js.run("phone.encryption.recoveryCode()")
     oidc = {key.removeprefix("accounts.oidc."): str(value) for key, value in provider.config.items()}
     file = node_file(cluster, tmp_path / "data", 2, seeds=(2,), more=f"accounts: {json.dumps({'oidc': oidc})}\n")
     for command in (
@@ -286,8 +312,12 @@ async def test_identities_usernames_and_reset_links_survive_a_restore(start_clus
             await cluster.rest(2, "POST", "/v1/sessions", {"username": "zoe", "password": "correct horse"}),
             await cluster.rest(2, "POST", "/v1/sessions/reset", {"code": code}),
             await site.finish(*await site.begin(person, node=2), node=2),
+            await use_passkey(node=2),
         ]
-        assert [answer.json.get("user_id") for answer in answers] == [session["user_id"]] * 3, answers
+        assert [answer.json.get("user_id") for answer in answers] == [session["user_id"]] * 4, answers
+        async with Program() as program:
+            url = f"http://127.0.0.1:{cluster.client_port(2)}"
+            assert await program.connect(url=url, recovery_code=recovery_code) == session["user_id"]
     finally:
         restored.kill()
         provider.stop()

@@ -36,6 +36,12 @@ const REASONS = {
   not_found: missing,
   not_member: () => t("You're no longer a member of this group."),
   overloaded: unreachable,
+  passkey_cancelled: () => t("No passkey was used. Try again, or choose another way."),
+  passkey_cannot_unlock: () => t("This passkey can't unlock encrypted chats in this browser."),
+  passkey_exists: () => t("This device already has a passkey for your account."),
+  passkey_outdated: () =>
+    t("This passkey can't unlock your encrypted chats yet. Use your recovery code or another device."),
+  passkey_unsupported: () => t("Passkeys don't work in this browser or at this address."),
   pins_full: () => t("You can pin up to three messages. Unpin one first."),
   rate_limited: () => t("Too many attempts. Try again in a moment."),
   recipient_unknown: () => t("This account no longer exists."),

@@ -68,3 +68,6 @@ export class SiteStorage {
     for (const key of this.keys()) if (/^(draft |martlet (?!rest ))/.test(key)) this.removeItem(key);
   }
 }
+
+/** Browsers offer passkeys only with HTTPS or at localhost, and never at an IP address. */
+export const hasPasskeys = "PublicKeyCredential" in globalThis && !/^[\d.]+$|:/.test(location.hostname);

@@ -4,6 +4,7 @@ import { confirmationCode, recoveryCode, safetyNumber, secretOf } from "./codes.
 import { failure, isRejection } from "./errors.js";
 import { collect, createLinkKeys, sealForLink } from "./linking.js";
 import { hasID } from "./own-devices.js";
+import { Recovery } from "./recovery.js";
 
 /** @import { Parts } from "./session.js" */
 /** @import { Bytes, Json, KeyPair } from "./types.d.ts" */
@@ -16,6 +17,7 @@ export class Keys {
 
   /** @param {Parts} parts @param {(isCommitting?: boolean) => Promise<void>} joinAll Brings this device up to date in every encrypted conversation. */
   constructor(parts, joinAll) {
+    this.recovery = new Recovery(parts, (secret) => this.#restore(secret));
     this.#parts = parts;
     this.#joinAll = joinAll;
   }
@@ -24,6 +26,7 @@ export class Keys {
   async setUp() {
     const { host, identity } = this.#parts;
     await identity.publish();
+    await this.recovery.arrive();
     if (!identity.proof && host.linkKeys) {
       const secret = await this.#collect(host.linkKeys);
       if (secret) await identity.restore(secret);
@@ -32,6 +35,7 @@ export class Keys {
     if (!identity.proof && host.wasReset) await identity.replace();
     if (identity.proof) host.linkKeys = undefined;
     host.wasReset = false;
+    await this.recovery.refresh();
     if (!identity.hasJoinedAll) await this.#joinAll().catch(() => {});
   }
 
@@ -45,7 +49,7 @@ export class Keys {
     const { identity, keyring } = this.#parts;
     await identity.load();
     const code = await recoveryCode(identity.unlocked().secret);
-    await keyring.archive().catch(() => {});
+    await Promise.allSettled([keyring.archive(), this.recovery.refresh()]);
     return code;
   }
 
@@ -59,6 +63,7 @@ export class Keys {
   /** @param {Bytes} secret */
   async #restore(secret) {
     await this.#parts.identity.restore(secret);
+    await this.recovery.refresh();
     await this.#joinAll().catch(() => {});
     this.#parts.host.emit({ kind: "readable" });
   }

@@ -5,3 +5,4 @@ export * from "../../mls/mls.js";
 export { Engine as CheckingEngine } from "./engine.js";
 export { createLinkKeys } from "./linking.js";
 export { ReleasedEngine as Engine } from "./released-engine.js";
+export { signIn } from "./sign-in.js";

@@ -16,10 +16,12 @@ export interface Host {
   limits: Record<string, number>;
   /** Encrypts new conversations whenever every member can. */
   encryptsNew: boolean;
-  /** The device signed in with an operator's reset link. */
+  /** The device signed in with an operator's reset link, and makes new keys if it is locked. */
   wasReset: boolean;
   /** The key pair whose public key the device showed when it was linked. */
   linkKeys: KeyPair | undefined;
+  /** What the recovery code or passkey that signed the device in has yielded, until the engine has used it. */
+  signedInWith?: { secret?: Bytes; passkey_id?: string; output?: Bytes };
   request: Request;
   upload(file: Blob, options: Json): Promise<Json>;
   download(media_id: string): Promise<Blob>;

@@ -11,6 +11,7 @@ import { IconButton, Logo } from "../../ui/icons.js";
 import { SearchField, walk } from "../../ui/search-field.js";
 import { useSlice } from "../../ui/use-slice.js";
 import { KeysBanner, NewDevicesBanner } from "../encryption/index.js";
+import { NotificationsOffer } from "../notifications/index.js";
 import { PersonRow, usePeople, watchPresence } from "../people/index.js";
 import { Hits, useHits } from "../search/index.js";
 import { AccountNotices } from "../sign-in/index.js";
@@ -26,7 +27,7 @@ const PEOPLE_BEFORE_HITS = 4;
 const isAtHome = /^(localhost|127\.|\[::1\])/.test(location.hostname);
 
 /** The list, with one search box for chats, people and messages. */
-export function Chats({ session, isArchive, onOpen, onHit, onPanel, onClose, server }) {
+export function Chats({ session, isArchive, onOpen, onHit, onPanel, onClose, server, notifier }) {
   const { conversations, openID } = useSlice(session, ({ conversations, openID }) => ({ conversations, openID }));
   const [text, setText] = useState("");
   const [rows, setRows] = useState(ROWS);
@@ -62,9 +63,10 @@ export function Chats({ session, isArchive, onOpen, onHit, onPanel, onClose, ser
         <${IconButton} icon="write" label=${t("New chat")} onClick=${() => onPanel("new")} />
         <${IconButton} icon="settings" label=${t("Settings")} onClick=${() => onPanel("settings")} />
       </header>
-      <${AccountNotices} chat=${session.chat} server=${server} storage=${session.storage} />
+      <${AccountNotices} session=${session} server=${server} />
       <${NewDevicesBanner} session=${session} />
       <${KeysBanner} session=${session} />
+      ${all.some(({ last_seq }) => last_seq > 0) && html`<${NotificationsOffer} notifier=${notifier} />`}
       <${SearchField} value=${text} onText=${setText} onEnter=${first} />
       <div class="rows" onScroll=${({ target }) => target.scrollTop + target.clientHeight > target.scrollHeight - 400 && rows < talks.length &&
         setRows(rows + ROWS)}>

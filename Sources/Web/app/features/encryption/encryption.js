@@ -12,11 +12,11 @@ import { hasEncryptedChats } from "../../state/conversations.js";
 import { Icon, IconButton } from "../../ui/icons.js";
 import { lazy } from "../../ui/lazy.js";
 import { toastError } from "../../ui/overlays.js";
-import { acknowledgeNotices, loadNewDevices, loadSecurity, setRecoveryCodeSeen } from "./actions.js";
+import { acknowledgeNotices, loadNewDevices, loadSecurity } from "./actions.js";
 
 const NAMED_MAX = 4;
 const WAITING_POLL_MS = 4_000;
-const Unlock = lazy("Unlock"), SafetyNumber = lazy("SafetyNumber"), KeepRecoveryCode = lazy("KeepRecoveryCode");
+const Unlock = lazy("Unlock"), SafetyNumber = lazy("SafetyNumber");
 const WaitingMembers = lazy("WaitingMembers");
 
 /** @param {Session} session @param {string[]} ids */
@@ -174,29 +174,18 @@ export function NewDevicesBanner({ session }) {
   `;
 }
 
-/** Above the list of chats: asks to unlock this device, or to save the recovery code. @param {{ session: Session }} props */
+/** Above the list of chats: asks to unlock this device. @param {{ session: Session }} props */
 export function KeysBanner({ session }) {
-  const [dialog, setDialog] = useState("");
+  const [isOpen, setOpen] = useState(false);
   const isUsed = hasEncryptedChats(session.state.conversations);
-  const close = () => setDialog("");
-  const dismiss = () => setRecoveryCodeSeen(session, true);
   return html`
     ${isUsed && session.account.keys === "locked" && html`
       <div class="account-banner">
         <p>
-          <button type="button" onClick=${() => setDialog("unlock")}>${t("Unlock encrypted chats")}</button>
+          <button type="button" onClick=${() => setOpen(true)}>${t("Unlock encrypted chats")}</button>
           <small>${t("Scan this device's QR code, or enter your recovery code.")}</small>
         </p>
       </div>
-    `} ${isUsed && session.account.keys === "ready" && !session.account.hasSeenRecoveryCode && html`
-      <div class="account-banner can-wait">
-        <p>
-          <button type="button" onClick=${() => setDialog("code")}>${t("Save your recovery code")}</button>
-          <small>${t("It restores your encrypted chats if you lose this device.")}</small>
-        </p>
-        <${IconButton} icon="close" label=${t("Dismiss")} onClick=${dismiss} />
-      </div>
-    `} ${dialog === "unlock" && html`<${Unlock} session=${session} onClose=${close} />`} ${dialog === "code" &&
-      html`<${KeepRecoveryCode} session=${session} onClose=${close} />`}
+    `} ${isOpen && html`<${Unlock} session=${session} onClose=${() => setOpen(false)} />`}
   `;
 }

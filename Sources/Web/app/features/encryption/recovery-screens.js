@@ -5,7 +5,7 @@
 import { html, useEffect, useLayoutEffect, useState } from "preact";
 import { Problem, unsupportedText } from "../../lib/errors.js";
 import { t } from "../../lib/i18n.js";
-import { linkWith } from "../../lib/site.js";
+import { hasPasskeys, linkWith } from "../../lib/site.js";
 import { hasEncryptedChats } from "../../state/conversations.js";
 import { bind, copy, Pending, QR, submitting, useAction, useAnswer } from "../../ui/controls.js";
 import { Dialog } from "../../ui/dialog.js";
@@ -58,7 +58,24 @@ export function RecoveryForm({ session, onDone }) {
   `;
 }
 
-/** The three ways to get keys onto a device. @param {{ session: Session, onDone: () => void }} props */
+/** Shown if a passkey has the account's secret. @param {{ session: Session, onDone: () => void }} props */
+function PasskeyUnlock({ session, onDone }) {
+  const [passkeys] = useAnswer(() => session.chat.passkeys.list());
+  const [run, isBusy, problem] = useAction();
+  const unlock = async () => {
+    await session.chat.passkeys.use();
+    toast(t("Your encrypted chats are unlocked."));
+    onDone();
+  };
+  return passkeys?.some(({ unlocks }) => unlocks) && html`
+    <button type="button" class="button" disabled=${isBusy} onClick=${() => run(unlock)}>
+      ${t("Unlock with a passkey")}
+    </button>
+    ${problem}
+  `;
+}
+
+/** The ways to get keys onto a device. @param {{ session: Session, onDone: () => void }} props */
 function Unlocking({ session, onDone }) {
   const [[code, confirmation], setCodes] = useState(["", ""]);
   const [run, isBusy, problem] = useAction();
@@ -74,9 +91,10 @@ function Unlocking({ session, onDone }) {
   }, []);
   const loss = t(
     "You won't be able to read earlier encrypted messages. Your contacts will see that your keys have changed.",
-  );
+  ) + " " + t("Your other devices will be locked.");
   return html`
     <div class="encryption">
+      ${hasPasskeys && html`<${PasskeyUnlock} session=${session} onDone=${onDone} />`}
       <p class="soft">${t("Scan this with a device that has your encrypted chats, or enter your recovery code.")}</p>
       ${code && html`
         <${QR} text=${linkWith("link", code)} />
@@ -87,7 +105,9 @@ function Unlocking({ session, onDone }) {
       <${RecoveryForm} session=${session} onDone=${onDone} />
       ${problem}
       <button type="button" class="button bad" disabled=${isBusy}
-        onClick=${() => run(async () => await replaceKeys(session, loss) && onDone())}>${t("I have neither")}</button>
+        onClick=${() => run(async () => await replaceKeys(session, loss) && onDone())}>${t(
+          "I have none of these",
+        )}</button>
     </div>
   `;
 }
@@ -106,14 +126,23 @@ function RecoveryCode({ session, code }) {
   return html`
     <${Groups} text=${code} />
     <${Copy} text=${code} label=${t("Copy")} />
+    <${OutdatedPasskeys} session=${session} />
   `;
 }
 
 const codeHint = () =>
-  t("Your recovery code unlocks your encrypted chats on a new device. Keep it somewhere safe: nobody can reset it for you.");
+  t("Your recovery code signs you in and unlocks your encrypted chats on a new device. Keep it safe and secret: nobody can reset it for you.");
 
 const whyReplace = () =>
   t("Do this if a device was lost or stolen. You'll get a new recovery code, and your other devices must be unlocked again.");
+
+/** Says so if a new secret has not reached every passkey. @param {{ session: Session }} props */
+function OutdatedPasskeys({ session }) {
+  const [passkeys] = useAnswer(() => session.chat.passkeys.list());
+  const text = t("Some of your passkeys no longer unlock your encrypted chats. Renew them under Passkeys in Settings.");
+  return passkeys?.some(({ unlocks, sealed_secret }) => sealed_secret && !unlocks) &&
+    html`<p class="error" role="status">${text}</p>`;
+}
 
 /** Shown after signing out a device that knew the account's secret. @param {{ session: Session, code: string, onClose: () => void }} props */
 export function ReplacedCode({ session, code, onClose }) {

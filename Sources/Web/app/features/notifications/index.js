@@ -1,3 +1,4 @@
 // Notifications and Web Push.
 
 export { Notifier, worker } from "./notifications.js";
+export { NotificationsOffer } from "./offer.js";

@@ -53,6 +53,11 @@ export class Notifier {
     return this.#storage.getItem(SETTING) === "on" && globalThis.Notification?.permission === "granted";
   }
 
+  /** Whether neither the user nor the browser has decided yet. */
+  get isUndecided() {
+    return isSecureContext && !this.#storage.getItem(SETTING) && globalThis.Notification?.permission === "default";
+  }
+
   /** Call this from a click, because browsers ask for permission only then. @param {boolean} isOn */
   async turn(isOn) {
     if (isOn && await Notification.requestPermission() !== "granted") {

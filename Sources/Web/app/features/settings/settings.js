@@ -11,7 +11,7 @@ import { Avatar, Name, Username } from "../../ui/avatar.js";
 import { Choice, Pending, Section, Switch, useAction } from "../../ui/controls.js";
 import { IconButton } from "../../ui/icons.js";
 import { EncryptionSettings, hasOnlyKeys, KeepRecoveryCode } from "../encryption/screens.js";
-import { AccountSettings, SignOut } from "../sign-in/index.js";
+import { AccountSettings, PasskeySettings, SignOut } from "../sign-in/index.js";
 import { loadBlocks, setBlocked } from "../sync/index.js";
 import { Approve } from "./device-linking.js";
 import { Devices } from "./devices.js";
@@ -33,6 +33,7 @@ export function Settings({ session, server, link, notifier, onClose, onSignOut }
         <${Profile} session=${session} />
         <${Language} />
         <${Section} title=${t("Devices")} icon="device"><${Devices} session=${session} /><//>
+        <${Section} title=${t("Passkeys")} icon="check"><${PasskeySettings} session=${session} /><//>
         <${Section} title=${t(
           "Username and password",
         )} icon="lock"><${AccountSettings} chat=${chat} server=${server} /><//>

@@ -1,16 +1,20 @@
 // Keeping an account from being lost: username and password, reminders, and signing out.
 
 /** @import { Chat, LoginState } from "../../../sdk/martlet-types.d.ts" */
-/** @import { SiteStorage } from "../../lib/site.js" */
+/** @import { Session } from "../../ui/session.js" */
 
 import { html, useEffect, useState } from "preact";
 import { Problem } from "../../lib/errors.js";
 import { formatDate, plural, t } from "../../lib/i18n.js";
+import { hasEncryptedChats } from "../../state/conversations.js";
 import { Pending, useAction, useAnswer } from "../../ui/controls.js";
 import { Dialog } from "../../ui/dialog.js";
 import { IconButton } from "../../ui/icons.js";
+import { lazy } from "../../ui/lazy.js";
 import { confirm, toast, toastError } from "../../ui/overlays.js";
+import { setRecoveryCodeSeen } from "../encryption/index.js";
 import { departTo, peekArrival, takeArrival } from "./arrival.js";
+import { AddPasskey, canAddPasskey, passkeyHint, passkeysOf } from "./passkeys.js";
 
 /** @typedef {{ name?: string, sign_up?: string, oidc?: { url: string, label?: string } } | null | undefined} Server */
 
@@ -20,6 +24,7 @@ const REMINDER_KEY = "martlet secure reminder";
 const PASSWORD_SEEN_KEY = "martlet password seen";
 /** A backend's user signs in through its own application. */
 const NO_ACCOUNT = "no account";
+const KeepRecoveryCode = lazy("KeepRecoveryCode"), Unlock = lazy("Unlock");
 
 /** @param {Chat} chat @returns {Promise<LoginState | typeof NO_ACCOUNT>} */
 const loginOf = (chat) =>
@@ -74,10 +79,10 @@ function checkPassword(password, names) {
 
 /**
  * Sets the username, the password or both.
- * @param {{ chat: Chat, login: LoginState, action: string, isRequired?: boolean, onSaved: () => unknown }} props
+ * @param {{ chat: Chat, login: LoginState, action: string, isRequired?: boolean, isAlternative?: boolean, onSaved: () => unknown }} props
  *   With `isRequired`, the account must end up with both.
  */
-function LoginForm({ chat, login, action, isRequired = false, onSaved }) {
+function LoginForm({ chat, login, action, isRequired = false, isAlternative = false, onSaved }) {
   const [username, setUsername] = useState(login.username ?? "");
   const [password, setPassword] = useState("");
   const [isSaved, setSaved] = useState(false);
@@ -126,7 +131,7 @@ function LoginForm({ chat, login, action, isRequired = false, onSaved }) {
             onInput=${edit(setPassword)} />
         </label>
       `} ${problem || isSaved && html`<p class="good" role="status">${t("Saved.")}</p>`}
-      <button type="submit" class="button" disabled=${isBusy ||
+      <button type="submit" class="button ${isAlternative ? "quiet" : ""}" disabled=${isBusy ||
         !isRequired && !isRenamed && !password}>${action}</button>
     </form>
   `;
@@ -177,22 +182,24 @@ async function handleArrival(chat) {
 /** The chats for which the page has started. @type {WeakSet<Chat>} */
 const started = new WeakSet();
 
-/** Banners above the chat list. @param {{ chat: Chat, server: Server, storage: SiteStorage }} props */
-export function AccountNotices({ chat, server, storage }) {
-  const [isAsking, setAsking] = useState(false);
+/** Banners above the chat list. @param {{ session: Session, server: Server }} props */
+export function AccountNotices({ session, server }) {
+  const { chat, storage, account } = session;
+  const [dialog, setDialog] = useState(/** @type {"" | "secure" | "code" | "unlock"} */ (""));
   const [, redraw] = useState({});
   const [login, reload] = useAnswer(async () => {
     const state = await loginOf(chat);
-    if (state === NO_ACCOUNT) return null;
+    if (state === NO_ACCOUNT) return state;
     // Changes from before this device signed in are no news.
     if (!storage.getItem(PASSWORD_SEEN_KEY)) {
       storage.setItem(PASSWORD_SEEN_KEY, String(state.password_changed?.timestamp ?? 0));
     }
     if (started.has(chat)) return state;
     started.add(chat);
-    setAsking(state.needs_password);
+    if (state.needs_password) setDialog("secure");
     return peekArrival() ? handleArrival(chat).then(chat.account.login) : state;
   });
+  const [passkeys, reloadPasskeys] = useAnswer(() => passkeysOf(chat), [account.keys, account.connection]);
   useEffect(() => {
     // Otherwise Safari deletes the session after seven days without a visit.
     if (!started.has(chat)) navigator.storage?.persist?.().catch(() => {});
@@ -200,22 +207,47 @@ export function AccountNotices({ chat, server, storage }) {
     return () => stops.forEach((stop) => stop());
   }, [chat]);
   if (!login) return null;
+  const own = login === NO_ACCOUNT ? undefined : login;
 
   /** @param {string} key @param {number} time */
   const dismiss = (key, time) => () => {
     storage.setItem(key, String(time));
     redraw({});
   };
-  const changed = login.password_changed;
-  const isChangeNew = changed && changed.device_id !== login.device_id &&
+  const changed = own?.password_changed;
+  const isChangeNew = changed && changed.device_id !== own?.device_id &&
     changed.timestamp > Number(storage.getItem(PASSWORD_SEEN_KEY));
-  const isReminderDue = !isSecured(login, server) && Date.now() > Number(storage.getItem(REMINDER_KEY));
-  const title = login.needs_password ? t("Choose a new password") : t("Secure your account");
+  const isReset = !!own?.needs_password;
+  const needsSignIn = !!own && !isSecured(own, server) && passkeys?.length === 0;
+  const needsCode = hasEncryptedChats(session.state.conversations) && account.keys === "ready" &&
+    !account.hasSeenRecoveryCode && passkeys?.every(({ unlocks }) => !unlocks);
+  const offersPasskey = !!own && !isReset && canAddPasskey(session) && passkeys?.length === 0;
+  const isReminderDue = (needsSignIn || needsCode) && Date.now() > Number(storage.getItem(REMINDER_KEY));
+  const isOnlyCode = !isReset && !needsSignIn && !offersPasskey;
+  const title = isReset ? t("Choose a new password") : t("Secure your account");
+  const passwordHint = t("With a username and password, you can sign in on any device.");
+  const codeHint = t("It restores your encrypted chats if you lose this device.");
+  const hint = isOnlyCode
+    ? codeHint
+    : offersPasskey
+    ? t("Add a passkey, so that you can get back in if you lose this device.")
+    : passwordHint;
+  // What is still missing follows in the next dialog, and not in a second banner.
+  const close = () => setDialog(dialog === "secure" && isReset && session.account.keys === "locked" ? "unlock" : "");
   const onSaved = async () => {
     await reload();
-    setAsking(false);
+    if (needsCode) setDialog("code");
+    else close();
     toast(t("Your account is secured."));
   };
+  /** @param {{ unlocks: boolean }} passkey */
+  const onAdded = async ({ unlocks }) => {
+    await reloadPasskeys();
+    setDialog(needsCode && !unlocks ? "code" : "");
+  };
+  const putOff = needsSignIn
+    ? dismiss(REMINDER_KEY, Date.now() + REMINDER_PAUSE_MS)
+    : () => setRecoveryCodeSeen(session, true);
   return html`
     ${isChangeNew && html`
       <div class="account-banner warns" role="alert">
@@ -229,26 +261,38 @@ export function AccountNotices({ chat, server, storage }) {
         </p>
         <${IconButton} icon="close" label=${t("Dismiss")} onClick=${dismiss(PASSWORD_SEEN_KEY, changed.timestamp)} />
       </div>
-    `} ${(login.needs_password || isReminderDue) && html`
+    `} ${(isReset || isReminderDue) && html`
       <div class="account-banner">
         <p>
-          <button type="button" onClick=${() => setAsking(true)}>${title}</button>
-          <small>${t("With a username and password, you can sign in on any device.")}</small>
+          <button type="button" onClick=${() => setDialog(isOnlyCode ? "code" : "secure")}>
+            ${isOnlyCode ? t("Save your recovery code") : title}
+          </button>
+          <small>${hint}</small>
         </p>
-        ${!login.needs_password && html`
-          <${IconButton} icon="close" label=${t("Not now")} onClick=${dismiss(
-            REMINDER_KEY,
-            Date.now() + REMINDER_PAUSE_MS,
-          )} />
-        `}
+        ${!isReset &&
+          html`<${IconButton} icon="close" label=${needsSignIn ? t("Not now") : t("Dismiss")} onClick=${putOff} />`}
       </div>
-    `} ${isAsking && html`
-      <${Dialog} title=${title} onClose=${() => setAsking(false)}>
-        <p class="soft">${t("With a username and password, you can sign in on any device.")}</p>
-        <${LoginForm} chat=${chat} login=${login} action=${t("Save")} isRequired=${!login
-          .needs_password} onSaved=${onSaved} />
-        <//>
-    `}
+    `} ${dialog === "secure" && html`
+      <${Dialog} title=${title} onClose=${close}>
+        ${offersPasskey && html`
+          <p class="soft">${passkeyHint()}</p>
+          <${AddPasskey} chat=${chat} onAdded=${onAdded} />
+        `}
+        ${(isReset || needsSignIn) && html`
+          <p class="soft">${passwordHint}</p>
+          <${LoginForm} chat=${chat} login=${own} action=${t(
+            "Save",
+          )} isRequired=${!isReset} isAlternative=${offersPasskey}
+            onSaved=${onSaved} />
+        `}
+        ${needsCode && !needsSignIn && html`
+          <button type="button" class="button quiet" onClick=${() => setDialog("code")}>${t(
+            "Save your recovery code",
+          )}</button>
+        `}
+      <//>
+    `} ${dialog === "code" && html`<${KeepRecoveryCode} session=${session} onClose=${close} />`}
+    ${dialog === "unlock" && html`<${Unlock} session=${session} onClose=${close} />`}
   `;
 }
 
@@ -273,6 +317,7 @@ export function SignOut({ chat, server, onSignOut }) {
       );
     }
     if (login === NO_ACCOUNT || isSecured(login, server) || list.devices.length > 1) return onSignOut();
+    if ((await passkeysOf(chat)).length) return onSignOut();
     setUnsecured(login);
   };
   const loss = unsecured?.has_password

@@ -2,5 +2,7 @@
 
 export { AccountNotices, AccountSettings, SignOut } from "./account.js";
 export { deviceName } from "./device-name.js";
+export { PasskeySettings } from "./passkeys.js";
+export { afterSignIn } from "./recovery.js";
 export { Suspended } from "./suspended.js";
 export { Welcome } from "./welcome.js";

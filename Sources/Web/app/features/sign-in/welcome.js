@@ -1,4 +1,5 @@
-// Signing in: with just a name, with single sign-on, from another device, with a password, or by a reset link.
+// Signing in: with just a name, with single sign-on, from another device, with a passkey, the recovery code
+// or a password, or by a reset link.
 
 /** @import { ConnectOptions } from "../../../sdk/martlet-types.d.ts" */
 /** @import { Server } from "./account.js" */
@@ -6,12 +7,13 @@
 import { html, useEffect, useRef, useState } from "preact";
 import { reason } from "../../lib/errors.js";
 import { rich, t } from "../../lib/i18n.js";
-import { linkWith } from "../../lib/site.js";
+import { hasPasskeys, linkWith } from "../../lib/site.js";
 import { serverName } from "../../lib/text.js";
 import { QR, useAction } from "../../ui/controls.js";
 import { Logo } from "../../ui/icons.js";
 import { PasswordField, signOnErrors } from "./account.js";
 import { departTo, takeArrival } from "./arrival.js";
+import { CodeSignIn, PasskeySignIn } from "./recovery.js";
 
 /** @typedef {(options: ConnectOptions) => Promise<void>} SignIn */
 
@@ -23,7 +25,7 @@ export function Welcome({ server, invite, notice, onSignIn }) {
   const [problem, setProblem] = useState("");
   useEffect(() => {
     if (!arrival || !isArriving) return;
-    onSignIn({ reset: arrival.reset, oidc: arrival.oidc }).catch((error) => {
+    onSignIn({ reset: arrival.reset, keep_keys: true, oidc: arrival.oidc }).catch((error) => {
       setProblem(reason(error, arrival.oidc ? signOnErrors() : resetErrors()));
       setArriving(false);
     });
@@ -54,7 +56,14 @@ export function Welcome({ server, invite, notice, onSignIn }) {
           : html`<${SignUp} invite=${invite} isAlternative=${!!oidc} onSignIn=${onSignIn} />`}
         ${to("link", t("I have an account"), isClosed && !oidc ? "" : "quiet")}
       `,
-    link: () => html`<${Link} onSignIn=${onSignIn} />${to("password", t("Use a password"))}${to("name", t("Back"))}`,
+    link: () =>
+      html`
+        ${hasPasskeys && html`<${PasskeySignIn} onSignIn=${onSignIn} />`}
+        <${Link} onSignIn=${onSignIn} />
+        <div class="ways">${to("code", t("Use a recovery code"))}${to("password", t("Use a password"))}</div>
+        ${to("name", t("Back"))}
+      `,
+    code: () => html`<${CodeSignIn} onSignIn=${onSignIn} />${to("name", t("Back"))}`,
     password: () => html`<${Password} onSignIn=${onSignIn} />${to("name", t("Back"))}`,
   };
   return html`

@@ -1,0 +1,184 @@
+"""Getting back in, in the web chat, with Chromium's virtual authenticator."""
+
+import os
+import pathlib
+import re
+
+import pytest
+
+from account_steps import operator
+from page_users import PHONE, Stage
+
+pytestmark = pytest.mark.cluster(config={"encryption.default": True})
+
+SECRET = "document.querySelector('.secret')?.textContent"
+
+
+@pytest.fixture
+async def stage(module_cluster, browser):
+    stage = Stage(module_cluster, browser)
+    # An IP address cannot have passkeys.
+    stage.origin = stage.origin.replace("127.0.0.1", "localhost")
+    yield stage
+    await stage.close()
+
+
+async def look(page, name, may_say_key=False):
+    if folder := os.environ.get("MARTLET_TEST_PICTURES"):
+        await page.run("Promise.allSettled(document.getAnimations().map((each) => each.finished)).then(() => 0)")
+        await page.picture(pathlib.Path(folder, name + ".png"))
+    text = await page.run("document.body.innerText")
+    assert may_say_key or not re.search(r"\bkeys?\b", text, re.IGNORECASE), text
+
+
+async def sign_up(stage, name, **options):
+    page = await stage.open("/", **options)
+    await page.fill("Your name", name)
+    await page.click("Start chatting")
+    page.user_id = await page.until("there is a session", "localStorage.getItem('martlet user')")
+    return page
+
+
+async def ann_with_a_chat(stage, has_prf, **options):
+    """Ann has an encrypted chat with Bob, and adds a passkey from the banner."""
+    bob, ann = await sign_up(stage, "Bob"), await sign_up(stage, "Ann", **options)
+    await ann.call("WebAuthn.enable")
+    features = {"hasResidentKey": True, "hasUserVerification": True, "isUserVerified": True, "hasPrf": has_prf}
+    await ann.call(
+        "WebAuthn.addVirtualAuthenticator",
+        options={"protocol": "ctap2", "ctap2Version": "ctap2_1", "transport": "internal"} | features,
+    )
+    await ann.browser.call(
+        "Browser.setPermission", permission={"name": "notifications"}, setting="prompt", browserContextId=ann.context
+    )
+    await bob.run(f"location.hash = '@{ann.user_id}'")
+    await bob.shows("will be end-to-end encrypted")
+    await bob.say("Hello Ann")
+    await ann.shows("Hello Ann")
+    await ann.shows("Add a passkey", ".account-banner")
+    await look(ann, "banner")
+    await ann.click("Secure your account")
+    await ann.shows("With a passkey", "dialog")
+    await look(ann, "secure")
+    await ann.click("Add a passkey")
+    return ann
+
+
+async def lose(stage, page, path="/"):
+    """The next device has nothing but the same passkeys."""
+    await page.go(stage.origin + "/v1/server")
+    await page.call("Storage.clearDataForOrigin", origin=stage.origin, storageTypes="all")
+    await page.go(stage.origin + path)
+
+
+async def sign_in_with_passkey(page):
+    await page.click("I have an account")
+    await page.has(".qr")
+    await look(page, "sign-in")
+    await page.click("Sign in with a passkey")
+
+
+async def reads_everything(page):
+    await page.chat("Bob")
+    await page.shows("Hello Ann", "article")
+    await look(page, "back")
+
+
+async def open_section(page, name):
+    await page.click("Settings")
+    await page.tap("summary", name)
+
+
+async def test_a_passkey_brings_everything_back_also_after_the_secret_is_replaced(stage):
+    ann = await ann_with_a_chat(stage, has_prf=True, **PHONE)
+    await ann.shows("Your passkey is ready.")
+    await ann.until(
+        "only the offer of notifications is left",
+        "[...document.querySelectorAll('.account-banner p button')].map((e) => e.innerText).join()"
+        " === 'Turn on notifications'",
+    )
+    await look(ann, "notifications")
+    await ann.tap(".account-banner [aria-label=Dismiss]")
+    await ann.has(".account-banner", False)
+
+    await lose(stage, ann)
+    await sign_in_with_passkey(ann)
+    await reads_everything(ann)
+
+    await ann.back()
+    await open_section(ann, "Devices")
+    await ann.tap(".lines button", "Sign out")
+    await ann.until("there is a new code", SECRET)
+    await lose(stage, ann)
+    await sign_in_with_passkey(ann)
+    await ann.chat("Bob")
+    await ann.shows("Hello Ann", "article")
+
+    url = (await operator(stage.cluster, "POST", f"/users/{ann.user_id}/reset"))["url"]
+    await lose(stage, ann, "/#" + url.split("#")[1])
+    await ann.fill("New password", "correct horse")
+    await ann.click("Save")
+    await ann.shows("Unlock with a passkey", "dialog")
+    await look(ann, "reset")
+    await ann.click("Unlock with a passkey")
+    await ann.has("dialog[open]", False)
+
+    await open_section(ann, "Passkeys")
+    await ann.shows("Last used", ".passkeys")
+    await look(ann, "settings")
+    await ann.click("Add a passkey")
+    await ann.shows("already has a passkey")
+    await ann.click("Remove")
+    await ann.tap("dialog button", "Remove")
+    await ann.has(".passkeys li", False)
+    await lose(stage, ann)
+    await sign_in_with_passkey(ann)
+    await ann.shows("It may have been removed.")
+
+
+async def test_a_device_seals_a_new_secret_only_for_passkeys_that_it_has_used(stage):
+    ann = await ann_with_a_chat(stage, has_prf=True)
+    await ann.shows("Your passkey is ready.")
+    await open_section(ann, "End-to-end encryption")
+    await ann.click("Show recovery code")
+    code = await ann.until("the code is shown", SECRET)
+
+    await lose(stage, ann)
+    await ann.click("I have an account")
+    await ann.click("Use a recovery code")
+    await ann.fill("Recovery code", code)
+    await look(ann, "code")
+    await ann.click("Sign in")
+    await reads_everything(ann)
+    await open_section(ann, "Devices")
+    await ann.tap(".lines button", "Sign out")
+    await ann.shows("no longer unlock your encrypted chats", "dialog")
+    await ann.click("Close")
+    await ann.tap("summary", "Passkeys")
+    await ann.shows("doesn't unlock encrypted chats", ".passkeys")
+    await look(ann, "outdated", may_say_key=True)
+    await ann.click("Renew")
+    await ann.has(".passkeys .lacks", False)
+
+    await lose(stage, ann)
+    await sign_in_with_passkey(ann)
+    await ann.chat("Bob")
+    await ann.shows("Hello Ann", "article")
+
+
+async def test_a_passkey_without_prf_signs_in_and_the_page_says_that_it_cannot_unlock(stage):
+    ann = await ann_with_a_chat(stage, has_prf=False, **PHONE)
+    await ann.shows("can't unlock your encrypted chats. Keep your recovery code.")
+    code = await ann.until("the recovery code follows", SECRET)
+    await look(ann, "without-prf")
+
+    await lose(stage, ann)
+    await sign_in_with_passkey(ann)
+    await ann.shows("You're signed in, but this passkey can't unlock")
+    await look(ann, "locked")
+    await ann.tap(".account-banner button", "Unlock encrypted chats")
+    await ann.fill("Recovery code", code)
+    await ann.click("Unlock")
+    await ann.has("dialog[open]", False)
+    await ann.until("the warning goes", "!document.body.innerText.includes('but this passkey')")
+    await reads_everything(ann)
