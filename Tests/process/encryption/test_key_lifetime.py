@@ -127,7 +127,10 @@ async def test_the_owner_sees_and_removes_a_signed_out_device(ann):
 async def test_a_device_over_the_limit_continues_under_a_new_id(ann, bob):
     await ann.publish()
     socket = await ann.connect()
-    again = await (await ann.link()).link()
+    laptop = await (await ann.link()).link()
+    assert ann.id in [device["device_id"] for device in (await ann.publish())["devices"]], "the only unlocked one stays"
+    await laptop.publish("BA")
+    again = await laptop.link()
     assert await closing(socket) == (4003, "session_ended")
     assert (await bob.keys_of(ann.user))[-1]["device_id"] == ann.id
     assert ann.id not in [device["device_id"] for device in (await again.publish())["devices"]]
