@@ -84,7 +84,7 @@ class App extends Component {
   signIn = async (options) => {
     // A stored session opens at once, even offline. Only the server can say whose a token is.
     const patience = options.token ? 20_000 : 0;
-    const chat = await connect({ ...options, url: BASE.href, store: this.place.store, patience, encryption: "default", device_name: deviceName() });
+    const chat = await connect({ ...options, url: BASE.href, store: this.place.store, patience, encryption: "default", search_index: true, device_name: deviceName() });
     // A session that has only ended leaves drafts and settings for its user.
     if ((this.place.storage.getItem("martlet user") ?? chat.user_id) !== chat.user_id) this.forget();
     this.place.storage.setItem("martlet user", chat.user_id);

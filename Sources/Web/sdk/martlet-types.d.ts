@@ -362,8 +362,8 @@ export interface SearchOptions {
   limit?: number;
 }
 
-/** `partial`: some conversations could not be searched. */
-export type SearchPage<T> = T[] & { next_cursor: string | null; partial: boolean };
+/** `partial`: some conversations could not be searched. `indexing`: this device is still indexing encrypted ones. */
+export type SearchPage<T> = T[] & { next_cursor: string | null; partial: boolean; indexing?: true };
 
 export interface Info {
   message_id: string;
@@ -426,6 +426,8 @@ export interface ConnectOptions {
   link?: (link: { code: string; qr_code: string; expires_at: number }) => void;
   /** False: no MLS. "default": follows the server's `encryption.default` in new conversations, as the web chat does. */
   encryption?: boolean | "default";
+  /** Builds the search index of encrypted conversations in the background, instead of from the first search on. */
+  search_index?: boolean;
   device_name?: string;
   /** Where session and unsent messages are kept: a name in browsers, a file elsewhere. Null: nowhere. */
   store?: string | null;

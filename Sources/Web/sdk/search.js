@@ -23,7 +23,7 @@ export async function findMessages({ request, people, places, encryption, incomi
   };
   const engine = scope.conversation_id
     ? await encryption.engineFor({ id: scope.conversation_id })
-    : await encryption.engineIfUsed();
+    : await encryption.optionalEngine();
   const { messages, ...rest } =
     await engine?.reading.search({ ...scope, ...fields, has: fields.has || scope.has }, onServer) ??
       await onServer(fields);

@@ -118,6 +118,7 @@ async def test_chat_resumes_after_a_restore_and_the_backup_has_no_plaintext(star
         await js.run("Promise.all(['bob', 'cat'].map((user) => ann.encrypt(user).then(() => ann.send(user, 'gone'))))")
         for user, text in [("ann", "lost too"), ("bob", "gone"), ("cat", "gone")]:
             await js.received(user, text)
+        assert await js.run("ann.search('lost', { conversation: g }).then((hits) => hits.length)") == 2
         await cluster.kill(1)
         file = node_file(cluster, tmp_path / "data", 2, seeds=(2,))
         await succeed("restore", tmp_path / "backup", "--config", file)
@@ -130,6 +131,8 @@ async def test_chat_resumes_after_a_restore_and_the_backup_has_no_plaintext(star
                 await js.received(user, text)
             assert await js.run("ann.got.message.every((message) => message.encrypted)")
             assert await js.run("texts(bob, g)") == [MARKER, "two", "three"]
+            assert await js.run("ann.search('lost').then((hits) => hits.length)") == 0
+            assert await js.run(f"ann.search('{MARKER}').then((hits) => hits.length)") == 1
         finally:
             node.kill()
     assert files_with(MARKER, tmp_path / "backup", tmp_path / "data") == []

@@ -33,7 +33,15 @@ export class Engine {
   #deviceCheck;
 
   /** @param {Host} host @param {Vault} vault */
-  constructor(host, vault) {
+  constructor({ emit, ...rest }, vault) {
+    /** @type {Host} */
+    const host = {
+      ...rest,
+      emit: (event) => {
+        if (event.kind === "readable") this.reading.indexer.readable(event.conversation_id);
+        emit(event);
+      },
+    };
     const identity = new Identity(host, vault), keyring = new Keyring(host, vault, identity);
     const ownDevices = this.ownDevices = identity.ownDevices, contacts = new Contacts(host, vault, identity);
     const parts = this.#parts = {
@@ -52,7 +60,14 @@ export class Engine {
     const members = this.members = new Members(parts, conversations, activation);
     this.reading = new Reading(parts, { conversations, activation, members, timers, files });
     this.sending = new Sending(parts, conversations, files, this.reading);
-    this.#purging = setInterval(() => keyring.purge().catch(() => {}), PURGE_MS);
+    this.#purging = setInterval(() => this.#purge(), PURGE_MS);
+  }
+
+  /** A disappearing message leaves the search index before its key is deleted. */
+  async #purge() {
+    const now = Date.now();
+    await this.reading.indexer.index.purge().catch(() => {});
+    await this.#parts.keyring.purge(now).catch(() => {});
   }
 
   /** Uses only local storage. @param {Host} host */
@@ -67,11 +82,12 @@ export class Engine {
     const engine = new Engine(host, await Vault.open(host));
     try {
       await engine.#parts.identity.load();
+      await engine.reading.indexer.load();
     } catch (error) {
       await engine.close(false);
       throw error;
     }
-    engine.#parts.keyring.purge().catch(() => {});
+    engine.#purge();
     return engine;
   }
 
@@ -87,6 +103,7 @@ export class Engine {
     return this.#setUp = this.keys.setUp().then(() => {
       keyring.scheduleArchive();
       keyring.prune();
+      this.reading.indexer.schedule();
     }, (error) => {
       this.#setUp = undefined;
       throw error;
@@ -96,7 +113,6 @@ export class Engine {
   /** Anything may have happened while there was no connection, even a restore from a backup. */
   connected() {
     this.#conversations.reset();
-    this.reading.forget();
     return this.#checkDevices();
   }
 

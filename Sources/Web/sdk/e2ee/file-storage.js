@@ -7,6 +7,8 @@ import { decode, encode } from "./encoding.js";
 
 const LOCK_WAIT_MS = 10_000;
 const COMPACT_AFTER_MS = 60_000;
+/** A write that deletes this key also removes all overwritten values from the file. */
+export const OVERWRITTEN = "key of overwritten values";
 
 /** @param {Map<string, Json>} map @param {Iterable<[string, Json]>} changes */
 function apply(map, changes) {

@@ -187,8 +187,7 @@ export class Keyring {
   }
 
   /** Deletes everything that has expired. */
-  async purge() {
-    const now = Date.now();
+  async purge(now = Date.now()) {
     for (const [id, { expiresAt }] of this.#cache) if (expiresAt && expiresAt <= now) this.#cache.delete(id);
     for (let due; (due = await this.#vault.list("expiry ", 1_000, sortable(now))).length;) {
       await this.#vault.write(due.flat().map((name) => [name, undefined]));

@@ -26,6 +26,8 @@ export class Opener {
   #finder;
   /** The log position of the last edit or reaction that was passed on. @type {Map<string, number>} */
   #latest = new Map();
+  /** When the key of each message that was opened expires. @type {WeakMap<object, number | undefined>} */
+  expiries = new WeakMap();
 
   /** @param {Parts} parts @param {Files} files */
   constructor(parts, files) {
@@ -75,6 +77,7 @@ export class Opener {
       });
       if (verdict.encrypted && verdict.content !== undefined && opened) this.#remember(verdict, opened);
       verdicts.set(message, verdict);
+      this.expiries.set(verdict, opened?.expiresAt);
     }
     records.save();
     await Promise.all([...verdicts].map(async ([message, verdict]) => {

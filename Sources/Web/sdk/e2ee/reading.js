@@ -7,6 +7,7 @@ import { isIDOfSeq } from "../ids.js";
 import { conformJSON } from "../schema.js";
 import { afterRestore } from "./admissions.js";
 import { failure } from "./errors.js";
+import { Indexer } from "./indexer.js";
 import { unlessRefused } from "./key-finder.js";
 import { readLog } from "./log-reader.js";
 import { rewound } from "./notices.js";
@@ -31,7 +32,7 @@ export class Reading {
   #members;
   #timers;
   #opener;
-  #search = new Search((id, options) => this.#history(id, options));
+  #search;
 
   /** @param {Parts} parts @param {{ conversations: Conversations, activation: Activation, members: Members, timers: Timers, files: Files }} others */
   constructor(parts, { conversations, activation, members, timers, files }) {
@@ -41,6 +42,12 @@ export class Reading {
     this.#members = members;
     this.#timers = timers;
     this.#opener = new Opener(parts, files);
+    this.indexer = new Indexer(parts, {
+      rows: () => conversations.rows(),
+      history: (id, options) => this.#history(id, options),
+      expiryOf: (message) => this.#opener.expiries.get(message),
+    });
+    this.#search = new Search(parts.host, this.indexer);
   }
 
   /** A frame of an encrypted conversation, as it may be passed on; undefined if it must be dropped. @param {Json} frame @returns {Promise<Json>} */
@@ -52,7 +59,9 @@ export class Reading {
       return message;
     }
     if (frame.type === "group") return this.#event(session, frame).then(() => frame);
-    this.#search.forget(id);
+    if (frame.type === "gone") await this.indexer.cut(id, frame.up_to_seq);
+    if (frame.type === "conversation") await this.indexer.cut(id, frame.cleared_seq);
+    if (frame.type === "restored") await this.indexer.drop(id);
     // This device may have missed commits that are gone now.
     if (frame.type === "gone") this.#conversations.maintain({ id }).catch(() => {});
     if (frame.type === "restored") await this.#rewind(session, frame.up_to_seq);
@@ -63,6 +72,7 @@ export class Reading {
       frame,
       () => this.#find(id, frame.message_id).catch(unlessRefused),
     );
+    if (update) await this.indexer.updated(update);
     if (update?.change === "deleted") await this.#deleteKeys(session, [frame], true);
     return update;
   }
@@ -82,7 +92,10 @@ export class Reading {
     session.checked = undefined;
     if (event === "disappearing") session.shownTimer = frame.disappearing_ms;
     await this.#members.departed(session, [frame]);
-    if (event === "encrypted" || ["added", "joined"].includes(event) && user_ids.includes(self)) {
+    const hasJoined = ["added", "joined"].includes(event) && user_ids.includes(self);
+    // The server does not replay the edits and deletions made while this user was not a member.
+    if (hasJoined) await this.indexer.drop(session.id);
+    if (event === "encrypted" || hasJoined) {
       this.#conversations.maintain(this.#conversations.target({ conversation_id: session.id, peer_id: frame.actor }))
         .catch(() => {});
     }
@@ -97,6 +110,8 @@ export class Reading {
     const events = messages.filter(({ message_type }) => message_type === "system")
       .map(({ content, seq }) => ({ ...conformJSON(EVENT, content), seq }));
     await this.#members.departed(session, events);
+    // The caller may still drop a live message without encryption.
+    await this.indexer.opened(id, messages.filter((message) => !isLive || !message.before_encryption));
     await this.#deleteKeys(session, claimed.filter(({ deleted, content }) => deleted && !content), isLive);
     return messages;
   }
@@ -121,7 +136,9 @@ export class Reading {
   async #history(id, options) {
     const page = await this.#parts.host.request("GET", `/v1/conversations/${segment(id)}/messages${query(options)}`);
     const claimed = checkMessages(page.messages).filter(({ conversation_id }) => conversation_id === id);
-    return { ...checkPage(page), messages: await this.openMessages(id, claimed) };
+    const fields = checkPage(page);
+    await this.indexer.cut(id, fields.gone_up_to_seq);
+    return { ...fields, messages: await this.openMessages(id, claimed) };
   }
 
   /** The server can neither make previews nor decide the timer. @param {Json} claimed */
@@ -142,18 +159,8 @@ export class Reading {
    */
   async search(fields, onServer) {
     const { conversation_id: id } = fields;
-    if (id) {
-      return await this.#activation.decide({ id }, false) ? this.#search.find([id], fields, undefined) : undefined;
-    }
-    const rows = await this.#conversations.rows(),
-      ids = rows.filter(({ encrypted }) => encrypted).map((row) => row.conversation_id);
-    /** The operator may have turned the server's search off. @param {Json} asked */
-    const tolerant = (asked) =>
-      onServer(asked).catch((error) =>
-        error.code === "forbidden" ? { messages: [], partial: true } : Promise.reject(error)
-      );
-    if (rows.length && !ids.length) return undefined;
-    return this.#search.find(ids, fields, ids.length < rows.length ? tolerant : undefined);
+    if (!id) return this.#search.everywhere(fields, onServer);
+    return await this.#activation.decide({ id }, false) ? this.#search.inConversation(id, fields) : undefined;
   }
 
   /** The conversation in which this device has seen a message encrypted. @param {string} message_id */
@@ -183,12 +190,8 @@ export class Reading {
     return encrypted && content ? [...content].slice(0, DISCLOSED_MAX).join("") : undefined;
   }
 
-  /** Call this when earlier messages have changed. @param {string} [id] All conversations if undefined. */
-  forget(id) {
-    this.#search.forget(id);
-  }
-
   close() {
     this.#opener.close();
+    this.indexer.close();
   }
 }

@@ -1,102 +1,89 @@
-// Searches encrypted conversations on this device, by decrypting their history.
+// Searches encrypted conversations in this device's index, and merges the server's results for the others.
 
-import { parse } from "./encoding.js";
+import { isRejection } from "./errors.js";
+import { newestFirst } from "./index-lookup.js";
+import { patternOf } from "./search-pattern.js";
 
-/** @import { Json } from "./types.d.ts" */
+/** @import { Indexer } from "./indexer.js" */
+/** @import { Host, Json } from "./types.d.ts" */
 
-/** Only the newest messages of each conversation are searched. */
-const MESSAGES_MAX = 10_000;
-const PAGE_MAX = 100, LIMIT = 50;
+const LIMIT = 50;
 const CURSOR = /^before-(\d+)$/;
-const TEXT_FIELDS = ["text", "caption", "name", "filename", "file_name", "title", "address"];
-/** @type {Record<string, string[]>} */
-const KINDS = { media: ["image", "video"], attachment: ["image", "video", "audio", "file"] };
-
-/** Ignores case and accents. @param {string} text */
-const folded = (text) =>
-  text.normalize("NFKD").replace(/[\u0300-\u036f\u064b-\u065f]/g, "").toLowerCase().replaceAll("ß", "ss");
-
-/** @param {Json} message */
-function textOf({ message_type, content = "" }) {
-  if (message_type === "text") return content;
-  const fields = parse(content);
-  return TEXT_FIELDS.map((name) => fields[name]).filter((value) => typeof value === "string").join("\n");
-}
-
-/** The filters of the server's search. @param {Json} fields @returns {(message: Json) => boolean} */
-function matcher({ query = "", from, has, before = Infinity, after = -Infinity }) {
-  const terms = [...folded(query).matchAll(/"([^"]+)"|[^\s"]+/g)].map(([word, phrase]) => phrase ?? word);
-  const kinds = has ? String(has).split(",").flatMap((kind) => KINDS[kind] ?? [kind]) : [];
-  return (message) => {
-    if (message.deleted || !message.content || message.message_type === "system") return false;
-    if (from && message.sender_id !== from || !(message.timestamp < before && message.timestamp > after)) return false;
-    const text = folded(textOf(message)), own = [message.message_type];
-    if (message.message_type === "text" && message.media) own.push("file");
-    if (/https?:\/\/\S|www\.\S/.test(text)) own.push("link");
-    return (!kinds.length || own.some((kind) => kinds.includes(kind))) && terms.every((term) => text.includes(term));
-  };
-}
+/** How long a search fills the index before it returns what there is: with a user waiting, and in other programs. */
+const PATIENCE_MS = 1_500, FIRST_USE_PATIENCE_MS = 10_000;
 
 export class Search {
-  #history;
-  /** Newest first. It is kept in memory only. @type {Map<string, Json[]>} */
-  #scanned = new Map();
+  #host;
+  #indexer;
 
-  /** @param {(conversation_id: string, options: Json) => Promise<Json>} history Returns a decrypted page. */
-  constructor(history) {
-    this.#history = history;
+  /** @param {Host} host @param {Indexer} indexer */
+  constructor(host, indexer) {
+    this.#host = host;
+    this.#indexer = indexer;
   }
 
-  /** Call this when earlier messages have changed. @param {string} [conversation_id] All if undefined. */
-  forget(conversation_id) {
-    if (conversation_id) this.#scanned.delete(conversation_id);
-    else this.#scanned.clear();
+  /** @param {string} id @param {Json} fields */
+  async inConversation(id, fields) {
+    this.#indexer.turnOn();
+    const last_seq = await this.#indexer.probe(id).catch((error) => isRejection(error) ? 0 : undefined);
+    const page = await this.#find([{ conversation_id: id, last_seq: last_seq ?? 0 }], fields, undefined);
+    return { ...page, partial: page.partial || last_seq === undefined };
   }
 
-  /** @param {string} id */
-  async #scan(id) {
-    const known = this.#scanned.get(id) ?? [], newest = known[0]?.seq ?? 0, messages = [];
-    this.#scanned.set(id, known);
-    let cursor;
-    do {
-      /** @type {Json} */
-      const page = await this.#history(id, { limit: newest && !cursor ? 10 : PAGE_MAX, cursor });
-      const fresh = page.messages.filter((/** @type {Json} */ message) => message.seq > newest);
-      messages.push(...fresh);
-      cursor = fresh.length === page.messages.length && page.next_cursor;
-    } while (cursor && messages.length < MESSAGES_MAX);
-    const all = [...messages, ...known].slice(0, MESSAGES_MAX);
-    if (this.#scanned.get(id) === known) this.#scanned.set(id, all);
-    return all;
+  /** Undefined if no conversation is encrypted. The words go to the server only if one is not. @param {Json} fields @param {(fields: Json) => Promise<Json>} onServer */
+  async everywhere(fields, onServer) {
+    const rows = await this.#indexer.list(), encrypted = rows.filter((row) => row.encrypted);
+    if (rows.length && !encrypted.length) return undefined;
+    if (encrypted.length) this.#indexer.turnOn();
+    /** The operator may have turned the server's search off. @param {Json} asked */
+    const tolerant = (asked) =>
+      onServer(asked).catch((error) =>
+        error.code === "forbidden" ? { messages: [], partial: true } : Promise.reject(error)
+      );
+    return this.#find(encrypted, fields, encrypted.length < rows.length ? tolerant : undefined);
+  }
+
+  /** @param {Json[]} rows @param {Json} fields @param {number} limit */
+  async #findLocally(rows, fields, limit) {
+    const deadline = Date.now() + (this.#host.searchIndex ? PATIENCE_MS : FIRST_USE_PATIENCE_MS), ids = [];
+    const isComplete = await this.#indexer.complete(rows, () => Date.now() < deadline);
+    for (const { conversation_id: id } of rows) {
+      // Changes that cannot be written may be deletions.
+      if (await this.#indexer.index.flush(id).then(() => true, () => false)) ids.push(id);
+    }
+    const partial = !isComplete || ids.length < rows.length, indexing = !isComplete && Date.now() >= deadline;
+    if (indexing) this.#indexer.schedule();
+    const { messages, end = 0 } = await this.#indexer.index.find(ids, patternOf(fields), limit);
+    // The start of encryption may have moved back since a message was indexed.
+    const isShown = (/** @type {Json} */ { before_encryption, conversation_id, seq }) =>
+      !before_encryption || seq < Number(this.#host.since(conversation_id));
+    return { messages: messages.filter(isShown), end, partial, indexing };
   }
 
   /**
    * Returns a page like that of the server's search.
-   * @param {string[]} ids The encrypted conversations.
+   * @param {Json[]} rows The encrypted conversations.
    * @param {Json} fields
    * @param {((fields: Json) => Promise<Json>) | undefined} onServer Searches the other conversations.
    */
-  async find(ids, { cursor, ...fields }, onServer) {
+  async #find(rows, { cursor, ...fields }, onServer) {
     const before = Math.min(fields.before ?? Infinity, Number(CURSOR.exec(cursor ?? "")?.[1] ?? Infinity));
     if (before < Infinity) fields.before = before;
-    const limit = fields.limit ?? LIMIT, matches = matcher(fields);
-    const plain = await onServer?.(fields) ?? { messages: [] };
-    let { partial = false } = plain,
-      found = plain.messages.filter((/** @type {Json} */ hit) => !ids.includes(hit.conversation_id));
-    for (const id of ids) {
-      const messages = await this.#scan(id).catch(() => undefined);
-      partial ||= !messages || messages.length >= MESSAGES_MAX;
-      found.push(...(messages ?? []).filter(matches).map((message) => ({ ...message })));
-    }
-    found.sort((/** @type {Json} */ a, /** @type {Json} */ b) => b.timestamp - a.timestamp);
-    // The server may have more after its last hit, so the page ends there.
+    const limit = fields.limit >= 1 ? Math.floor(fields.limit) : LIMIT;
+    const [local, plain = { messages: [] }] = await Promise.all([
+      this.#findLocally(rows, fields, limit),
+      onServer?.(fields),
+    ]);
+    const isPlain = (/** @type {Json} */ hit) => this.#host.since(hit.conversation_id) === undefined;
+    const found = [...local.messages, ...plain.messages.filter(isPlain)].sort(newestFirst);
+    // Either side may have more after its last hit, so the page ends there.
     const serverEnd = plain.next_cursor ? plain.messages.at(-1)?.timestamp : undefined;
-    const end = Math.max(found.length > limit ? found[limit - 1].timestamp : 0, serverEnd ?? 0);
-    found = found.filter((/** @type {Json} */ message) => message.timestamp >= end);
+    const end = Math.max(found.length > limit ? found[limit - 1].timestamp : 0, local.end, serverEnd ?? 0);
     return {
-      messages: found,
+      messages: found.filter(({ timestamp }) => timestamp >= end),
       next_cursor: end ? `before-${end}` : null,
-      partial: partial || !!plain.next_cursor && !serverEnd,
+      partial: local.partial || !!plain.partial || !!plain.next_cursor && !serverEnd,
+      ...local.indexing && { indexing: true },
     };
   }
 }

@@ -121,6 +121,7 @@ export class Sending {
     if (!duplicate) this.#conversations.session(conversation_id).ownSeqs.add(seq);
     records.add(message_id, record, keys.at(-1) ?? {});
     records.save();
+    this.#reading.indexer.sent(conversation_id, seq);
     return true;
   }
 
@@ -184,13 +185,15 @@ export class Sending {
       try {
         const path = `/v1/messages/${segment(payload.target)}/encrypted`;
         const update = await this.#parts.host.request("POST", path, { change: payload.kind, content });
-        this.#reading.forget(id);
         const { user_id } = this.#parts.host,
           { seq, timestamp, edited_at } = checkFrame({ ...update, type: "update" }, "") ?? {};
         const change = payload.kind === "edit"
           ? { change: "edited", content: payload.content, edited_at }
           : { change: "reaction", emoji: payload.emoji };
-        return { conversation_id: id, message_id: payload.target, seq, timestamp, user_id, encrypted: true, ...change };
+        const place = { conversation_id: id, message_id: payload.target, seq, timestamp, user_id };
+        const result = { ...place, encrypted: true, ...change };
+        await this.#reading.indexer.updated(result);
+        return result;
       } catch (error) {
         if (!/** @type {Json} */ (error).code?.startsWith("stale_") || attempts === CHANGE_ATTEMPTS_MAX) throw error;
         this.outdated(id);

@@ -22,7 +22,7 @@ const DEBOUNCE_MS = 200;
 /** The characters that a snippet shows before the first match, and in all. */
 const LEAD = 24, SNIPPET = 160;
 
-/** @typedef {{ messages: Message[], cursor?: string | null, isPartial?: boolean, hasFailed?: boolean }} Results */
+/** @typedef {{ messages: Message[], cursor?: string | null, isPartial?: boolean, isIndexing?: boolean, hasFailed?: boolean }} Results */
 /** @typedef {Results & { isDone: boolean, more: () => void }} Pages */
 
 /**
@@ -43,6 +43,7 @@ export function usePages(session, key, request, delay = 0) {
         messages: [...before.messages, ...page],
         cursor: page.next_cursor,
         isPartial: before.isPartial || page.partial,
+        isIndexing: before.isIndexing || page.indexing,
       }),
       (error) => ({ ...before, hasFailed: error.code !== "invalid_request" }),
     );
@@ -86,7 +87,9 @@ export const PagesEnd = ({ pages }) =>
         html`<p class="soft small" role="status">${t("Couldn't load this. Try again in a moment.")}</p>`}
       ${pages.isPartial &&
         html`<p class="soft small" role="status">${
-          t("Some chats couldn't be searched, so results may be missing.")
+          pages.isIndexing
+            ? t("Older messages are still loading on this device, so results may be missing.")
+            : t("Some chats couldn't be searched, so results may be missing.")
         }</p>`}
       ${(pages.cursor || pages.hasFailed) &&
         html`<button type="button" class="button quiet" onClick=${pages.more}>${
