@@ -23,7 +23,7 @@ export class Incoming {
   #self;
   #encrypted;
   #encryption;
-  /** Frames that are being decrypted, by conversation. @type {Map<string, Promise<void>>} */
+  /** Frames that are being decrypted, by conversation. @type {Map<string, [done: Promise<void>, waiting: Json[]]>} */
   #queues = new Map();
   /** The conversations whose frames have passed the start of encryption. @type {Set<string>} */
   #pastPlaintext = new Set();
@@ -37,16 +37,19 @@ export class Incoming {
 
   /** Passes a checked frame on, in order within its conversation. @param {Json} frame @param {(frame: Json) => void} deliver */
   frame(frame, deliver) {
-    const id = frame.conversation_id, earlier = this.#queues.get(id), pastPlaintext = this.#pastPlaintext;
+    const id = frame.conversation_id, pastPlaintext = this.#pastPlaintext;
+    const [earlier, waiting = []] = this.#queues.get(id) ?? [];
     if (frame.type === "update" && isEnvelope(frame.emoji)) this.#encrypted.remember(id);
     const isEncrypted = ORDERED_FRAMES.includes(frame.type) && this.#encrypted.learn(frame);
     if (!earlier && !isEncrypted) return deliver(frame);
+    waiting.push(frame);
     const done = Promise.resolve(earlier).then(async () => {
-      const opened = isEncrypted ? await this.#open(frame) : frame;
-      if (this.#queues.get(id) === done) this.#queues.delete(id);
+      waiting.shift();
+      const opened = isEncrypted ? await this.#open(frame, waiting) : frame;
+      if (!waiting.length) this.#queues.delete(id);
       if (opened && !this.#encryption.isClosed && !isLate(opened, pastPlaintext)) deliver(opened);
     });
-    this.#queues.set(id, done);
+    this.#queues.set(id, [done, waiting]);
   }
 
   /** The client asks for frames again that nobody has listened to. */
@@ -54,11 +57,11 @@ export class Incoming {
     this.#pastPlaintext = new Set();
   }
 
-  /** Waits out failures of the network and of storage, because the message would otherwise be lost. @param {Json} frame */
-  async #open(frame) {
+  /** Waits out failures of the network and of storage, because the message would otherwise be lost. @param {Json} frame @param {Json[]} waiting */
+  async #open(frame, waiting) {
     for (let attempts = 0; !this.#encryption.isClosed; attempts++) {
       try {
-        return await (await this.#encryption.engine()).reading.receive(frame);
+        return await (await this.#encryption.engine()).reading.receive(frame, waiting);
       } catch (error) {
         if (canRetry(error)) await sleep(backoff(attempts));
         else if (frame.type === "message") return this.#withoutEngine(frame);

@@ -113,6 +113,7 @@ export class Engine {
   /** Anything may have happened while there was no connection, even a restore from a backup. */
   connected() {
     this.#conversations.reset();
+    this.reading.forget();
     return this.#checkDevices();
   }
 

@@ -3,6 +3,7 @@
 import { synchronize } from "./commits.js";
 import { isRejection } from "./errors.js";
 import { readLog, takeFromEnvelope, takeLive } from "./log-reader.js";
+import { LogTails } from "./log-tail.js";
 
 /** @import { Parts, Session } from "./session.js" */
 /** @import { BodyKey, Json } from "./types.d.ts" */
@@ -20,23 +21,30 @@ export class KeyFinder {
   #parts;
   /** @type {Map<string, { ids: Set<string>, timer: ReturnType<typeof setTimeout> }>} */
   #awaited = new Map();
+  tails = new LogTails();
 
   /** @param {Parts} parts */
   constructor(parts) {
     this.#parts = parts;
   }
 
-  /** @param {Session} session @param {{ id: string, envelope: Json }[]} wanted @param {number} [liveSeq] That of the first one. */
-  async find(session, wanted, liveSeq) {
+  /** @param {Session} session @param {{ id: string, envelope: Json }[]} wanted @param {number[]} [liveSeqs] Those of the first ones, if they have just arrived. */
+  async find(session, wanted, liveSeqs) {
     const { keyring } = this.#parts, keys = await keyring.find(wanted.map(({ id }) => id));
     const missing = () => wanted.filter(({ id }) => !keys.has(id)), missingIDs = () => missing().map(({ id }) => id);
     /** @param {Map<string, BodyKey>} found */
     const take = (found) => found.forEach((key, id) => keys.set(id, key));
+    if (liveSeqs) await this.tails.finished(session.id);
+    else if (missing().length) take(await this.tails.find(session, missing()));
     if (!missing().length) return keys;
     await new Promise((resolve, reject) =>
       session.use(async () => {
-        const isTaken = liveSeq && !keys.has(wanted[0].id) &&
-          await takeLive(session, wanted[0].envelope, liveSeq, wanted[0].id);
+        let isTaken = false;
+        for (const [at, { id, envelope }] of wanted.slice(0, liveSeqs?.length ?? 0).entries()) {
+          if (keys.has(id)) continue;
+          if (!await takeLive(session, envelope, Number(liveSeqs?.[at]), id)) break;
+          isTaken = true;
+        }
         // Another tab may have taken the keys meanwhile.
         take(await keyring.find(missingIDs()));
         if (missing().length) {
@@ -51,7 +59,7 @@ export class KeyFinder {
         if (!isLeftBehind) resolve(0);
         if (isTaken || session.changes.size) await session.trySave();
         // Others write on after a commit that this device found invalid, so only a new generation brings it back.
-        if (isLeftBehind) await synchronize(session, !!session.head.isBroken && !!liveSeq).catch(() => {});
+        if (isLeftBehind) await synchronize(session, !!session.head.isBroken && !!liveSeqs).catch(() => {});
       }).then(resolve, reject)
     );
     if (missing().length) take(await keyring.fetch(missingIDs()));
@@ -78,5 +86,6 @@ export class KeyFinder {
 
   close() {
     for (const { timer } of this.#awaited.values()) clearTimeout(timer);
+    this.tails.forget();
   }
 }

@@ -104,7 +104,7 @@ async function firstPosition(session) {
 }
 
 /** Own and invalid messages have no key, nor have proposals. @param {Session} session @param {Json} entry @returns {Promise<BodyKey | undefined>} */
-async function takeKey(session, { position, message }) {
+export async function takeKey(session, { position, message }) {
   const { group, roster, head: { generation } } = session;
   const result = group && await processMessage(group, decode(message), { accept: () => false }).catch(invalid);
   if (result?.type === "proposal" && result.sender.type === "member") session.group = result.group;

@@ -47,7 +47,7 @@ export class Opener {
     const all = await this.#open(session, [
       ...sealed.map(({ content, sender_id }) => ({ text: content, sender: sender_id })),
       ...reactions,
-    ], isLive && sealed.length ? sealed[0].seq : undefined);
+    ], isLive && sealed.length ? sealed.map(({ seq }) => seq) : undefined);
     const bodies = new Map(sealed.map((message, index) => [message, all[index]]));
     /** @type {Map<Json, Json[]>} */
     const reactionsTo = new Map(claimed.map((message) => [message, []]));
@@ -128,12 +128,12 @@ export class Opener {
     return update;
   }
 
-  /** @param {Session} session @param {{ text: string, sender: string }[]} items @param {number} [liveSeq] @returns {Promise<(Opened | undefined)[]>} */
-  async #open(session, items, liveSeq) {
+  /** @param {Session} session @param {{ text: string, sender: string }[]} items @param {number[]} [liveSeqs] @returns {Promise<(Opened | undefined)[]>} */
+  async #open(session, items, liveSeqs) {
     const envelopes = items.map(({ text }) => parse(text)), bodies = envelopes.map(({ body }) => decode(body));
     const ids = await Promise.all(bodies.map(bodyID));
     const wanted = ids.map((id, index) => ({ id, envelope: envelopes[index] })).filter((_, at) => bodies[at].length);
-    const keys = await this.#finder.find(session, wanted, liveSeq);
+    const keys = await this.#finder.find(session, wanted, liveSeqs?.filter((_, at) => bodies[at].length));
     // Another member may have named a body before this device fetched its real key.
     const taken = ids.filter((id, at) => keys.has(id) && keys.get(id)?.sender !== items[at].sender);
     for (const [id, key] of taken.length ? await this.#parts.keyring.fetch(taken) : []) keys.set(id, key);
@@ -145,6 +145,10 @@ export class Opener {
       const doubt = await this.#parts.contacts.remainingDoubt(key);
       return { id, payload: payloadOf(body), doubt, generation, expiresAt, isFromRetiredArchive, position };
     }));
+  }
+
+  forget() {
+    this.#finder.tails.forget();
   }
 
   close() {

@@ -24,6 +24,7 @@ import { Search } from "./search.js";
 
 /** Characters that always fit into a report. */
 const DISCLOSED_MAX = 4_000;
+const BATCH_MAX = 200;
 
 export class Reading {
   #parts;
@@ -33,6 +34,8 @@ export class Reading {
   #timers;
   #opener;
   #search;
+  /** By frame. @type {WeakMap<object, Json>} */
+  #openedAhead = new WeakMap();
 
   /** @param {Parts} parts @param {{ conversations: Conversations, activation: Activation, members: Members, timers: Timers, files: Files }} others */
   constructor(parts, { conversations, activation, members, timers, files }) {
@@ -50,14 +53,15 @@ export class Reading {
     this.#search = new Search(parts.host, this.indexer);
   }
 
-  /** A frame of an encrypted conversation, as it may be passed on; undefined if it must be dropped. @param {Json} frame @returns {Promise<Json>} */
-  async receive(frame) {
+  /**
+   * A frame of an encrypted conversation, as it may be passed on; undefined if it must be dropped.
+   * @param {Json} frame
+   * @param {Json[]} waiting The conversation's frames that have arrived since.
+   * @returns {Promise<Json>}
+   */
+  async receive(frame, waiting = []) {
     const id = frame.conversation_id, session = this.#conversations.session(id);
-    if (frame.type === "message") {
-      const [message] = await this.openMessages(id, [frame], true);
-      if (message.encrypted && !message.unreadable) this.#conversations.renewIfDue(session);
-      return message;
-    }
+    if (frame.type === "message") return this.#receiveMessage(session, frame, waiting);
     if (frame.type === "group") return this.#event(session, frame).then(() => frame);
     if (frame.type === "gone") await this.indexer.cut(id, frame.up_to_seq);
     if (frame.type === "conversation") await this.indexer.cut(id, frame.cleared_seq);
@@ -75,6 +79,18 @@ export class Reading {
     if (update) await this.indexer.updated(update);
     if (update?.change === "deleted") await this.#deleteKeys(session, [frame], true);
     return update;
+  }
+
+  /** Opens a message together with those that wait right behind it, so they share one write of the state. @param {Session} session @param {Json} frame @param {Json[]} waiting */
+  async #receiveMessage(session, frame, waiting) {
+    if (!this.#openedAhead.has(frame)) {
+      const next = [frame, ...waiting.slice(0, BATCH_MAX - 1)], end = next.findIndex(({ type }) => type !== "message");
+      const frames = end < 0 ? next : next.slice(0, end), messages = await this.openMessages(session.id, frames, true);
+      for (const [at, each] of frames.entries()) this.#openedAhead.set(each, messages[at]);
+    }
+    const message = this.#openedAhead.get(frame);
+    if (message.encrypted && !message.unreadable) this.#conversations.renewIfDue(session);
+    return message;
   }
 
   /** @param {Session} session @param {number} end The last seq that a restore has kept. */
@@ -188,6 +204,11 @@ export class Reading {
   async disclose({ id }, message_id) {
     const { encrypted, content } = await this.message(id, message_id);
     return encrypted && content ? [...content].slice(0, DISCLOSED_MAX).join("") : undefined;
+  }
+
+  /** Forgets what was read ahead during a connection. */
+  forget() {
+    this.#opener.forget();
   }
 
   close() {

@@ -166,6 +166,14 @@ export class Session {
     });
   }
 
+  /** The stored state, without waiting for the lock. It must only decrypt: two writers would corrupt a ratchet. */
+  async copy() {
+    const copy = new Session(this.parts, this.id);
+    copy.save = () => Promise.reject(new Error("a copy of a session cannot be saved"));
+    await copy.#load();
+    return copy;
+  }
+
   async #load() {
     const { host, vault, identity } = this.parts;
     const [saved, own] = await vault.get(["conversation " + this.id, "identity"]);

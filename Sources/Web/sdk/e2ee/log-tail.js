@@ -1,0 +1,73 @@
+// Opens the newest messages of a conversation while this device is still far behind in its log. It skips ahead on a
+// copy of the state, which is never saved. The log reader takes the same keys later, and only it stores them.
+
+import { LIMITS } from "../../mls/limits.js";
+import { takeKey } from "./log-reader.js";
+
+/** @import { Session } from "./session.js" */
+/** @import { BodyKey, Json } from "./types.d.ts" */
+
+/** The entries that are read. A device that is less than twice as many behind just reads the log. */
+const TAIL = 120;
+/** A ratchet refuses longer jumps. */
+const JUMP_MAX = LIMITS.generationGap - 1_000;
+const KEPT_MS = 30_000, PRECEDENCE_MS = 5_000;
+
+/** @param {Session} session @param {number} end A position in the epoch that the device is in. */
+async function readTail(session, end) {
+  const copy = await session.copy(), start = end - TAIL;
+  /** @type {Map<string, BodyKey>} */
+  const keys = new Map();
+  /** @param {number} after @returns {Promise<Json[]>} */
+  const entriesAfter = async (after) => (await copy.readView({ after })).entries.slice(0, TAIL);
+  for (let after = Number(copy.head.position) + JUMP_MAX; after < start; after += JUMP_MAX) {
+    const [entry] = await entriesAfter(after);
+    if (entry?.kind !== "application") return keys;
+    await takeKey(copy, entry);
+  }
+  for (let after = start, entries; after < end && (entries = await entriesAfter(after)).length;) {
+    for (const entry of entries) {
+      if (entry.kind === "commit") return keys;
+      const key = await takeKey(copy, entry);
+      // A doubt comes with a notice, which only the stored state can keep.
+      if (key && !key.doubt && !keys.has(key.id)) keys.set(key.id, key);
+    }
+    after += entries.length;
+  }
+  return keys;
+}
+
+export class LogTails {
+  /** @type {Map<string, { keys: Promise<Map<string, BodyKey>>, timer: ReturnType<typeof setTimeout> }>} */
+  #tails = new Map();
+
+  /** The keys of these bodies that the tail has. @param {Session} session @param {{ id: string, envelope: Json }[]} wanted */
+  async find(session, wanted) {
+    const { id, parts: { vault } } = session, [saved] = await vault.get(["conversation " + id]);
+    const { generation, epoch, position, isBroken } = saved?.head ?? {};
+    const end = Math.max(...wanted.map(({ envelope }) => envelope.position));
+    const isAhead = end > position + 2 * TAIL &&
+      wanted.every(({ envelope }) => envelope.generation === generation && envelope.epoch === epoch);
+    if (isAhead && !isBroken && !this.#tails.has(id) && !vault.isClosed) {
+      const keys = readTail(session, end).catch(() => new Map());
+      this.#tails.set(id, { keys, timer: setTimeout(() => this.#tails.delete(id), KEPT_MS) });
+    }
+    const keys = isAhead ? await this.#tails.get(id)?.keys : undefined;
+    return new Map([...keys ?? []].filter(([id]) => wanted.some((each) => each.id === id)));
+  }
+
+  /** Older messages wait for this, because they would take most of the processor. @param {string} id */
+  async finished(id) {
+    const keys = this.#tails.get(id)?.keys;
+    if (!keys) return;
+    await new Promise((resolve) => {
+      const timer = setTimeout(resolve, PRECEDENCE_MS);
+      keys.then(() => resolve(clearTimeout(timer)));
+    });
+  }
+
+  forget() {
+    for (const { timer } of this.#tails.values()) clearTimeout(timer);
+    this.#tails.clear();
+  }
+}
