@@ -29,3 +29,10 @@ Deno.test("another user's view and a damaged one are ignored", () => {
   const views = [savedView(stateOf(message(1))), null, "{", "null", '{"me":"cleo"}', '{"me":"cleo","talks":[{}]}'];
   for (const json of views) assert.equal(withSavedView(state, json), state);
 });
+
+Deno.test("a row's last message is saved, unless it disappears", () => {
+  const saved = (fields) =>
+    savedView(stateWith({ last_seq: 1, last_message_at: 1, last_message: message(1, { encrypted: true, ...fields }) }));
+  assert.match(saved({}), /text 1/);
+  assert.doesNotMatch(saved({ expires_in_ms: 5 }), /text 1/);
+});

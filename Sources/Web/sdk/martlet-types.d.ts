@@ -107,6 +107,8 @@ export interface Conversation extends API.Conversation {
   last_message_at: number;
   last_message_preview: string;
   last_message_unverified?: Message["unverified"];
+  /** In an encrypted conversation: the message from which the preview is made. */
+  last_message?: Omit<Message, "sender" | "mine" | "text">;
   unread_count: number;
   marked_unread?: boolean;
   muted_until?: number;

@@ -17,6 +17,7 @@ export const blank = (row) => ({
   archived: false,
   waiting: [],
   readSeq: 0,
+  dismissedSeq: 0,
   mentionSeq: 0,
   infoSeq: 0,
   requests: [],
@@ -43,10 +44,18 @@ export function listed(talks, isArchived = false) {
     .sort((a, b) => Number(!!b.pinned) - Number(!!a.pinned) || time(b) - time(a));
 }
 
+/** The count for a conversation's badge. @param {Talk} talk */
+export const unreadIn = ({ unread_count, last_seq, dismissedSeq }) =>
+  dismissedSeq ? Math.max(0, Math.min(unread_count, last_seq - dismissedSeq)) : unread_count;
+
+/** The last message as the row has it, unless a later one has come. @param {Talk} talk @param {string} me */
+export const lastListed = ({ last_message: last, last_seq }, me) =>
+  last?.seq === last_seq ? /** @type {Message} */ ({ ...last, mine: last.sender_id === me }) : undefined;
+
 /** The count for the page's title. @param {ReadonlyMap<string, Talk>} talks @param {number} now */
 export function unreadTotal(talks, now) {
   let sum = 0;
-  for (const talk of talks.values()) if (!talk.archived && !isMuted(talk, now)) sum += talk.unread_count;
+  for (const talk of talks.values()) if (!talk.archived && !isMuted(talk, now)) sum += unreadIn(talk);
   return sum;
 }
 
@@ -65,13 +74,14 @@ export function withRow(talk, row) {
     const info = Number(row.last_seq) < talk.infoSeq && { title: talk.title, avatar: talk.avatar };
     return { ...next, ...info, last_seq, last_message_at, last_message_preview, last_message_unverified, unread_count };
   }
-  return "title" in row ? { ...next, avatar: row.avatar, last_message_unverified: row.last_message_unverified } : next;
+  const { avatar, last_message, last_message_unverified } = row;
+  return "title" in row ? { ...next, avatar, last_message, last_message_unverified } : next;
 }
 
 /** Makes a message the last one, unless a later one is known. @param {Talk} talk @param {Message} message @returns {Talk} */
 export function withLast(talk, message) {
   if (message.seq < talk.last_seq) return talk;
-  const next = { ...talk, last_seq: message.seq, last_message_at: message.timestamp };
+  const next = { ...talk, last_seq: message.seq, last_message_at: message.timestamp, last_message: undefined };
   if (message.message_type === "system") return next;
   return { ...next, last_message_preview: listedText(message), last_message_unverified: message.unverified };
 }

@@ -13,7 +13,7 @@ const STATUSES = ["sent", "delivered", "read"];
 export const keyOf = (message) =>
   message.client_message_id ? message.sender_id + " " + message.client_message_id : message.message_id;
 
-/** The plaintext of an encrypted message must not outlive its key. @param {Message | undefined} message */
+/** The plaintext of an encrypted message must not outlive its key. @param {Pick<Message, "encrypted" | "expires_in_ms"> | undefined} message */
 export const disappears = (message) => !!(message?.encrypted && message.expires_in_ms);
 
 /** Whether a message counts as unread until it is read. @param {Message} message */

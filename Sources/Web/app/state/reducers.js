@@ -65,6 +65,8 @@ export function updateArrived(state, update) {
     state = changeTalk(state, id, (talk) => ({ ...talk, mentionSeq: 0 }));
   }
   if (update.seq !== talkOf(state, id).last_seq) return state;
+  const isOutdated = ["edited", "deleted"].includes(update.change) && talkOf(state, id).last_message;
+  if (isOutdated) state = changeTalk(state, id, (talk) => ({ ...talk, last_message: undefined }));
   const edited = update.change === "edited" && timelines.findMessage(timelineOf(state, id), update.message_id);
   if (!edited && update.change !== "deleted") return state;
   return changeTalk(state, id, (talk) => ({ ...talk, last_message_preview: edited ? listedText(edited) : "" }));
@@ -96,7 +98,8 @@ export const presenceChanged = (state, presence) => ({ ...state, presence: withP
 
 /** Forgets a conversation's messages, so that they are fetched again. @param {State} state @param {string} id @returns {State} */
 export function logDiscarded(state, id) {
-  state = changeTalk(state, id, (talk) => conversations.outdated({ ...talk, last_seq: 0, readSeq: 0, infoSeq: 0 }));
+  const seqs = { last_seq: 0, readSeq: 0, dismissedSeq: 0, infoSeq: 0 };
+  state = changeTalk(state, id, (talk) => conversations.outdated({ ...talk, ...seqs }));
   return changeTimeline(state, id, timelines.reset);
 }
 
@@ -112,7 +115,7 @@ export function pageArrived(state, id, request, page) {
   if (pending?.id !== request.id) return state;
   // The server has less than it had, as after a restore.
   if (page.newestSeq < request.lastSeq) {
-    state = changeTalk(state, id, (talk) => ({ ...talk, last_seq: page.newestSeq, readSeq: 0 }));
+    state = changeTalk(state, id, (talk) => ({ ...talk, last_seq: page.newestSeq, readSeq: 0, dismissedSeq: 0 }));
     const missed = pending.missed;
     state = changeTimeline(state, id, (each) => ({ ...timelines.reset(each), request: { id: request.id, missed } }));
   }
@@ -127,6 +130,6 @@ export function conversationOpened(state, id) {
 
 /** Takes the counts from which the divider will be placed. @param {State} state @param {string} id @returns {State} */
 export function unreadCounted(state, id) {
-  const { unread_count, last_seq } = talkOf(state, id);
-  return changeTimeline(state, id, (timeline) => timelines.opened(timeline, unread_count, last_seq));
+  const talk = talkOf(state, id), unread = conversations.unreadIn(talk);
+  return changeTimeline(state, id, (timeline) => timelines.opened(timeline, unread, talk.last_seq));
 }

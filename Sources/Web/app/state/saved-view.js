@@ -26,7 +26,8 @@ export function savedView(state) {
     disappears(message) || message.text?.length > TEXT_MAX || (room -= message.content?.length ?? 0) < 0;
   const talks = listed(state.conversations).slice(0, ROWS_MAX).map((talk) => {
     const { messages, hasNewer, ticks } = timelineOf(state, talk.conversation_id);
-    const hidesPreview = talk.encrypted && talk.disappearing_ms || disappears(messages.at(-1));
+    const hidesPreview = talk.encrypted && talk.disappearing_ms ||
+      [messages.at(-1), talk.last_message].some(disappears);
     // The saved messages have no gap.
     const last = hasNewer ? [] : messages.slice(-MESSAGES_MAX);
     return {
@@ -35,6 +36,9 @@ export function savedView(state) {
       requests: undefined,
       group: talk.group && { ...talk.group, members: talk.group.members.slice(0, MEMBERS_MAX) },
       last_message_preview: hidesPreview ? "" : talk.last_message_preview,
+      last_message: hidesPreview || Number(talk.last_message?.content?.length) > TEXT_MAX
+        ? undefined
+        : talk.last_message,
       messages: last.slice(last.findLastIndex(isOmitted) + 1).map((message) => ({ ...message, sender: undefined })),
       ticks,
     };

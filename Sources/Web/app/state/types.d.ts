@@ -55,6 +55,8 @@ export type Talk = Readonly<
     waiting: readonly Unsent[];
     /** The user has read up to here. */
     readSeq: number;
+    /** The user has seen the chat up to here, but could not read all of it. Nobody else is told. */
+    dismissedSeq: number;
     /** The last message that mentioned the user. */
     mentionSeq: number;
     /** The last event that changed the title or the picture. */

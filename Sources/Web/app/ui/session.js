@@ -21,6 +21,9 @@ const pause = (milliseconds) => new Promise((done) => setTimeout(done, milliseco
  */
 
 export class Session {
+  /** The names from earlier visits, for profiles that are not loaded. Null for a deleted account. @type {Map<string, string | null>} */
+  savedNames = new Map();
+
   /** @type {State} */
   #state;
   /** @type {Set<() => void>} */
@@ -115,9 +118,15 @@ export class Session {
   isLoading = (key) => this.#requests.has(key);
 
   /** @param {string} user_id */
-  isDeleted = (user_id) => !!this.chat.person(user_id).deleted;
+  #nameOf(user_id) {
+    const { name, version, deleted } = this.chat.person(user_id), saved = this.savedNames.get(user_id);
+    return deleted ? null : version === undefined && name === user_id && saved !== undefined ? saved : name;
+  }
+
   /** @param {string} user_id */
-  name = (user_id) => this.isDeleted(user_id) ? t("Deleted account") : plain(this.chat.person(user_id).name);
+  isDeleted = (user_id) => this.#nameOf(user_id) === null;
+  /** @param {string} user_id */
+  name = (user_id) => this.isDeleted(user_id) ? t("Deleted account") : plain(this.#nameOf(user_id));
   /** @param {string} user_id */
   nameOrYou = (user_id) => user_id === this.me ? t("You") : this.name(user_id);
   /** @param {string} user_id */

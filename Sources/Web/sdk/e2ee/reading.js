@@ -161,7 +161,8 @@ export class Reading {
   async row(claimed) {
     const target = this.#conversations.target(claimed);
     const page = claimed.last_message_preview && await this.#history(target.id, { limit: 1 }).catch(() => {});
-    const row = judgeRow(claimed, page?.messages?.[0]);
+    const last = page?.messages?.[0], row = judgeRow(claimed, last);
+    if (last && !last.before_encryption) row.last_message = last;
     if ("pins" in row || "disappearing_ms" in row) {
       row.disappearing_ms = await this.#timers.shown(target, row.disappearing_ms);
     }

@@ -8,7 +8,7 @@ import { html, useRef } from "preact";
 import { eventOf, NAMED_PEOPLE_MAX } from "../../lib/content.js";
 import { formatNumber, isolate, plural, t } from "../../lib/i18n.js";
 import { whenText } from "../../lib/times.js";
-import { isMuted } from "../../state/conversations.js";
+import { isMuted, lastListed, unreadIn } from "../../state/conversations.js";
 import { typistsIn } from "../../state/presence.js";
 import { draftOf, timelineOf } from "../../state/state.js";
 import { ChatAvatar, Name } from "../../ui/avatar.js";
@@ -19,7 +19,7 @@ import { toastError } from "../../ui/overlays.js";
 import { still } from "../../ui/still.js";
 import { useSlice } from "../../ui/use-slice.js";
 import { happened, listedPreview, marked, previewOf, typingText } from "../../ui/wording.js";
-import { changeSettings, markRead } from "../sync/index.js";
+import { changeSettings, markAllRead } from "../sync/index.js";
 
 const MUTE_MS = 8 * 3_600_000;
 const COUNT_MAX = 999;
@@ -39,15 +39,17 @@ function profilesIn(session, talk, last, typists) {
     .map((id) => session.chat.person(id)).map(({ name, avatar, deleted }) => [name, avatar, deleted]).join();
 }
 
-/** @param {Session} session @param {Talk} talk @param {Message | undefined} last */
-function preview(session, talk, last) {
+/** @param {Session} session @param {Talk} talk @param {Message | undefined} loaded */
+function preview(session, talk, loaded) {
+  // A row does not say whether its message was delivered.
+  const last = loaded ?? lastListed(talk, session.me), hasTick = !!loaded;
   if (!last) return marked({ unverified: talk.last_message_unverified }, listedPreview(talk.last_message_preview));
   if (last.message_type === "system") return happened(session, last);
   const name = last.mine ? t("You") : session.firstName(last.sender_id);
   const writer = talk.kind === "group" && !last.deleted ? isolate(name) + ": " : "";
   const mark = last.status === "failed"
     ? [html`<em class="error">${t("Not sent:")}</em>`, " "]
-    : last.mine && !last.deleted && html`<${Tick} state=${last.status ?? "sent"} />`;
+    : last.mine && !last.deleted && hasTick && html`<${Tick} state=${last.status ?? "sent"} />`;
   return [mark, writer, previewOf(last)];
 }
 
@@ -65,7 +67,7 @@ function Row({ session, talk, isOpen, onOpen, onMenu }) {
       draft: isOpen ? "" : draftOf(state, id).text,
       isOnline: state.presence.users.get(talk.peer_id ?? "")?.status === "online",
       isSilent: isMuted(talk, Date.now()),
-      profiles: profilesIn(session, talk, last, typists),
+      profiles: profilesIn(session, talk, last ?? lastListed(talk, session.me), typists),
     };
   });
   const menu = () => onMenu({ id, anchor: link.current });
@@ -80,7 +82,7 @@ function Row({ session, talk, isOpen, onOpen, onMenu }) {
     event.preventDefault();
     onOpen(talk);
   };
-  const title = session.title(talk), typing = typingText(session, talk, typists), unread = talk.unread_count;
+  const title = session.title(talk), typing = typingText(session, talk, typists), unread = unreadIn(talk);
   const label = title + (unread ? ", " + plural(unread, "{count} unread", "{count} unread") : "");
   const when = whenText(Math.max(talk.last_message_at, last?.timestamp ?? 0));
   const count = unread ? formatNumber(Math.min(unread, COUNT_MAX)) + (unread > COUNT_MAX ? "+" : "") : "";
@@ -116,10 +118,10 @@ export const ChatRow = still(Row);
 export function RowMenu({ session, talk, anchor, onClose }) {
   /** @param {Parameters<typeof changeSettings>[2]} settings */
   const set = (settings) => () => changeSettings(session, talk, settings).catch(toastError);
-  const isUnread = talk.unread_count > 0 || talk.marked_unread;
+  const isUnread = unreadIn(talk) > 0 || talk.marked_unread;
   const actions = [
     isUnread
-      ? [t("Mark as read"), "unread", () => markRead(session, talk.conversation_id, talk.last_seq)]
+      ? [t("Mark as read"), "unread", () => markAllRead(session, talk.conversation_id).catch(toastError)]
       : [t("Mark as unread"), "unread", set({ marked_unread: true })],
     [talk.pinned ? t("Unpin chat") : t("Pin chat"), "pin", set({ pinned: !talk.pinned })],
     isMuted(talk, Date.now())

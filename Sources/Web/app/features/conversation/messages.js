@@ -5,13 +5,14 @@ import { Component, html } from "preact";
 import { eventOf } from "../../lib/content.js";
 import { formatNumber, locale, t } from "../../lib/i18n.js";
 import { dayOf, dayText } from "../../lib/times.js";
+import { unreadIn } from "../../state/conversations.js";
 import { keyOf } from "../../state/message.js";
 import { timelineOf } from "../../state/state.js";
-import { findMessage, lastReadable } from "../../state/timeline.js";
+import { findMessage } from "../../state/timeline.js";
 import { Icon } from "../../ui/icons.js";
 import { happened } from "../../ui/wording.js";
 import { firstLine, noticesOf, Unreadable, unreadableText } from "../encryption/index.js";
-import { highlight, loadMore, loadQuotes, markRead, setReadingUp, showNewest } from "../sync/index.js";
+import { highlight, loadMore, loadQuotes, markAllRead, markRead, setReadingUp, showNewest } from "../sync/index.js";
 import { Bubble } from "./bubble.js";
 
 /** Messages of one person within this time are drawn as one block. */
@@ -136,7 +137,7 @@ export class Messages extends Component {
   seen = () => {
     const { talk, timeline, session } = this.props;
     if (!talk.unread_count && !talk.marked_unread || timeline.opening || document.hidden || !this.box.clientHeight) return;
-    if (this.isAtEnd) return markRead(session, talk.conversation_id, lastReadable(timeline, talk));
+    if (this.isAtEnd) return void ((timeline.isFresh || !talk.encrypted) && markAllRead(session, talk.conversation_id).catch(() => {}));
     const bottom = this.box.getBoundingClientRect().bottom;
     const bubbles = [...this.box.querySelectorAll("article[data-seq]")];
     const last = bubbles.findLast((bubble) => bubble.getBoundingClientRect().top < bottom - 16);
@@ -219,7 +220,7 @@ export class Messages extends Component {
         </div>
         ${!isAtEnd && html`
           <button type="button" class="newest" aria-label=${t("Newest message")} title=${t("Newest message")} onClick=${this.toNewest}>
-            <${Icon} name="down" />${talk.unread_count > 0 && html`<span class="badge">${formatNumber(talk.unread_count)}</span>`}
+            <${Icon} name="down" />${unreadIn(talk) > 0 && html`<span class="badge">${formatNumber(unreadIn(talk))}</span>`}
           </button>`}
       </div>`;
   }

@@ -6,7 +6,7 @@
 
 import { placeOf, withSecurity } from "../../state/conversations.js";
 import { changeAccount, changeTalk, talkOf } from "../../state/state.js";
-import { loadList, reload } from "../sync/index.js";
+import { loadList, refresh, reload } from "../sync/index.js";
 
 const RECOVERY_SEEN_KEY = "martlet recovery seen";
 
@@ -37,6 +37,11 @@ function onEncryption(session, event) {
   if (event.kind !== "readable" && !isUnlocked) return;
   reloadWhere(session, ({ unreadable }) => !!unreadable, id);
   if (!id) loadList(session).catch(() => {});
+  // Beyond its first page, the list is not loaded again.
+  for (const { conversation_id, last_message } of session.state.conversations.values()) {
+    const isAffected = (id ?? conversation_id) === conversation_id && last_message?.unreadable;
+    if (isAffected) refresh(session, conversation_id).catch(() => {});
+  }
 }
 
 /** Reloads the conversations that hold such a message. @param {Session} session @param {(message: Message) => boolean} isAffected @param {string} [only] */

@@ -51,7 +51,8 @@ export function usePeople(session, text) {
   /** @param {Person} person */
   const matches = ({ name, username, user_id }) => matchesName(name, query) || matchesName(username ?? user_id, query);
   const known = listed(conversations).flatMap(({ peer_id }) => peer_id ?? []).slice(0, KNOWN_MAX)
-    .map((user_id) => session.chat.person(user_id));
+    .map((user_id) => session.chat.person(user_id))
+    .map((person) => person.version === undefined ? { ...person, name: session.name(person.user_id) } : person);
   const all = [...(query ? known.filter(matches) : known), ...(isDone ? found.people : found.people.filter(matches))];
   const people = [...new Map(all.map((person) => [person.user_id, person])).values()];
   return { people: people.filter(({ user_id, deleted, bot }) => user_id !== session.me && !deleted && !bot), isDone };

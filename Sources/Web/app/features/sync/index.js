@@ -3,7 +3,7 @@
 export { loadBlocks, setBlocked } from "./block-actions.js";
 export { applyServer, followConnection, loadList } from "./connection-actions.js";
 export { followEvents, profileChanged } from "./event-actions.js";
-export { addChat, changeSettings, chatWith, markRead, meet, refresh } from "./list-actions.js";
+export { addChat, changeSettings, chatWith, markAllRead, markRead, meet, refresh } from "./list-actions.js";
 export {
   highlight,
   loadMore,
@@ -15,4 +15,5 @@ export {
   setReadingUp,
   showNewest,
 } from "./timeline-actions.js";
+export { followNames } from "./name-actions.js";
 export { followView, forgetView } from "./view-actions.js";

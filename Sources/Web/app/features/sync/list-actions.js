@@ -7,7 +7,8 @@
 import { directConversation } from "martlet";
 import { blank } from "../../state/conversations.js";
 import { readUpTo, rowArrived } from "../../state/reducers.js";
-import { addTalk, changeTalk, talkOf } from "../../state/state.js";
+import { addTalk, changeTalk, talkOf, timelineOf } from "../../state/state.js";
+import { lastReadable } from "../../state/timeline.js";
 import { loadBlocks } from "./block-actions.js";
 
 /** @param {Session} session @param {Row} row */
@@ -42,6 +43,20 @@ export const addChat = (session, talk) => session.dispatch(addTalk, talk);
 /** Mutes, pins, archives and the like. @param {Session} session @param {Talk} talk @param {Parameters<Chat["set"]>[1]} settings */
 export const changeSettings = async (session, talk, settings) =>
   applyRow(session, await session.chat.set(talk, settings));
+
+/** Clears the badge, and reports as read only what the user can read. @param {Session} session @param {string} id */
+export async function markAllRead(session, id) {
+  const talk = talkOf(session.state, id), timeline = timelineOf(session.state, id);
+  const isKnown = !talk.encrypted || !talk.unread_count || timeline.isFresh && !timeline.hasNewer;
+  const messages = isKnown ? timeline.messages : (await session.chat.history(talk, { limit: 100 })).toReversed();
+  const seq = lastReadable({ ...timeline, messages, isFresh: true }, talk);
+  // Unreadable messages may begin before the first one that is loaded.
+  const isUnsure = seq < talk.last_seq && seq < messages[0]?.seq;
+  markRead(session, id, isUnsure ? 0 : seq);
+  if (seq >= talk.last_seq || talk.dismissedSeq >= talk.last_seq) return;
+  session.observers.onRead(id, talk.last_seq);
+  session.dispatch(changeTalk, id, (each) => ({ ...each, dismissedSeq: talk.last_seq }));
+}
 
 /** @param {Session} session @param {string} conversation_id @param {number} seq */
 export function markRead(session, conversation_id, seq) {
