@@ -249,7 +249,7 @@ class App extends Component {
     const isWatched = talk.conversation_id === this.openID && !document.hidden;
     if (isWatched || isMuted(talk, Date.now()) && !message.mentions?.includes(this.session.me)) return;
     const { conversation_id, message_id, seq } = message;
-    const body = (talk.kind === "group" ? this.session.name(message.sender_id) + ": " : "") + (previewOf(message) || t("New message"));
+    const body = (talk.kind === "group" ? this.session.name(message.sender_id) + ": " : "") + (!message.expires_in_ms && previewOf(message) || t("New message"));
     this.notifier.show({ title: this.session.title(talk), body, conversation_id, message_id, seq });
   };
 

@@ -1,6 +1,7 @@
 // Caches the page's files, so that it opens without a server, and shows notifications.
 
 import { checkPush } from "../sdk/push.js";
+import { HIDES_TEXT, notificationText } from "./lib/notification-text.js";
 
 /** "/", or the path prefix under which a proxy serves the page. */
 const BASE = new URL(".", location.href).pathname;
@@ -13,7 +14,15 @@ const FILES = PAGE_FILES.map((name) => BASE + name);
 const isCatalogue = (path) => path.startsWith(BASE) && /^language-\w+\.json$/.test(path.slice(BASE.length));
 /** Cached once somebody has signed in, so that encrypted chats open after this node has failed. */
 const ENCRYPTION = BASE + "martlet-mls.js";
+const STORE = "martlet chat" + SUFFIX;
+/** Browsers end a worker that takes long to show a push. */
+const DECRYPTION_MS = 8_000;
 const cachedPaths = async (cache) => (await cache.keys()).map(({ url }) => new URL(url).pathname);
+
+// The page asks for this once notifications are on. A worker can import a script only if it did so when it was installed.
+try {
+  if (location.search === "?decrypts") importScripts("worker-mls.js");
+} catch { /* Notifications have the default text. */ }
 
 /** Fetches all files anew, or keeps those there are: never half of one version and half of another. */
 async function renew() {
@@ -72,8 +81,19 @@ self.addEventListener("push", (event) => {
   try {
     payload = event.data.json();
   } catch { /* Shows the default text. */ }
-  event.waitUntil(notify(checkPush(payload ?? {}, "martlet chat" + SUFFIX)));
+  event.waitUntil(notify(checkPush(payload ?? {}, STORE).then(withText)));
 });
+
+const hidesText = () => caches.has(HIDES_TEXT + SUFFIX).catch(() => true);
+
+/** Adds the text of an encrypted message, if it can be had in time. */
+async function withText(payload) {
+  if (!payload.encrypted || payload.type !== "message" || !self.mls || await hidesText()) return payload;
+  const signal = AbortSignal.timeout(DECRYPTION_MS);
+  const text = self.mls.readPush(payload, { url: location.origin + BASE.slice(0, -1), store: STORE, signal })
+    .then((opened) => opened && notificationText(opened, translated)).catch(() => {});
+  return { ...payload, ...await Promise.race([text, new Promise((resolve) => signal.onabort = () => resolve())]) };
+}
 
 // Only a page has the token to register the new subscription. If none is open, the next one does it.
 self.addEventListener("pushsubscriptionchange", (event) => {
@@ -99,7 +119,7 @@ async function showOrClear({ type, title, body, conversation_id, message_id, seq
   // Without `renotify`, a notification that replaces one with the same tag makes no sound.
   const isRepeat = !!message_id && shown.some(({ data }) => data?.message_id === message_id);
   await self.registration.showNotification(title || "Martlet", {
-    body: body || await translated("New message").catch(() => "New message"),
+    body: !await hidesText() && body || await translated("New message").catch(() => "New message"),
     tag, renotify: !isRepeat, icon: BASE + "icon-192.png", data: { conversation_id, message_id, seq, page },
   });
 }

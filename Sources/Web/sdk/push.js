@@ -29,5 +29,5 @@ const isEncrypted = (store, id) =>
 /** The payload as it may be shown. @param {Json} payload @param {string} store The name of the page's store. */
 export async function checkPush(payload, store) {
   const id = String(payload.conversation_id).toLowerCase();
-  return await isEncrypted(store, id).catch(() => true) ? judgePush(payload) : payload;
+  return await isEncrypted(store, id).catch(() => true) ? { ...judgePush(payload), encrypted: true } : payload;
 }

@@ -32,7 +32,7 @@ def test_the_node_serves_the_bundled_files_within_their_limits(shared_cluster):
         sizes[path.name] = len(body)
     assert sizes["martlet.js"] <= 25_000
     cached = re.findall(r'"([\w.-]+)"', re.search(r"const PAGE_FILES = (.*)", (pages / "worker.js").read_text())[1])
-    code = {name for name in sizes if name.endswith((".js", ".css"))} - {"worker.js", "martlet-mls.js"}
+    code = {name for name in sizes if name.endswith((".js", ".css"))} - {"worker.js", "martlet-mls.js", "worker-mls.js"}
     code -= {"console.js", "console.css"}
     assert code <= set(cached) <= set(sizes), "the service worker caches the whole page"
     assert sum(sizes[name] for name in [*cached, "index.html", "worker.js"]) <= 150_000

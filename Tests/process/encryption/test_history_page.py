@@ -1,15 +1,28 @@
 """Encrypted history in the web chat: the list on a new device, search, notifications and videos."""
 
+import json
 import os
 import pathlib
 
 import pytest
 
+from checks import poll
+from encrypted_clients import Clients, urls
+from javascript import Program
 from page_users import PHONE, Stage
 
 pytestmark = pytest.mark.cluster(config={"encryption.default": True})
 
 SECRET = "document.querySelector('.secret')?.textContent"
+NOTIFICATIONS = """navigator.serviceWorker.ready.then((worker) => worker.getNotifications())
+  .then((all) => all.map(({ title, body, data }) => [data.message_id, title, body]))"""
+# Runs `work` on the object store of a database, and resolves to the result of its request.
+STORED = """((name, work) => new Promise((resolve) => indexedDB.open(name).onsuccess = ({ target: { result } }) => {
+  const transaction = result.transaction(result.objectStoreNames[0], 'readwrite');
+  const request = work(transaction.objectStore(result.objectStoreNames[0]));
+  transaction.oncomplete = () => resolve(request.result);
+  result.close();
+}))"""
 
 
 @pytest.fixture
@@ -60,3 +73,71 @@ async def test_the_list_and_search_on_a_new_device(stage):
     await second.go(f"{stage.origin}/?offline#token={stage.cluster.token(bob.id)}")
     await second.shows("Crème", ".preview")
     assert "Ann" in await second.run("document.querySelector('.preview').textContent")
+
+
+async def test_the_worker_decrypts_a_push_and_stores_nothing(stage):
+    page = await stage.open("/", **PHONE)
+    await stage.browser.call(
+        "Browser.grantPermissions", permissions=["notifications"], origin=stage.origin, browserContextId=page.context
+    )
+    await page.fill("Your name", "Bob")
+    await page.press("Enter")
+    await page.click("Settings")
+    await page.tap("summary", "Notifications")
+    await page.switch("Notify me of new messages")
+    await page.until("the worker can decrypt", "navigator.serviceWorker.controller?.scriptURL.endsWith('?decrypts')")
+    await photograph(page, "notifications")
+    session = await page.run(f"{STORED}('martlet chat', (store) => store.get('session'))")
+    keys = f"{STORED}('martlet chat keys {session['user_id']}', (store) => store.getAll()).then(JSON.stringify)"
+    workers, handler = [], stage.browser.handlers[page.session]
+
+    def on_event(method, event):
+        workers.extend(event.get("registrations", []))
+        handler(method, event)
+
+    stage.browser.handlers[page.session] = on_event
+    await page.call("ServiceWorker.enable")
+
+    async with Program() as program:
+        js = await Clients(program, urls(stage.cluster)).start()
+        await js.open("ann", name="Ann", store=None)
+        await js.run(f"ann.groups.create('Club', ['{session['user_id']}']).then((group) => globalThis.g = group)")
+        await js.until("ann.encrypt(g).then(() => ann.send(g, 'First')).then(() => true, () => false)")
+        await page.go(stage.origin + "/?list")
+        await page.shows("First", ".preview")
+        await page.go(stage.origin + "/v1/server")
+
+        async def notified(sending):
+            sent = await js.run(sending + ".then(({ conversation_id, message_id }) => ({ conversation_id, message_id }))")
+            data = json.dumps({"type": "message", "title": "Ann", "body": "Forged", **sent})
+            target = {"origin": stage.origin, "registrationId": workers[0]["registrationId"]}
+            await page.call("ServiceWorker.deliverPushMessage", **target, data=data)
+
+            async def shown():
+                return [each[1:] for each in await page.run(NOTIFICATIONS) if each[0] == sent["message_id"]]
+
+            return (await poll("a notification is shown", 30, shown))[0]
+
+        before = await page.run(keys)
+        assert await notified("ann.send(g, 'Dinner at *eight*')") == ["Club", "Ann: Dinner at eight"]
+        assert await notified("ann.send(g, 'Secret', { expires_in_ms: 600_000 })") == ["Ann", "New message"]
+        session["until"] = 0
+        await page.run(f"{STORED}('martlet chat', (store) => store.put({json.dumps(session)}, 'session'))")
+        after_a_commit = "ann.groups.invite(g).then(() => ann.send(g, { text: 'Here' }, { message_type: 'location' }))"
+        assert await notified(after_a_commit) == ["Club", "Ann: Location: Here"]
+        assert await page.run(keys) == before
+        assert await page.run(f"{STORED}('martlet chat', (store) => store.get('session'))") == session
+
+        await page.go(stage.origin + "/?again")
+        await page.chat("Club")
+        await page.shows("Dinner at eight", "article")
+        await page.say("Still signed in")
+        await js.received("ann", "Still signed in")
+        await page.back()
+        await page.click("Settings")
+        await page.tap("summary", "Notifications")
+        await page.switch("Show the message's text")
+        await page.until("the setting is stored", "localStorage['martlet notify text'] === 'off'")
+        await page.go(stage.origin + "/v1/server")
+        assert await notified("ann.send(g, 'Hidden')") == ["Ann", "New message"]
+        await page.go(stage.origin + "/?last")

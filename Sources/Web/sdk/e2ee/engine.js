@@ -70,8 +70,8 @@ export class Engine {
     await this.#parts.keyring.purge(now).catch(() => {});
   }
 
-  /** Uses only local storage. @param {Host} host */
-  static async open(host) {
+  /** Uses only local storage. @param {Host} host @param {Vault} [vault] By default the one that `host` names. */
+  static async open(host, vault) {
     useErrorClass(host.MartletError);
     if (!await isSupported()) {
       throw failure(
@@ -79,7 +79,7 @@ export class Engine {
         "encryption needs HTTPS, and a browser whose WebCrypto has X25519 and Ed25519",
       );
     }
-    const engine = new Engine(host, await Vault.open(host));
+    const engine = new Engine(host, vault ?? await Vault.open(host));
     try {
       await engine.#parts.identity.load();
       await engine.reading.indexer.load();

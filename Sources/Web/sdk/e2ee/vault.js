@@ -82,7 +82,7 @@ export class Vault {
 }
 
 /** @param {string} name @returns {Promise<Storage>} */
-async function databaseStorage(name) {
+export async function databaseStorage(name) {
   const database = await Database.open(name, "keys");
   return {
     get: (keys) => database.read((store) => keys.map((key) => store.get(key))),

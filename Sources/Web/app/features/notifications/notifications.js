@@ -1,19 +1,24 @@
 // The page's side of notifications: the user's setting and the Web Push subscription. worker.js shows them.
 
 /** @import { Chat } from "../../../sdk/martlet-types.d.ts" */
-/** @import { SiteStorage } from "../../lib/site.js" */
 
 import { Problem } from "../../lib/errors.js";
 import { t } from "../../lib/i18n.js";
+import { HIDES_TEXT } from "../../lib/notification-text.js";
+import { SiteStorage, SUFFIX } from "../../lib/site.js";
 
-const SETTING = "martlet notify";
+const SETTING = "martlet notify", TEXT_SETTING = "martlet notify text";
+
+/** Only a user who gets notifications needs a worker that can decrypt them. */
+const workerURL = () =>
+  new URL("worker.js" + (new SiteStorage(localStorage).getItem(SETTING) === "on" ? "?decrypts" : ""), import.meta.url);
 
 /** Undefined where the browser allows no service worker. @type {Promise<ServiceWorkerRegistration | undefined>} */
 export const worker = register().catch(() => undefined);
 
 /** `navigator.serviceWorker.ready` could be the worker of another installation, at the root of this origin. */
 async function register() {
-  const registration = await navigator.serviceWorker.register(new URL("worker.js", import.meta.url));
+  const registration = await navigator.serviceWorker.register(workerURL());
   const starting = registration.installing ?? registration.waiting;
   while (starting && !registration.active && starting.state !== "redundant") {
     await new Promise((resolve) => starting.addEventListener("statechange", resolve, { once: true }));
@@ -58,13 +63,29 @@ export class Notifier {
     return isSecureContext && !this.#storage.getItem(SETTING) && globalThis.Notification?.permission === "default";
   }
 
+  get showsText() {
+    return this.#storage.getItem(TEXT_SETTING) !== "off";
+  }
+
+  /** @param {boolean} isOn */
+  async showText(isOn) {
+    await this.#tellWorker(isOn);
+    this.#storage.setItem(TEXT_SETTING, isOn ? "on" : "off");
+  }
+
+  async #tellWorker(showsText = this.showsText) {
+    await (showsText ? caches.delete(HIDES_TEXT + SUFFIX) : caches.open(HIDES_TEXT + SUFFIX));
+  }
+
   /** Call this from a click, because browsers ask for permission only then. @param {boolean} isOn */
   async turn(isOn) {
     if (isOn && await Notification.requestPermission() !== "granted") {
       throw new Problem(t("Notifications are blocked. Allow them in your browser's settings for this site."));
     }
     this.#storage.setItem(SETTING, isOn ? "on" : "off");
-    await this.#updateSubscription();
+    // An earlier user of this browser may have hidden the text.
+    this.#tellWorker().catch(() => {});
+    await this.#updateSubscription().finally(() => void register().catch(() => {}));
   }
 
   /**
@@ -86,6 +107,7 @@ export class Notifier {
   /** @param {{ title: string, body: string, conversation_id: string, message_id: string, seq: number }} message */
   async show(message) {
     if (!this.isOn || this.quietHours && isQuiet(this.quietHours)) return;
+    if (!this.showsText) message = { ...message, body: t("New message") };
     const active = (await worker)?.active;
     // Mobile browsers throw on `new Notification`, so it is only the fallback.
     if (active) return active.postMessage({ ...message, type: "message" });

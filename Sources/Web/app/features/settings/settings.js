@@ -124,6 +124,7 @@ function Blocked({ session }) {
 /** @param {{ notifier: Notifier, server: any }} props */
 function Notifications({ notifier, server }) {
   const [isOn, setOn] = useState(notifier.isOn);
+  const [showsText, setShowsText] = useState(notifier.showsText);
   const [run, , problem] = useAction();
   if (!globalThis.Notification || !isSecureContext) {
     return html`<p class="soft">${
@@ -136,7 +137,14 @@ function Notifications({ notifier, server }) {
     run(() => notifier.turn(wanted).finally(() => setOn(notifier.isOn)));
   };
   const note = server?.webpush_key ? t("Also when this page is closed.") : t("While this page is open.");
-  return html`<${Switch} label=${t("Notify me of new messages")} note=${note} isOn=${isOn} onPick=${turn} />${problem}`;
+  /** @param {boolean} wanted */
+  const showText = (wanted) => run(() => notifier.showText(wanted).finally(() => setShowsText(notifier.showsText)));
+  return html`
+    <${Switch} label=${t("Notify me of new messages")} note=${note} isOn=${isOn} onPick=${turn} />
+    ${isOn &&
+      html`<${Switch} label=${t("Show the message's text")} isOn=${showsText} onPick=${showText} />`}
+    ${problem}
+  `;
 }
 
 /** @param {{ chat: Chat, notifier: Notifier }} props */

@@ -1,0 +1,30 @@
+// The text of a notification that the service worker has decrypted. It cannot use the page's translations.
+
+/** @import { Message } from "../../sdk/martlet-types.d.ts" */
+
+import { contentOf, textOf } from "./content.js";
+import { unformatted } from "./formatting.js";
+import { plain } from "./text.js";
+
+const LENGTH_MAX = 200;
+/** Keys of the catalogues, as in ui/wording.js. */
+const KINDS = new Map([
+  ["image", "Photo"],
+  ["video", "Video"],
+  ["audio", "Voice message"],
+  ["file", "File"],
+  ["location", "Location"],
+  ["contact", "Contact"],
+]);
+
+/** While a cache of this name exists, notifications have no text. The worker cannot read localStorage. */
+export const HIDES_TEXT = "martlet hides text";
+
+/** @param {{ message: Message, sender: string, group?: string }} opened @param {(english: string) => Promise<string>} translate */
+export async function notificationText({ message, sender, group }, translate) {
+  const text = unformatted(textOf(message).slice(0, LENGTH_MAX));
+  const parts = message.message_type === "text"
+    ? [text]
+    : [await translate(KINDS.get(message.message_type) ?? "Message"), text || plain(contentOf(message).name)];
+  return { title: plain(group || sender), body: [group && plain(sender), ...parts].filter(Boolean).join(": ") };
+}
