@@ -1,7 +1,8 @@
-// Caches the page's files, so that it opens without a server, and shows notifications.
+// Caches the page's files, so that it opens without a server, shows notifications and serves encrypted videos.
 
 import { checkPush } from "../sdk/push.js";
 import { HIDES_TEXT, notificationText } from "./lib/notification-text.js";
+import { answerStream, STREAM_PATH } from "./lib/streams.js";
 
 /** "/", or the path prefix under which a proxy serves the page. */
 const BASE = new URL(".", location.href).pathname;
@@ -70,6 +71,9 @@ self.addEventListener("message", (event) => {
 
 self.addEventListener("fetch", (event) => {
   const { origin, pathname } = new URL(event.request.url);
+  if (origin === location.origin && pathname.startsWith(BASE + STREAM_PATH)) {
+    return event.respondWith(self.clients.get(event.clientId).then((page) => answerStream(event.request, page)));
+  }
   if (event.request.method !== "GET" || origin !== location.origin || !(FILES.includes(pathname) || isCatalogue(pathname) || pathname === ENCRYPTION)) return;
   event.respondWith(caches.match(pathname, { cacheName: CACHE }).then((kept) => kept ?? fetch(event.request)));
 });

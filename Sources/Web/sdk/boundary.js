@@ -24,7 +24,15 @@ const contentSchema = (/** @type {Json} */ required) =>
     mentions: lenient(list(name, MENTIONS_MAX)),
     forwarded: lenient(flag),
     expires_in_ms: lenient(count),
-    files: list(object({ media_id: name, key: name, hash: name }, { name: text, type: text }), FILES_MAX),
+    files: list(
+      object({ media_id: name, key: name, hash: name }, {
+        name: text,
+        type: text,
+        size: lenient(count),
+        chunks: lenient(text),
+      }),
+      FILES_MAX,
+    ),
   });
 
 /** The payload of a body that was decrypted; undefined if it is invalid. @param {Json} body @returns {Payload | undefined} */

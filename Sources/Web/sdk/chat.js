@@ -17,7 +17,7 @@ import { EncryptedConversations } from "./encrypted-conversations.js";
 import { encryptingAccount, encryptingGroups, encryptionAPI, passkeysAPI } from "./encryption-api.js";
 import { Encryption } from "./encryption.js";
 import { failure, isTransient } from "./errors.js";
-import { download, filesAPI } from "./files-api.js";
+import { filesAPI, storedLink } from "./files-api.js";
 import { groupsAPI } from "./groups.js";
 import { Inbox } from "./inbox.js";
 import { Incoming } from "./incoming.js";
@@ -98,7 +98,7 @@ export class Chat {
     this.#typing = new Typing(transport);
     this.#inbox = new Inbox({ self: this, emitter, people, places, receipts, acknowledgements });
     host.upload = uploader.upload.bind(uploader);
-    host.download = (/** @type {string} */ id) => download(parts, id);
+    host.locate = (/** @type {string} */ id) => storedLink(parts, id);
     host.emit = (/** @type {Json} */ event) => emitter.emit("encryption", event);
     const encryption = this.#encryption = new Encryption({ self: this, options, request, encrypted, places, host });
     const incoming = this.#incoming = new Incoming(this, encrypted, encryption);

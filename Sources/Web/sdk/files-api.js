@@ -6,7 +6,7 @@
 import { segment } from "./encoding.js";
 import { failure } from "./errors.js";
 
-/** @param {Parts} parts @returns {Pick<Chat, "upload" | "link">} */
+/** @param {Parts} parts @returns {Pick<Chat, "upload" | "link" | "stream">} */
 export function filesAPI(parts) {
   const { places, encryption, uploader } = parts;
   return {
@@ -16,24 +16,16 @@ export function filesAPI(parts) {
       return (engine ? engine.files : uploader).upload(file, options);
     },
 
-    async link(media_id) {
-      return await (await encryption.engineIfUsed())?.files.link(media_id) ?? storedLink(parts, media_id);
+    stream: async (media_id) => (await encryption.engineIfUsed())?.files.stream(media_id),
+
+    async link(media_id, options) {
+      return await (await encryption.engineIfUsed())?.files.link(media_id, options) ?? storedLink(parts, media_id);
     },
   };
 }
 
-/** The file as the server has it. @param {Parts} parts @param {string} media_id */
-export async function download(parts, media_id) {
-  const { url } = await storedLink(parts, media_id);
-  try {
-    const response = await fetch(url);
-    if (response.ok) return await response.blob();
-  } catch { /* The node has failed. */ }
-  throw failure("unavailable", "the file could not be downloaded");
-}
-
 /** @param {Parts} parts @param {string} media_id */
-async function storedLink({ request, nodes }, media_id) {
+export async function storedLink({ request, nodes }, media_id) {
   const { url, expires_at } = await request("GET", `/v1/media/${segment(media_id)}/link`);
   // Behind a proxy, the server may not know its public address or path prefix.
   return { url: nodes.current + url.slice(url.lastIndexOf("/v1/media/")), expires_at };

@@ -353,6 +353,13 @@ export type Page<T> = T[] & {
   gone_up_to_seq?: number;
 };
 
+export interface FileStream {
+  size: number;
+  type: string;
+  /** Up to 1 MiB from an offset; nothing at the end. Rejects with `invalid_file` if they are not the sender's bytes. */
+  read(offset: number): Promise<Uint8Array>;
+}
+
 export interface SearchOptions {
   /** The sender's user ID. */
   from?: string;
@@ -650,8 +657,11 @@ export interface Chat {
   /** Uploads a file, to be sent with `{ media: [file.media_id] }` or to become the own `avatar`. */
   upload(file: Blob | Uint8Array, options?: UploadOptions): Promise<Media>;
   /** A file's address for `<img>`, `<video>` and downloads. It needs no token, and ends at `expires_at`. An encrypted file is
-   * downloaded and decrypted first: `url` is a `blob:` URL, and `file` its content. */
-  link(media_id: string): Promise<{ url: string; expires_at: number; file?: File }>;
+   * downloaded and decrypted first: `url` is a `blob:` URL, and `file` its content. `onProgress` reports that
+   * download, from 0 to 1. */
+  link(media_id: string, options?: { onProgress?: (share: number) => void }): Promise<{ url: string; expires_at: number; file?: File }>;
+  /** Reads an encrypted video or recording in parts. Undefined for any file that must be read with `link`. */
+  stream(media_id: string): Promise<FileStream | undefined>;
   /**
    * Any other request of the API; it is repeated where that is safe. The response is not checked or decrypted.
    * If `method` and `path` are literals or templates that name a route, they determine the types. Otherwise the

@@ -22,18 +22,18 @@ async def test_the_newest_come_first_and_all_arrive_once_in_a_few_writes(cluster
         await js.run(f"Promise.all(Array.from({{ length: {MISSED} }}, (_, n) => ann.send('bob', String(n))))", 240)
         texts = [str(n) for n in range(MISSED)]
 
-        # Without messages on the socket, only the history can open the newest ones.
-        await js.run("""void (globalThis.RealSocket = WebSocket, globalThis.WebSocket = class extends RealSocket {
+        # Neither the socket's messages nor the start of the log arrive.
+        await js.run(r"""void (globalThis.RealSocket = WebSocket, globalThis.WebSocket = class extends RealSocket {
           set onmessage(take) {
             super.onmessage = take && ((event) => JSON.parse(event.data).type === 'message' || take(event));
           }
-        })""")
+        }, fetch = (url, more) => /encryption\?after=\d\b/.test(url) ? new Promise(() => {}) : realFetch(url, more))""")
         await js.open("bob", token=cluster.token("bob"))
-        [store] = tmp_path.glob("bob.keys-bob")
+        store = tmp_path / "bob.keys-bob"
         assert await js.run("texts(bob, 'ann')") == texts[-100:]
         assert await js.run("bob.conversations().then(([row]) => row.last_message_preview)") == texts[-1]
         assert store.read_text().count('["key ') < 10, "skipping ahead stores no key"
-        await js.run("void (bob.close(), globalThis.WebSocket = RealSocket)")
+        await js.run("void (bob.close(), globalThis.WebSocket = RealSocket, intercept())")
 
         await js.open("bob", token=cluster.token("bob"))
         await js.received("bob", texts[-1])

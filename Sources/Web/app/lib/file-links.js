@@ -4,6 +4,7 @@
 /** @import { SiteStorage } from "./site.js" */
 
 import { contentOf } from "./content.js";
+import { offerStream } from "./streams.js";
 
 /** @typedef {{ url: string, expires_at: number, file?: Blob }} Link */
 
@@ -57,14 +58,20 @@ export function localURL(file) {
   return url;
 }
 
-/** The address of a file on the server, for the next hours. Nothing else in the page turns a media ID into a URL. @param {string} media_id */
-export async function addressOf(media_id) {
+/** The address of a file on the server, for the next hours. Nothing else in the page turns a media ID into a URL. @param {string} media_id @param {(share: number) => void} [onProgress] For an encrypted file. */
+export async function addressOf(media_id, onProgress) {
   const known = await links.get(media_id);
   if (known && known.expires_at > Date.now() + 60_000) return known.url;
-  const asked = chat.link(media_id);
+  const asked = chat.link(media_id, { onProgress });
   links.set(media_id, asked);
   asked.then((link) => remember(media_id, link), () => links.delete(media_id));
   return (await asked).url;
+}
+
+/** An address from which an encrypted file plays at once; undefined if there is none. @param {string} media_id @param {AbortSignal} signal Ends it. */
+export async function streamOf(media_id, signal) {
+  const stream = navigator.serviceWorker?.controller && !links.has(media_id) && await chat.stream(media_id);
+  return stream ? offerStream(stream, new URL(".", import.meta.url), signal) : undefined;
 }
 
 /** The content of a file, or undefined if it is gone. @param {string} media_id @param {AbortSignal} [signal] */

@@ -1,14 +1,14 @@
 // AES-256-GCM for message bodies, files and archive records.
 
-import { concat } from "../../mls/bytes.js";
-import { hash, random } from "../../mls/crypto.js";
+import { concat, equal } from "../../mls/bytes.js";
+import { hash, HASH_BYTES, random } from "../../mls/crypto.js";
 import { decode, encode, jsonBytes, parse } from "./encoding.js";
 
 /** @import { Bytes, Json } from "./types.d.ts" */
 
 const KEY_BYTES = 32, NONCE_BYTES = 12, TAG_BYTES = 16;
 const PAD_BYTES = 112;
-const CHUNK_BYTES = 2 ** 20;
+export const CHUNK_BYTES = 2 ** 20, SEALED_CHUNK_BYTES = CHUNK_BYTES + TAG_BYTES;
 
 /** @param {Bytes} key */
 const importKey = (key) => crypto.subtle.importKey("raw", key, "AES-GCM", false, ["encrypt", "decrypt"]);
@@ -59,6 +59,14 @@ export async function openRecord(keys, id, record) {
   }
 }
 
+/** @param {number} index @param {number} count */
+function chunkNonce(index, count) {
+  const nonce = new Uint8Array(NONCE_BYTES);
+  new DataView(nonce.buffer).setUint32(NONCE_BYTES - 5, index);
+  nonce[NONCE_BYTES - 1] = Number(index === count - 1);
+  return nonce;
+}
+
 /**
  * The STREAM construction: a chunk's nonce is its number, and a flag on the last one prevents truncation. The hash of
  * the encrypted chunks' hashes keeps other members, who know the key, from replacing the file.
@@ -70,15 +78,13 @@ async function transformFile(verb, file, key) {
   const secret = await importKey(key), size = CHUNK_BYTES + (verb === "decrypt" ? TAG_BYTES : 0);
   const count = Math.max(1, Math.ceil(file.size / size)), parts = [], hashes = [];
   for (let index = 0; index < count; index++) {
-    const nonce = new Uint8Array(NONCE_BYTES);
-    new DataView(nonce.buffer).setUint32(NONCE_BYTES - 5, index);
-    nonce[NONCE_BYTES - 1] = Number(index === count - 1);
     const input = new Uint8Array(await file.slice(index * size, (index + 1) * size).arrayBuffer());
-    const output = await gcm(verb, secret, nonce, input);
+    const output = await gcm(verb, secret, chunkNonce(index, count), input);
     hashes.push(await hash(verb === "encrypt" ? output : input));
     parts.push(new Blob([output]));
   }
-  return { blob: new Blob(parts), hash: encode(await hash(concat(...hashes))) };
+  const chunks = concat(...hashes);
+  return { blob: new Blob(parts), hash: encode(await hash(chunks)), chunks: encode(chunks) };
 }
 
 /** @param {Blob} file */
@@ -91,4 +97,22 @@ export async function sealFile(file) {
 export async function openFile(file, expected) {
   const opened = await transformFile("decrypt", file, decode(expected.key)).catch(() => {});
   return opened && opened.hash === expected.hash ? opened.blob : undefined;
+}
+
+/**
+ * Returns a function that opens one chunk, or returns undefined if it is not authentic. Returns none unless `chunks` are
+ * the hashes behind the file's own.
+ * @param {{ key: string, hash: string, chunks?: string, size?: number }} expected
+ */
+export async function chunkOpener({ key, hash: fileHash, chunks, size = 0 }) {
+  const hashes = decode(chunks), count = Math.ceil(size / CHUNK_BYTES);
+  if (!count || hashes.length !== count * HASH_BYTES || encode(await hash(hashes)) !== fileHash) return undefined;
+  const secret = await importKey(decode(key)).catch(() => undefined);
+  return secret && (async (/** @type {number} */ index, /** @type {Bytes} */ sealed) => {
+    const isExpected = sealed.length === Math.min(CHUNK_BYTES, size - index * CHUNK_BYTES) + TAG_BYTES &&
+      equal(await hash(sealed), hashes.subarray(index * HASH_BYTES, (index + 1) * HASH_BYTES));
+    return isExpected
+      ? await gcm("decrypt", secret, chunkNonce(index, count), sealed).catch(() => undefined)
+      : undefined;
+  });
 }

@@ -1,7 +1,8 @@
 // Encrypted files. The server stores them without name or type; those travel with the key, inside the message.
 
-import { openFile, sealFile } from "./ciphers.js";
+import { CHUNK_BYTES, openFile, sealFile } from "./ciphers.js";
 import { failure } from "./errors.js";
+import { downloadWhole, invalidFile, openStream } from "./file-stream.js";
 import { expiring } from "./keyring.js";
 
 /** @import { FileKey, Host, Json } from "./types.d.ts" */
@@ -10,6 +11,15 @@ import { expiring } from "./keyring.js";
 const LINK_MS = 3_600_000;
 /** A `blob:` URL has the page's origin, so a type that can run scripts, such as HTML or SVG, is never used. */
 const SAFE_TYPE = /^(image\/(jpeg|png|gif|webp|avif)|(audio|video)\/(mp4|webm|ogg|mpeg|wav|aac|flac|quicktime|x-m4a))$/;
+
+/** The hashes of a file's chunks travel in its message, and take 43 bytes each. */
+const STREAMED_BYTES_MAX = 512 * CHUNK_BYTES;
+
+/** @param {FileKey} key */
+function safeType({ type }) {
+  const bare = type.split(";")[0].toLowerCase();
+  return SAFE_TYPE.test(bare) ? bare : "application/octet-stream";
+}
 
 export class Files {
   #host;
@@ -36,15 +46,18 @@ export class Files {
   /** Like `chat.upload`. @param {Json} file @param {Json} options */
   async upload(file, { name = file.name ?? "", type = file.type, id, ...options }) {
     if (!this.#sealed.has(file)) this.#sealed.set(file, sealFile(new Blob([file])));
-    const { blob, key, hash } = await /** @type {ReturnType<typeof sealFile>} */ (this.#sealed.get(file));
+    const { blob, key, hash, chunks } = await /** @type {ReturnType<typeof sealFile>} */ (this.#sealed.get(file));
     const { media_id } = await this.#host.upload(blob, { ...options, id: id && `${id} ${hash}` });
     const [known] = await this.keys([media_id]);
     if (!media_id || known && known.hash !== hash) {
       throw failure("unavailable", "the server gave the file another one's ID");
     }
-    await this.#vault.write([["file " + media_id, { media_id, key, hash, name, type: type ?? "" }]], true);
+    const size = file.size ?? file.length;
+    const isStreamed = /^(audio|video)\//.test(type) && size > CHUNK_BYTES && size <= STREAMED_BYTES_MAX;
+    const record = { media_id, key, hash, name, type: type ?? "", ...isStreamed && { size, chunks } };
+    await this.#vault.write([["file " + media_id, record]], true);
     this.#sealed.delete(file);
-    return { media_id, size: file.size ?? file.length, name, content_type: type };
+    return { media_id, size, name, content_type: type };
   }
 
   /** The keys for a message's files. A file that was uploaded in plaintext is replaced by an encrypted copy. @param {string[]} media */
@@ -52,7 +65,7 @@ export class Files {
     const keys = await this.keys(media);
     for (const [index, id] of media.entries()) {
       if (keys[index]) continue;
-      const { media_id } = await this.upload(await this.#host.download(id), {});
+      const { media_id } = await this.upload(await this.#download(id), {});
       [keys[index]] = await this.keys([media_id]);
     }
     return /** @type {FileKey[]} */ (keys);
@@ -82,24 +95,37 @@ export class Files {
     if (keys.length) await this.#vault.write(keys.flatMap((key) => expiring("file " + key.media_id, key, expiresAt)));
   }
 
-  /** The decrypted file; undefined if it is not an encrypted one. @param {string} media_id */
-  async read(media_id) {
-    const [key] = await this.keys([media_id]);
-    if (!key) return undefined;
-    const blob = await openFile(await this.#host.download(media_id), key);
-    if (!blob) throw failure("invalid_file", "the file is not the one that its sender encrypted");
-    const type = key.type.split(";")[0].toLowerCase();
-    return new File([blob], key.name, { type: SAFE_TYPE.test(type) ? type : "application/octet-stream" });
+  /** The file as the server has it. @param {string} media_id @param {(share: number) => void} [onProgress] */
+  async #download(media_id, onProgress) {
+    const { locate, download } = this.#host;
+    if (locate) return await downloadWhole((await locate(media_id)).url, onProgress);
+    return /** @type {Blob} */ (await download?.(media_id));
   }
 
-  /** Like `chat.link`; undefined if the file is not an encrypted one. @param {string} media_id */
-  async link(media_id) {
-    const file = await this.read(media_id);
+  /** The decrypted file; undefined if it is not an encrypted one. @param {string} media_id @param {(share: number) => void} [onProgress] */
+  async read(media_id, onProgress) {
+    const [key] = await this.keys([media_id]);
+    if (!key) return undefined;
+    const blob = await openFile(await this.#download(media_id, onProgress), key);
+    if (!blob) throw invalidFile();
+    return new File([blob], key.name, { type: safeType(key) });
+  }
+
+  /** Like `chat.link`; undefined if the file is not an encrypted one. @param {string} media_id @param {{ onProgress?: (share: number) => void }} [options] */
+  async link(media_id, options) {
+    const file = await this.read(media_id, options?.onProgress);
     if (!file) return undefined;
     while (this.#links[0]?.expires_at < Date.now()) URL.revokeObjectURL(this.#links.shift()?.url ?? "");
     const link = { url: URL.createObjectURL(file), expires_at: Date.now() + LINK_MS };
     this.#links.push(link);
     return { ...link, file };
+  }
+
+  /** Like `chat.stream`. @param {string} media_id */
+  async stream(media_id) {
+    const [key] = await this.keys([media_id]), { locate } = this.#host;
+    const stream = key && locate && await openStream(key, () => locate(media_id));
+    return stream && { ...stream, type: safeType(key) };
   }
 
   close() {

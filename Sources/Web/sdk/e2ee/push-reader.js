@@ -87,7 +87,7 @@ export async function readPush({ conversation_id: id, message_id }, { url, store
     linkKeys: undefined,
     request,
     upload: refuse,
-    download: refuse,
+    locate: refuse,
     emit() {},
     since: () => known.since,
     remember() {},

@@ -26,7 +26,9 @@ export interface Host {
   signedInWith?: { secret?: Bytes; passkey_id?: string; output?: Bytes };
   request: Request;
   upload(file: Blob, options: Json): Promise<Json>;
-  download(media_id: string): Promise<Blob>;
+  /** The URL of a file as the server has it. A martlet.js of feature level 5 has `download` instead. */
+  locate?(media_id: string): Promise<{ url: string }>;
+  download?(media_id: string): Promise<Blob>;
   emit(event: Json): void;
   /** The seq after which a conversation has only encrypted messages, if it is known to be encrypted. */
   since(conversation_id: string): number | undefined;
@@ -239,4 +241,7 @@ export interface FileKey {
   hash: string;
   name: string;
   type: string;
+  /** For streaming: the size of the plaintext, and the hashes of the encrypted chunks. */
+  size?: number;
+  chunks?: string;
 }

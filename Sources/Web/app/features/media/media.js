@@ -11,6 +11,7 @@ import { Icon, IconButton } from "../../ui/icons.js";
 import { sideways } from "../../ui/input.js";
 import { toastError } from "../../ui/overlays.js";
 import { marked } from "../../ui/rich-text.js";
+import { EncryptedVideo } from "./encrypted-video.js";
 
 /** A picture that is this much higher than wide, such as a long screenshot, scrolls instead of shrinking. */
 const TALL = 2.5;
@@ -180,14 +181,17 @@ export function Viewer({ messages, message, onShow, onClose }) {
 
 /** A click on a picture switches between fitting the window and its natural size. */
 function Stage({ message }) {
-  const [url, again] = useAddress(message);
+  const isEncryptedVideo = message.message_type === "video" && message.encrypted && !message.files;
+  const [url, again] = useAddress(message, 0, !isEncryptedVideo);
   const { text, preview, width, height } = contentOf(message);
   const isTall = height > TALL * width;
   const [isZoomed, setZoomed] = useState(isTall && message.message_type === "image");
   const size = { aspectRatio: width && height ? `${width} / ${height}` : undefined, width: width ? width + "px" : undefined };
   return html`
     <div class="stage ${isZoomed ? "zoomed" : ""} ${isTall ? "tall" : ""}" tabindex=${isZoomed ? 0 : null}>
-      ${message.message_type === "video"
+      ${isEncryptedVideo
+        ? html`<${EncryptedVideo} message=${message} poster=${preview} style=${size} />`
+        : message.message_type === "video"
         ? html`<video src=${url} poster=${preview} style=${size} controls autoplay playsinline onError=${again}></video>`
         : html`<img src=${url ?? preview} style=${size} alt=${text} onError=${again} onClick=${() => setZoomed(!isZoomed)} />`}
       ${text && html`<p dir="auto">${text}</p>`}
