@@ -109,6 +109,13 @@ async def test_a_passkey_brings_everything_back_also_after_the_secret_is_replace
     await open_section(ann, "Devices")
     await ann.tap(".lines button", "Sign out")
     await ann.until("there is a new code", SECRET)
+    await ann.go(stage.origin + "/v1/server")
+    await ann.go(stage.origin + "/")
+    await ann.shows("no longer unlock your encrypted chats", ".account-banner")
+    await ann.click("Secure your account")
+    await ann.click("Renew")
+    await ann.has(".passkeys .lacks", False)
+    await ann.until("the reminder goes", "!document.body.innerText.includes('no longer unlock')")
     await lose(stage, ann)
     await sign_in_with_passkey(ann)
     await ann.chat("Bob")
@@ -136,7 +143,7 @@ async def test_a_passkey_brings_everything_back_also_after_the_secret_is_replace
     await ann.shows("It may have been removed.")
 
 
-async def test_a_device_seals_a_new_secret_only_for_passkeys_that_it_has_used(stage):
+async def test_a_passkey_is_renewed_in_the_settings(stage):
     ann = await ann_with_a_chat(stage, has_prf=True)
     await ann.shows("Your passkey is ready.")
     await open_section(ann, "End-to-end encryption")

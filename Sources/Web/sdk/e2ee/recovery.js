@@ -1,15 +1,13 @@
-// Keeps the recovery code and the passkeys able to sign in and unlock, also after the account's secret is replaced.
+// Lets the recovery code and the passkeys sign in and unlock.
 //
-// A passkey's PRF output yields an HPKE key pair. A device remembers the public half, its *lock*, only of passkeys that
-// were made or used on it, and the server never sees it. So nobody can substitute a lock of their own, the server cannot
-// plant a secret, and a stolen device cannot open what is sealed after its revocation.
+// A passkey's PRF output yields the key that encrypts and authenticates its copy of the secret. That key is never stored,
+// so neither the server nor a revoked device can plant a secret, and a passkey gets a new secret only when it is used.
 
-import { concat, utf8 } from "../../mls/bytes.js";
-import { encryptionKeyPair, random } from "../../mls/crypto.js";
-import { decryptWithLabel, encryptWithLabel, expandWithLabel } from "../../mls/labeled.js";
+import { random, signatureKeyPair } from "../../mls/crypto.js";
 import { flag, list, number, object, text } from "../schema.js";
-import { decode, encode } from "./encoding.js";
-import { failure, invalid } from "./errors.js";
+import { openRecord, sealRecord } from "./ciphers.js";
+import { decode, encode, listOf } from "./encoding.js";
+import { failure } from "./errors.js";
 import { expect } from "./responses.js";
 import { CHALLENGE, lookupOf } from "./sign-in.js";
 import { assertPasskey, createPasskey } from "./webauthn.js";
@@ -18,9 +16,6 @@ import { assertPasskey, createPasskey } from "./webauthn.js";
 /** @import { Parts } from "./session.js" */
 /** @import { Bytes } from "./types.d.ts" */
 
-/** @typedef {{ passkey_id: string, publicKey: Bytes, context: Bytes }} Lock */
-
-const LABEL = "martlet passkey";
 const KEY_BYTES = 32;
 const PATH = "/v1/users/me/passkeys";
 const PASSKEYS = object({
@@ -48,21 +43,20 @@ export class Recovery {
   /** Takes the secret from the recovery code or passkey that has signed this device in. */
   async arrive() {
     const { host, identity } = this.#parts, { secret, passkey_id, output } = host.signedInWith ?? {};
-    const found = passkey_id && output ? await this.#learn(passkey_id, output) : secret;
-    if (found && !identity.proof) {
+    const found = passkey_id && output ? await this.#open(passkey_id, output) : secret;
+    if (found && !identity.proof && !await this.#isFormer(found)) {
       await identity.restore(found).catch((error) => error.code === "wrong_recovery_code" || Promise.reject(error));
     }
     host.signedInWith = undefined;
   }
 
-  /** Registers the present secret's code, and seals the secret for passkeys that lack it. The next connection retries. */
+  /** Registers the present secret's code. The next connection retries. */
   async refresh() {
     const { host, identity } = this.#parts;
     if (!identity.proof || !this.#hasAccount) return;
     try {
       const { secret, proof: { account_key } } = identity.unlocked();
       await host.request("PUT", "/v1/users/me/recovery-lookup", { lookup: await lookupOf(secret), account_key });
-      await this.#seal();
     } catch (error) {
       if (/** @type {{ code?: string }} */ (error).code === "forbidden") this.#hasAccount = false;
     }
@@ -75,7 +69,7 @@ export class Recovery {
 
   /** @param {{ name?: string, user_name?: string }} options */
   async add({ name, user_name } = {}) {
-    const { host } = this.#parts, { user_id } = host;
+    const { host, identity } = this.#parts, { user_id } = host;
     const [{ challenge }, known] = await Promise.all([
       expect(CHALLENGE, host.request("POST", "/v1/sessions/challenge")),
       this.list(),
@@ -85,18 +79,14 @@ export class Recovery {
     await host.request("POST", PATH, { ...body, name });
     // Some authenticators compute the PRF only in an assertion. If the user cancels that, the passkey still signs in.
     const output = created.output ?? (hasPRF ? (await this.#ask([passkey_id]).catch(() => {}))?.output : undefined);
-    if (output) {
-      await this.#learn(passkey_id, output);
-      await this.#seal();
-    }
+    if (output && identity.proof) await this.#seal(passkey_id, output);
     const added = (await this.list()).find((each) => each.passkey_id === passkey_id);
     if (!added) throw failure("gone", "another device has just removed this passkey");
     return added;
   }
 
-  /** Forgets the lock first, so that no later secret is sealed for it whatever the server does. @param {string} passkey_id */
+  /** @param {string} passkey_id */
   async remove(passkey_id) {
-    await this.#changeLocks((locks) => locks.filter((lock) => lock.passkey_id !== passkey_id));
     await this.#parts.host.request("DELETE", pathOf(passkey_id));
   }
 
@@ -106,10 +96,10 @@ export class Recovery {
     if (!ids.length) throw failure("not_found", "the account has no passkey");
     const { passkey_id, output } = await this.#ask(ids);
     if (!output) throw failure("passkey_cannot_unlock", "this passkey or browser lacks the PRF extension");
-    const secret = await this.#learn(passkey_id, output);
-    if (this.#parts.identity.proof) return this.#seal(passkey_id);
+    if (this.#parts.identity.proof) return this.#seal(passkey_id, output);
+    const secret = await this.#open(passkey_id, output);
     const outdated = failure("passkey_outdated", "this passkey lacks the present secret; unlock another way");
-    if (!secret) throw outdated;
+    if (!secret || await this.#isFormer(secret)) throw outdated;
     await this.#restore(secret).catch((error) => {
       throw error.code === "wrong_recovery_code" ? outdated : error;
     });
@@ -120,42 +110,24 @@ export class Recovery {
     return assertPasskey(encode(random(KEY_BYTES)), ids);
   }
 
-  /** Remembers the passkey's lock, and returns the secret that was sealed for it, if any. @param {string} passkey_id @param {Bytes} output */
-  async #learn(passkey_id, output) {
-    const user = utf8(this.#parts.host.user_id);
-    const keys = await encryptionKeyPair(await expandWithLabel(output, LABEL + " key", user));
-    const context = await expandWithLabel(output, LABEL + " context", user);
-    const lock = { passkey_id, publicKey: keys.publicKey, context };
-    await this.#changeLocks((locks) => [...locks.filter((each) => each.passkey_id !== passkey_id), lock]);
-    const bytes = decode((await this.list()).find((each) => each.passkey_id === passkey_id)?.sealed_secret ?? "");
-    const sealed = { kemOutput: bytes.slice(0, KEY_BYTES), ciphertext: bytes.slice(KEY_BYTES) };
-    return await decryptWithLabel(keys, LABEL, context, sealed).catch(invalid);
+  /** The secret that was sealed for the passkey, if any. @param {string} passkey_id @param {Bytes} output */
+  async #open(passkey_id, output) {
+    const sealed = (await this.list()).find((each) => each.passkey_id === passkey_id)?.sealed_secret;
+    const key = await this.#parts.identity.derive(output, "passkey key");
+    const [secret] = listOf(sealed && await openRecord([key], "passkey", sealed));
+    return secret ? decode(secret) : undefined;
   }
 
-  /** Also forgets the locks of passkeys that were removed elsewhere. @param {string} [forced] Sealed even if it seems to have the secret. */
-  #seal(forced) {
-    const { host, identity } = this.#parts;
-    return this.#changeLocks(async (locks) => {
-      if (!locks.length || !identity.proof) return locks;
-      const { secret, proof: { account_key } } = identity.unlocked(), passkeys = await this.list(), kept = [];
-      for (const lock of locks) {
-        const passkey = passkeys.find((each) => each.passkey_id === lock.passkey_id);
-        if (passkey) kept.push(lock);
-        if (!passkey || passkey.unlocks && lock.passkey_id !== forced) continue;
-        const { kemOutput, ciphertext } = await encryptWithLabel(lock.publicKey, LABEL, lock.context, secret);
-        const sealed_secret = encode(concat(kemOutput, ciphertext));
-        await host.request("PUT", pathOf(lock.passkey_id) + "/secret", { account_key, sealed_secret });
-      }
-      return kept.length < locks.length ? kept : locks;
-    });
+  /** @param {string} passkey_id @param {Bytes} output */
+  async #seal(passkey_id, output) {
+    const { host, identity } = this.#parts, { secret, proof: { account_key } } = identity.unlocked();
+    const sealed_secret = await sealRecord(await identity.derive(output, "passkey key"), "passkey", [encode(secret)]);
+    await host.request("PUT", pathOf(passkey_id) + "/secret", { account_key, sealed_secret });
   }
 
-  /** @param {(locks: Lock[]) => Lock[] | Promise<Lock[]>} change */
-  #changeLocks(change) {
-    const { vault } = this.#parts;
-    return vault.lock("passkeys", async () => {
-      const before = (await vault.get(["passkeys"]))[0] ?? [], after = await change(before);
-      if (after !== before) await vault.write([["passkeys", after]], true);
-    });
+  /** A server could offer a replaced secret again, which a revoked device knows. @param {Bytes} secret */
+  async #isFormer(secret) {
+    const { identity } = this.#parts, { publicKey } = await signatureKeyPair(await identity.derive(secret, "account"));
+    return identity.formerAccountKeys.includes(encode(publicKey));
   }
 }

@@ -14,7 +14,7 @@ import { lazy } from "../../ui/lazy.js";
 import { confirm, toast, toastError } from "../../ui/overlays.js";
 import { setRecoveryCodeSeen } from "../encryption/index.js";
 import { departTo, peekArrival, takeArrival } from "./arrival.js";
-import { AddPasskey, canAddPasskey, passkeyHint, passkeysOf } from "./passkeys.js";
+import { AddPasskey, canAddPasskey, passkeyEvents, passkeyHint, PasskeySettings, passkeysOf } from "./passkeys.js";
 
 /** @typedef {{ name?: string, sign_up?: string, oidc?: { url: string, label?: string } } | null | undefined} Server */
 
@@ -185,7 +185,7 @@ const started = new WeakSet();
 /** Banners above the chat list. @param {{ session: Session, server: Server }} props */
 export function AccountNotices({ session, server }) {
   const { chat, storage, account } = session;
-  const [dialog, setDialog] = useState(/** @type {"" | "secure" | "code" | "unlock"} */ (""));
+  const [dialog, setDialog] = useState(/** @type {"" | "secure" | "renew" | "code" | "unlock"} */ (""));
   const [, redraw] = useState({});
   const [login, reload] = useAnswer(async () => {
     const state = await loginOf(chat);
@@ -204,6 +204,10 @@ export function AccountNotices({ session, server }) {
     // Otherwise Safari deletes the session after seven days without a visit.
     if (!started.has(chat)) navigator.storage?.persist?.().catch(() => {});
     const stops = [chat.on("password_changed", reload), chat.on("state", (state) => state === "online" && reload())];
+    stops.push(chat.on("encryption", ({ kind }) => kind === "status" && reloadPasskeys()));
+    const onChange = () => reloadPasskeys();
+    passkeyEvents.addEventListener("change", onChange);
+    stops.push(() => passkeyEvents.removeEventListener("change", onChange));
     return () => stops.forEach((stop) => stop());
   }, [chat]);
   if (!login) return null;
@@ -222,13 +226,18 @@ export function AccountNotices({ session, server }) {
   const needsCode = hasEncryptedChats(session.state.conversations) && account.keys === "ready" &&
     !account.hasSeenRecoveryCode && passkeys?.every(({ unlocks }) => !unlocks);
   const offersPasskey = !!own && !isReset && canAddPasskey(session) && passkeys?.length === 0;
-  const isReminderDue = (needsSignIn || needsCode) && Date.now() > Number(storage.getItem(REMINDER_KEY));
-  const isOnlyCode = !isReset && !needsSignIn && !offersPasskey;
+  const needsRenewal = !isReset && account.keys === "ready" && canAddPasskey(session) &&
+    !!passkeys?.some(({ unlocks, sealed_secret }) => sealed_secret && !unlocks);
+  const canWait = needsSignIn || needsRenewal;
+  const isReminderDue = (canWait || needsCode) && Date.now() > Number(storage.getItem(REMINDER_KEY));
+  const isOnlyCode = !isReset && !canWait && !offersPasskey;
   const title = isReset ? t("Choose a new password") : t("Secure your account");
   const passwordHint = t("With a username and password, you can sign in on any device.");
   const codeHint = t("It restores your encrypted chats if you lose this device.");
   const hint = isOnlyCode
     ? codeHint
+    : needsRenewal
+    ? t("Some of your passkeys no longer unlock your encrypted chats. Renew them under Passkeys in Settings.")
     : offersPasskey
     ? t("Add a passkey, so that you can get back in if you lose this device.")
     : passwordHint;
@@ -245,7 +254,7 @@ export function AccountNotices({ session, server }) {
     await reloadPasskeys();
     setDialog(needsCode && !unlocks ? "code" : "");
   };
-  const putOff = needsSignIn
+  const putOff = canWait
     ? dismiss(REMINDER_KEY, Date.now() + REMINDER_PAUSE_MS)
     : () => setRecoveryCodeSeen(session, true);
   return html`
@@ -264,13 +273,13 @@ export function AccountNotices({ session, server }) {
     `} ${(isReset || isReminderDue) && html`
       <div class="account-banner">
         <p>
-          <button type="button" onClick=${() => setDialog(isOnlyCode ? "code" : "secure")}>
+          <button type="button" onClick=${() => setDialog(isOnlyCode ? "code" : needsRenewal ? "renew" : "secure")}>
             ${isOnlyCode ? t("Save your recovery code") : title}
           </button>
           <small>${hint}</small>
         </p>
         ${!isReset &&
-          html`<${IconButton} icon="close" label=${needsSignIn ? t("Not now") : t("Dismiss")} onClick=${putOff} />`}
+          html`<${IconButton} icon="close" label=${canWait ? t("Not now") : t("Dismiss")} onClick=${putOff} />`}
       </div>
     `} ${dialog === "secure" && html`
       <${Dialog} title=${title} onClose=${close}>
@@ -291,6 +300,10 @@ export function AccountNotices({ session, server }) {
           )}</button>
         `}
       <//>
+    `} ${dialog === "renew" && html`
+      <${Dialog} title=${title} onClose=${close}>
+        <${PasskeySettings} session=${session} />
+        <//>
     `} ${dialog === "code" && html`<${KeepRecoveryCode} session=${session} onClose=${close} />`}
     ${dialog === "unlock" && html`<${Unlock} session=${session} onClose=${close} />`}
   `;

@@ -14,6 +14,9 @@ import { deviceName } from "./device-name.js";
 
 const PASSKEYS_MAX = 20;
 
+/** Fires `change` when the list in the settings has changed a passkey. */
+export const passkeyEvents = new EventTarget();
+
 export const passkeyHint = () =>
   t("With a passkey, your fingerprint, face or screen lock gets you back into your account and chats on a new device.");
 
@@ -53,6 +56,10 @@ export function PasskeySettings({ session }) {
   if (isUnsupported) return unsupported;
   if (!passkeys) return html`<${Pending} response=${passkeys} />`;
   if (passkeys === "managed") return html`<p class="soft">${t("Your sign-in is managed by another application.")}</p>`;
+  const changed = () => {
+    passkeyEvents.dispatchEvent(new Event("change"));
+    return reload();
+  };
   /** @param {string} passkey_id */
   const remove = async (passkey_id) => {
     const text = t("It will no longer sign you in. Devices that are signed in stay signed in.");
@@ -64,7 +71,7 @@ export function PasskeySettings({ session }) {
   const button = (label, kind, action) =>
     html`
       <button type="button" class="button ${kind}" disabled=${isBusy}
-        onClick=${() => run(() => action().then(reload))}>${label}</button>
+        onClick=${() => run(() => action().then(changed))}>${label}</button>
     `;
   /** @param {Passkey} passkey */
   const row = ({ passkey_id, name, created_at, used_at, unlocks }) =>
@@ -86,7 +93,7 @@ export function PasskeySettings({ session }) {
       <p class="soft small">${passkeyHint()}</p>
       ${passkeys.length > 0 && html`<ul class="lines">${passkeys.map(row)}</ul>`} ${problem}
       ${hasPasskeys
-        ? passkeys.length < PASSKEYS_MAX && html`<${AddPasskey} chat=${chat} onAdded=${reload} />`
+        ? passkeys.length < PASSKEYS_MAX && html`<${AddPasskey} chat=${chat} onAdded=${changed} />`
         : unsupported}
     </div>
   `;
