@@ -72,6 +72,7 @@ struct RecoveryRoutes {
         return typed.id ?? AccountSpellings.nobody
     }
 
+    /// There is no limit per user, with which anybody could lock the owner out: the code cannot be guessed.
     private func signInWithCode() async throws(Refusal) -> [UInt8] {
         let body = try request.object()
         let user = try body.userID("user_id")
@@ -79,8 +80,6 @@ struct RecoveryRoutes {
         let signature = try body.binary("signature", count: 64...64)
         let device = try request.device(body, limits: services.limits)
         let challenge = try admit(text)
-        // Counts the attempt against the user, as for a password.
-        _ = try await cluster.credentials(of: user, from: request.customer)
         guard let bytes = try await state(of: user).accountKey, let key = VerifyingKey(ed25519: bytes),
             key.hasSigned(Self.statement(challenge: text, user: user), signature: signature)
         else { throw .wrongRecoveryCode }
