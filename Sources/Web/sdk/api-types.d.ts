@@ -1344,7 +1344,7 @@ export namespace API {
   };
 
   export type SignInWithPasskeyRequest = {
-    /** The user handle. */
+    /** The user handle up to its first zero byte. */
     user_id: UserID;
     /** The credential ID. */
     passkey_id: Bytes;

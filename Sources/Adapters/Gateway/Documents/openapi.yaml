@@ -726,7 +726,7 @@ paths:
       operationId: signInWithPasskey
       summary: Signs in a new device with a WebAuthn assertion, made with user verification. A used or expired challenge gets 410.
       security: []
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [user_id, passkey_id, client_data, authenticator_data, signature], properties: {user_id: {$ref: '#/components/schemas/UserID', description: The user handle.}, passkey_id: {$ref: '#/components/schemas/Bytes', description: 'The credential ID.'}, client_data: {$ref: '#/components/schemas/Bytes', description: 'At most 2,048 bytes.'}, authenticator_data: {$ref: '#/components/schemas/Bytes', description: 'At most 2,048 bytes.'}, signature: {$ref: '#/components/schemas/Bytes', description: 'At most 512 bytes.'}, device_name: {type: string}}}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [user_id, passkey_id, client_data, authenticator_data, signature], properties: {user_id: {$ref: '#/components/schemas/UserID', description: The user handle up to its first zero byte.}, passkey_id: {$ref: '#/components/schemas/Bytes', description: 'The credential ID.'}, client_data: {$ref: '#/components/schemas/Bytes', description: 'At most 2,048 bytes.'}, authenticator_data: {$ref: '#/components/schemas/Bytes', description: 'At most 2,048 bytes.'}, signature: {$ref: '#/components/schemas/Bytes', description: 'At most 512 bytes.'}, device_name: {type: string}}}}}}
       responses: *signedIn
   /v1/users/me/recovery-lookup:
     put:

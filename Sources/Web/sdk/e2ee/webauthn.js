@@ -1,6 +1,7 @@
 // The browser's passkey dialogs. A passkey with the PRF extension also yields 32 bytes that only it can compute.
 
-import { utf8 } from "../../mls/bytes.js";
+import { concat, utf8 } from "../../mls/bytes.js";
+import { random } from "../../mls/crypto.js";
 import { decode, encode } from "./encoding.js";
 import { failure } from "./errors.js";
 
@@ -10,6 +11,10 @@ import { failure } from "./errors.js";
 const ALGORITHMS = [-7, -8, -257];
 /** Less than a challenge's lifetime. */
 const TIMEOUT_MS = 240_000;
+const HANDLE_BYTES_MAX = 64, SUFFIX_BYTES = 8;
+
+/** Installations on one host share a relying party ID, and an equal handle would overwrite a passkey. @param {string} user_id */
+const handleOf = (user_id) => concat(utf8(user_id + "\0"), random(SUFFIX_BYTES)).slice(0, HANDLE_BYTES_MAX);
 
 const extensions = () => ({ prf: { eval: { first: utf8("martlet passkey") } } });
 
@@ -42,7 +47,7 @@ export async function createPasskey(challenge, { user_id, user_name, excluded })
   const { response, ...passkey } = await ask("create", {
     challenge: decode(challenge),
     rp: { name: globalThis.location?.hostname },
-    user: { id: utf8(user_id), name: user_name, displayName: user_name },
+    user: { id: handleOf(user_id), name: user_name, displayName: user_name },
     pubKeyCredParams: ALGORITHMS.map((alg) => ({ type: "public-key", alg })),
     excludeCredentials: descriptors(excluded),
     authenticatorSelection: { residentKey: "required", requireResidentKey: true, userVerification: "required" },
@@ -57,7 +62,7 @@ export async function assertPasskey(challenge, ids = []) {
   const options = { challenge: decode(challenge), allowCredentials: descriptors(ids), userVerification: "required" };
   const { passkey_id, response, output } = await ask("get", options);
   const body = {
-    user_id: new TextDecoder().decode(response.userHandle ?? undefined),
+    user_id: new TextDecoder().decode(response.userHandle ?? undefined).split("\0")[0],
     passkey_id,
     client_data: textOf(response.clientDataJSON),
     authenticator_data: textOf(response.authenticatorData),
