@@ -97,6 +97,7 @@ export class Encryption {
         limits,
         encryptsNew: this.#encryptsNew,
         wasReset: !!options.reset && !options.keep_keys,
+        recovery_code: options.recovery_code,
         searchIndex: options.search_index,
         request,
         since: encrypted.since,

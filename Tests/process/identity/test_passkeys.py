@@ -146,6 +146,17 @@ async def test_the_recovery_code_alone_signs_in_and_unlocks_until_it_is_replaced
     assert await refusal_of_sign_in(js, recovery_code=new) == "wrong_credentials"
 
 
+async def test_the_recovery_code_unlocks_a_resumed_session(js):
+    await js.sign_up("ann")
+    code = await js.run("ann.encryption.recoveryCode()")
+    # As a program that ends before it has unlocked.
+    await js.open("phone", recovery_code=code, encryption=False)
+    await js.run("phone.close()")
+    await js.open("phone", recovery_code=code)
+    await js.until("phone.encryption.status().then((status) => status === 'ready')", 10)
+    assert len((await js.run("phone.account.devices()"))["devices"]) == 2
+
+
 async def test_a_code_that_was_never_registered_works_with_the_username(node, js):
     # As a client that knows no such route.
     await js.run(

@@ -6,6 +6,7 @@
 import { random, signatureKeyPair } from "../../mls/crypto.js";
 import { flag, list, number, object, text } from "../schema.js";
 import { openRecord, sealRecord } from "./ciphers.js";
+import { secretOf } from "./codes.js";
 import { decode, encode, listOf } from "./encoding.js";
 import { failure } from "./errors.js";
 import { expect } from "./responses.js";
@@ -42,12 +43,13 @@ export class Recovery {
 
   /** Takes the secret from the recovery code or passkey that has signed this device in. */
   async arrive() {
-    const { host, identity } = this.#parts, { secret, passkey_id, output } = host.signedInWith ?? {};
+    const { host, identity } = this.#parts, { passkey_id, output } = host.signedInWith ?? {};
+    const secret = host.recovery_code ? await secretOf(String(host.recovery_code)) : undefined;
     const found = passkey_id && output ? await this.#open(passkey_id, output) : secret;
     if (found && !identity.proof && !await this.#isFormer(found)) {
       await identity.restore(found).catch((error) => error.code === "wrong_recovery_code" || Promise.reject(error));
     }
-    host.signedInWith = undefined;
+    host.signedInWith = host.recovery_code = undefined;
   }
 
   /** Registers the present secret's code. The next connection retries. */

@@ -22,7 +22,7 @@ const NAMED_CHALLENGE = object({ challenge: text, user_id: name });
 export const lookupOf = async (secret) => encode(await deriveSecret(secret, "martlet lookup"));
 
 /**
- * Returns the session, and leaves what unlocks the device in `host.signedInWith`.
+ * Returns the session, and leaves a passkey's PRF output in `host.signedInWith`.
  * @param {ConnectOptions} options @param {Post} post @param {Host} host @param {Host["MartletError"]} errorClass
  */
 export async function signIn({ recovery_code, username, user_id = username, device_name }, post, host, errorClass) {
@@ -36,7 +36,6 @@ export async function signIn({ recovery_code, username, user_id = username, devi
   if (!await isSupported()) throw failure("encryption_unsupported", "the recovery code needs WebCrypto with Ed25519");
   const secret = await secretOf(String(recovery_code));
   if (!secret) throw failure("invalid_recovery_code", "the recovery code is incomplete or has a typing error");
-  host.signedInWith = { secret };
   const attempt = () => proveSecret(secret, post, user_id || undefined, device_name);
   // A request whose response was lost has used up its challenge.
   return attempt().catch((error) => error.code === "gone" ? attempt() : Promise.reject(error));

@@ -23,7 +23,9 @@ export interface Host {
   /** The key pair whose public key the device showed when it was linked. */
   linkKeys: KeyPair | undefined;
   /** What the recovery code or passkey that signed the device in has yielded, until the engine has used it. */
-  signedInWith?: { secret?: Bytes; passkey_id?: string; output?: Bytes };
+  signedInWith?: { passkey_id?: string; output?: Bytes };
+  /** The option of `connect`. It also unlocks a session that is resumed. */
+  recovery_code?: string;
   request: Request;
   upload(file: Blob, options: Json): Promise<Json>;
   /** The URL of a file as the server has it. A martlet.js of feature level 5 has `download` instead. */
