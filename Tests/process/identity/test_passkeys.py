@@ -174,6 +174,41 @@ async def test_a_code_that_was_never_registered_works_with_the_username(node, js
     assert asked.json["user_id"] == "zoe", "strangers no longer learn the ID"
 
 
+async def test_wrong_passwords_do_not_block_the_recovery_code(node, js):
+    [ann] = await js.sign_up("ann")
+    stranger, guess = Account(node), {"user_id": ann, "password": "not the password"}
+    assert 429 in [(await stranger.post("/v1/sessions", guess)).status for _ in range(8)]
+    attempt = {"user_id": ann, "challenge": await stranger.challenge(), "signature": encode(bytes(64))}
+    assert (await stranger.post("/v1/sessions/recovery-code", attempt)).status == 401, "it is checked, not limited"
+
+
+async def test_a_passkey_does_not_bring_back_a_replaced_secret(node, js):
+    [ann] = await js.sign_up("ann")
+    account, passkey = Account(node), Authenticator()
+    session = await account.post("/v1/sessions", {"user_id": ann, "password": "correct horse battery"})
+    account.token = session.json["token"]
+    await account.add(passkey)
+    await js.run(
+        f"""void (globalThis.PublicKeyCredential = Object, navigator.credentials = {{ get: async () => ({{
+          rawId: new Uint8Array({list(passkey.id)}),
+          response: {{}},
+          getClientExtensionResults: () => ({{ prf: {{ results: {{ first: new Uint8Array(32).fill(7) }} }} }}),
+        }}) }})"""
+    )
+    await js.run("ann.passkeys.use()")
+    old = (await account.call("POST", "/v1/encryption/devices", {"user_ids": [ann]})).json
+    await js.run("ann.encryption.replaceKeys()")
+    assert not (await js.run("ann.passkeys.list()"))[0]["unlocks"]
+
+    await js.run("ann.close()")
+    await js.sign_in("phone", ann)
+    await js.run("phone.encryption.replaceKeys().then(() => phone.close())")
+    await js.open("ann")
+    await js.until("ann.encryption.status().then((status) => status === 'locked')")
+    await js.run(f"intercept(/encryption.devices$/, () => ({json.dumps(old)}))")
+    assert await js.refusal("ann.passkeys.use()") == "passkey_outdated"
+
+
 async def test_a_reset_link_can_keep_the_keys(node, js):
     ann, bob = await js.sign_up("ann", "bob")
     await js.run(f"ann.encrypt('{bob}').then(() => ann.send('{bob}', 'before')).then(() => 0)")
