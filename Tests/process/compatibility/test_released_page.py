@@ -84,6 +84,7 @@ async def test_a_device_catches_up_and_sends_its_unsent_message(pages, origin):
     await ann.chat("Club")
     await shows_messages(ann, *GROUP)
     await ann.tick("Written offline", "sent")
+    await ann.until("each chat is listed once", "chats().sort().join() === 'Bob,Club'")
     await ann.has(LOCK)
     await ann.has(".security-banner, .doubt, .failed", False)
     await ann.chat("Bob")

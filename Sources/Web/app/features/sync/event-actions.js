@@ -55,7 +55,9 @@ function addGroup(session, conversation_id) {
 
 /** Adds a message's conversation if it is new, and returns its ID. @param {Session} session @param {Message | Outgoing} message */
 function conversationOf(session, { conversation_id, recipient_type, recipient_id, sender_id }) {
-  const peer_id = sender_id === session.me ? recipient_id : sender_id, isGroup = recipient_type === "group";
+  const peer_id = sender_id === session.me ? recipient_id : sender_id;
+  // Earlier releases stored unsent messages without a type.
+  const isGroup = (recipient_type ?? session.state.conversations.get(recipient_id)?.kind) === "group";
   const id = conversation_id ?? (isGroup ? recipient_id : directConversation(session.me, peer_id));
   if (isGroup) addGroup(session, id);
   else session.dispatch(addTalk, { conversation_id: id, kind: "direct", peer_id });
