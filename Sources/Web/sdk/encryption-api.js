@@ -102,6 +102,11 @@ export const encryptingGroups = (groups, { self, encryption, places }) => ({
     await engine?.members.update(target).catch(() => {});
     return result;
   },
+  approve: async (place, user_id) => {
+    const target = groupOf(place), request = () => groups.approve(place, user_id);
+    const engine = await encryption.engineFor(target).catch((error) => canRetry(error) && Promise.reject(error));
+    return engine ? engine.members.approve(target, user_id, request) : request();
+  },
   remove: async (place, user_id) => {
     const target = groupOf(place), request = () => groups.remove(place, user_id);
     // A client without MLS can only ask the server.

@@ -56,7 +56,7 @@ async def test_revoking_an_invite_leaves_the_others_and_does_not_send_its_key(js
     assert await js.refusal("bob.groups.join(code)") == "not_found"
 
 
-async def test_approving_a_join_request_admits_only_a_user_with_the_invite_key(js):
+async def test_approving_a_join_request_admits_its_user_with_or_without_the_invite_key(js):
     _, bob, cat, dan = await js.sign_up("ann", "bob", "cat", "dan")
     await encrypted_group(js)
     await js.run("Promise.all([bob.groups.join(code), cat.groups.join(code), dan.groups.join(code.split('#')[0])])")
@@ -72,7 +72,8 @@ async def test_approving_a_join_request_admits_only_a_user_with_the_invite_key(j
     assert (await js.run("ann.groups.get(g)"))["member_count"] == 3
     await js.run("bob.send(g, 'hello')")
     await js.received("ann", "hello")
-    assert (await js.run("ann.encryption.conversation(g)"))["waiting"] == [dan]
+    await js.received("dan", "hello")
+    assert (await js.run("ann.encryption.conversation(g)"))["waiting"] == []
 
 
 async def test_invites_and_join_requests_cannot_name_another_conversation(js):

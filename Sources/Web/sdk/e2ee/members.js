@@ -46,7 +46,36 @@ export class Members {
   /** Records that these users may read, which takes effect with the next commit. @param {Target} target @param {string[]} user_ids */
   async intendToAdmit(target, user_ids) {
     await this.#activation.requireKeys(user_ids);
-    await this.#conversations.use(target, (session) => {
+    await this.#noteIntent(target, user_ids);
+  }
+
+  /**
+   * Approving a join request admits its user, even one who has no keys yet. If the commit fails, the next message makes it.
+   * @param {Target} target
+   * @param {string} user_id
+   * @param {() => Promise<Json>} request
+   */
+  async approve(target, user_id, request) {
+    await this.#noteIntent(target, [user_id]);
+    const result = await request().catch(async (error) => {
+      if (isRejection(error)) await this.#withdrawIntent(target, user_id);
+      throw error;
+    });
+    await this.update(target).catch(() => {});
+    return result;
+  }
+
+  /** @param {Target} target @param {string} user_id */
+  #withdrawIntent(target, user_id) {
+    return this.#conversations.use(target, (session) => {
+      session.head.admitting = session.head.admitting.filter(([user]) => user !== user_id);
+      return session.save(true);
+    });
+  }
+
+  /** @param {Target} target @param {string[]} user_ids */
+  #noteIntent(target, user_ids) {
+    return this.#conversations.use(target, (session) => {
       const { head } = session;
       head.admitting = [
         ...new Map([...head.admitting, ...user_ids.map((user) => /** @type {const} */ ([user, Date.now()]))]),
