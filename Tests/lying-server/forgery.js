@@ -6,6 +6,8 @@ export class Forger {
   #tools;
   #room;
   #device;
+  /** Chooses among the devices of the users whom `startGeneration` adds. */
+  isWanted = () => true;
 
   /** Requests use the session of `device`. If that is not the forger, it stands for the server writing to its tables. */
   constructor({ tools }, room, device) {
@@ -177,7 +179,7 @@ export class Forger {
       user_ids: members.map(({ user_id }) => user_id),
     });
     const proofs = users.flatMap(({ user_id, account_key, devices }) =>
-      devices.map(({ device_id, signature_key, certificate }) => ({
+      devices.filter(this.isWanted).map(({ device_id, signature_key, certificate }) => ({
         user_id,
         device_id,
         signature_key,

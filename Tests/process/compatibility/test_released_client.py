@@ -124,3 +124,15 @@ async def test_the_current_version_continues_from_released_stores(js):
     await say(js, "tablet", "three", "ann", "bob", "cat")
     await js.until("texts(tablet, g).then((all) => all.join() === 'one,while closed,two,three')")
     assert await js.run("tablet.encryption.conversation(g).then(({ waiting }) => waiting)") == [eve]
+
+
+async def test_the_released_sdk_writes_to_the_standby(js):
+    [ann] = await js.sign_up("ann")
+    code = await js.run("ann.encryption.recoveryCode()")
+    await js.run("use(released)")
+    await js.sign_up("old")
+    await js.run("use(current), ann.signOut()")
+    await js.run("old.encrypt(ann.me).then(() => old.send(ann.me, 'waits')).then(() => old.close())")
+    await js.sign_in("phone", ann)
+    await js.run(f"phone.encryption.restore('{code}')")
+    assert await js.run("texts(phone, old.me)") == ["waits"]

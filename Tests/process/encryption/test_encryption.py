@@ -143,19 +143,19 @@ async def test_a_report_discloses_only_its_message(js, module_cluster):
     assert files_with("abusive words", module_cluster.directory) != []
 
 
-async def test_linking_and_the_recovery_code_bring_history_except_disappearing_messages(js):
+async def test_linking_and_the_recovery_code_bring_the_history(js):
     _, bob = await pair(js)
     await js.run("ann.send(bob.me, 'timed', { expires_in_ms: 3_600_000 }).then(() => bob.send(ann.me, 'two'))")
     await js.received("bob", "timed")
     await js.link("tablet", "bob")
-    assert await js.run("texts(tablet, ann.me)") == ["one", "?not_for_device", "two"]
+    assert await js.run("texts(tablet, ann.me)") == ["one", "timed", "two"]
     await js.run("tablet.send(ann.me, 'three').then(() => ann.send(bob.me, 'four'))")
     for label, text in [("ann", "three"), ("bob", "three"), ("tablet", "four")]:
         await js.received(label, text)
 
     code = await js.run("bob.encryption.recoveryCode()")
     await js.run("bob.signOut().then(() => tablet.signOut())")
-    assert await js.refusal("ann.send(bob.me, 'lost')") == "encryption_unavailable"
+    await js.run("ann.send(bob.me, 'waits')")
     await js.sign_in("laptop", bob)
     assert await js.run("laptop.encryption.status()") == "locked"
     assert set(await js.run("texts(laptop, ann.me)")) == {"?locked"}
@@ -164,7 +164,7 @@ async def test_linking_and_the_recovery_code_bring_history_except_disappearing_m
     assert await js.refusal("ann.encryption.recoveryCode().then(laptop.encryption.restore)") == "wrong_recovery_code"
     await js.run(f"laptop.encryption.restore(' {code.lower().replace('-', ' ')} ')")
     await js.run("ann.send(bob.me, 'five')")
-    assert await js.run("texts(laptop, ann.me)") == ["one", "?not_for_device", "two", "three", "four", "five"]
+    assert await js.run("texts(laptop, ann.me)") == ["one", "timed", "two", "three", "four", "waits", "five"]
     assert await js.run("ann.got.encryption") == []
 
 

@@ -144,6 +144,8 @@ async def test_a_message_that_reached_no_unlocked_device_is_not_shown_as_read(st
     await lost.tap(".account-banner button", "Save your recovery code")
     code = await lost.until("the recovery code", SECRET)
     await lost.go(stage.origin + "/v1/server")
+    # Without a certificate, the standby is not sent anything.
+    await bob.call("PUT", "/users/me/standby", {"signature_key": "AQ"})
     await anns.say("Missed")
     await anns.tick("Missed", "sent")
 

@@ -125,7 +125,8 @@ async def test_each_side_adds_removes_and_decrypts(module_cluster, browser, tmp_
     await js.run("bob.send(g, 'two')")
     await js.received("ann", "two")
     await native.read(group)
-    await native.remove(bob, leaf_index=2)
+    # Ann's device, her standby and this client have the first leaves.
+    await native.remove(bob, leaf_index=3)
     await js.run("ann.groups.add(g, [cat.user_id]).then(() => cat.send(g, 'three'))")
     await js.run("ann.groups.remove(g, cat.user_id).then(() => ann.send(g, 'four'))")
     await native.read(group)

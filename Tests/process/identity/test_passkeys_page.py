@@ -54,6 +54,7 @@ async def ann_with_a_chat(stage, has_prf, **options):
     await bob.run(f"location.hash = '@{ann.user_id}'")
     await bob.shows("will be end-to-end encrypted")
     await bob.say("Hello Ann")
+    ann.friend = bob
     await ann.shows("Hello Ann")
     await ann.shows("Add a passkey", ".account-banner")
     await look(ann, "banner")
@@ -68,6 +69,8 @@ async def lose(stage, page, path="/"):
     """The next device has nothing but the same passkeys."""
     await page.go(stage.origin + "/v1/server")
     await page.call("Storage.clearDataForOrigin", origin=stage.origin, storageTypes="all")
+    await page.friend.say("Lost your phone?")
+    await page.friend.tick("Lost your phone?", "sent")
     await page.go(stage.origin + path)
 
 
@@ -81,6 +84,7 @@ async def sign_in_with_passkey(page):
 async def reads_everything(page):
     await page.chat("Bob")
     await page.shows("Hello Ann", "article")
+    await page.shows("Lost your phone?", "article")
     await look(page, "back")
 
 

@@ -5,7 +5,7 @@ import { standingOf } from "./contacts.js";
 import { listOf } from "./encoding.js";
 import { failure, isRejection } from "./errors.js";
 import { acknowledged, shown } from "./notices.js";
-import { admission, DEVICES_MAX } from "./plan.js";
+import { admission, DEVICES_MAX, withinLimit } from "./plan.js";
 import { prepare } from "./sealer.js";
 
 /** @import { Conversations } from "./conversations.js" */
@@ -66,7 +66,7 @@ export class Activation {
     return {
       unable: users.filter((user) => !contacts.get(user)?.devices.length),
       partly: users.filter((user) => !contacts.get(user)?.isCapable),
-      devices: [...contacts.values()].reduce((sum, { devices }) => sum + devices.length, 0),
+      devices: withinLimit([...contacts.values()].map(({ devices }) => devices)).length,
     };
   }
 

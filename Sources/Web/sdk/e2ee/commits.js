@@ -17,7 +17,7 @@ import { decode, encode } from "./encoding.js";
 import { failure, invalid, isRejection } from "./errors.js";
 import { admissionsAtJoin, commitsBefore, groupID, readProofs, rosterOf } from "./joining.js";
 import { readLog } from "./log-reader.js";
-import { ADDS_MAX, membersOf, plan, WEEK_MS } from "./plan.js";
+import { ADDS_MAX, isRenewalDue, membersOf, plan } from "./plan.js";
 import { expect, HANDSHAKE } from "./responses.js";
 import { INVITES_EXTENSION, invitesOf, proveAbsent, proveInvite, rosterAfter } from "./roster.js";
 
@@ -41,9 +41,6 @@ export const inviteKeys = async (secret) =>
 /** @param {string[]} invites */
 const extensionsWith = (invites) =>
   invites.length ? [{ type: INVITES_EXTENSION, data: concat(...invites.map(decode)) }] : [];
-
-/** Whether this device's leaf keys are due to be replaced. @param {Session} session */
-export const isRenewalDue = ({ head }) => Date.now() - head.renewedAt > WEEK_MS;
 
 /**
  * Brings this device into the current epoch. With `isSending`, also makes the group match the members' devices.

@@ -3,8 +3,9 @@
 import { checkPage, checkRow } from "../claims.js";
 import { query } from "../encoding.js";
 import { isPeerOf } from "../ids.js";
-import { isRenewalDue, synchronize } from "./commits.js";
+import { synchronize } from "./commits.js";
 import { listOf } from "./encoding.js";
+import { isRenewalDue } from "./plan.js";
 import { Session } from "./session.js";
 
 /** @import { Parts } from "./session.js" */

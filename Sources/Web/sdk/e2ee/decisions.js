@@ -9,6 +9,7 @@ import { standingOf } from "./contacts.js";
 import { encode } from "./encoding.js";
 import { USERS_MAX } from "./proofs.js";
 import { invitesOf, isCertified, isInviteProven, sign, verify } from "./roster.js";
+import { isStandby } from "./standby.js";
 
 /** @import { Place } from "./roster.js" */
 /** @import { Session } from "./session.js" */
@@ -67,7 +68,7 @@ async function signedDecisions(place, { generation, epoch, proofs }) {
  * @type {(session: Session, proof: DeviceProof | undefined) => Promise<Pick<CommitFacts, "author" | "awaitedKey">>}
  */
 export async function authorship(session, proof) {
-  if (!proof) return {};
+  if (!proof || isStandby(proof)) return {};
   const { user_id: author, account_key: key } = proof, pin = await session.parts.contacts.pinFor(author, key);
   const standing = pin && session.standing(author, pin, key);
   session.forgetPins();

@@ -55,7 +55,7 @@ export class Engine {
     };
     const conversations = this.#conversations = new Conversations(parts, (isAgain) => this.ready(isAgain));
     const files = this.files = new Files(host, vault), timers = this.timers = new Timers(conversations);
-    this.keys = new Keys(parts, (isCommitting) => conversations.joinAll(isCommitting));
+    this.keys = new Keys(parts, conversations);
     const activation = this.activation = new Activation(parts, conversations);
     const members = this.members = new Members(parts, conversations, activation);
     this.reading = new Reading(parts, { conversations, activation, members, timers, files });

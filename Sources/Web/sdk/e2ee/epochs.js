@@ -34,7 +34,7 @@ export async function takeCommit(session, entry, after) {
   if (!next) return;
   enter(session, commit, next);
   head.epochStart = after;
-  await announce(session, commit, next).catch(() => {});
+  if (!session.isStandby) await announce(session, commit, next).catch(() => {});
 }
 
 /** @param {Session} session @param {LoggedCommit} commit @param {PendingCommit} pending @returns {Epoch} */
@@ -123,7 +123,7 @@ function enter(session, { after_seq }, { generation, group, roster, admissions, 
   const { head } = session, { self } = session.place(), { epoch } = describeGroup(group);
   const distrusted = [...roster.users.keys()].filter((user) => !head.peer && !mayDecide(admissions, self, user));
   Object.assign(head, { generation, epoch, isInStep: true, isBroken: false, distrusted });
-  if (isJoining) head.joinedSeq = after_seq;
+  if (isJoining) Object.assign(head, { joinedSeq: after_seq, joinedIn: { generation, epoch } });
   head.peer ??= isDirectID(session.id)
     ? [...roster.users.keys()].find((u) => isPeerOf(session.id, self, u))
     : undefined;

@@ -12,6 +12,7 @@ import { OwnDevices } from "./own-devices.js";
 import { archiveIfPossible, packBackup, unpackBackup } from "./parcels.js";
 import { expect, LISTING, listKeys, lookUpRecords } from "./responses.js";
 import { certify, INVITES_EXTENSION } from "./roster.js";
+import { publishStandby } from "./standby.js";
 import { bequeath, inherit } from "./succession.js";
 
 /** @import { LastResort } from "./key-packages.js" */
@@ -32,11 +33,13 @@ const SUCCESSIONS_MAX = 16;
  * @property {Bytes} [nextSecret] Becomes the secret once the server has its key.
  * @property {{ parcels: Parcel[], revoked: string[] }} [succession] Gives `nextSecret` to the devices that were not revoked.
  * @property {string[]} replaces The account keys that this device has replaced.
+ * @property {string} [abandons] An account key that this device may replace, but has no reason to take for the user's.
  * @property {string[]} earlier The archive keys of former secrets.
  * @property {DeviceProof} [proof] Set while the server lists the secret's key.
  * @property {boolean} [isResumed] The device has signed in again, and does not know yet whether its secret is current.
  * @property {string} [joinedWith] The certificate with which the device has joined all conversations.
  * @property {LastResort} [lastResort]
+ * @property {number} [standbyAt] When this device last gave the standby a key package.
  */
 
 export class Identity {
@@ -147,6 +150,15 @@ export class Identity {
     });
   }
 
+  /** Gives a device that never had the secret a new one. */
+  startOver() {
+    return this.#change(async () => {
+      const listing = await this.listing();
+      await this.#save({ nextSecret: random(32), abandons: listing.account_key });
+      await this.#publish(listing);
+    });
+  }
+
   /** Takes the account's secret, or a former one, which opens only its part of the archive. @param {Bytes} secret */
   restore(secret) {
     return this.#change(async () => {
@@ -163,12 +175,15 @@ export class Identity {
 
   /** Leaves something for another device of this user. @param {Parcel} parcel */
   leave(parcel) {
-    return this.#change(async () => {
-      const parcels = await archiveIfPossible(this.#host, [parcel]);
-      if (parcels.length) {
-        await this.#publishAccount(await this.listing(), this.unlocked().secret, this.#saved.earlier, parcels);
-      }
-    });
+    return this.#change(() => this.#leave(parcel));
+  }
+
+  /** @param {Parcel} parcel */
+  async #leave(parcel) {
+    const parcels = await archiveIfPossible(this.#host, [parcel]);
+    if (parcels.length) {
+      await this.#publishAccount(await this.listing(), this.unlocked().secret, this.#saved.earlier, parcels);
+    }
   }
 
   /** @param {string} certificate */
@@ -249,8 +264,25 @@ export class Identity {
       await this.#save({ seed: random(32), lastResort: undefined, isResumed: false });
     }
     const parts = { host: this.#host, vault: this.#vault, identity: this }, { lastResort } = this.#saved;
-    await publishDevice(parts, { listing, proof, lastResort }, (lastResort, more) => this.#save({ lastResort }, more));
+    listing = await publishDevice(
+      parts,
+      { listing, proof, lastResort },
+      (lastResort, more) => this.#save({ lastResort }, more),
+    );
     if (proof !== this.proof) await this.#save({ proof, isResumed: false });
+    // The next connection tries again.
+    if (proof && secret) await this.#publishStandby(listing, secret).catch(() => {});
+  }
+
+  /** A server has standbys if it keeps the keys of this device. @param {Json} listing @param {Bytes} secret */
+  async #publishStandby(listing, secret) {
+    const own = listing.devices.find((/** @type {Json} */ { device_id }) => device_id === this.#host.device_id);
+    if (!own?.lasting) return;
+    const [accountKeys, archiveKey] = [await this.#accountKeys(secret), await this.derive(secret, "archive")];
+    const state = { listing, accountKeys, archiveKey, publishedAt: this.#saved.standbyAt };
+    if (await publishStandby(this.#host, state, (parcel) => this.#leave(parcel))) {
+      await this.#save({ standbyAt: Date.now() });
+    }
   }
 
   /** Some browsers randomize signatures, so a certificate that still holds is kept. @param {Bytes} secret */
@@ -316,7 +348,7 @@ export class Identity {
   async #publishAccount(listing, secret, earlier, parcels = []) {
     const account_key = await this.#accountKeyOf(secret), present = listing.account_key;
     const replaces = present === account_key ? undefined : present;
-    if (replaces && !this.#saved.replaces.includes(replaces)) return listing;
+    if (replaces && ![...this.#saved.replaces, this.#saved.abandons].includes(replaces)) return listing;
     const archiveKey = await this.derive(secret, "archive");
     const data = await sealRecord(archiveKey, "marker", earlier.slice(-MARKER_KEYS_MAX));
     const marker = { id: encode(await this.derive(secret, "marker")), data };

@@ -1,9 +1,11 @@
-// Finds the keys of message bodies: on this device, then in the encryption log, then in the archive.
+// Finds the keys of message bodies: on this device, then in the encryption log, then in the archive, and
+// last through the account's standby.
 
 import { synchronize } from "./commits.js";
 import { isRejection } from "./errors.js";
 import { readLog, takeFromEnvelope, takeLive } from "./log-reader.js";
 import { LogTails } from "./log-tail.js";
+import { StandbyReader } from "./standby-reader.js";
 
 /** @import { Parts, Session } from "./session.js" */
 /** @import { BodyKey, Json } from "./types.d.ts" */
@@ -19,6 +21,7 @@ export function unlessRefused(error) {
 
 export class KeyFinder {
   #parts;
+  standby = new StandbyReader();
   /** @type {Map<string, { ids: Set<string>, timer: ReturnType<typeof setTimeout> }>} */
   #awaited = new Map();
   tails = new LogTails();
@@ -28,7 +31,7 @@ export class KeyFinder {
     this.#parts = parts;
   }
 
-  /** @param {Session} session @param {{ id: string, envelope: Json }[]} wanted @param {number[]} [liveSeqs] Those of the first ones, if they have just arrived. */
+  /** @param {Session} session @param {{ id: string, sender: string, envelope: Json }[]} wanted @param {number[]} [liveSeqs] Those of the first ones, if they have just arrived. */
   async find(session, wanted, liveSeqs) {
     const { keyring } = this.#parts, keys = await keyring.find(wanted.map(({ id }) => id));
     const missing = () => wanted.filter(({ id }) => !keys.has(id)), missingIDs = () => missing().map(({ id }) => id);
@@ -63,6 +66,9 @@ export class KeyFinder {
       }).then(resolve, reject)
     );
     if (missing().length) take(await keyring.fetch(missingIDs()));
+    if (missing().length) {
+      await session.use(() => this.standby.find(session, missing())).then(take, unlessRefused);
+    }
     if (missing().length) this.#await(session.id, missingIDs());
     return keys;
   }

@@ -2,6 +2,7 @@
 
 import { createKeyPackage } from "../../mls/key-package.js";
 import { encode } from "./encoding.js";
+import { expect, LISTING } from "./responses.js";
 
 /** @import { Identity } from "./identity.js" */
 /** @import { DeviceProof, Host, Json } from "./types.d.ts" */
@@ -14,6 +15,7 @@ const STOCK = 10;
 /** @typedef {{ message: string, at: number }} LastResort */
 
 /**
+ * Returns the listing afterwards.
  * @param {{ host: Host, vault: Vault, identity: Identity }} parts
  * @param {{ listing: Json, proof: DeviceProof | undefined, lastResort: LastResort | undefined }} state
  * @param {(lastResort: LastResort | undefined, changes: [string, Json][]) => Promise<void>} save
@@ -24,7 +26,7 @@ export async function publishDevice({ host, vault, identity }, { listing, proof,
   const isListed = listed?.signature_key === identity.key && listed.certificate === proof?.certificate;
   const isOld = !(now - (lastResort?.at ?? 0) < RENEW_AFTER_MS);
   const stock = isListed && !isOld ? Math.min(listed.key_packages ?? 0, STOCK) : 0;
-  if (isListed && (!proof || stock >= STOCK / 2 && (listed.lasting || !lasting))) return;
+  if (isListed && (!proof || stock >= STOCK / 2 && (listed.lasting || !lasting))) return listing;
 
   /** @param {boolean} isLastResort */
   const create = (isLastResort) =>
@@ -38,7 +40,7 @@ export async function publishDevice({ host, vault, identity }, { listing, proof,
   for (const [key] of expired) changes.push([key, undefined]);
   // The private keys are stored before anyone can use the packages.
   await save(lastResort, changes);
-  await host.request("PUT", `/v1/users/me/devices/${encodeURIComponent(device_id)}/key-packages`, {
+  const response = host.request("PUT", `/v1/users/me/devices/${encodeURIComponent(device_id)}/key-packages`, {
     signature_key: identity.key,
     certificate: proof?.certificate,
     temporary: !lasting,
@@ -46,4 +48,5 @@ export async function publishDevice({ host, vault, identity }, { listing, proof,
     last_resort: lastResort?.message,
     key_packages: oneTime.map(({ message }) => encode(message)),
   });
+  return await expect(LISTING, response);
 }

@@ -2,10 +2,13 @@
 
 import { confirmationCode, recoveryCode, safetyNumber, secretOf } from "./codes.js";
 import { failure, isRejection } from "./errors.js";
+import { unlessRefused } from "./key-finder.js";
 import { collect, createLinkKeys, sealForLink } from "./linking.js";
 import { hasID } from "./own-devices.js";
 import { Recovery } from "./recovery.js";
+import { isStandby } from "./standby.js";
 
+/** @import { Conversations } from "./conversations.js" */
 /** @import { Parts } from "./session.js" */
 /** @import { Bytes, Json, KeyPair } from "./types.d.ts" */
 
@@ -13,13 +16,13 @@ const POLL_MS = 1_000, REQUEST_LIFETIME_MS = 600_000;
 
 export class Keys {
   #parts;
-  #joinAll;
+  #conversations;
 
-  /** @param {Parts} parts @param {(isCommitting?: boolean) => Promise<void>} joinAll Brings this device up to date in every encrypted conversation. */
-  constructor(parts, joinAll) {
+  /** @param {Parts} parts @param {Conversations} conversations */
+  constructor(parts, conversations) {
     this.recovery = new Recovery(parts, (secret) => this.#restore(secret));
     this.#parts = parts;
-    this.#joinAll = joinAll;
+    this.#conversations = conversations;
   }
 
   /** Publishes this device's keys. Call it at every connection. */
@@ -33,10 +36,29 @@ export class Keys {
     }
     // A user who needs a reset link has no device to get the keys from. The old recovery code still opens the history.
     if (!identity.proof && host.wasReset) await identity.replace();
+    if (!identity.proof && await this.#hasNothingToLose()) await identity.startOver().catch(unlessRefused);
     if (identity.proof) host.linkKeys = undefined;
     host.wasReset = false;
     await this.recovery.refresh();
     if (!identity.hasJoinedAll) await this.#joinAll().catch(() => {});
+  }
+
+  /** Whether the account has neither an encrypted conversation nor a device with its keys. */
+  async #hasNothingToLose() {
+    const { host, vault, identity } = this.#parts;
+    // The rest is the server's claim, which must not make a device give up keys that it has.
+    if (vault.isTemporary || identity.accountKey) return false;
+    /** @type {Json[]} */
+    const devices = (await identity.listing()).devices;
+    const others = devices.filter((device) => device.device_id !== host.device_id && !isStandby(device));
+    // A device that has just made the account's keys publishes its certificate next, and the standby last.
+    if (others.some(({ certificate }) => certificate) || others.length && !devices.some(isStandby)) return false;
+    return !(await this.#conversations.rows()).some(({ encrypted }) => encrypted);
+  }
+
+  /** @param {boolean} [isCommitting] */
+  #joinAll(isCommitting) {
+    return this.#conversations.joinAll(isCommitting);
   }
 
   /** @param {KeyPair} keys */

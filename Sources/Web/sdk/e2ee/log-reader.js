@@ -8,6 +8,7 @@ import { decode, encode } from "./encoding.js";
 import { takeCommit } from "./epochs.js";
 import { invalid } from "./errors.js";
 import { readProofs, welcomesDevice } from "./joining.js";
+import { isStandby } from "./standby.js";
 
 /** @import { Session } from "./session.js" */
 /** @import { BodyKey, DeviceProof, Json } from "./types.d.ts" */
@@ -109,14 +110,16 @@ export async function takeKey(session, { position, message }) {
   const result = group && await processMessage(group, decode(message), { accept: () => false }).catch(invalid);
   if (result?.type === "proposal" && result.sender.type === "member") session.group = result.group;
   if (result?.type !== "application") return;
-  const sender = roster?.devices.get(encode(result.sender.signatureKey));
+  const device = roster?.devices.get(encode(result.sender.signatureKey));
+  // Nothing announces a standby to its user, so whoever has the secret must not be able to write with it.
+  const sender = device && !isStandby(device) ? device : undefined;
   const { hash: id, key, expires_in_ms, target } = conformJSON(KEY_MESSAGE, new TextDecoder().decode(result.data)) ??
     {};
-  const doubt = sender && id && await doubtAbout(session, sender);
+  const doubt = sender && id && !session.isStandby && await doubtAbout(session, sender);
   session.group = result.group;
   if (!sender || !id) return;
   const expiresAt = expires_in_ms ? Date.now() + expires_in_ms : undefined;
-  const origin = doubt && { doubt, account: sender.account_key };
+  const origin = (doubt || session.isStandby) && { doubt: doubt || undefined, account: sender.account_key };
   return { id, key, sender: sender.user_id, generation, position, expiresAt, target, ...origin };
 }
 

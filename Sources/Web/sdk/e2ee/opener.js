@@ -8,7 +8,7 @@ import { KeyFinder } from "./key-finder.js";
 /** @import { Opened, Payload } from "../types.d.ts" */
 /** @import { Files } from "./files.js" */
 /** @import { Parts, Session } from "./session.js" */
-/** @import { Json } from "./types.d.ts" */
+/** @import { BodyKey, Json } from "./types.d.ts" */
 
 const REMEMBERED_MAX = 20_000;
 
@@ -19,6 +19,12 @@ function sightingsOf({ conversation_id: id, sender_id }, { payload, generation }
     ? [fingerprint, [id, generation, sender_id, payload.timestamp, payload.client_message_id].join(" ")]
     : [];
 }
+
+/** The standby yields a key at any time, so its timer runs from the time of sending. @param {BodyKey} key @param {Payload | undefined} payload */
+const expiryOf = ({ expiresAt, isFromStandby }, payload) =>
+  expiresAt && isFromStandby && payload?.timestamp && payload.expires_in_ms
+    ? Math.min(expiresAt, payload.timestamp + payload.expires_in_ms)
+    : expiresAt;
 
 export class Opener {
   #parts;
@@ -42,10 +48,15 @@ export class Opener {
     const sealed = claimed.filter((message) => message.message_type === "encrypted" && !message.deleted);
     const reactions = claimed.filter((message) => !message.deleted).flatMap((message) =>
       (message.reactions ?? []).filter((/** @type {Json} */ { emoji }) => isEnvelope(emoji))
-        .map((/** @type {Json} */ { emoji, user_ids }) => ({ message, text: emoji, sender: user_ids[0] }))
+        .map((/** @type {Json} */ { emoji, user_ids }) => ({
+          message,
+          text: emoji,
+          sender: user_ids[0],
+          seq: message.seq,
+        }))
     );
     const all = await this.#open(session, [
-      ...sealed.map(({ content, sender_id }) => ({ text: content, sender: sender_id })),
+      ...sealed.map(({ content, sender_id, seq }) => ({ text: content, sender: sender_id, seq })),
       ...reactions,
     ], isLive && sealed.length ? sealed.map(({ seq }) => seq) : undefined);
     const bodies = new Map(sealed.map((message, index) => [message, all[index]]));
@@ -113,7 +124,7 @@ export class Opener {
   async openUpdate(session, claimed, readTarget) {
     const { records } = this.#parts, { change, message_id, user_id } = claimed;
     const text = change === "edited" ? claimed.content : claimed.emoji;
-    const [opened] = hasContent(claimed) ? await this.#open(session, [{ text, sender: user_id }]) : [];
+    const [opened] = hasContent(claimed) ? await this.#open(session, [{ text, sender: user_id, seq: Infinity }]) : [];
     await records.load({ ids: [message_id] });
     if (opened?.payload?.kind === "edit" && !records.get(message_id)) await readTarget();
     const update = judgeUpdate(claimed, { opened, record: records.get(message_id) });
@@ -128,27 +139,30 @@ export class Opener {
     return update;
   }
 
-  /** @param {Session} session @param {{ text: string, sender: string }[]} items @param {number[]} [liveSeqs] @returns {Promise<(Opened | undefined)[]>} */
+  /** @param {Session} session @param {{ text: string, sender: string, seq: number }[]} items @param {number[]} [liveSeqs] @returns {Promise<(Opened | undefined)[]>} */
   async #open(session, items, liveSeqs) {
     const envelopes = items.map(({ text }) => parse(text)), bodies = envelopes.map(({ body }) => decode(body));
     const ids = await Promise.all(bodies.map(bodyID));
-    const wanted = ids.map((id, index) => ({ id, envelope: envelopes[index] })).filter((_, at) => bodies[at].length);
+    const wanted = ids.map((id, index) => ({ id, sender: items[index].sender, envelope: envelopes[index] }))
+      .filter((_, at) => bodies[at].length);
     const keys = await this.#finder.find(session, wanted, liveSeqs?.filter((_, at) => bodies[at].length));
     // Another member may have named a body before this device fetched its real key.
     const taken = ids.filter((id, at) => keys.has(id) && keys.get(id)?.sender !== items[at].sender);
     for (const [id, key] of taken.length ? await this.#parts.keyring.fetch(taken) : []) keys.set(id, key);
-    return Promise.all(items.map(async ({ sender }, index) => {
+    return Promise.all(items.map(async ({ sender, seq }, index) => {
       const key = keys.get(ids[index]);
       if (!key) return undefined;
-      const { id, generation, expiresAt, isFromRetiredArchive, position = envelopes[index].position } = key;
+      const { id, generation, isFromRetiredArchive, lastSeq = Infinity, position = envelopes[index].position } = key;
       const body = key.sender === sender ? await openBody(bodies[index], key.key, [session.id, sender]) : undefined;
-      const doubt = await this.#parts.contacts.remainingDoubt(key);
-      return { id, payload: payloadOf(body), doubt, generation, expiresAt, isFromRetiredArchive, position };
+      const doubt = seq > lastSeq ? "not_admitted" : await this.#parts.contacts.remainingDoubt(key);
+      const payload = payloadOf(body), expiresAt = expiryOf(key, payload);
+      return { id, payload, doubt, generation, expiresAt, isFromRetiredArchive, position };
     }));
   }
 
   forget() {
     this.#finder.tails.forget();
+    this.#finder.standby.forget();
   }
 
   close() {

@@ -2,6 +2,7 @@
 
 import { listKeys } from "./responses.js";
 import { isCertified } from "./roster.js";
+import { isStandby } from "./standby.js";
 
 /** @import { DeviceProof, Host, Json } from "./types.d.ts" */
 /** @import { Identity } from "./identity.js" */
@@ -62,7 +63,8 @@ export class OwnDevices {
   /** The devices that the directory lists now, including this one. */
   async listed() {
     const [listing] = await listKeys(this.#host, [this.#host.user_id]);
-    return await Promise.all((listing?.devices ?? []).map(async (/** @type {Json} */ device) => ({
+    const devices = (listing?.devices ?? []).filter((/** @type {Json} */ device) => !isStandby(device));
+    return await Promise.all(devices.map(async (/** @type {Json} */ device) => ({
       device_id: device.device_id,
       has_keys: await this.#hasKeys(listing, device),
       current: device.device_id === this.#host.device_id,
@@ -83,7 +85,7 @@ export class OwnDevices {
     const seen = [];
     for (const device of listing.devices) {
       const { device_id, signature_key: key } = device;
-      if (device_id === this.#host.device_id || key === this.#identity.key) continue;
+      if (device_id === this.#host.device_id || key === this.#identity.key || isStandby(device)) continue;
       seen.push({ device_id, key, account: await this.#hasKeys(listing, device) ? listing.account_key : undefined });
     }
     await this.update((known) => {
@@ -104,8 +106,8 @@ export class OwnDevices {
    */
   async noteJoined(proofs, areNew = true) {
     const { proof, key: own } = this.#identity;
-    const seen = proofs.filter(({ signature_key, account_key }) =>
-      signature_key !== own && account_key === proof?.account_key
+    const seen = proofs.filter((each) =>
+      each.signature_key !== own && each.account_key === proof?.account_key && !isStandby(each)
     )
       .map(({ device_id, signature_key: key, account_key: account }) => ({ device_id, key, account }));
     if (!seen.length) return;

@@ -9,6 +9,7 @@ import { decode, encode } from "./encoding.js";
 import { failure, invalid } from "./errors.js";
 import { claimPackages } from "./responses.js";
 import { invitesOf, isSameDevice } from "./roster.js";
+import { isStandby } from "./standby.js";
 
 /** @import { Contact } from "./contacts.js" */
 /** @import { Session } from "./session.js" */
@@ -70,6 +71,15 @@ export function admission({ id, head, parts }, admissions, members) {
   };
 }
 
+/** A group that has no room for all standbys takes only those of users without a device. @param {DeviceProof[][]} byUser */
+export function withinLimit(byUser) {
+  if (byUser.flat().length <= DEVICES_MAX) return byUser.flat();
+  return byUser.flatMap((devices) => devices.every(isStandby) ? devices : devices.filter((each) => !isStandby(each)));
+}
+
+/** Whether this device's leaf keys are due to be replaced. @param {Session} session */
+export const isRenewalDue = ({ head }) => Date.now() - head.renewedAt > WEEK_MS;
+
 /** The devices that the group must have. @type {(session: Session, roster: Roster, admitted: string[], lookups: Lookups) => Promise<Map<string, DeviceProof>>} */
 async function wantedDevices({ parts: { contacts, identity, ownDevices } }, roster, admitted, lookups) {
   const { proof } = identity.unlocked();
@@ -95,7 +105,7 @@ async function wantedDevices({ parts: { contacts, identity, ownDevices } }, rost
     }
     await ownDevices.noteJoined(own.devices);
   }
-  const devices = admitted.flatMap((user) => lookups.contacts?.get(user)?.devices ?? []);
+  const devices = withinLimit(admitted.map((user) => lookups.contacts?.get(user)?.devices ?? []));
   // Certificates do not prove possession, so a key that two users claim stays with the one who has it in the group.
   const inGroup = devices.filter(({ signature_key, user_id }) =>
     roster.devices.get(signature_key)?.user_id === user_id
@@ -120,8 +130,10 @@ export async function plan(session, { generation, group, roster, admissions }, l
   }
   const leaves = leavesOf(group), proposed = proposedRemovals(group);
   const kept = leaves.filter(({ leafIndex, signatureKey }) => {
-    const key = encode(signatureKey);
-    return isSameDevice(wanted.get(key), roster.devices.get(key)) && !proposed.includes(leafIndex);
+    const key = encode(signatureKey), device = wanted.get(key);
+    // A new welcome bounds the part of the log that a device has to read as the standby.
+    if (device?.user_id === self && isStandby(device) && isRenewalDue(session)) return false;
+    return isSameDevice(device, roster.devices.get(key)) && !proposed.includes(leafIndex);
   });
   const keptKeys = new Set(kept.map(({ signatureKey }) => encode(signatureKey)));
   const missing = [...wanted.values()].filter(({ signature_key: key }) =>

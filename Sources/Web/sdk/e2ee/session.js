@@ -82,6 +82,8 @@ export class Session {
   previous = {};
   /** The timer that the server last told the user about. @type {number | undefined} */
   shownTimer;
+  /** It only reads the log for the account's standby, and is never stored. */
+  isStandby = false;
   /** When this device last tried to renew its keys without sending. */
   renewalTriedAt = 0;
 

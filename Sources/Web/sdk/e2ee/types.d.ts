@@ -190,6 +190,8 @@ export interface Head {
   epochStart?: number;
   /** The seq at which this device last joined the group. */
   joinedSeq?: number;
+  /** The first epoch that it was in then. */
+  joinedIn?: { generation: number; epoch: number };
   /** The latest epoch that this device has been in. It never goes back. */
   generation: number;
   epoch: number;
@@ -234,6 +236,10 @@ export interface BodyKey {
   doubt?: "keys_changed" | "retired_key" | "not_admitted";
   account?: string;
   isFromRetiredArchive?: boolean;
+  /** The account's standby received it, possibly long before this device took it. */
+  isFromStandby?: boolean;
+  /** Its sender has left the group, and cannot have written a message after this seq. */
+  lastSeq?: number;
 }
 
 /** Opens one uploaded file. */

@@ -242,7 +242,10 @@ export function AccountNotices({ session, server }) {
     ? t("Add a passkey, so that you can get back in if you lose this device.")
     : passwordHint;
   // What is still missing follows in the next dialog, and not in a second banner.
-  const close = () => setDialog(dialog === "secure" && isReset && session.account.keys === "locked" ? "unlock" : "");
+  const close = () => {
+    const isLockedOut = session.account.keys === "locked" && hasEncryptedChats(session.state.conversations);
+    setDialog(dialog === "secure" && isReset && isLockedOut ? "unlock" : "");
+  };
   const onSaved = async () => {
     await reload();
     if (needsCode) setDialog("code");
