@@ -105,6 +105,7 @@ Deno.test("the preview follows an edit or deletion of the last message only", ()
   assert.equal(preview(2, { change: "edited", content: "new" }), "new");
   assert.equal(preview(2, { change: "deleted" }), "");
   assert.equal(preview(1, { change: "deleted" }), "text 2");
+  assert.equal(talkOf(reducers.messagesGone(state, CHAT, 2), CHAT).last_message_preview, "");
 });
 
 Deno.test("the server's event cannot set the timer of an encrypted chat", () => {

@@ -22,6 +22,8 @@ export function rowArrived(state, row) {
 /** @param {State} state @param {string} id @param {number} cut The last seq that is gone. */
 export function messagesGone(state, id, cut) {
   state = changeDraft(state, id, (draft) => drafts.withCut(draft, cut));
+  const blanked = { last_message: undefined, last_message_preview: "" };
+  state = changeTalk(state, id, (talk) => cut < talk.last_seq ? talk : { ...talk, ...blanked });
   return changeTimeline(state, id, (timeline) => timelines.changed(timeline, { cut }));
 }
 

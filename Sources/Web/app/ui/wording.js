@@ -35,6 +35,10 @@ export const doubtText = (unverified) =>
     ? t("From someone who hasn't been let in")
     : "";
 
+/** Why the sender may not have written a message, in a word or two; empty if there is no doubt. @param {Pick<Message, "unverified" | "before_encryption">} message */
+export const markOf = ({ unverified, before_encryption }) =>
+  before_encryption ? t("not encrypted") : unverified ? t("unconfirmed") : "";
+
 /** Keeps a message's mark wherever its words are shown. @param {Pick<Message, "unverified" | "before_encryption">} message @param {string} text */
 export function marked({ unverified, before_encryption }, text) {
   const mark = before_encryption ? t("not encrypted") : doubtText(unverified) && t("unconfirmed");

@@ -13,6 +13,7 @@ import { Dialog } from "../../ui/dialog.js";
 import { IconButton } from "../../ui/icons.js";
 import { Attachment, Viewer } from "../media/index.js";
 import { PagesEnd, usePages } from "../search/index.js";
+import { markOf } from "../../ui/wording.js";
 
 const PAGE = 60;
 
@@ -34,7 +35,8 @@ export function Gallery({ session, talk, onShow, onClose }) {
   const item = (message) => {
     const attachment = has !== "link" &&
       html`<${Attachment} message=${message} chat=${session.chat} onView=${setViewed} />`;
-    if (has === "media") return html`<li key=${message.message_id}>${attachment}</li>`;
+    const mark = markOf(message) && html`<small class="soft">${markOf(message)}</small>`;
+    if (has === "media") return html`<li key=${message.message_id}>${attachment}${mark}</li>`;
     const links = () =>
       targets(parse(textOf(message)), "link").map((url) =>
         html`<a href=${url} target="_blank" rel="noopener noreferrer nofollow" dir="ltr">${url}</a>`
@@ -43,7 +45,7 @@ export function Gallery({ session, talk, onShow, onClose }) {
       <li key=${message.message_id}>
         <span>${attachment || links()}<small>${`${isolate(session.nameOrYou(message.sender_id))} · ${
           whenText(message.timestamp)
-        }`}</small></span>
+        }`}</small>${mark}</span>
         <${IconButton} icon="unread" label=${t("Show in chat")} onClick=${() => onShow(message)} />
       </li>
     `;

@@ -16,6 +16,7 @@ import { Avatar, ChatAvatar, Name } from "../../ui/avatar.js";
 import { IconButton } from "../../ui/icons.js";
 import { marked } from "../../ui/rich-text.js";
 import { SearchField, walk } from "../../ui/search-field.js";
+import { markOf } from "../../ui/wording.js";
 
 const PAGE = 30;
 const DEBOUNCE_MS = 200;
@@ -115,7 +116,7 @@ export function Hits({ session, hits, query, isOneChat, onPick }) {
   const [picked, setPicked] = useState("");
   /** @param {Message} message */
   const row = (message) => {
-    const { message_id, sender_id } = message;
+    const { message_id, sender_id } = message, mark = markOf(message);
     const talk = isOneChat ? undefined : session.state.conversations.get(message.conversation_id);
     const writer = talk && (talk.kind === "group" || message.mine)
       ? isolate(message.mine ? t("You") : session.firstName(sender_id)) + ": "
@@ -129,7 +130,10 @@ export function Hits({ session, hits, query, isOneChat, onPick }) {
         <button type="button" class="row hit" aria-current=${picked === message_id ? "true" : null} onClick=${pick}>
               <span class="name"><${Name} text=${talk ? session.title(talk) : session.nameOrYou(sender_id)} /></span>
               <time class="when">${whenText(message.timestamp)}</time>
-              <span class="preview">${writer}<bdi>${marked(snippet(message, query), query)}</bdi></span>
+              <span class="preview">${writer}${mark && `(${mark}) `}<bdi>${marked(
+                snippet(message, query),
+                query,
+              )}</bdi></span>
               ${talk
                 ? html`<${ChatAvatar} session=${session} talk=${talk} />`
                 : html`<${Avatar} id=${sender_id} name=${session.name(sender_id)} />`}
