@@ -61,8 +61,8 @@ export interface Message extends Omit<API.Message, "message_type"> {
   before_encryption?: true;
   /**
    * It was encrypted, but somebody other than its sender may have written it. `keys_changed`: with an account key that
-   * the user has not accepted. `retired_key`: with or under one that has been replaced. `not_admitted`: by a user whom
-   * no member has admitted.
+   * the user has not accepted. `retired_key`: with or under one that has been replaced, or by a member who had left
+   * when this device got the message. `not_admitted`: by a user whom no member has admitted.
    */
   unverified?: "keys_changed" | "retired_key" | "not_admitted";
   /** Of an encrypted message. Show a quote only if its `fingerprint` is the reply's `reply_fingerprint`. */

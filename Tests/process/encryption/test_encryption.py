@@ -137,6 +137,15 @@ async def test_timers_end_encrypted_messages(js):
     assert (await js.run("ann.send(bob.me, 'timed')"))["expires_in_ms"] == 86_400_000
 
 
+async def test_a_deleted_file_is_not_taken_from_the_server_in_its_place(js):
+    await pair(js)
+    [media_id] = await js.run("""ann.send(bob.me, {}, { message_type: 'file', files: [new Blob(['content'])] })
+      .then((sent) => (globalThis.file = sent).media)""")
+    await js.received("bob", "file")
+    await js.run("ann.remove(file)")
+    await js.until(f"bob.link('{media_id}').then(() => false, ({{ message }}) => /key was deleted/.test(message))")
+
+
 async def test_a_report_discloses_only_its_message(js, module_cluster):
     await pair(js)
     await js.run("ann.send(bob.me, 'abusive words').then((sent) => bob.report(sent.message_id, 'abuse'))")

@@ -59,7 +59,8 @@ async def test_a_lost_phone_loses_nothing_although_the_senders_are_offline(js):
     file, edited, *_ = await js.run("phone.history(bob.me)")
     assert await js.run(f"content(phone, '{file['media'][0]}')") == "content"
     assert [reaction["emoji"] for reaction in edited["reactions"]] == ["👍"]
-    assert await js.run("phone.history(old).then((page) => page.some(({ unverified }) => unverified))") is False
+    marked = await js.run("phone.history(old).then((page) => page.filter(({ unverified }) => unverified).map(shown))")
+    assert marked == ["by a member who left"]
     assert await js.run("phone.encryption.newDevices()") == [], "the standby is not a device to its user"
 
 

@@ -84,6 +84,8 @@ export class Files {
       }
       const added = files.filter((_, index) => !known[index]).map((file) => ({ name: "", type: "", ...file }));
       if (!added.length) return true;
+      const deleted = await this.#vault.get(added.map(({ media_id }) => "deleted file " + media_id));
+      if (deleted.some((hash, index) => hash && hash !== added[index].hash)) return false;
       await this.#vault.write(added.flatMap((key) => expiring("file " + key.media_id, key, expiresAt)))
         .catch(() => added.forEach((key) => this.#unsaved.set(key.media_id, key)));
       return true;
@@ -105,6 +107,8 @@ export class Files {
   /** The decrypted file; undefined if it is not an encrypted one. @param {string} media_id @param {(share: number) => void} [onProgress] */
   async read(media_id, onProgress) {
     const [key] = await this.keys([media_id]);
+    const [wasEncrypted] = key ? [] : await this.#vault.get(["deleted file " + media_id]);
+    if (wasEncrypted) throw failure("gone", "the file's key was deleted with a message");
     if (!key) return undefined;
     const blob = await openFile(await this.#download(media_id, onProgress), key);
     if (!blob) throw invalidFile();

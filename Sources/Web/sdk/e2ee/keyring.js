@@ -108,6 +108,8 @@ export class Keyring {
     if (!unwanted.length) return;
     /** @type {Map<string, Json>} */
     const changes = new Map([...names, ...files].map((name) => [name, undefined]));
+    // Another message may have the same file, so its ID must not come to stand for other bytes.
+    for (const file of await this.#vault.get(files)) if (file) changes.set("deleted file " + file.media_id, file.hash);
     for (const each of unwanted) {
       this.#cache.delete(each.id);
       changes.set("key " + each.id, undefined).set("unarchived " + each.id, undefined).set("unwanted " + each.id, each);

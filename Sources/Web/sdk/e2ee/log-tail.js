@@ -41,7 +41,7 @@ export class LogTails {
   /** @type {Map<string, { keys: Promise<Map<string, BodyKey>>, timer: ReturnType<typeof setTimeout> }>} */
   #tails = new Map();
 
-  /** The keys of these bodies that the tail has. @param {Session} session @param {{ id: string, envelope: Json }[]} wanted */
+  /** The keys of these bodies that the tail has. @param {Session} session @param {{ id: string, sender: string, envelope: Json }[]} wanted */
   async find(session, wanted) {
     const { id, parts: { vault } } = session, [saved] = await vault.get(["conversation " + id]);
     const { generation, epoch, position, isBroken } = saved?.head ?? {};
@@ -53,7 +53,9 @@ export class LogTails {
       this.#tails.set(id, { keys, timer: setTimeout(() => this.#tails.delete(id), KEPT_MS) });
     }
     const keys = isAhead ? await this.#tails.get(id)?.keys : undefined;
-    return new Map([...keys ?? []].filter(([id]) => wanted.some((each) => each.id === id)));
+    return new Map(
+      [...keys ?? []].filter(([id, key]) => wanted.some((each) => each.id === id && each.sender === key.sender)),
+    );
   }
 
   /** Older messages wait for this, because they would take most of the processor. @param {string} id */

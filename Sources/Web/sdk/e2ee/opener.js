@@ -48,15 +48,10 @@ export class Opener {
     const sealed = claimed.filter((message) => message.message_type === "encrypted" && !message.deleted);
     const reactions = claimed.filter((message) => !message.deleted).flatMap((message) =>
       (message.reactions ?? []).filter((/** @type {Json} */ { emoji }) => isEnvelope(emoji))
-        .map((/** @type {Json} */ { emoji, user_ids }) => ({
-          message,
-          text: emoji,
-          sender: user_ids[0],
-          seq: message.seq,
-        }))
+        .map((/** @type {Json} */ { emoji, user_ids }) => ({ message, text: emoji, sender: user_ids[0] }))
     );
     const all = await this.#open(session, [
-      ...sealed.map(({ content, sender_id, seq }) => ({ text: content, sender: sender_id, seq })),
+      ...sealed.map(({ content, sender_id }) => ({ text: content, sender: sender_id })),
       ...reactions,
     ], isLive && sealed.length ? sealed.map(({ seq }) => seq) : undefined);
     const bodies = new Map(sealed.map((message, index) => [message, all[index]]));
@@ -124,7 +119,7 @@ export class Opener {
   async openUpdate(session, claimed, readTarget) {
     const { records } = this.#parts, { change, message_id, user_id } = claimed;
     const text = change === "edited" ? claimed.content : claimed.emoji;
-    const [opened] = hasContent(claimed) ? await this.#open(session, [{ text, sender: user_id, seq: Infinity }]) : [];
+    const [opened] = hasContent(claimed) ? await this.#open(session, [{ text, sender: user_id }]) : [];
     await records.load({ ids: [message_id] });
     if (opened?.payload?.kind === "edit" && !records.get(message_id)) await readTarget();
     const update = judgeUpdate(claimed, { opened, record: records.get(message_id) });
@@ -139,7 +134,7 @@ export class Opener {
     return update;
   }
 
-  /** @param {Session} session @param {{ text: string, sender: string, seq: number }[]} items @param {number[]} [liveSeqs] @returns {Promise<(Opened | undefined)[]>} */
+  /** @param {Session} session @param {{ text: string, sender: string }[]} items @param {number[]} [liveSeqs] @returns {Promise<(Opened | undefined)[]>} */
   async #open(session, items, liveSeqs) {
     const envelopes = items.map(({ text }) => parse(text)), bodies = envelopes.map(({ body }) => decode(body));
     const ids = await Promise.all(bodies.map(bodyID));
@@ -149,12 +144,12 @@ export class Opener {
     // Another member may have named a body before this device fetched its real key.
     const taken = ids.filter((id, at) => keys.has(id) && keys.get(id)?.sender !== items[at].sender);
     for (const [id, key] of taken.length ? await this.#parts.keyring.fetch(taken) : []) keys.set(id, key);
-    return Promise.all(items.map(async ({ sender, seq }, index) => {
+    return Promise.all(items.map(async ({ sender }, index) => {
       const key = keys.get(ids[index]);
       if (!key) return undefined;
-      const { id, generation, isFromRetiredArchive, lastSeq = Infinity, position = envelopes[index].position } = key;
+      const { id, generation, isFromRetiredArchive, position = envelopes[index].position } = key;
       const body = key.sender === sender ? await openBody(bodies[index], key.key, [session.id, sender]) : undefined;
-      const doubt = seq > lastSeq ? "not_admitted" : await this.#parts.contacts.remainingDoubt(key);
+      const doubt = await this.#parts.contacts.remainingDoubt(key);
       const payload = payloadOf(body), expiresAt = expiryOf(key, payload);
       return { id, payload, doubt, generation, expiresAt, isFromRetiredArchive, position };
     }));

@@ -153,13 +153,12 @@ async function standbySession({ id, head, parts: { host, identity, contacts } },
 
 /** Marks a key unless it came under its sender's current account key, from a reader. @param {Session} session @param {BodyKey} key @returns {Promise<BodyKey>} */
 async function judged(session, key) {
-  const { id, head, admissions, parts: { host, contacts } } = session, { sender, account = "" } = key;
+  const { id, admissions, parts: { host, contacts } } = session, { sender, account = "" } = key;
   const pin = await contacts.pinFor(sender, account), standing = pin && session.standing(sender, pin, account);
   const marked = { ...key, isFromStandby: true };
   if (standing === "unknown" || standing === "unconfirmed") return { ...marked, doubt: "keys_changed" };
   if (standing !== "current") return { ...marked, doubt: "retired_key" };
   if (isDirectID(id) || sender === host.user_id || admissions?.members.has(sender)) return marked;
-  return admissions?.former.has(sender)
-    ? { ...marked, lastSeq: head.joinedSeq ?? 0 }
-    : { ...marked, doubt: "not_admitted" };
+  // Only the server says whether a former member wrote before leaving.
+  return { ...marked, doubt: admissions?.former.has(sender) ? "retired_key" : "not_admitted" };
 }

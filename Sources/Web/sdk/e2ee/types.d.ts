@@ -238,8 +238,6 @@ export interface BodyKey {
   isFromRetiredArchive?: boolean;
   /** The account's standby received it, possibly long before this device took it. */
   isFromStandby?: boolean;
-  /** Its sender has left the group, and cannot have written a message after this seq. */
-  lastSeq?: number;
 }
 
 /** Opens one uploaded file. */
