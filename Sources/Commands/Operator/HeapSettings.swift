@@ -17,18 +17,22 @@ enum HeapSettings {
     static func apply() {
         guard getenv("GLIBC_TUNABLES") == nil, getenv(mark) == nil, let program = Bundle.main.executablePath
         else { return }
-        setenv(mark, "1", 1)
-        setenv("GLIBC_TUNABLES", ofCLibrary, 1)
+        // Other threads are already running, and `setenv` would crash one that reads the environment.
+        var environment = ProcessInfo.processInfo.environment
+        environment[mark] = "1"
+        environment["GLIBC_TUNABLES"] = ofCLibrary
         // Another library that is loaded first may be a heap, too, or expect that of the C library.
-        if getenv("LD_PRELOAD") == nil, let jemalloc {
-            setenv("LD_PRELOAD", jemalloc, 1)
-            setenv("MALLOC_CONF", ofJemalloc, 0)
+        if environment["LD_PRELOAD"] == nil, let jemalloc {
+            environment["LD_PRELOAD"] = jemalloc
+            environment["MALLOC_CONF"] = environment["MALLOC_CONF"] ?? ofJemalloc
         }
+        let variables = environment.map { strdup("\($0.key)=\($0.value)") }
+        defer { for variable in variables { free(variable) } }
         // The new program would keep this thread's blocked signals.
         var none = sigset_t()
         sigemptyset(&none)
         pthread_sigmask(SIG_SETMASK, &none, nil)
-        execv(program, CommandLine.unsafeArgv)
+        execve(program, CommandLine.unsafeArgv, variables + [nil])
     }
 
     /// The path of the library, if it is installed and can be used.
