@@ -21,12 +21,12 @@ struct SessionRig {
 
     init(
         cursor: SyncCursor? = nil, isServer: Bool = false, limits: Limits = Limits(),
-        expires: UInt64 = 1 << 40
+        expires: UInt64 = 1 << 40, wantsDeviceEvents: Bool = false
     ) {
         let identity = SessionIdentity(
             user: Self.user, device: Self.device,
             session: SessionKey(node: NodeID(high: 0, low: 1), number: 7), isServer: isServer,
-            expires: Tick(expires))
+            expires: Tick(expires), wantsDeviceEvents: wantsDeviceEvents)
         machine = ClientSession(
             identity: identity, cursor: cursor, rules: SessionRules(limits: limits), now: Tick(1_000))
     }

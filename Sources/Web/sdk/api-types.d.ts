@@ -2848,13 +2848,16 @@ export namespace API {
 
   /**
    * The user has a new device, signature key, certificate or account key. Sent only with
-   * device_events=1, and not stored.
+   * device_events=1, and not stored. Also sent after a failover, in case one was lost.
    */
   export type DevicesChangedFrame = {
     type: "devices_changed";
   };
 
-  /** A note waits in /v1/users/me/notes. Sent only with device_events=1, and not stored. */
+  /**
+   * A note waits in /v1/users/me/notes. Sent only with device_events=1, and not stored. Also sent after
+   * a failover, in case one was lost.
+   */
   export type KeyNoteFrame = {
     type: "key_note";
   };

@@ -2,12 +2,15 @@
 
 import asyncio
 import json
+import os
 import secrets
+import signal
 
 import pytest
 from websockets.asyncio.client import connect
 
 from account_steps import operator
+from checks import poll
 
 pytestmark = pytest.mark.cluster(config={"encryption.default": True, "limits.devices_max": 2})
 
@@ -145,6 +148,32 @@ async def test_only_connections_that_ask_hear_of_new_devices_and_keys(ann):
             await types_until(asking, "devices_changed")
             await other.send('{"type":"ping"}')
             assert "devices_changed" not in await types_until(other, "pong")
+
+
+async def test_a_note_is_announced_although_the_recipients_node_was_cut_off(start_cluster):
+    cluster = await start_cluster(3, config={"encryption.default": True})
+    ann, bob = await sign_up(cluster), await sign_up(cluster)
+    message = {"recipient_type": "user", "recipient_id": ann.user, "client_message_id": "1", "message_type": "text"}
+    chat = (await bob.call("POST", "/messages", message | {"content": "hello"}))["conversation_id"]
+    await bob.call("POST", f"/conversations/{chat}/encryption/commits", COMMIT)
+
+    async def is_missed():
+        members = (await cluster.admin(2, "/cluster"))["members"]
+        return any(member["number"] == 1 and member["gossip"] == "dead" for member in members)
+
+    async def is_left():
+        path, note = f"/v1/conversations/{chat}/encryption/notes", {"id": "AA", "user_ids": [ann.user], "data": "AA"}
+        return (await cluster.rest(2, "POST", path, note, token=bob.session["token"])).json["user_ids"]
+
+    async with await ann.connect("&device_events=1") as socket:
+        paused = cluster.pid(1)
+        os.kill(paused, signal.SIGSTOP)
+        try:
+            await poll("the paused node is missed", 30, is_missed)
+            await poll("the note is stored", 30, is_left)
+        finally:
+            os.kill(paused, signal.SIGCONT)
+        await types_until(socket, "key_note")
 
 
 async def test_archive_records_can_be_deleted(ann):

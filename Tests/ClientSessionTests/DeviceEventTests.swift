@@ -1,0 +1,16 @@
+import Model
+import Testing
+import Vocabulary
+
+struct DeviceEventTests {
+    private let opened = OperationResult.opened(SessionOpened(version: InboxVersion(3), missed: []))
+
+    @Test(arguments: [true, false])
+    func eventsThatAFailoverMayHaveLostAreRepeated(isWanted: Bool) {
+        var rig = SessionRig(wantsDeviceEvents: isWanted)
+        rig.opened()
+        #expect(rig.answer(opened) == ["sync_done"])
+        rig.renew()
+        #expect(rig.answer(opened) == (isWanted ? ["devices_changed", "key_note"] : []))
+    }
+}
