@@ -112,7 +112,8 @@ export class Chat {
     host.locate = (/** @type {string} */ id) => storedLink(parts, id);
     host.acknowledge = (/** @type {string} */ id) => acknowledgements.release(id);
     host.emit = (/** @type {Json} */ event) => emitter.emit("encryption", event);
-    const encryption = this.#encryption = new Encryption({ self: this, options, request, encrypted, places, host });
+    const encryption = new Encryption({ self: this, options, request, encrypted, places, nodes, host });
+    this.#encryption = encryption;
     const incoming = this.#incoming = new Incoming(this, encrypted, encryption);
     /** @type {Parts} */
     const parts = { self: this, request, nodes, people, places, receipts, uploader, encryption, incoming };

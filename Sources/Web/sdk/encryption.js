@@ -20,12 +20,12 @@ export const KEY_MARK = "#key=";
 /** @param {Json} error */
 export const canRetry = ({ code }) => isTransient(code) || code === "storage_failed" || code === "token_unavailable";
 
-/** @param {boolean} [isExpected] */
-export async function loadBundle(isExpected) {
+/** @param {string[]} [nodes] */
+export async function loadBundle(nodes) {
   if (!globalThis.crypto?.subtle) {
     throw failure("encryption_unsupported", "encryption needs HTTPS: this page has no WebCrypto");
   }
-  return await requireBundle(isExpected);
+  return await requireBundle(nodes);
 }
 
 /**
@@ -35,6 +35,7 @@ export async function loadBundle(isExpected) {
  * @property {Request} request
  * @property {EncryptedConversations} encrypted
  * @property {Places} places
+ * @property {{ configured: string[] }} nodes
  * @property {Json} host Further fields for the engine.
  */
 
@@ -74,14 +75,14 @@ export class Encryption {
   }
 
   async #open(isForced = false) {
-    const { self, options, request, encrypted, host } = this.#parts;
+    const { self, options, request, encrypted, nodes, host } = this.#parts;
     try {
       if (this.isClosed) throw failure("closed", "the client was closed");
       if (options.encryption === false || !this.#device) {
         throw failure("encryption_unsupported", "encryption is turned off");
       }
-      const isDefault = options.encryption === "default";
-      const [bundle, about] = await Promise.allSettled([loadBundle(isDefault), request("GET", "/v1/server")]);
+      const isDefault = options.encryption === "default", loading = loadBundle(isDefault ? nodes.configured : []);
+      const [bundle, about] = await Promise.allSettled([loading, request("GET", "/v1/server")]);
       const { encryption, limits } = about.status === "fulfilled" ? about.value : /** @type {Json} */ ({});
       this.#encryptsNew = isDefault && (encryption ? !!encryption.default : !limits);
       if (bundle.status === "rejected") throw bundle.reason;
@@ -134,6 +135,12 @@ export class Encryption {
     return this.#engine;
   }
 
+  /** Whether a first message would turn encryption on. @param {{ peer?: string }} target */
+  #mayStart({ peer }) {
+    const { self, options } = this.#parts;
+    return this.#encryptsNew || options.encryption === "default" && peer === self.user_id;
+  }
+
   /**
    * The engine if the conversation is encrypted, otherwise undefined.
    * @param {{ id: string, peer?: string }} target
@@ -143,7 +150,9 @@ export class Encryption {
     const { id } = target, { encrypted } = this.#parts;
     if (!encrypted.has(id)) await this.#opening;
     if (!encrypted.has(id)) {
-      if (this.#plain.has(id) || !this.#engine && !(this.#encryptsNew && isSending && canRetry(this.#problem))) return;
+      if (this.#plain.has(id) || !this.#engine && !(isSending && this.#mayStart(target) && canRetry(this.#problem))) {
+        return;
+      }
       if (!await (await this.engine()).activation.decide(target, isSending) && !encrypted.has(id)) {
         return void (isSending && this.#plain.add(id));
       }
@@ -159,9 +168,10 @@ export class Encryption {
     return engine;
   }
 
-  /** Whether a message can be sent as it is, without waiting. @param {string} id */
-  isPlain(id) {
-    return !this.isEncrypted(id) && (this.#plain.has(id) || !this.#opening && !this.#engine && !this.#encryptsNew);
+  /** Whether a message can be sent as it is, without waiting. @param {{ id: string, peer?: string }} target */
+  isPlain(target) {
+    return !this.isEncrypted(target.id) &&
+      (this.#plain.has(target.id) || !this.#opening && !this.#engine && !this.#mayStart(target));
   }
 
   /** @param {string} id */

@@ -22,18 +22,21 @@ function importFile(url) {
 }
 
 /**
- * @param {boolean} [isExpected] Only a 404 then means that the file is missing, since any other error may be a proxy's.
+ * @param {string[]} [nodes] If one of them served this file, only a 404 means that the bundle is missing, since any
+ *   other error is a proxy's. Other hosts often answer a missing file with 403 or a page.
  * @returns {Promise<typeof import("./e2ee/martlet-mls.js")>}
  */
-export async function importBundle(isExpected) {
+export async function importBundle(nodes) {
   const missing = failure("encryption_unsupported", "encryption and annotations need martlet-mls.js beside martlet.js");
+  /** @type {URL | undefined} */
   let url;
   try {
     // Browsers remember a failed import.
     url = new URL("martlet-mls.js" + (failedLoads ? "?" + failedLoads : ""), import.meta.url);
     return await importFile(url);
   } catch {
-    if (!url?.protocol.startsWith("http") || !globalThis.document) throw missing;
+    const isExpected = nodes?.some((node) => url?.href.startsWith(node + "/martlet-mls.js"));
+    if (!url?.protocol.startsWith("http") || !globalThis.document && !isExpected) throw missing;
     failedLoads++;
     const response = await fetch(url).catch(() => {});
     const isThere = !response || response.status >= 429 || isExpected && response.status !== 404 ||

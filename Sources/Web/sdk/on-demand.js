@@ -7,8 +7,8 @@ import { importBundle } from "./hosting.js";
 /** Undefined until it has loaded. @type {Awaited<ReturnType<typeof importBundle>> | undefined} */
 export let bundle;
 
-/** @param {boolean} [isExpected] */
-export const requireBundle = async (isExpected) => bundle ??= await importBundle(isExpected);
+/** @param {string[]} [nodes] */
+export const requireBundle = async (nodes) => bundle ??= await importBundle(nodes);
 
 /**
  * Loads the code for polls and annotations if these frames or messages need it. Without it, a poll is only a text.

@@ -134,7 +134,7 @@ export class Sender {
 
   /** @param {Json} item */
   #mayNeedSealing(item) {
-    return item.encrypted || item.require_encryption || !this.#encryption.isPlain(this.#places.target(item).id);
+    return item.encrypted || item.require_encryption || !this.#encryption.isPlain(this.#places.target(item));
   }
 
   /** @param {Lane} lane @param {OutboxEntry} entry */

@@ -76,12 +76,26 @@ async def test_a_response_from_a_proxy_does_not_mean_plaintext(module_cluster, t
         assert await js.run("cat.history(ann.me).then((all) => all.every((each) => each.encrypted || !each.text))")
 
 
-async def test_a_proxy_that_refuses_the_encryption_code_does_not_mean_plaintext(module_cluster, browser):
-    js = await browser_clients(browser, module_cluster)
+async def with_a_page_for_the_encryption_code(browser, cluster):
+    js = await browser_clients(browser, cluster)
     await js.runtime.call("Network.enable")
     await js.runtime.call("Network.setBlockedURLs", urls=["*/martlet-mls.js*"])
     await js.run(f"""(globalThis.fetch = async (url, options) =>
       String(url).includes('martlet-mls.js') ? {PROXY_RESPONSES["page"]} : realFetch(url, options), 0)""")
+    return js
+
+
+async def test_an_application_that_hosts_only_martlet_js_can_send(module_cluster, browser):
+    js = await with_a_page_for_the_encryption_code(browser, module_cluster)
+    elsewhere = f"http://localhost:{module_cluster.client_port(1)}"
+    await js.open("cat", url=elsewhere, name="cat", password="correct horse battery", encryption="default")
+    assert await js.run("cat.send(cat.me, 'first').then(() => texts(cat, cat.me))") == ["first"]
+    await js.runtime.close()
+
+
+async def test_a_proxy_that_refuses_the_encryption_code_does_not_mean_plaintext(shared_cluster, browser):
+    """Notes to oneself are encrypted even on this server, whose default is plaintext."""
+    js = await with_a_page_for_the_encryption_code(browser, shared_cluster)
     await js.open("cat", name="cat", password="correct horse battery", encryption="default")
     assert await js.refusal("cat.encryption.recoveryCode()") == "unavailable"
     await js.run("void (globalThis.sending = cat.send(cat.me, 'first'))")
