@@ -1,7 +1,9 @@
 /** An error from the server, with all of its fields, or from the client itself. */
 export class MartletError extends Error {
   /** Minifying renames the class. @override */
-  static name = "MartletError";
+  static get name() {
+    return "MartletError";
+  }
   /** @type {number | undefined} */
   status;
   /** @type {number | undefined} */
