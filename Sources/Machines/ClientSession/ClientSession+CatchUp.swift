@@ -18,7 +18,7 @@ extension ClientSession {
         // The previous leader may have failed before it could tell this session that the user's settings changed.
         subscribeAgain(out: &out)
         if !isFirst, !opened.hasMore, identity.wantsDeviceEvents {
-            // These are not stored, so catching up cannot recover one that was lost. They only make the client look.
+            // These frames are not stored, so catching up cannot recover a lost one. A spurious one is harmless.
             out += [.write(ServerFrame.devicesChanged), .write(ServerFrame.keyNote)]
         }
         listed = opened.hasMore ? opened.version : nil

@@ -71,7 +71,8 @@ export class Sharing {
   /** Takes note of a frame of any conversation. @param {Json} frame */
   async observe(frame) {
     const { type, conversation_id: id } = frame, { host } = this.#parts;
-    // Another device of the user may take the keys, and archive them. A note before `sync_done` may have no frame.
+    // Another device of the user may take the keys, and archive them.
+    // A note that arrives before `sync_done` may not be announced by `key_note`.
     if (type === "key_note" || type === "sync_done") this.wake(this.gaps.ids);
     if (type === "group" || type === "restored") this.#ranges.delete(id);
     if (type === "restored") await this.gaps.restored(id, frame.up_to_seq);
