@@ -5,9 +5,15 @@ import PackageDescription
 let warnings: [SwiftSetting] =
     Context.environment["MARTLET_WARNINGS_AS_ERRORS"] == "1" ? [.treatAllWarnings(as: .error)] : []
 
+// One build serves tools/cluster, the tests, the simulator and the fuzzer. Its modules can be imported with @testable,
+// and it contains the planted bugs, which only the simulator can enable. The packaged program has neither.
+let isDevelopment = Context.environment["MARTLET_BUILD"] == "development"
+let development: [SwiftSetting] =
+    isDevelopment ? [.unsafeFlags(["-enable-testing"]), .define("MUTANTS")] : []
+
 // One settings array for every target of this package (docs/adr/0001-layers.md).
 let strict: [SwiftSetting] =
-    [.swiftLanguageMode(.v6)] + warnings + [
+    [.swiftLanguageMode(.v6)] + warnings + development + [
         .enableUpcomingFeature("ExistentialAny"),
         .enableUpcomingFeature("MemberImportVisibility"),
     ]
@@ -56,6 +62,14 @@ func hot(_ path: String, _ dependencies: [Target.Dependency], exclude: [String] 
     return hot
 }
 
+/// A target that no message passes through, in a node or in the load generator. The development build compiles it
+/// without optimization.
+func cold(_ path: String, _ dependencies: [Target.Dependency]) -> Target {
+    let cold = target(path, dependencies)
+    if isDevelopment { cold.swiftSettings = strict + [.unsafeFlags(["-Onone"])] }
+    return cold
+}
+
 /// With the Swift runtime linked in, a message costs about 5 % less CPU, because nearly a quarter of the time is spent
 /// there. The installed program is linked that way, too (tools/packaging/link).
 let linkedIn: [LinkerSetting] = [
@@ -66,15 +80,15 @@ let linkedIn: [LinkerSetting] = [
         ], .when(platforms: [.linux], configuration: .release))
 ]
 
+// Optimizing the tests themselves takes longer than it saves: the code they test is optimized.
+let tested: [SwiftSetting] = strict + [.unsafeFlags(["-Onone"])]
+
 /// A program that sees only the SDK's public API, as one in another package would.
 func sdkUser(_ path: String, _ dependencies: [Target.Dependency] = []) -> Target {
     .executableTarget(
         name: String(path.split(separator: "/").last ?? ""), dependencies: ["MartletClient"] + dependencies,
-        path: path, packageAccess: false, swiftSettings: strict)
+        path: path, packageAccess: false, swiftSettings: isDevelopment ? tested : strict)
 }
-
-// Optimizing the tests themselves takes longer than it saves: the code they test is optimized.
-let tested: [SwiftSetting] = strict + [.unsafeFlags(["-Onone"])]
 
 func tests(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
     .testTarget(name: name, dependencies: dependencies, swiftSettings: tested)
@@ -154,7 +168,7 @@ let package = Package(
         hot("Adapters/RocksStorage", ["Vocabulary", "Storage", "CRocksDB"]),
         hot("Adapters/SearchIndex", ["Vocabulary", "Codec", "Model", "Chat", "CSQLite"]),
         hot("Adapters/Observability", ["Vocabulary", log]),
-        target(
+        cold(
             "Adapters/NodeConfig",
             [
                 "Vocabulary", .product(name: "Configuration", package: "swift-configuration"),
@@ -177,7 +191,7 @@ let package = Package(
                 .product(name: "CryptoExtras", package: "swift-crypto"),
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
             ] + nio + nioHTTP + hummingbird, exclude: ["Documents/openapi.yaml", "Documents/asyncapi.yaml"]),
-        target(
+        cold(
             "Adapters/Admin",
             [
                 "Vocabulary", "Codec", "Model", "ClientProtocol", "Observability", "NodeConfig",
@@ -208,8 +222,8 @@ let package = Package(
                 ssl, .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "Crypto", package: "swift-crypto"),
             ] + nio + nioHTTP),
-        target("Clients/CommandKit", ["MartletClient", "NodeConfig", arguments, jwt]),
-        target(
+        cold("Clients/CommandKit", ["MartletClient", "NodeConfig", arguments, jwt]),
+        cold(
             "Clients/TerminalChat",
             ["CommandKit", "MartletClient", "NodeConfig", arguments] + nio),
 
@@ -220,10 +234,10 @@ let package = Package(
                 "Codec", "CommandKit", "Consensus", "MartletClient", "NodeConfig", "Vocabulary", arguments,
                 .product(name: "Histogram", package: "hdrhistogram-swift"),
             ] + nio + nioHTTP),
-        target(
+        cold(
             "Commands/DevCluster",
             ["CommandKit", "MartletClient", "Node", "NodeConfig", arguments] + nio + nioHTTP),
-        target(
+        cold(
             "Commands/Operator",
             [
                 "Vocabulary", "Sealing", "Model", "Backup", "Node", "NodeConfig", "Observability",
@@ -238,7 +252,7 @@ let package = Package(
             ],
             path: "Sources/Commands/martlet", swiftSettings: strict, linkerSettings: linkedIn),
         .executableTarget(
-            name: "martlet-simulate", dependencies: ["SimulationKit", arguments],
+            name: "martlet-simulate", dependencies: ["SimulationKit", "Vocabulary", arguments],
             path: "Sources/Commands/martlet-simulate", swiftSettings: strict, linkerSettings: linkedIn),
         sdkUser("Sources/Commands/martlet-echo"),
 

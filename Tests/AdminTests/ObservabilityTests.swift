@@ -49,11 +49,7 @@ import Vocabulary
 
     /// The dashboard asks only for what is measured.
     @Test func theDashboardKnowsItsMetrics() throws {
-        let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .deletingLastPathComponent()
-        let text = try String(
-            contentsOf: root.appendingPathComponent("cluster-configs/grafana-dashboard.json"), encoding: .utf8
-        )
+        let text = try String(contentsOfFile: "cluster-configs/grafana-dashboard.json", encoding: .utf8)
         let families = Set(
             NodeMetrics().text.split(separator: "\n").filter { $0.hasPrefix("# TYPE") }
                 .map { String($0.split(separator: " ")[2]) })

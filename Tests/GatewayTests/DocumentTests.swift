@@ -28,8 +28,7 @@ import Vocabulary
 
     /// The same of the router, read from where the routes are written.
     private var routed: Set<String> {
-        let gateway = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .deletingLastPathComponent().appendingPathComponent("Sources/Adapters/Gateway/Routes")
+        let gateway = URL(fileURLWithPath: "Sources/Adapters/Gateway/Routes")
         let files =
             (try? FileManager.default.contentsOfDirectory(at: gateway, includingPropertiesForKeys: nil)) ?? []
         let route = #/router\.(get|post|put|patch|delete)\("(\/v1\/[^"]*)"\)/#
@@ -94,8 +93,7 @@ import Vocabulary
 
     /// Every frame that the server writes is in asyncapi.yaml, by its word.
     @Test func everyFrameOfTheServerIsInTheDocument() throws {
-        let source = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .deletingLastPathComponent().appendingPathComponent("Sources/Core/ClientProtocol")
+        let source = URL(fileURLWithPath: "Sources/Core/ClientProtocol")
         let files = FileManager.default.enumerator(at: source, includingPropertiesForKeys: nil)
         var words: Set<String> = []
         for case let file as URL in files?.allObjects ?? [] where file.pathExtension == "swift" {

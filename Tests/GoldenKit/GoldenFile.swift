@@ -15,9 +15,7 @@ package struct GoldenFile: Sendable {
     ///   - name: of the file in `Tests/Golden`, without its suffix.
     ///   - format: what has the number.
     package init(_ name: String, of format: String, _ number: Int) {
-        let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .deletingLastPathComponent()
-        self.init(path: root.appendingPathComponent("Tests/Golden/\(name).txt").path, of: format, number)
+        self.init(path: "Tests/Golden/\(name).txt", of: format, number)
     }
 
     package init(path: String, of format: String, _ number: Int) {

@@ -6,9 +6,7 @@ import Testing
 @Suite struct ConfigurationPageTests {
     /// A table row that starts with a backtick documents the keys in its first cell.
     @Test func listsExactlyTheKeysThatANodeAccepts() throws {
-        let page = URL(fileURLWithPath: #filePath)
-            .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
-            .appendingPathComponent("docs/configuration.md")
+        let page = URL(fileURLWithPath: "docs/configuration.md")
         let rows = try String(contentsOf: page, encoding: .utf8).components(separatedBy: "\n")
         let padding = CharacterSet(charactersIn: " `")
         var documented: Set<String> = []

@@ -5,9 +5,7 @@ import Testing
 
 /// What is printed as an example must start a node.
 @Suite struct ExampleConfigurationTests {
-    private static let directory = URL(fileURLWithPath: #filePath)
-        .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
-        .appendingPathComponent("cluster-configs").resolvingSymlinksInPath().path
+    private static let directory = URL(fileURLWithPath: "cluster-configs").resolvingSymlinksInPath().path
 
     @Test(arguments: [
         "single-node.yaml", "local/node1.yaml", "local/node2.yaml", "local/node3.yaml",

@@ -4,8 +4,7 @@ import Testing
 
 /// The cases of Tests/web/formatting.test.js, so that the server and the web client agree on links.
 struct TextSpansTests {
-    private static let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-        .deletingLastPathComponent().deletingLastPathComponent()
+    private static let root = URL(fileURLWithPath: FileManager.default.currentDirectoryPath)
     private static let vectors =
         ProcessInfo.processInfo.environment["LINK_VECTORS"] ?? root.path + "/../shared/vectors/linkify-it"
 

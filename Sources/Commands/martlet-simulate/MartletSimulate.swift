@@ -1,5 +1,6 @@
 import ArgumentParser
 import SimulationKit
+import Vocabulary
 
 /// Simulated clusters, seed by seed (`tools/simulate`).
 @main
@@ -35,8 +36,33 @@ struct MartletSimulate: AsyncParsableCommand {
     )
     var scenario: String?
 
+    @Option(help: "Run this seed before the others.")
+    var first: UInt64?
+
+    @Flag(help: "Stop at the first violation, and succeed only if there is one.")
+    var expectViolation = false
+
+    #if MUTANTS
+    @Option(help: "Enable this planted bug.")
+    var mutant: String?
+
+    @Flag(help: "List the planted bugs.")
+    var listMutants = false
+    #endif
+
     func run() async throws {
+        #if MUTANTS
+        if listMutants { return print(Mutant.allCases.map(\.rawValue).joined(separator: "\n")) }
+        if let mutant {
+            guard let bug = Mutant(rawValue: mutant) else {
+                throw ValidationError("no planted bug is called \(mutant); --list-mutants names them")
+            }
+            Mutant.active = bug
+        }
+        #endif
         var command = SimulationCommand(seeds: seeds, seed: seed, minutes: minutes)
+        command.first = first.map { [$0] } ?? []
+        command.expectsViolation = expectViolation
         command.historyLines = history
         command.from = from
         command.nodes = nodes

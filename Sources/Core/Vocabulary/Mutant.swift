@@ -1,5 +1,5 @@
-/// Bugs that a scratch build can plant, one at a time, to see whether the simulation catches them
-/// (`tools/mutants`, docs/testing.md). Every other build drops what they would do.
+/// Bugs that the simulator can plant, one at a time, to see whether its checks catch them (`tools/mutants`,
+/// docs/testing.md). Only the development build contains them (Package.swift).
 ///
 /// Public, because the compiler does not inline `package` functions into other modules.
 public enum Mutant: String, CaseIterable, Sendable {
@@ -115,13 +115,13 @@ public enum Mutant: String, CaseIterable, Sendable {
     case leadershipEndMissed = "LEADERSHIP_END_MISSED"
 
     #if MUTANTS
-    /// The one that is planted in this process.
-    public nonisolated(unsafe) static var active: Mutant?
+    /// The one that is planted in this process. Only the simulator sets it, before its first run.
+    @exclusivity(unchecked) public nonisolated(unsafe) static var active: Mutant?
 
     @inlinable
     public static func plants(_ bug: Mutant) -> Bool { active == bug }
     #else
-    /// Whether this process has the bug. False at compile time, except in the build of `tools/mutants`.
+    /// Whether this process has the bug. False at compile time, except in the development build.
     @inlinable
     public static func plants(_ bug: Mutant) -> Bool { false }
     #endif

@@ -20,8 +20,8 @@ struct SearchCaseTests {
     @Test func kindsOfText() throws {
         let decoder = JSONDecoder()
         decoder.keyDecodingStrategy = .convertFromSnakeCase
-        let file = URL(fileURLWithPath: #filePath).appendingPathComponent("../../../web/search-cases.json")
-        let kinds = try decoder.decode(Cases.self, from: Data(contentsOf: file.standardized)).kinds
+        let file = URL(fileURLWithPath: "Tests/web/search-cases.json")
+        let kinds = try decoder.decode(Cases.self, from: Data(contentsOf: file)).kinds
         let rig = try SearchRig()
         for kind in kinds { try rig.say(kind.content, type: kind.messageType == "file" ? .file : .text) }
         try rig.index(messagesMax: kinds.count)

@@ -3,21 +3,23 @@
 import os
 import subprocess
 
-import pytest
-
 from cluster import ROOT
 
-SWITCH = "MARTLET_WARNINGS_AS_ERRORS"
+
+def manifest(scratch, **variables):
+    command = ["swift", "package", "--package-path", ROOT, "--scratch-path", scratch, "dump-package"]
+    return subprocess.run(command, env=os.environ | variables, capture_output=True, text=True, check=True).stdout
 
 
-@pytest.mark.parametrize("value", ["", "1"])
-def test_warnings_are_errors_only_on_request(value, tmp_path):
-    """Xcode passes -suppress-warnings to dependencies, and the compiler rejects the combination."""
-    command = ["swift", "package", "--package-path", ROOT, "--scratch-path", tmp_path, "dump-package"]
-    manifest = subprocess.run(command, env=os.environ | {SWITCH: value}, capture_output=True, text=True, check=True)
-    assert ("treatAllWarnings" in manifest.stdout) == bool(value)
+def test_an_app_gets_none_of_our_own_settings(tmp_path):
+    """Xcode passes -suppress-warnings to dependencies, and the compiler rejects that with warnings as errors."""
+    text = manifest(tmp_path)
+    assert [word for word in ("treatAllWarnings", "MUTANTS", "-enable-testing") if word in text] == []
 
 
-@pytest.mark.parametrize("tool", ["build", "simulate"])
-def test_the_tools_that_share_a_build_request_it(tool):
-    assert f"{SWITCH}=1" in (ROOT / "tools" / tool).read_text()
+def test_only_the_development_build_is_testable_and_has_the_planted_bugs(tmp_path):
+    for kind in ("development", "package"):
+        text = manifest(tmp_path, MARTLET_WARNINGS_AS_ERRORS="1", MARTLET_BUILD=kind)
+        assert "treatAllWarnings" in text
+        assert ("MUTANTS" in text) == ("-enable-testing" in text) == (kind == "development")
+    assert "MARTLET_WARNINGS_AS_ERRORS=1 MARTLET_BUILD=$kind" in (ROOT / "tools" / "build").read_text()
