@@ -12,12 +12,15 @@ import privileges
 from chromium import Browser
 from cluster import BINARY, ROOT, Cluster
 
+pytest_plugins = ["workers"]
+
 # Chromium cannot open a page on a system without any font.
 BROWSER_PACKAGES = ("chromium", "fonts-dejavu-core")
 
 
 def pytest_addoption(parser):
     parser.addoption("--area", help="run only the tests and scripts of this folder")
+    parser.addoption("--install-only", action="store_true", help="install the packages of the selected tests, and exit")
 
 
 def area_of(item):
@@ -52,6 +55,8 @@ def pytest_collection_finish(session):
             packages.update(BROWSER_PACKAGES)
     if packages and not session.config.option.collectonly:
         subprocess.run([ROOT / "tools" / "install-packages", *sorted(packages)], check=True)
+    if session.config.getoption("install_only") and not session.testsfailed:
+        pytest.exit("the packages are installed", returncode=0)
 
 
 def variables(config):
@@ -139,11 +144,17 @@ def unique():
     return lambda name: name + suffix
 
 
-@pytest.fixture(scope="module")
-async def browser(tmp_path_factory):
-    """A headless Chromium shared by the tests of one file."""
+@pytest.fixture(scope="session")
+async def shared_browser(tmp_path_factory):
     chromium = Browser(tmp_path_factory.mktemp("chromium"))
     await chromium.start()
     yield chromium
     await chromium.stop()
     shutil.rmtree(chromium.directory, ignore_errors=True)
+
+
+@pytest.fixture(scope="module")
+async def browser(shared_browser):
+    """The worker's headless Chromium. The pages and profiles of one file are closed after its last test."""
+    yield shared_browser
+    await shared_browser.reset()

@@ -15,12 +15,12 @@ import re
 import subprocess
 import tempfile
 import textwrap
-import zlib
 
 import going_public
 from checks import Failed, check, equal, main, poll, say
 from cluster import ROOT
-from machines import BASE, Machine, base, machine, newest_package, with_version
+from machines import Machine, base, machine, newest_package, with_version
+from tool_cache import cached
 
 parser = argparse.ArgumentParser()
 parser.add_argument("package", nargs="?", type=pathlib.Path)
@@ -44,7 +44,6 @@ printf 'Host *\\n    StrictHostKeyChecking no\\n    LogLevel ERROR\\n' >.ssh/con
 echo >/etc/resolv.conf
 echo "127.0.1.1 $(hostname)" >>/etc/hosts
 """
-TOOLS = BASE.with_name(f"debian-12-tools-{zlib.crc32(PREPARE.encode()):08x}")
 
 
 def sections(page):
@@ -55,14 +54,15 @@ def sections(page):
 
 def prepared():
     """What an administrator's machines have before Martlet comes, over the clean system."""
-    if not TOOLS.exists():
+    def make(folder):
         say("installing sudo, ssh, certbot and other tools (once)")
-        with tempfile.TemporaryDirectory(dir=BASE.parent) as directory:
+        with tempfile.TemporaryDirectory(dir=folder.parent) as directory:
             with machine(f"{directory}/machine") as debian:
                 debian.put("/etc/resolv.conf", "/etc/resolv.conf")
                 debian.run(PREPARE, seconds=900)
-            os.rename(f"{directory}/machine/files", TOOLS)
-    return f"{TOOLS}:{base()}"
+            os.rename(f"{directory}/machine/files", folder)
+
+    return f"{cached('debian-tools', base(), PREPARE, make=make)}:{base()}"
 
 
 class Hosts:

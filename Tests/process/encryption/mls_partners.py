@@ -10,7 +10,6 @@ A device applies its own commit at once. It must not be given its own messages.
 """
 
 import functools
-import hashlib
 import importlib
 import json
 import os
@@ -18,9 +17,10 @@ import pathlib
 import platform
 import subprocess
 import sys
-import tempfile
 
 import pytest
+
+from tool_cache import add_wheels
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 REQUIREMENTS = pathlib.Path(__file__).with_name("mls-requirements.txt")
@@ -35,13 +35,7 @@ def install():
     """Installs the wheels once, into a folder of their own. Skips the test where the pinned wheels cannot run."""
     if (sys.platform, platform.machine(), sys.version_info[:2]) != ("linux", "x86_64", (3, 11)):
         pytest.skip(f"{REQUIREMENTS.name} pins wheels for CPython 3.11 on x86-64 Linux")
-    folder = ROOT / ".build" / f"mls-partners-{hashlib.sha256(REQUIREMENTS.read_bytes()).hexdigest()[:16]}"
-    if not folder.exists():
-        with tempfile.TemporaryDirectory(dir=folder.parent) as scratch:
-            command = [sys.executable, "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--no-deps"]
-            subprocess.run([*command, "--target", f"{scratch}/wheels", "--requirement", REQUIREMENTS], check=True)
-            os.rename(f"{scratch}/wheels", folder)
-    sys.path.append(str(folder))
+    add_wheels(REQUIREMENTS)
 
 
 def library(name):

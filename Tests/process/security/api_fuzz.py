@@ -5,7 +5,7 @@ except those in ONLY_REFUSED.
 
     Tests/process/run api_fuzz [--examples 20]
 
-Schemathesis comes from PyPI, into a virtual environment of its own under .build.
+Schemathesis comes from PyPI, into a virtual environment of its own.
 """
 
 import argparse
@@ -44,16 +44,9 @@ ONLY_REFUSED = {
 
 
 def install():
-    """The tool's command; run by the interpreter, as an environment that was moved has no scripts."""
+    """The tool's command."""
+    subprocess.run([ROOT / "tools" / "venv", VENV, HERE / "schemathesis-requirements.txt"], check=True)
     python = VENV / "bin" / "python"
-    known = python.exists() and subprocess.run(
-        [python, "-c", "import schemathesis.cli"], stderr=subprocess.DEVNULL).returncode == 0
-    if not known:
-        say(f"installing schemathesis into {VENV}")
-        subprocess.run([sys.executable, "-m", "venv", "--clear", VENV], check=True)
-        subprocess.run(
-            [python, "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "schemathesis>=4,<5"],
-            check=True)
     return [str(python), "-m", "schemathesis.cli"]
 
 

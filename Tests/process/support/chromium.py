@@ -86,6 +86,19 @@ class Browser:
         await page.run(script)
         return page
 
+    async def reset(self):
+        """Closes all profiles, and all pages but a blank one, without which Chromium would exit."""
+        for context in (await self.call("Target.getBrowserContexts"))["browserContextIds"]:
+            await self.call("Target.disposeBrowserContext", browserContextId=context)
+        for target in (await self.call("Target.getTargets"))["targetInfos"]:
+            if target["type"] == "page" and target["attached"]:
+                # It may be closing already, with its profile.
+                with contextlib.suppress(Failed):
+                    await self.call("Target.closeTarget", targetId=target["targetId"])
+        await self.call("Security.setIgnoreCertificateErrors", ignore=False)
+        self.listeners.clear()
+        self.handlers.clear()
+
     async def stop(self):
         with contextlib.suppress(Exception):
             await self.socket.close()

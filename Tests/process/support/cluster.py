@@ -253,9 +253,11 @@ class Cluster:
 
 
 def free_base_port():
-    """A base whose ports for nine nodes are all free now."""
+    """A base whose ports for nine nodes are all free now. Each pytest worker has its own bases."""
+    worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
+    workers = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
     for _ in range(200):
-        base = random.randrange(10_000, 30_000, 100)
+        base = random.randrange(10_000 + 100 * (worker % workers), 30_000, 100 * workers)
         if all(is_free(base + 10 * n + k) for n in range(1, 10) for k in range(3)):
             return base
     raise Failed("no free ports were found")

@@ -1,6 +1,6 @@
 """Clean Debian 12 machines without systemd: files, processes and perhaps a network of their own. Needs root.
 
-The files are an overlay over one system that debootstrap makes once (.build/debian-12). Everything ends with `Machine.stop`,
+The files are an overlay over one system that debootstrap makes once (see `base`). Everything ends with `Machine.stop`,
 and when this process dies.
 """
 
@@ -14,8 +14,8 @@ import time
 
 from checks import Failed, say
 from cluster import ROOT
+from tool_cache import cached
 
-BASE = ROOT / ".build" / "debian-12"
 STAND_INS = pathlib.Path(__file__).resolve().parent / "machines"
 ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LANG": "C.UTF-8", "HOME": "/root",
                "DEBIAN_FRONTEND": "noninteractive", "TERM": "dumb"}
@@ -32,14 +32,14 @@ exec chroot . /bin/bash -c 'touch /run/ready; while sleep 0.2; do :; done'
 
 def base():
     """The folder of a system that is never changed again."""
-    if not BASE.exists():
+    def make(folder):
         say("making a clean Debian 12 (some minutes, once)")
         subprocess.run([ROOT / "tools" / "install-packages", "debootstrap"], check=True)
-        new = BASE.with_suffix(".new")
-        shutil.rmtree(new, ignore_errors=True)
-        subprocess.run(["debootstrap", "bookworm", new], check=True, stdout=subprocess.DEVNULL)
-        os.rename(new, BASE)
-    return BASE
+        subprocess.run(["debootstrap", "bookworm", folder], check=True, stdout=subprocess.DEVNULL)
+
+    # The version of base-files changes with every point release.
+    release = subprocess.check_output(["apt-cache", "madison", "base-files"], text=True)
+    return cached("debian", "bookworm", release, make=make)
 
 
 class Machine:

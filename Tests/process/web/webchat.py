@@ -4,7 +4,7 @@
     Tests/process/run webchat --figures             the same, with the times that a machine without other work keeps
     Tests/process/run webchat --pull-the-plug 20    kills the page's node and the conversation's leader, 20 times
     Tests/process/run webchat --history 50000       scrolls through a long conversation
-    Tests/process/run webchat --axe                 an automated check of accessibility (pip install axe-playwright-python)
+    Tests/process/run webchat --axe                 an automated check of accessibility
 
 Needs Chromium (apt-get install chromium).
 """
@@ -23,6 +23,7 @@ from checks import Failed, check, equal, figures, main, poll, say
 from chromium import Browser
 from client import Client, fresh_id, send_frame
 from cluster import Cluster
+from tool_cache import add_wheels
 from window import CONTROL, Window
 
 FIRST_LOAD_BYTES_MAX = 150_000
@@ -473,9 +474,8 @@ def page_port(cluster, number):
 
 
 async def axe(window, name):
+    add_wheels(pathlib.Path(__file__).with_name("axe-requirements.txt"))
     package = importlib.util.find_spec("axe_playwright_python")
-    if package is None:
-        raise Failed("axe is not installed: .build/process-venv/bin/pip install --no-deps axe-playwright-python")
     script = pathlib.Path(package.submodule_search_locations[0], "axe.min.js").read_text()
     await window.run(script + "; 0")
     found = await window.run("axe.run(document, {resultTypes: ['violations']}).then(r => r.violations.map(v => "

@@ -1,0 +1,103 @@
+"""A pytest plugin that divides the tests among the workers of `--numprocesses`, and reports the time of each file."""
+
+import collections
+import contextlib
+import os
+import pathlib
+import shlex
+import sys
+
+import pytest
+from xdist.scheduler import LoadScopeScheduling
+
+REAPER = pathlib.Path(__file__).resolve().parents[3] / "tools" / "testing" / "reaper.py"
+FILES_SHOWN = 20
+
+
+def unit_of(node_id):
+    """The tests of a file share clusters and may depend on their order. Each script stands alone."""
+    file, _, test = node_id.partition("::")
+    return test.removeprefix("test_script[").removesuffix("]") if test.startswith("test_script[") else file
+
+
+class FileScheduling(LoadScopeScheduling):
+    def _split_scope(self, nodeid):
+        return unit_of(nodeid)
+
+
+def pytest_addoption(parser):
+    parser.addoption("--file-times", type=pathlib.Path, help="append the table of the slowest files to this file")
+
+
+def pytest_configure(config):
+    config.option.loadscopereorder = False
+    config.pluginmanager.register(FileTimes(config))
+
+
+def pytest_xdist_make_scheduler(config, log):
+    return FileScheduling(config, log)
+
+
+def pytest_xdist_setupnodes(specs):
+    for spec in specs:
+        spec.python = shlex.join([sys.executable, str(REAPER), sys.executable])
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_collection_modifyitems(config, items):
+    """Long files go first, so that the workers finish together. Those have a timeout of their own, or a browser."""
+    if not hasattr(config, "workerinput"):
+        return
+    weights = collections.defaultdict(lambda: (0, False))
+    for item in items:
+        timeout, unit = item.get_closest_marker("timeout"), unit_of(item.nodeid)
+        weight = (timeout.args[0] if timeout else 0, bool(item.get_closest_marker("browser")))
+        weights[unit] = max(weights[unit], weight)
+    items.sort(key=lambda item: weights[unit_of(item.nodeid)], reverse=True)
+
+
+def cpu_seconds():
+    """The CPU time of this worker and of all its descendants, running or not."""
+    children, ticks = collections.defaultdict(list), {}
+    for pid in filter(str.isdigit, os.listdir("/proc")):
+        with contextlib.suppress(OSError, IndexError):
+            fields = pathlib.Path("/proc", pid, "stat").read_bytes().rpartition(b")")[2].split()
+            children[int(fields[1])].append(int(pid))
+            ticks[int(pid)] = sum(map(int, fields[11:15]))
+    tree = [int(os.environ.get("REAPER_PID", os.getpid()))]
+    for pid in tree:
+        tree += children.pop(pid, [])
+    return sum(ticks.get(pid, 0) for pid in tree) / os.sysconf("SC_CLK_TCK")
+
+
+class FileTimes:
+    def __init__(self, config):
+        self.path = None if hasattr(config, "workerinput") else config.getoption("file_times")
+        self.wall, self.cpu = collections.Counter(), collections.Counter()
+        self.counted = None
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_runtest_protocol(self):
+        if self.counted is None:
+            self.counted = cpu_seconds()
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_runtest_makereport(self):
+        """Runs in the worker. The report takes its attributes along to the controller."""
+        report = yield
+        before, self.counted = self.counted, cpu_seconds()
+        report.cpu = self.counted - before
+        return report
+
+    def pytest_runtest_logreport(self, report):
+        self.wall[unit_of(report.nodeid)] += report.duration
+        self.cpu[unit_of(report.nodeid)] += getattr(report, "cpu", 0)
+
+    def pytest_terminal_summary(self):
+        if not self.path:
+            return
+        with self.path.open("a") as file:
+            print(f"{'slowest test files and scripts, in seconds':<56}{'wall':>6}{'CPU':>6}", file=file)
+            for unit, wall in self.wall.most_common(FILES_SHOWN):
+                print(f"{unit:<56}{wall:6.0f}{self.cpu[unit]:6.0f}", file=file)
+            print(file=file)

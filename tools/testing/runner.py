@@ -1,0 +1,148 @@
+"""Runs the steps of tools/test, two at a time, and reports what each one cost."""
+
+import contextlib
+import dataclasses
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+from pathlib import Path
+from typing import IO
+
+REAPER = Path(__file__).with_name("reaper.py")
+# Linux shares the CPU between sessions before it considers nice values, and each node has its own session.
+LOWEST_PRIORITY = "{ echo 19 >/proc/self/autogroup; } 2>/dev/null || true; renice -n 19 $$ >/dev/null\n"
+
+
+@dataclasses.dataclass(frozen=True)
+class Step:
+    name: str
+    # For bash. It ends at the first command that fails.
+    script: str
+    # In seconds of CPU time, which depends less than wall time on what runs beside the step.
+    budget: int
+    # No later step can run if this one fails.
+    is_essential: bool = False
+
+
+@dataclasses.dataclass(frozen=True)
+class Stage:
+    """The steps of each list run in order, and the two lists run at the same time."""
+
+    main: list[Step]
+    beside: list[Step] = dataclasses.field(default_factory=list)
+    # The steps beside get only the CPU time that the main ones leave.
+    yields: bool = False
+
+
+@dataclasses.dataclass(frozen=True)
+class Result:
+    step: Step
+    passed: bool
+    wall: float
+    cpu: float
+
+
+def clock(seconds: float) -> str:
+    return f"{round(seconds) // 60}:{round(seconds) % 60:02}"
+
+
+class Runner:
+    def __init__(self) -> None:
+        self.results: list[Result] = []
+        self._started = time.monotonic()
+        self._is_stopped = False
+        self._beside: subprocess.Popen[bytes] | None = None
+        self._lock = threading.Lock()
+
+    @property
+    def elapsed(self) -> float:
+        return time.monotonic() - self._started
+
+    def run(self, stages: list[Stage]) -> None:
+        for stage in stages:
+            thread = threading.Thread(target=self._run_beside, args=(stage,))
+            thread.start()
+            try:
+                for step in stage.main:
+                    if not self._is_stopped:
+                        self._run_main(step)
+                thread.join()
+            except BaseException:
+                self._stop()
+                raise
+
+    def _run_main(self, step: Step) -> None:
+        self._say(f"{step.name}: started")
+        started = time.monotonic()
+        process = self._start(step.script)
+        try:
+            result = self._wait(step, process, started)
+        except KeyboardInterrupt:
+            # The step got the signal too, and may have nodes to stop.
+            process.wait()
+            raise
+        self._record(result)
+
+    def _run_beside(self, stage: Stage) -> None:
+        """Prints each step's output when it has ended, so that it does not mix with that of the main step."""
+        for step in stage.beside:
+            with tempfile.TemporaryFile() as log:
+                started = time.monotonic()
+                with self._lock:
+                    if self._is_stopped:
+                        return
+                    self._beside = process = self._start((LOWEST_PRIORITY if stage.yields else "") + step.script, log)
+                result = self._wait(step, process, started)
+                if self._is_stopped:
+                    return
+                log.seek(0)
+                self._say(f"{step.name}: output\n{log.read().decode(errors='replace')}")
+            self._record(result)
+
+    def _start(self, script: str, log: IO[bytes] | None = None) -> subprocess.Popen[bytes]:
+        command = [sys.executable, str(REAPER), "bash", "-euo", "pipefail", "-c", script]
+        return subprocess.Popen(
+            command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=log is not None
+        )
+
+    def _wait(self, step: Step, process: subprocess.Popen[bytes], started: float) -> Result:
+        _, status, usage = os.wait4(process.pid, 0)
+        process.returncode = os.waitstatus_to_exitcode(status)
+        return Result(step, process.returncode == 0, time.monotonic() - started, usage.ru_utime + usage.ru_stime)
+
+    def _record(self, result: Result) -> None:
+        self.results.append(result)
+        self._say(f"{result.step.name}: {'passed' if result.passed else 'FAILED'}")
+        if result.step.is_essential and not result.passed:
+            self._stop()
+
+    def _stop(self) -> None:
+        with self._lock:
+            self._is_stopped = True
+            if self._beside and self._beside.returncode is None:
+                with contextlib.suppress(ProcessLookupError):
+                    os.killpg(self._beside.pid, signal.SIGINT)
+
+    def _say(self, text: str) -> None:
+        print(f"\n== [{clock(self.elapsed)}] {text}", flush=True)
+
+
+def report(results: list[Result], wall: float, wall_budget: int | None) -> str:
+    """A table of the steps, followed by a warning for each budget that was exceeded."""
+    lines = [f"{'step':<16}{'wall':>8}{'CPU':>8}{'CPU budget':>12}"]
+    for each in results:
+        times = f"{clock(each.wall):>8}{clock(each.cpu):>8}{clock(each.step.budget):>12}"
+        lines.append(f"{each.step.name:<16}{times}{'' if each.passed else '  FAILED'}")
+    lines.append(f"{'total':<16}{clock(wall):>8}{clock(sum(each.cpu for each in results)):>8}")
+    lines += [
+        f"warning: {each.step.name} took {clock(each.cpu)} of CPU time, and its budget is {clock(each.step.budget)}"
+        for each in results
+        if each.cpu > each.step.budget
+    ]
+    if wall_budget and wall > wall_budget:
+        lines.append(f"warning: the run took {clock(wall)}, and its budget is {clock(wall_budget)}")
+    return "\n".join(lines)
