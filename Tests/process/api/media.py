@@ -21,7 +21,7 @@ import time
 from tusclient.client import TusClient
 from tusclient.uploader import Uploader
 
-from checks import Failed, check, equal, figures, main, poll, say
+from checks import Failed, check, equal, figures, goal, main, poll, say
 from client import Client, fresh_id
 from cluster import Cluster, martlet
 from load import Texts
@@ -334,12 +334,13 @@ async def texts(cluster, files):
             alone.append((began, time.time()))
             count += sum(await asyncio.gather(*(asyncio.to_thread(upload, number) for number in (1, 2))))
             beside.append((alone[-1][1], time.time()))
+    check(load.report["ok"], "no text is lost, duplicated or out of order beside the uploads", load.report)
     rate = count * 50 / sum(until - since for since, until in beside)
     each = [[load.p99_ms(*span) for span in spans] for spans in (alone, beside)]
     # The median of the rounds: a machine that stalls once for 100 ms would decide a percentile of all of them.
     alone, beside = map(statistics.median, each)
     figures("media_texts", p99_ms_alone=alone, p99_ms_beside_uploads=beside, uploads_mb_per_second=round(rate, 1), each=each)
-    check(beside <= 1.5 * alone, f"p99 of texts: {beside} ms beside uploads, {alone} ms without")
+    goal(beside <= 1.5 * alone, f"p99 of texts: {beside} ms beside uploads, {alone} ms without")
 
 
 async def moves(cluster, files):

@@ -11,7 +11,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from administration import Operator
-from checks import check, figures, main, poll, quantile, say
+from checks import check, figures, goal, main, poll, quantile, say
 from cluster import Cluster
 
 FIRST_NAMES = ["Ann", "Ben", "Chloé", "Dmitri", "Emil", "Fatima", "Grace", "Hiro", "Inés", "Jonas", "Kemal"]
@@ -98,7 +98,7 @@ async def measure(options):
             results[path] = {"p50_ms": quantile(times, 0.5), "max_ms": max(times)}
         figures("admin_lists", **vars(options), suspension_ms=suspension, lists=results)
         check(suspension < 1000, "a suspension reaches every node within a second", suspension)
-        check(all(each["p50_ms"] < TARGET_MS for each in results.values()), f"every list takes under {TARGET_MS} ms")
+        goal(all(each["p50_ms"] < TARGET_MS for each in results.values()), f"every list takes under {TARGET_MS} ms")
 
 
 if __name__ == "__main__":

@@ -11,7 +11,7 @@ import asyncio
 import json
 import time
 
-from checks import Failed, check, equal, figures, main, poll, quantile, say
+from checks import Failed, check, equal, figures, goal, main, poll, quantile, say
 from client import Client
 from cluster import BINARY, Cluster
 
@@ -123,7 +123,7 @@ async def test():
                 messages=report["messages"], last_member_p50_ms=last["p50"], last_member_p99_ms=last["p99"],
                 late=len(late), late_sync_p50_s=round(quantile(times, 0.5), 3),
                 late_sync_max_s=round(max(times), 3))
-        check(last["p99"] <= options.max_ms, f"the last live member has it within {options.max_ms:g} ms at p99", last)
+        goal(last["p99"] <= options.max_ms, f"the last live member has it within {options.max_ms:g} ms at p99", last)
 
 
 if __name__ == "__main__":

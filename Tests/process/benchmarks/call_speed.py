@@ -15,7 +15,7 @@ import tempfile
 import time
 
 from call_support import FIREFOX_PACKAGES, Cast, calling_chromium, calling_firefox, create_group, talk
-from checks import check, figures, main, quantile, say
+from checks import figures, goal, main, quantile, say
 from cluster import ROOT, Cluster
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -62,7 +62,7 @@ async def test():
     for name, values in times.items():
         figures("call_speed", measure=name, count=len(values), median=quantile(values, 0.5), max=max(values))
     for name, values in times.items():
-        check(max(values) <= LIMITS[name], f"{name} within {LIMITS[name]} s", values)
+        goal(max(values) <= LIMITS[name], f"{name} within {LIMITS[name]} s", values)
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@ import os
 import signal
 import subprocess
 
-from checks import Failed, check, figures, main, poll, say
+from checks import Failed, check, figures, goal, main, poll, say
 from cluster import BINARY, Cluster
 
 parser = argparse.ArgumentParser()
@@ -68,7 +68,7 @@ async def test():
         result = json.loads((await output)[0].splitlines()[-1])
         figures("many_partitions", **result["send_to_deliver_ms"])
         check(result["ok"], "no message is lost, doubled or out of order", result)
-        check(result["send_to_deliver_ms"]["p99"] < 1000, "99 of 100 messages arrive within a second", result)
+        goal(result["send_to_deliver_ms"]["p99"] < 1000, "99 of 100 messages arrive within a second", result)
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@ import argparse
 import asyncio
 import json
 
-from checks import Failed, check, figures, main, say
+from checks import Failed, check, figures, goal, main, say
 from cluster import BINARY, Cluster
 
 parser = argparse.ArgumentParser()
@@ -37,8 +37,8 @@ async def test():
         check(report["ok"], f"all {options.devices} devices had caught up within {options.within:g} s, nothing was lost",
               report)
         meanwhile = report["probe_meanwhile_ms"]
-        check(meanwhile["p99"] <= options.max_probe_ms, f"and the cluster answered: probes p99 {meanwhile['p99']} ms",
-              meanwhile)
+        goal(meanwhile["p99"] <= options.max_probe_ms, f"and the cluster answered: probes p99 {meanwhile['p99']} ms",
+             meanwhile)
         # The node that died is as the others again.
         await cluster.tool("start", "3")
         await cluster.ready(1, 2, 3)

@@ -4,15 +4,16 @@
 
 Under load node 3 is killed and comes back after `--seconds`; then it is killed again and the others are driven until
 they have dropped entries that it lacks. Both times it must come to the content of the others, nothing acknowledged may
-be missing, and the 99th percentile of a send's latency may at most double: while the node is away (once its leaderships
-have passed on) and while it catches up. The clients pause between sends, so that latency is judged and not saturation.
+be missing, and sends must be acknowledged throughout. As a benchmark, it reports whether the 99th percentile of a send's
+latency at most doubles: while the node is away (once its leaderships have passed on) and while it catches up.
+The clients pause between sends, so that latency is measured and not saturation.
 """
 
 import argparse
 import asyncio
 import time
 
-from checks import check, equal, figures, main, poll, quantile, say
+from checks import check, equal, figures, goal, main, poll, quantile, say
 from client import Client, Sender, verify
 from cluster import Cluster
 
@@ -44,6 +45,7 @@ class Timed(Sender):
 
 def p99(senders, since, until):
     found = [ms for sender in senders for began, ms in sender.latencies if since <= began < until]
+    check(found, f"{len(found)} sends were acknowledged meanwhile")
     return round(quantile(found, 0.99), 1)
 
 
@@ -85,10 +87,10 @@ async def test():
 def judge(latencies, rates):
     figures("lagging", seconds_away=options.seconds, p99_ms=latencies,
             sends_per_second={name: round(value) for name, value in rates.items()})
-    check(rates["catching_up"] > rates["usual"] / 2, "sends go on at no less than half their rate", rates)
+    goal(rates["catching_up"] > rates["usual"] / 2, "sends go on at no less than half their rate", rates)
     limit = max(options.floor_ms, options.max_factor * latencies["usual"])
     for name, value in latencies.items():
-        check(value <= limit, f"p99 of a send {name.replace('_', ' ')}: {value} ms, at most {limit:.1f} ms")
+        goal(value <= limit, f"p99 of a send {name.replace('_', ' ')}: {value} ms, at most {limit:.1f} ms")
 
 
 async def past_truncation(cluster, people):

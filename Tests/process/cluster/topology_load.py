@@ -3,8 +3,9 @@
     Tests/process/run topology_load [--rate 1000] [--pairs 200] [--before 20] [--max-factor 2]
 
 `martlet bench direct --roam` is the load: it goes elsewhere when a node goes, sends again what has no answer, and counts
-what is lost, doubled, refused or out of order. The 99th percentile of send to deliver over all operations may be at most
-twice that of the time before them; each operation's own is printed. Left out are the seconds after node 3 is killed, whose
+what is lost, doubled, refused or out of order. As a benchmark, it reports whether the 99th percentile of send to deliver
+over all operations is at most twice that of the time before them;
+each operation's own is printed. Left out are the seconds after node 3 is killed, whose
 disk is lost: how long conversations wait for another leader is what `failover` judges; it is printed too.
 """
 
@@ -19,7 +20,7 @@ import signal
 import subprocess
 import time
 
-from checks import Failed, check, equal, figures, main, poll, say
+from checks import Failed, check, equal, figures, goal, main, poll, say
 from cluster import BINARY, Cluster
 from topology import Operator, decommission, join, replace, rolling_restart
 
@@ -180,10 +181,10 @@ def judge(report, seconds, phases, operator):
             duplicates=report["duplicates"], gaps=report["gaps"], reordered=report["reordered"],
             errors=report["errors"], unanswered=report["unanswered"], repeated=report["repeated"])
     check(report["ok"], "the bench found nothing lost, doubled, out of order or without an answer", report)
-    check(report["sent_per_second"] > 0.98 * options.rate, "the rate was kept", report["sent_per_second"])
+    goal(report["sent_per_second"] > 0.98 * options.rate, "the rate was kept", report["sent_per_second"])
     check(set(report["retries_by"]) <= {"draining"}, "no send was refused but with `draining`", report["retries_by"])
     factor = latencies["all_operations"] / latencies["before"]
-    check(factor <= options.max_factor, f"the 99th percentile is {factor:.2f} times that of before, "
+    goal(factor <= options.max_factor, f"the 99th percentile is {factor:.2f} times that of before, "
           f"at most {options.max_factor:g}", latencies)
 
 

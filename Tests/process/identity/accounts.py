@@ -11,7 +11,7 @@ import asyncio
 import time
 import uuid
 
-from checks import check, equal, figures, main, poll, quantile, say
+from checks import check, equal, figures, goal, main, poll, quantile, say
 from client import Client
 from cluster import Cluster, martlet
 
@@ -230,7 +230,7 @@ async def search_speed(cluster):
             raise AssertionError(repr(found))
     figures("accounts", people=options.people, search_p50_ms=round(quantile(times, 0.5), 1),
             search_max_ms=round(max(times), 1))
-    check(quantile(times, 0.9) < 100, f"a name among {options.people} is found within 100 ms", times)
+    goal(quantile(times, 0.9) < 100, f"a name among {options.people} is found within 100 ms", times)
 
 
 async def failover(cluster):

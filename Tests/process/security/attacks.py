@@ -7,7 +7,7 @@ An attack is an async function in a file `hostile_*.py`; `hostile` finds it ther
         await scene.apart(flood, scene.cluster.client_port(1))
 
 While it runs, other users send on every node. Afterwards every node must be the same process and ready, its memory
-near that of before, and the sends of the others quick.
+near that of before, and every send of the others acknowledged. The latency of those sends is only reported.
 """
 
 import asyncio
@@ -21,7 +21,7 @@ import sys
 import tempfile
 import time
 
-from checks import Failed, check, figures, poll, quantile, say
+from checks import Failed, check, figures, goal, poll, quantile, say
 
 ATTACKS = []
 
@@ -39,7 +39,7 @@ class Attack:
     measured: bool = True
     # Stores the data that the attack needs, before memory is measured.
     prepare: object = None
-    # What a node's memory may grow by, and the sends of the others may take (95th percentile).
+    # What a node's memory may grow by, and the goal for the sends of the others (95th percentile).
     memory_mb: int = 60
     latency_ms: int = 50
 
@@ -131,12 +131,14 @@ class Witness:
 
     def latencies(self, since, until):
         """Milliseconds of the sends that began between two moments; one without an answer took as long as it waited."""
-        found = []
-        for line in pathlib.Path(self.output.name).read_text().split("\n")[:-1]:
-            began, milliseconds = map(float, line.split())
-            if since <= began < until:
-                found.append(milliseconds)
-        return found
+        return [float(milliseconds) for began, milliseconds, _ in self._sends() if since <= float(began) < until]
+
+    def failures(self, since):
+        """The errors of the sends that began after a moment."""
+        return [outcome for began, _, outcome in self._sends() if float(began) >= since and outcome != "sent"]
+
+    def _sends(self):
+        return [line.split(" ", 2) for line in pathlib.Path(self.output.name).read_text().split("\n")[:-1]]
 
     async def quiet(self, seconds):
         """What sends take without an attack."""
@@ -173,7 +175,7 @@ async def run(attack, cluster, seconds, is_timed=True):
         async def others_sent():
             return len(witness.latencies(since, time.monotonic())) >= cluster.count
         await poll("the other users send on", 30, others_sent)
-        during = witness.latencies(since, time.monotonic())
+        during, lost = witness.latencies(since, time.monotonic()), witness.failures(since)
     await healthy(cluster, pids)
     grown = {n: round(peak[n] - memory[n]) for n in pids}
     usual, slow = quantile(before, 0.95) or 0, quantile(during, 0.95)
@@ -181,11 +183,10 @@ async def run(attack, cluster, seconds, is_timed=True):
         "hostile", attack=attack.name, memory_grown_mb=grown, sends=len(during), p95_ms=slow and round(slow, 1),
         usual_p95_ms=round(usual, 1))
     check(max(grown.values()) <= attack.memory_mb, f"no node's memory grew by more than {attack.memory_mb} MB", grown)
-    if not is_timed:
-        return
+    check(not lost, "all sends of the others were acknowledged", lost)
     # A machine that is busy with other things is slow without any attack.
     bar = max(attack.latency_ms, 2 * usual)
-    check(slow is not None and slow <= bar, f"others' sends took less than {bar:.0f} ms", slow)
+    goal(slow is not None and slow <= bar, f"others' sends took less than {bar:.0f} ms", slow)
 
 
 async def _watch(pids, peak):

@@ -2,7 +2,7 @@
 
     witness.py DIRECTORY BASE_PORT NODES
 
-Started by `attacks.Witness`. Lines are `BEGAN MILLISECONDS`, the first on the clock that all processes share.
+Started by `attacks.Witness`. Lines are `BEGAN MILLISECONDS OUTCOME`, the first on the clock that all processes share.
 """
 
 import asyncio
@@ -22,7 +22,7 @@ PATIENCE = 10
 async def send(cluster, node):
     client, name = None, f"witness{node}"
     while True:
-        began = time.monotonic()
+        began, outcome = time.monotonic(), "sent"
         try:
             if client is None or client.is_closed:
                 client = await Client(cluster, name, node).open(seconds=PATIENCE)
@@ -30,9 +30,9 @@ async def send(cluster, node):
             await client.sent(f"witness{1 + node % cluster.count}", "still here", seconds=PATIENCE)
             # Nobody reads them here.
             client.frames.clear()
-        except (OSError, Failed, TimeoutError, EOFError, WebSocketException):
-            client = None
-        print(began, 1000 * (time.monotonic() - began), flush=True)
+        except (OSError, Failed, TimeoutError, EOFError, WebSocketException) as error:
+            client, outcome = None, f"node {node}: {error!r}"
+        print(began, 1000 * (time.monotonic() - began), outcome, flush=True)
         await asyncio.sleep(PAUSE)
 
 

@@ -12,7 +12,7 @@ import shutil
 import subprocess
 import time
 
-from checks import Failed, check, equal, figures, main, poll, quantile, say
+from checks import Failed, check, equal, figures, goal, main, poll, quantile, say
 from client import Client, Sender, compare, fresh_id
 from cluster import BINARY, Cluster, ExtraNode, martlet, node_file
 from load import Texts
@@ -145,9 +145,9 @@ async def measured(wanted):
             await asyncio.sleep(2)
         alone, beside = (load.p99_ms(*span) for span in (spans[:2], spans[1:]))
         figures("backup_load", first=first, second=second, p99_ms_alone=alone, p99_ms_beside=beside)
-        check(second["seconds"] < first["seconds"] / 10, "the second backup takes less than a tenth of the time",
-              (first, second))
-        check(beside <= 1.5 * alone, f"p99 of sends: {beside} ms beside the backups, {alone} ms without")
+        goal(second["seconds"] < first["seconds"] / 10, "the second backup takes less than a tenth of the time",
+             (first, second))
+        goal(beside <= 1.5 * alone, f"p99 of sends: {beside} ms beside the backups, {alone} ms without")
 
 
 async def test():

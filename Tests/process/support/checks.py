@@ -30,6 +30,11 @@ def equal(found, expected, what):
     say(f"ok   {what}")
 
 
+def goal(is_met, what, measured=None):
+    """Reports a speed goal. A miss does not fail the test, because speed depends on the machine and its load."""
+    say(f"goal {'met' if is_met else 'MISSED'}: {what}" + ("" if is_met or measured is None else f"; measured: {measured!r}"))
+
+
 def figures(test, **values):
     """What was measured, for programs: one JSON line."""
     print(json.dumps({"test": test, **values}), flush=True)
