@@ -18,7 +18,8 @@ from cryptography.hazmat.primitives.serialization import load_pem_private_key
 from checks import poll
 from cluster import BINARY, ROOT, free_base_port
 from javascript import node
-from page_push import SUBSCRIPTION, Payloads, shown
+from notifications import notifications
+from page_push import SUBSCRIPTION, Payloads
 from page_users import Page
 
 TUTORIAL = (ROOT / "docs" / "tutorial.md").read_text()
@@ -173,5 +174,7 @@ async def notifies(ann: Page, bob: Page, origin: str, providers: Payloads) -> No
 
     [payload, *_] = await poll("the push service gets a notification", 30, pushed)
     worker = {"origin": origin, "registrationId": registrations[0]["registrationId"]}
+    assert await notifications(other) == []
     await other.call("ServiceWorker.deliverPushMessage", data=json.dumps(payload), **worker)
-    assert await poll("the browser shows it", 30, lambda: shown(browser)) == [["Ann", "Can I come at five?"]]
+    shown = await poll("the browser shows it", 30, lambda: notifications(other, "title", "body"))
+    assert shown == [["Ann", "Can I come at five?"]]

@@ -13,6 +13,7 @@ import tempfile
 from checks import check, equal, main, poll, say
 from chromium import Browser
 from cluster import Cluster
+from notifications import LOCK_SHOWING
 from providers import Providers
 from push import configure
 from webchat import address, find, sign_up
@@ -54,13 +55,14 @@ async def device(cluster, page):
 
 
 async def shown(browser):
-    """The notifications that the page's worker has put up."""
+    """The notifications that the page's worker has put up. Call it once before the push (see notifications.py)."""
     targets = (await browser.call("Target.getTargets", filter=[{}]))["targetInfos"]
     worker = next(target["targetId"] for target in targets if target["type"] == "service_worker")
     session = (await browser.call("Target.attachToTarget", targetId=worker, flatten=True))["sessionId"]
     answer = await browser.call(
         "Runtime.evaluate", session, awaitPromise=True, returnByValue=True,
-        expression="registration.getNotifications().then(all => all.map(each => [each.title, each.body]))")
+        expression=f"{LOCK_SHOWING}; navigator.locks.request('test notifications', () => registration.getNotifications())"
+                   ".then(all => all.map(each => [each.title, each.body]))")
     return answer["result"]["value"]
 
 
@@ -120,6 +122,7 @@ async def notifications(cluster, browser, providers):
 
     async def deliver(payload):
         await rest.call("ServiceWorker.deliverPushMessage", origin=origin, registrationId=registrations[0]["registrationId"], data=json.dumps(payload))
+    equal(await shown(browser), [], "nothing is shown before the push")
     await deliver(payload)
     found = await poll("the browser shows it", 10, lambda: shown(browser))
     equal(found, [["Ann Lindqvist", "Are you there?"]], "a notification has the sender's name and the text")

@@ -5,13 +5,11 @@ import base64
 import io
 import json
 import pathlib
-import secrets
 import subprocess
 import zipfile
 
 import pytest
 
-from checks import poll
 from firefox import firefox
 from javascript import ROOT
 from page_users import PHONE, Page, Stage, picture
@@ -534,15 +532,49 @@ async def test_the_main_path_in_firefox(shared_cluster, tmp_path, unique):
         assert await page.run("problems") == []
 
 
+# After `isolate()`, the page gets only `message` frames, and its requests are recorded instead of sent.
+ISOLATION = """{
+  const realFetch = fetch;
+  let running = 0, isIsolated = false;
+  window.attempted = [];
+  window.isolate = () => isIsolated = running === 0;
+  window.fetch = async (url, options) => {
+    if (isIsolated) return new Promise(() => attempted.push(String(url)));
+    running++;
+    try {
+      const response = await realFetch(url, options);
+      await response.clone().arrayBuffer();
+      return response;
+    } finally {
+      running--;
+    }
+  };
+  window.WebSocket = class extends WebSocket {
+    constructor(...values) {
+      super(...values);
+      this.addEventListener("message", (event) => {
+        if (isIsolated && JSON.parse(event.data).type !== "message") event.stopImmediatePropagation();
+      });
+    }
+  };
+}"""
+
+
 async def test_a_message_renders_only_its_own_conversation(stage):
     ann, bob, cleo, dan = await stage.users("Ann", "Bob", "Cleo", "Dan")
-    for sender in (bob, cleo):
+    for sender in (bob, cleo, dan):
         await sender.send(ann, "Hello")
-    page = await ann.open("Bob")
+    rows = (await ann.sees("/conversations", lambda found: len(found["conversations"]) == 3))["conversations"]
+    others = {row["last_message_at"] for row in rows if row["title"] != "Dan"}
+    page = await stage.open("/v1/server")
+    await page.call("Page.addScriptToEvaluateOnNewDocument", source=ISOLATION)
+    await page.go(f"{stage.origin}/#token={stage.cluster.token(ann.id)}")
+    await page.chat("Bob")
     await page.shows("Hello", "article")
     await page.has('li[aria-label="Bob"]')
-    await dan.send(ann, "First")
-    await page.shows("Dan", ".row")
+    # Responses and presence may render their own conversations.
+    await page.until("no request is running", "isolate()")
+    await page.run("new Promise(requestIdleCallback).then(() => new Promise(requestAnimationFrame))")
     # Whatever renders a row or a list of messages works out the day of their timestamps.
     await page.run("""{
       const { setHours } = Date.prototype;
@@ -552,20 +584,12 @@ async def test_a_message_renders_only_its_own_conversation(stage):
         return setHours.apply(this, values);
       };
     }""")
-    rows = {row["title"]: row for row in (await ann.call("GET", "/conversations"))["conversations"]}
-    others = {rows[name]["last_message_at"] for name in ("Bob", "Cleo")}
-
-    # The responses to the page's first requests may still be arriving, and render their conversations.
-    async def renders_nothing_else():
-        text = secrets.token_hex(4)
-        await page.run("times.clear()")
-        sent = await dan.send(ann, text)
-        await page.shows(text, ".row")
-        rendered = set(await page.run("[...times]"))
-        assert sent["timestamp"] in rendered
-        return not others & rendered
-
-    await poll("a message renders no other conversation", 30, renders_nothing_else)
+    sent = await dan.send(ann, "Second")
+    await page.shows("Second", ".row")
+    rendered = set(await page.run("[...times]"))
+    assert sent["timestamp"] in rendered
+    assert not others & rendered
+    assert [url for url in await page.run("attempted") if "/v1/conversations?" in url] == []
 
 
 async def test_two_tabs_share_a_draft(stage):
