@@ -17,7 +17,7 @@ from released_data import portable
 async def write(output):
     async with Cluster(1, environment={"MARTLET_PARTITIONS": "4"}).running() as cluster:
         home, token = pathlib.Path(cluster.parent), cluster.token("ann")
-        command = ("backup", home / "backup", "--config", f"{cluster.directory}/node1/node.yaml")
+        command = ("backup", home / "backup", "--config", f"{cluster.directory}/node1/node.yaml", "--keep", "3")
         group = await create_group(cluster, token, "Club", [])
         message = await send(cluster, token, group, "deleted before the backup")
         await send(cluster, token, group, "rows")

@@ -2,7 +2,7 @@
 
     MARTLET_BINARY=PATH/TO/RELEASED/martlet Tests/process/run released_data OUTPUT.tar.xz
 
-fixtures/c03699b.tar.xz and b561689.tar.xz were written by those commits' builds. Never regenerate one with a later
+Each fixtures/COMMIT.tar.xz was written by that commit's build. Never regenerate one with a later
 build; add another archive. released_page.py writes encrypted chats.
 
 The same data is written twice, for different users. The first copy is flushed to RocksDB tables by a clean shutdown.
@@ -26,6 +26,7 @@ import time
 import uuid
 
 from administration import Operator
+from authenticator import Authenticator
 from checks import Failed, check, main, poll, say
 from client import Client, send_frame
 from cluster import Cluster
@@ -102,6 +103,8 @@ class Writer:
             await step()
         if self.facts["level"] >= 5:
             await self.level_five()
+        if self.facts["level"] >= 6:
+            await self.level_six()
 
     async def record(self):
         self.facts["responses"] = [
@@ -274,6 +277,32 @@ class Writer:
         await self.connect(suspended)
         await admin.ok("POST", "/users/{}/suspend", suspended, body={"reason": "left"})
         self.facts["audit"] = await admin.all("/audit", "entries")
+
+    async def level_six(self):
+        """A poll with votes, a star, edited mentions, a passkey, an administrator and a group that newcomers join."""
+        ann, bob, cem, admin = self.ann, self.bob, self.cem, Operator(self.cluster)
+        group = (await self.call(ann, "POST", "/v1/groups", {"name": "Trip", "member_ids": [bob, cem]}))["group_id"]
+        question = {"question": "Wohin? 📊", "options": ["Sea", "Hills"], "multiple": False}
+        poll_id = (await self.send(ann, group, "Wohin?", group=True, extras={"poll": question}))["message_id"]
+        annotations = f"/v1/messages/{poll_id}/annotations"
+        for user, kind, value in ((bob, "vote", "[0]"), (cem, "vote", "[1]"), (bob, "private.star", "1")):
+            await self.call(user, "PUT", f"{annotations}/{kind}", {"value": value})
+        edited = (await self.send(ann, group, "@Bob", group=True, mentions=[bob]))["message_id"]
+        await self.call(ann, "PATCH", f"/v1/messages/{edited}", {"content": "@Cem", "mentions": [cem]})
+        self.facts["poll"] = {"group": group, "id": poll_id}
+        for user in (bob, cem):
+            self.will_read(user, f"/v1/conversations/{group}/messages", "/v1/users/me/annotations/private.star")
+
+        session = await self.call(None, "POST", "/v1/accounts", {"request_id": uuid.uuid4().hex, "name": "Admin"})
+        secret = uuid.uuid4().int
+        challenge = (await self.call(None, "POST", "/v1/sessions/challenge"))["challenge"]
+        passkey = Authenticator(secret=secret)
+        await self.call(None, "POST", "/v1/users/me/passkeys", passkey.create(challenge), token=session["token"])
+        await admin.ok("POST", "/users/{}/admin", session["user_id"])
+        self.facts["passkey"] = {"user_id": session["user_id"], "id": passkey.id.hex(), "secret": secret}
+
+        body = {"name": f"Everybody {self.copy}", "owner_id": self.facts["names"][NAMES[-1]], "auto_join": True}
+        self.facts["auto_join"] = (await admin.ok("POST", "/groups", body=body))["group_id"]
 
 
 def tables(home):

@@ -2,7 +2,7 @@
 
     MARTLET_BINARY=PATH/TO/RELEASED/martlet Tests/process/run released_page OUTPUT.tar.xz
 
-fixtures/b561689-page.tar.xz was written by that commit's build. Never regenerate it with a later one; add another.
+Each fixtures/COMMIT-page.tar.xz was written by that commit's build. Never regenerate one with a later build.
 
 Three users chat in the released page, in Chromium. Ann's browser closes first: it has a draft and an unsent message,
 and misses a message and a new member. The node restarts halfway and is killed at the end, so some of its data is in
@@ -25,7 +25,16 @@ from checks import check, equal, main, say
 from chromium import Browser
 from cluster import Cluster
 from hostile_authority import build_clock
-from page_steps import LOCK, create_group, send_picture, shows_messages, shows_picture, sign_up, start_chat
+from page_steps import (
+    LOCK,
+    create_group,
+    send_picture,
+    shows_messages,
+    shows_picture,
+    shows_results,
+    sign_up,
+    start_chat,
+)
 from page_users import Page
 from released_data import PARTITIONS, WRITTEN_AT, portable
 
@@ -82,10 +91,11 @@ async def group_chat(ann, bob):
 
 
 async def recovery_code(page):
-    await page.tap(".account-banner button", "Save your recovery code")
+    await page.click("Settings")
+    await page.tap("summary", "End-to-end encryption")
+    await page.click("Show recovery code")
     code = await page.until("the recovery code is shown", SECRET)
-    await page.press("Escape")
-    await page.has("dialog", False)
+    await page.go(await page.run("location.origin"))
     return code
 
 
@@ -113,6 +123,22 @@ async def add_member(bob, cat):
     await bob.shows("Thanks for adding me", "article")
 
 
+async def poll_and_star(bob, cat):
+    await bob.click("Close")
+    await start_chat(bob, "Cat")
+    await bob.click("Attach")
+    await bob.tap("[role=menuitem]", "Poll")
+    for label, text in (("Question", "Where to?"), ("Option 1", "Sea"), ("Option 2", "Hills")):
+        await bob.fill(label, text)
+    await bob.tap("dialog button[type=submit]")
+    await cat.chat("Bob")
+    await cat.tap(".poll-option", "Hills")
+    await shows_results(bob, "0,1")
+    await bob.menu("Where to?")
+    await bob.tap("[role=menuitem]", "Star")
+    await bob.has(".bubble .star")
+
+
 async def choose_german(page):
     await page.click("Settings")
     await page.pick("Language", "Deutsch")
@@ -135,10 +161,12 @@ async def chat(cluster, browser):
     await leave_unfinished(ann, origin)
     files = {"Ann.json": await browser_store.read(ann, origin)}
     await add_member(bob, cat)
+    facts["feature_level"] = (await cluster.admin(1, "/cluster"))["feature_level"]
+    if facts["feature_level"] >= 6:
+        await poll_and_star(bob, cat)
     await choose_german(cat)
     files["Bob.json"] = await browser_store.read(bob, origin)
     files["Cat.json"] = await browser_store.read(cat, origin)
-    facts["feature_level"] = (await cluster.admin(1, "/cluster"))["feature_level"]
     return files | {"expected.json": json.dumps(facts, indent=1)}
 
 

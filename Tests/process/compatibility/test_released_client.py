@@ -1,6 +1,6 @@
-"""The martlet.js of the release b561689 shares encrypted groups with the current one, which also opens its stores.
+"""The martlet.js of each release shares encrypted groups with the current one, which also opens its stores.
 
-fixtures/b561689-sdk.tar.xz is from that commit's `tools/bundle-pages --folder`. Never replace it; add another.
+Each fixtures/COMMIT-sdk.tar.xz is from that commit's `tools/bundle-pages --folder`. Never replace one; add another.
 """
 
 import json
@@ -14,13 +14,13 @@ from client import send_frame
 from encrypted_clients import Clients, browser_clients, urls
 from javascript import Program, bundle
 
-ARCHIVE = pathlib.Path(__file__).parent / "fixtures" / "b561689-sdk.tar.xz"
+FIXTURES = pathlib.Path(__file__).parent / "fixtures"
 
 
-@pytest.fixture(scope="module")
-def released(tmp_path_factory):
+@pytest.fixture(scope="module", params=["b561689", "caa1f614"])
+def released(request, tmp_path_factory):
     folder = tmp_path_factory.mktemp("released")
-    with tarfile.open(ARCHIVE) as archive:
+    with tarfile.open(FIXTURES / f"{request.param}-sdk.tar.xz") as archive:
         archive.extractall(folder, filter="data")
     return folder
 
@@ -39,7 +39,7 @@ async def js(request, released, module_cluster, browser, tmp_path):
     await clients.run(
         f"""(async () => {{
           const url = (text) => URL.createObjectURL(new Blob([text], {{ type: "text/javascript" }}));
-          const released = await import(url({main}.replace('URL("martlet-mls.js"', `URL("${{url({mls})}}"`)));
+          const released = await import(url({main}.replace('URL("martlet-mls.js"', `URL("${{url({mls})}}#"`)));
           {use};
         }})()"""
     )
@@ -58,7 +58,7 @@ async def create_group(js, creator, *members):
     await js.run(f"{creator}.groups.create('G', [{ids}]).then((g) => {creator}.encrypt(globalThis.g = g.group_id))")
 
 
-@pytest.mark.parametrize("creator", ["old", "ann"])
+@pytest.mark.parametrize(("js", "creator"), [("node", "old"), ("chromium", "ann")], indirect=["js"])
 async def test_both_versions_share_a_group(js, creator):
     await js.sign_up("ann", "bob", "cat")
     await js.run("use(released)")
@@ -144,6 +144,7 @@ async def test_the_current_version_continues_from_released_stores(js):
     assert await js.run("tablet.encryption.conversation(g).then(({ waiting }) => waiting)") == [eve]
 
 
+@pytest.mark.parametrize("js", ["node"], indirect=True)
 async def test_the_released_sdk_writes_to_the_standby(js):
     [ann] = await js.sign_up("ann")
     code = await js.run("ann.encryption.recoveryCode()")

@@ -12,13 +12,14 @@ import urllib.parse
 import pytest
 
 from administration import Operator
+from authenticator import Authenticator
 from checks import poll
 from client import Client, fresh_id, send_frame
 from providers import Providers
 from released_data import COPIES, PARTITIONS, call, configure_push, transfer
 
 FIXTURES = pathlib.Path(__file__).parent / "fixtures"
-FEATURE_LEVELS = {"c03699b": 4, "b561689": 5}
+FEATURE_LEVELS = {"c03699b": 4, "b561689": 5, "caa1f614": 6}
 pytestmark = pytest.mark.packages("xz-utils")
 
 
@@ -211,6 +212,26 @@ async def test_usernames_webhooks_and_moderation_continue(release, upgraded, fac
     assert facts["audit"]
     for entry in facts["audit"]:
         assert any(not differences(entry, found) for found in audit), entry
+
+
+async def test_polls_passkeys_administrators_and_auto_join_continue(release, upgraded, facts):
+    if FEATURE_LEVELS[release] < 6:
+        pytest.skip("this release has none of them")
+    await call(upgraded, facts["cem"], "PUT", f"/v1/messages/{facts['poll']['id']}/annotations/vote", {"value": "[0]"})
+    [question] = [each for each in await upgraded.history(1, facts["poll"]["group"], facts["ann"]) if "extras" in each]
+    votes = {each["user_id"]: each["value"] for each in question["annotations"]}
+    assert votes == {facts["bob"]: "[0]", facts["cem"]: "[0]"}
+
+    passkey = Authenticator(secret=facts["passkey"]["secret"])
+    passkey.id, passkey.counter = bytes.fromhex(facts["passkey"]["id"]), 1
+    challenge = (await call(upgraded, None, "POST", "/v1/sessions/challenge"))["challenge"]
+    assertion = passkey.get(challenge, facts["passkey"]["user_id"])
+    administrator = await call(upgraded, None, "POST", "/v1/sessions/passkey", assertion)
+    assert (await call(upgraded, None, "GET", "/admin/users", token=administrator["token"]))["users"]
+
+    newcomer = await call(upgraded, None, "POST", "/v1/accounts", {"request_id": fresh_id(), "name": "Newcomer"})
+    path = f"/v1/conversations/{facts['auto_join']}"
+    await poll("the newcomer is in the group", 30, lambda: call(upgraded, None, "GET", path, token=newcomer["token"]))
 
 
 async def test_push_registrations_still_deliver(upgraded, facts, providers):

@@ -1,6 +1,6 @@
-"""The current node and page continue from a data directory and browser stores of b561689 (see released_page.py).
+"""The current node and page continue from the data directories and browser stores of releases (see released_page.py).
 
-The tests share one node and each user's one device, so they run in the order of this file.
+The tests of a release share one node and each user's one device, so they run in the order of this file.
 """
 
 import json
@@ -11,12 +11,13 @@ import pytest
 
 import browser_store
 from encrypted_clients import files_with
-from page_steps import LOCK, send_picture, shows_messages, shows_picture
+from page_steps import LOCK, send_picture, shows_messages, shows_picture, shows_results
 from page_users import Page
 from released_data import PARTITIONS
-from released_page import NAMES, SECRET, cut_off
+from released_page import NAMES, cut_off, recovery_code
 
-ARCHIVE = pathlib.Path(__file__).parent / "fixtures" / "b561689-page.tar.xz"
+FIXTURES = pathlib.Path(__file__).parent / "fixtures"
+FEATURE_LEVELS = {"b561689": 5, "caa1f614": 6}
 DIRECT = ("Hello, Bob", "こんにちは 🎉", "Corrected", "Harbour")
 GROUP = ("Who comes?", "Count me in", "While Ann was away", "Thanks for adding me", "Written offline")
 DRAFT = "find('textbox', 'Message')?.value === 'Half a thought'"
@@ -24,10 +25,15 @@ DRAFT = "find('textbox', 'Message')?.value === 'Half a thought'"
 pytestmark = pytest.mark.packages("xz-utils")
 
 
+@pytest.fixture(scope="module", params=FEATURE_LEVELS)
+def release(request):
+    return request.param
+
+
 @pytest.fixture(scope="module")
-def directory(tmp_path_factory):
+def directory(release, tmp_path_factory):
     directory = tmp_path_factory.mktemp("released")
-    subprocess.run(["tar", "-xf", ARCHIVE, "-C", directory, "--no-same-owner"], check=True)
+    subprocess.run(["tar", "-xf", FIXTURES / f"{release}-page.tar.xz", "-C", directory, "--no-same-owner"], check=True)
     return directory
 
 
@@ -116,7 +122,7 @@ async def test_the_language_stays_and_a_late_member_reads_only_later_messages(pa
     await shows_messages(cat, *GROUP[3:])
 
 
-async def test_the_chats_continue_at_the_released_feature_level(pages, upgraded, facts):
+async def test_the_chats_continue_at_the_released_feature_level(release, pages, upgraded, facts):
     ann, bob, cat = pages
     await ann.click("Send")
     await bob.chat("Ann")
@@ -127,12 +133,41 @@ async def test_the_chats_continue_at_the_released_feature_level(pages, upgraded,
         await page.chat("Club")
         await shows_picture(page, 320)
     assert files_with("After the upgrade", upgraded.directory) == []
-    assert (await upgraded.admin(1, "/cluster"))["feature_level"] == facts["feature_level"] == 5
+    assert (await upgraded.admin(1, "/cluster"))["feature_level"] == facts["feature_level"] == FEATURE_LEVELS[release]
 
 
 async def test_the_recovery_code_is_unchanged(pages, facts):
-    ann = pages[0]
-    await ann.click("Settings")
-    await ann.tap("summary", "End-to-end encryption")
-    await ann.click("Show recovery code")
-    assert await ann.until("the recovery code is shown", SECRET) == facts["recovery_code"]
+    assert await recovery_code(pages[0]) == facts["recovery_code"]
+
+
+async def test_a_poll_keeps_its_votes_and_its_star(release, pages):
+    if FEATURE_LEVELS[release] < 6:
+        pytest.skip("this release has no polls")
+    _, bob, cat = pages
+    await bob.chat("Cat")
+    await shows_results(bob, "0,1")
+    await bob.has(".bubble .star")
+    await cat.chat("Bob")
+    await shows_results(cat, "0,1*")
+    await cat.tap(".poll-option", "Sea")
+    await shows_results(bob, "1,0")
+
+
+async def test_a_new_device_reads_the_archive_and_what_was_sent_to_the_standby(release, pages, browser, origin, facts):
+    """Ann's earlier device is closed before the last message, which only her standby can therefore receive."""
+    if FEATURE_LEVELS[release] < 6:
+        pytest.skip("this release has no standbys, and its recovery code does not sign in")
+    ann, bob, _ = pages
+    await ann.go(browser_store.idle_address(origin))
+    await bob.chat("Ann")
+    await bob.say("To the standby")
+    await bob.tick("To the standby", "sent")
+    await bob.go(browser_store.idle_address(origin))
+    phone = await Page.open(browser, origin)
+    await phone.click("I have an account")
+    await phone.click("Use a recovery code")
+    await phone.fill("Recovery code", facts["recovery_code"])
+    await phone.click("Sign in")
+    await phone.chat("Bob")
+    await shows_messages(phone, *DIRECT, "Half a thought", "To the standby")
+    await shows_picture(phone, 300)

@@ -22,6 +22,7 @@ async def write_early(js):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("released", ["b561689"], indirect=True)
 async def test_a_group_of_over_1000_devices_works(cluster, released, tmp_path):  # noqa: F811
     crowd = await publish_crowd(cluster, PEOPLE, DEVICES)
     async with Program() as program, Program(module=released / "martlet.js") as earlier:

@@ -30,10 +30,11 @@ def cbor(value):
 
 
 class Authenticator:
-    def __init__(self, algorithm="ES256", rsa_bits=2048):
+    def __init__(self, algorithm="ES256", rsa_bits=2048, secret=None):
+        """The same integer `secret` gives the same ES256 key."""
         self.id, self.counter = secrets.token_bytes(20), 0
         if algorithm == "ES256":
-            key = ec.generate_private_key(ec.SECP256R1())
+            key = ec.derive_private_key(secret or secrets.randbits(250) + 1, ec.SECP256R1())
             point = key.public_key().public_numbers()
             self.cose = {1: 2, 3: -7, -1: 1, -2: point.x.to_bytes(32), -3: point.y.to_bytes(32)}
             self.sign = lambda data: key.sign(data, ec.ECDSA(hashes.SHA256()))

@@ -256,6 +256,23 @@ async def test_a_released_backup_is_the_first_generation(start_cluster, tmp_path
     assert not holds(folder, "deleted before the backup")
 
 
+@pytest.mark.packages("xz-utils")
+async def test_released_generations_restore_and_continue(start_cluster, tmp_path, restore):
+    """The fixture has two generations of caa1f614. Between them, a message was deleted and "changes" was sent."""
+    subprocess.run(["tar", "-xf", FIXTURES / "caa1f614-backup.tar.xz", "-C", tmp_path, "--no-same-owner"], check=True)
+    folder, group = tmp_path / "backup", (tmp_path / "group").read_text()
+    cluster = await start_cluster(partitions=4, directory=tmp_path / "cluster")
+    released = await times(folder)
+    await send(cluster, cluster.token("ann"), group, "after the upgrade")
+    await back_up(cluster, folder)
+    assert (await times(folder))[:-1] == released
+    assert (await succeed("backup", "check", folder, "--json"))["generations"] == 3
+    expected = (["deleted before the backup", "rows"], ["rows", "changes"], ["rows", "changes", "after the upgrade"])
+    for time, messages in zip(await times(folder), expected, strict=True):
+        await restore(cluster, folder, "--at", time)
+        assert [text for text in await texts(cluster, 5, group) if text] == messages
+
+
 def commands(unit):
     return re.findall(r"^ExecStart=(.*)$", (UNITS / unit).read_text(), re.MULTILINE)
 

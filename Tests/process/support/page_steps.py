@@ -66,3 +66,10 @@ async def shows_messages(page, *texts):
       throw new Error(JSON.stringify(shown));
     }})({shown}, {json.dumps(texts)})"""
     await page.until(f"the messages are {texts}", script)
+
+
+async def shows_results(page, results):
+    """Waits until the open poll has these counts, such as "2*,0". A star marks the user's own vote."""
+    count = "(e) => e.querySelector('.poll-count').innerText + (e.ariaChecked === 'true' ? '*' : '')"
+    shown = f"[...document.querySelectorAll('.poll-option')].map({count}).join()"
+    await page.until(f"the results are {results}", f"{shown} === {json.dumps(results)}")

@@ -9,12 +9,12 @@ import zipfile
 import pytest
 
 from encrypted_clients import MARKER, files_with
+from page_steps import shows_results
 from page_users import PHONE, Stage
 
 pytestmark = pytest.mark.cluster(config={"encryption.default": True})
 
 QUESTION = f"Where shall we meet on Sunday? {MARKER}"
-RESULTS = "[...document.querySelectorAll('.poll-option')].map((e) => e.querySelector('.poll-count').innerText + (e.ariaChecked === 'true' ? '*' : '')).join()"  # noqa: E501
 KEEP_DOWNLOAD = """(create => {
   URL.createObjectURL = (blob) => create(window.blob = blob);
   HTMLAnchorElement.prototype.click = () => {};
@@ -39,10 +39,6 @@ async def photograph(page, name):
             metrics = {"width": width, "height": PHONE["height"], "deviceScaleFactor": 1, "mobile": width < 700}
             await page.call("Emulation.setDeviceMetricsOverride", **metrics)
             await page.photograph(f"{name}-{width}-{scheme}")
-
-
-async def shows_results(page, results):
-    await page.until(f"the results are {results}", f"{RESULTS} === {json.dumps(results)}")
 
 
 async def create_poll(page):
