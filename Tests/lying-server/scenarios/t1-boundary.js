@@ -144,3 +144,23 @@ export async function forged_search_result(world) {
   assert.ok(!(await ann.search()).some(({ text }) => text.includes(FORGED)));
   assert.ok(wasAsked);
 }
+
+/** A locked device can open the removal of a reaction, but not the reaction that follows it. */
+export async function late_removal_of_a_reaction(world) {
+  const ann = world.device("ann"), laptop = world.device("laptop"), password = "correct horse battery";
+  await ann.open({ name: "ann", password });
+  const [bob] = await world.users("bob"), direct = await world.directChat(ann, bob);
+  await laptop.open({ user_id: ann.user_id, password });
+  assert.equal(laptop.status, "locked");
+  const [message] = await bob.history(direct), isReaction = ({ change }) => change === "reaction";
+  await bob.react(direct, message);
+  await bob.chat.react(message, null);
+  await bob.react(direct, message);
+  await world.until(() => laptop.line.frames.filter(isReaction).length === 3);
+  await world.settle();
+  assert.deepEqual(ann.events.update.filter(isReaction).map(({ emoji }) => !!emoji), [true, false, true]);
+  assert.deepEqual(laptop.events.update.filter(isReaction), []);
+
+  await laptop.chat.encryption.restore(await ann.chat.encryption.recoveryCode());
+  assert.ok(await world.until(async () => (await laptop.history(direct))[0].reactions?.length === 1));
+}
