@@ -50,6 +50,8 @@ SCRIPTS = [
     default("power_cut_short", "power_cut --clients 12 --rounds 2 --messages 200", root("loop")),
     default("failover_short", "failover --clients 18 --rounds 2 --max-gap 20 --max-others 20"),
     default("corruption_short", "corruption --clients 8 --messages 300 --clean-stop"),
+    default("backup_short", "backup --seconds 2"),
+    default("media_short", "media --megabytes 8 --only resume rebuild"),
     default("tls", "tls"),
     default("hostile_values_short", "hostile_values --requests 4000 --seed 1"),
     default(
@@ -120,5 +122,5 @@ def test_ci_runs_the_tests_that_guarantees_cite():
     rows = re.findall(r"^\| (G\d+) \|.*\| (.*) \|$", (ROOT / "docs" / "guarantees.md").read_text(), re.MULTILINE)
     assert rows
     for guarantee, tests in rows:
-        cited = {test.strip("`") for test in tests.split(", ") if not test.endswith("(slow)")}
+        cited = {test.strip("`") for test in tests.split(", ")}
         assert cited and cited <= in_ci, guarantee

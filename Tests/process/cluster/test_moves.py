@@ -17,7 +17,7 @@ OLD_NODES = (1, 2, 3)
     ("partition_bytes", "move_rate", "message_rate", "message_bytes"),
     [
         # Long messages outgrow the log that a partition keeps within seconds.
-        pytest.param(6_000_000, 1_500_000, 50, 40_000, id="small", marks=pytest.mark.slow),
+        pytest.param(6_000_000, 1_500_000, 50, 40_000, id="small"),
         pytest.param(40_000_000, 524_288, 1_000, 100, id="full", marks=[pytest.mark.slow, pytest.mark.timeout(1200)]),
     ],
 )

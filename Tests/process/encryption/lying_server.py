@@ -11,6 +11,7 @@ MARTLET_SDK_SOURCES names another copy of Sources/Web to test.
 
 import argparse
 import asyncio
+import functools
 import importlib.machinery
 import json
 import os
@@ -52,14 +53,18 @@ def bundle_sdk(sources, folder):
         (folder / name).write_bytes(tool.bundle(tool.find_esbuild(cache), entry))
 
 
+@functools.cache
+def documents():
+    return {name: yaml.safe_load((DOCUMENTS / f"{name}.yaml").read_text()) for name in ("openapi", "asyncapi")}
+
+
 async def run(url, sources=SOURCES, on_result=None, **work):
     """Returns the result of each run. `work` has fields of main.js's job. `sources` can be a changed copy."""
-    documents = {name: yaml.safe_load((DOCUMENTS / f"{name}.yaml").read_text()) for name in ("openapi", "asyncapi")}
     job = {"concurrency": 4, "honest": False, "seeds": [], "sweeps": [], "match": "", "lies": [], "scenarios": []}
     results = []
     with tempfile.TemporaryDirectory(prefix="martlet-sdk-") as folder:
         bundle_sdk(sources, pathlib.Path(folder))
-        job |= work | {"url": url, "bundle": folder, "sources": str(SOURCES), "documents": documents}
+        job |= work | {"url": url, "bundle": folder, "sources": str(SOURCES), "documents": documents()}
         process = await asyncio.create_subprocess_exec(
             *node("--no-warnings", str(HARNESS / "main.js")), stdin=subprocess.PIPE, stdout=subprocess.PIPE, limit=2**26
         )

@@ -138,7 +138,8 @@ async def test_a_group_chats_through_a_killed_node_an_expired_session_and_a_rest
     await everyone_sees(pages, said)
     for page in pages:
         await say(page, f"After the restore {len(said)}")
-        assert "Eve" not in await page.run("document.querySelector('main').innerText")
+        shown = await page.run("document.querySelector('main').innerText")
+        assert "Eve" not in shown, shown
     assert files_with(MARKER, cluster.directory, tmp_path / "backup") == []
     await stage.close()
 

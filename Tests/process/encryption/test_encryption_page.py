@@ -169,7 +169,6 @@ async def test_a_message_that_reached_no_unlocked_device_is_not_shown_as_read(st
     await anns.tick("Missed", "read")
 
 
-@pytest.mark.slow
 async def test_a_newcomer_sees_who_shared_the_history(stage):
     ann, bob, cat = await stage.users("Ann", "Bob", "Cat")
     anns, bobs = await ann.open(), await bob.open()
@@ -216,7 +215,6 @@ async def test_members_that_no_member_added_are_let_in_one_by_one(stage):
     await anns.shows("Knock knock", "article")
 
 
-@pytest.mark.slow
 async def test_a_new_reader_whom_no_line_names_is_announced_until_that_is_acknowledged(stage):
     ann, bob, cat, eve, *bots = await stage.users("Ann", "Bob", "Cat", "Eve", "Bot 1", "Bot 2", "Bot 3", "Bot 4")
     for bot in bots:
@@ -417,7 +415,6 @@ async def test_a_group_is_encrypted_by_its_switch_and_joined_by_its_link(stage):
     await laptop.shows("Thanks", "article")
 
 
-@pytest.mark.slow
 async def test_without_webcrypto_the_page_says_so_and_sends_no_plaintext(stage):
     ann, bob = await stage.users("Ann", "Bob")
     await bob.open()

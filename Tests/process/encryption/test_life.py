@@ -19,7 +19,7 @@ async def require_success(cluster, **work):
 
 @pytest.mark.timeout(900)
 async def test_seeds(cluster):
-    await require_success(cluster, seeds=list(range(1, 5)), stories=REGRESSIONS, shrink=120)
+    await require_success(cluster, seeds=list(range(1, 13)), stories=REGRESSIONS, shrink=120)
 
 
 @pytest.mark.slow

@@ -51,7 +51,6 @@ async def test_every_field(url):
     require_success(await run(url, sweeps=[1]))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("bug", BUGS, ids=lambda bug: f"{bug['rule']}-{bug['file']}")
 async def test_a_planted_bug_is_caught(url, tmp_path, bug):
     planted = shutil.copytree(SOURCES, tmp_path / "Web")
@@ -62,8 +61,11 @@ async def test_a_planted_bug_is_caught(url, tmp_path, bug):
     work = {name + "s": [bug[name]] for name in ("scenario", "lie", "seed") if name in bug}
     assert len(work) == 1, "a bug needs one of scenario, lie and seed"
 
-    require_success(await run(url, **work))
+    # A run that always fails would catch every bug. `test_scenarios` already runs the scenarios without one.
+    if "scenario" not in bug:
+        require_success(await run(url, **work))
     result = (await run(url, sources=planted, **work))[-1]
     assert not result.get("honest"), "the bug breaks even an honest run:\n" + describe(result)
+    assert "there is no such scenario" not in describe(result)
     assert result["failures"], "the bug was not caught"
     print(describe(result))

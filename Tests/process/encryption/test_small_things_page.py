@@ -282,7 +282,6 @@ async def test_a_share_stays_on_the_device_until_it_is_confirmed(stage: Stage) -
     assert files_with(MARKER, stage.cluster.directory) == []
 
 
-@pytest.mark.slow
 async def test_plain_notes_are_encrypted_before_they_hold_a_sticker(stage: Stage) -> None:
     hal, ida = await stage.users("Hal", "Ida")
     await hal.send(hal, "A plain note")

@@ -102,7 +102,6 @@ async def test_an_invite_is_scanned_and_other_links_are_explained(stage):
     await ann.shows("Scanned", "article")
 
 
-@pytest.mark.slow
 async def test_devices_are_linked_by_a_scan_by_asking_and_by_a_pasted_link(stage):
     ann, tablet = await ann_with_a_group(stage, **PHONE), await stage.open("/")
     await tablet.click("I have an account")
