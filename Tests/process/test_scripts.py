@@ -80,7 +80,7 @@ SCRIPTS = [
 
 @pytest.fixture(scope="module")
 def debian_package():
-    subprocess.run([ROOT / "tools" / "package", "--skip-build"], check=True)
+    subprocess.run([ROOT / "tools" / "package"], check=True)
 
 
 @pytest.mark.parametrize("command", SCRIPTS)

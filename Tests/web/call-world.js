@@ -107,6 +107,8 @@ export class Client {
   /** The conversation as this device has stored it, once it knows it to be encrypted. */
   session;
   pins = new Map();
+  /** The response to `GET /v1/server`. */
+  about = {};
 
   constructor(server, user_id) {
     this.server = server;
@@ -119,7 +121,7 @@ export class Client {
       self: this,
       MartletError,
       emitter: this.emitter,
-      request: () => ({}),
+      request: () => this.about,
       people: { get: (id) => id },
       places: { resolve: () => ({ id: GROUP }), remember: () => {} },
       encryption: { isEncrypted: () => !!this.session, engineForSend: () => this.session && engine },

@@ -160,6 +160,19 @@ for (const end of [0, 1]) {
   });
 }
 
+callTest("a hidden address stays hidden when ICE restarts", "ann bob", async (world, ann, bob) => {
+  ann.about = { calls: { relay: true } };
+  await ann.dial({ relay_only: true });
+  await world.pass(0);
+  await bob.call.accept();
+  await world.pass(5_000);
+  const policies = () => world.browser.open().map(({ configuration }) => configuration.iceTransportPolicy).sort();
+  assert.deepEqual(policies(), ["all", "relay"]);
+  for (const connection of world.browser.open()) connection.enter("failed");
+  await world.pass(600);
+  assert.deepEqual([ann.peers, policies()], [["bob connected"], ["all", "relay"]]);
+});
+
 callTest("a connection that cannot be made is shown, and is tried again", "ann bob", async (world, ann, bob) => {
   world.browser.canConnect = () => false;
   await talk(world, [ann, bob]);

@@ -2,6 +2,7 @@
 
 import asyncio
 import base64
+import collections
 import contextlib
 import hashlib
 import hmac
@@ -252,13 +253,18 @@ class Cluster:
             cursor = answer.json["next_cursor"]
 
 
+# A test may ask for several bases before it listens on any.
+RECENT_BASES = collections.deque(maxlen=20)
+
+
 def free_base_port():
     """A base whose ports for nine nodes are all free now. Each pytest worker has its own bases."""
     worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
     workers = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
     for _ in range(200):
         base = random.randrange(10_000 + 100 * (worker % workers), 30_000, 100 * workers)
-        if all(is_free(base + 10 * n + k) for n in range(1, 10) for k in range(3)):
+        if base not in RECENT_BASES and all(is_free(base + 10 * n + k) for n in range(1, 10) for k in range(3)):
+            RECENT_BASES.append(base)
             return base
     raise Failed("no free ports were found")
 

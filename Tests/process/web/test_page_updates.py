@@ -26,7 +26,8 @@ class Releases:
         self.node_port, self.folder = cluster.client_port(1), folder
         bundle()
         for name in ("tools", "Sources/Web", "docs", ".build/bundle-pages"):
-            shutil.copytree(ROOT / name, folder / name)
+            # Another worker may be bundling, in a temporary folder.
+            shutil.copytree(ROOT / name, folder / name, ignore=shutil.ignore_patterns("tmp*", "__pycache__"))
         self.server = PageServer(self.node_port, root=folder)
 
     def upgrade(self, edition):

@@ -56,7 +56,8 @@ async def test_sockets_uploads_and_event_streams_reach_the_node(shared_cluster, 
 async def test_a_saved_change_reloads_the_page_and_an_error_is_shown(shared_cluster, browser, tmp_path):
     bundle()
     for folder in ("tools", "Sources/Web", "docs", ".build/bundle-pages"):
-        shutil.copytree(ROOT / folder, tmp_path / folder)
+        # Another worker may be bundling, in a temporary folder.
+        shutil.copytree(ROOT / folder, tmp_path / folder, ignore=shutil.ignore_patterns("tmp*", "__pycache__"))
     app = tmp_path / "Sources/Web/app/app.js"
     source = app.read_text()
     with contextlib.closing(PageServer(shared_cluster.client_port(1), "dev", tmp_path)) as server:

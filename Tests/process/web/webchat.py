@@ -19,7 +19,7 @@ import statistics
 import tempfile
 import time
 
-from checks import Failed, check, equal, figures, main, poll, say
+from checks import Failed, check, equal, figures, goal, main, poll, say
 from chromium import Browser
 from client import Client, fresh_id, send_frame
 from cluster import Cluster
@@ -292,17 +292,13 @@ async def first_load(browser, cluster):
 
 
 async def timed(what, limit, is_judged, measure, *arguments):
-    """A median in milliseconds. Only `--figures` holds it against its limit, the best of three: whatever else runs on the
-    machine must not fail the core test."""
-    medians = [statistics.median(await measure(*arguments))]
-    while is_judged and min(medians) > limit and len(medians) < 3:
-        medians.append(statistics.median(await measure(*arguments)))
-    best = round(min(medians))
+    """A median in milliseconds. `--figures` compares it with its goal."""
+    median = round(statistics.median(await measure(*arguments)))
     if is_judged:
-        check(best <= limit, f"{what} {best} ms")
+        goal(median <= limit, f"{what} {median} ms, at most {limit}")
     else:
-        say(f"{what} {best} ms")
-    return best
+        say(f"{what} {median} ms")
+    return median
 
 
 async def usable(window):
