@@ -107,6 +107,7 @@ export const extract = mac;
  * @type {(secret: Bytes, info: Bytes, length: number) => Promise<Bytes>}
  */
 export async function expand(secret, info, length) {
+  check(secret.length > 0, "argument", "the secret must not be empty");
   check(length <= 255 * HASH_BYTES, "argument", "length must be at most 8160");
   const output = new Uint8Array(length);
   let block = EMPTY;

@@ -308,6 +308,8 @@ export interface Events {
     | { kind: "status"; status: "ready" | "locked" }
     /** The account has another device. `newDevices` lists it until it is acknowledged. */
     | { kind: "device_added"; device_id: string; has_keys: boolean }
+    /** This device has replaced the account's secret by itself. Ask the user to save the new `recoveryCode`. */
+    | { kind: "recovery_code_changed" }
     /** `keyRequests` has changed. */
     | { kind: "key_requests"; requests: KeyRequest[] }
     /** Messages that were unreadable may be readable now; without an ID, in any conversation. */

@@ -48,6 +48,7 @@ export class Keys {
     if (!identity.proof && await this.#hasNothingToLose()) await identity.startOver().catch(unlessRefused);
     if (identity.proof) host.linkKeys = undefined;
     host.wasReset = false;
+    await this.recovery.repair().catch(unlessRefused);
     await this.recovery.refresh();
     if (!identity.hasJoinedAll) await this.#joinAll().catch(() => {});
   }

@@ -3,6 +3,7 @@
 // A passkey's PRF output yields the key that encrypts and authenticates its copy of the secret. That key is never stored,
 // so neither the server nor a revoked device can plant a secret, and a passkey gets a new secret only when it is used.
 
+import { equal } from "../../mls/bytes.js";
 import { random, signatureKeyPair } from "../../mls/crypto.js";
 import { flag, list, number, object, text } from "../schema.js";
 import { openRecord, sealRecord } from "./ciphers.js";
@@ -18,6 +19,7 @@ import { assertPasskey, createPasskey } from "./webauthn.js";
 /** @import { Bytes } from "./types.d.ts" */
 
 const KEY_BYTES = 32;
+const EMPTY_OUTPUT = new Uint8Array(KEY_BYTES);
 const PATH = "/v1/users/me/passkeys";
 const PASSKEYS = object({
   passkeys: list(object(
@@ -34,6 +36,7 @@ export class Recovery {
   #restore;
   /** A backend's user signs in through its own application. */
   #hasAccount = true;
+  #isChecked = false;
 
   /** @param {Parts} parts @param {(secret: Bytes) => Promise<void>} restore Unlocks this device. */
   constructor(parts, restore) {
@@ -50,6 +53,23 @@ export class Recovery {
       await identity.restore(found).catch((error) => error.code === "wrong_recovery_code" || Promise.reject(error));
     }
     host.signedInWith = host.recovery_code = undefined;
+  }
+
+  /**
+   * Replaces a secret that the server can read. Earlier releases took an invalid PRF result for an empty key, which HMAC
+   * treats like one of zeros. The server could certify devices of its own, so no other device is given the new secret.
+   */
+  async repair() {
+    const { host, identity, vault } = this.#parts;
+    // A device without a store would take the new secret with it when it ends.
+    if (this.#isChecked || !identity.proof || !this.#hasAccount || vault.isTemporary) return;
+    const { secret } = identity.unlocked();
+    const copies = await Promise.all((await this.list()).map((passkey) => this.#openCopy(passkey, EMPTY_OUTPUT)));
+    if (copies.some((copy) => copy && equal(copy, secret))) {
+      await identity.replace();
+      host.emit({ kind: "recovery_code_changed" });
+    }
+    this.#isChecked = true;
   }
 
   /** Registers the present secret's code. The next connection retries. */
@@ -114,7 +134,12 @@ export class Recovery {
 
   /** The secret that was sealed for the passkey, if any. @param {string} passkey_id @param {Bytes} output */
   async #open(passkey_id, output) {
-    const sealed = (await this.list()).find((each) => each.passkey_id === passkey_id)?.sealed_secret;
+    return this.#openCopy((await this.list()).find((each) => each.passkey_id === passkey_id), output);
+  }
+
+  /** @param {Passkey | undefined} passkey @param {Bytes} output */
+  async #openCopy(passkey, output) {
+    const sealed = passkey?.sealed_secret;
     const key = await this.#parts.identity.derive(output, "passkey key");
     const [secret] = listOf(sealed && await openRecord([key], "passkey", sealed));
     return secret ? decode(secret) : undefined;

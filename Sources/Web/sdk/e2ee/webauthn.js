@@ -11,7 +11,7 @@ import { failure } from "./errors.js";
 const ALGORITHMS = [-7, -8, -257];
 /** Less than a challenge's lifetime. */
 const TIMEOUT_MS = 240_000;
-const HANDLE_BYTES_MAX = 64, SUFFIX_BYTES = 8;
+const HANDLE_BYTES_MAX = 64, SUFFIX_BYTES = 8, PRF_BYTES = 32;
 
 /** Installations on one host share a relying party ID, and an equal handle would overwrite a passkey. @param {string} user_id */
 const handleOf = (user_id) => concat(utf8(user_id + "\0"), random(SUFFIX_BYTES)).slice(0, HANDLE_BYTES_MAX);
@@ -23,6 +23,23 @@ const descriptors = (ids) => ids.map((id) => ({ type: "public-key", id: decode(i
 
 /** @param {ArrayBuffer} buffer */
 const textOf = (buffer) => encode(new Uint8Array(buffer));
+
+/**
+ * Undefined unless the result is exactly 32 bytes, and not all zero. Password managers return buffers, arrays and strings.
+ * @param {unknown} result
+ * @returns {Bytes | undefined}
+ */
+export function prfOutputOf(result) {
+  const isByte = (/** @type {unknown} */ each) => Number.isInteger(each) && Number(each) >= 0 && Number(each) < 256;
+  const bytes = ArrayBuffer.isView(result)
+    ? [...new Uint8Array(result.buffer, result.byteOffset, result.byteLength)]
+    // A browser extension's buffer can be from another realm.
+    : Object.prototype.toString.call(result) === "[object ArrayBuffer]"
+    ? [...new Uint8Array(/** @type {ArrayBuffer} */ (result))]
+    : result;
+  const isValid = Array.isArray(bytes) && bytes.length === PRF_BYTES && [...bytes].every(isByte) && bytes.some(Boolean);
+  return isValid ? Uint8Array.from(bytes) : undefined;
+}
 
 /** @param {"create" | "get"} kind @param {Json} options */
 async function ask(kind, options) {
@@ -37,8 +54,7 @@ async function ask(kind, options) {
   });
   if (!credential) throw failure("passkey_cancelled", "the dialog was cancelled, or found no passkey");
   const { enabled, results } = credential.getClientExtensionResults().prf ?? {};
-  /** @type {Bytes | undefined} */
-  const output = results?.first && new Uint8Array(results.first);
+  const output = prfOutputOf(results?.first);
   return { passkey_id: textOf(credential.rawId), response: credential.response, output, hasPRF: !!enabled };
 }
 

@@ -33,6 +33,7 @@ function onEncryption(session, event) {
   const id = "conversation_id" in event ? event.conversation_id : undefined;
   const isUnlocked = event.kind === "status" && event.status === "ready";
   if (event.kind === "status") session.dispatch(changeAccount, { keys: event.status });
+  if (event.kind === "recovery_code_changed") setRecoveryCodeSeen(session, false);
   if (event.kind === "key_requests") session.dispatch(changeAccount, { keyRequests: event.requests });
   if (event.kind === "device_added" || session.account.newDevices.length) loadNewDevices(session);
   if (isUnlocked) retry(session, session.chat.outgoing(), "keys_locked");
