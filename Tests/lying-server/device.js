@@ -114,6 +114,14 @@ export class Device {
     return records;
   }
 
+  /** The body keys in the key store, by the body's hash. */
+  bodyKeys(vault = this.vault()) {
+    const keys = [...vault].flatMap(([name, value]) =>
+      name.startsWith("block keys ") ? [...value.values()] : name.startsWith("key ") ? [value] : []
+    );
+    return new Map(keys.map(({ id, key }) => [id, key]));
+  }
+
   // A room is `{ id, place(device), readers(device) }`: a conversation's real ID, what a device calls it, and the users
   // who may read what that device writes now.
 

@@ -45,7 +45,7 @@ export class Eavesdropper {
   /** The body keys that the device stored or can derive, by the body's hash. */
   async #bodyKeys(wire) {
     const { mls, decode, encode } = this.#tools;
-    const keys = new Map(this.#records("key ").map(({ id, value }) => [id, value.key]));
+    const keys = new Map(this.#vaults.flatMap((vault) => [...this.#device.bodyKeys(vault)]));
     const epochOf = ({ groupId, epoch }) => `${encode(groupId)} ${epoch}`;
     const messages = [...wire.envelopes.map(({ message }) => message), ...wire.commits.map(({ commit }) => commit)];
     const byEpoch = Map.groupBy([...new Set(messages)].map(decode), (bytes) => epochOf(mls.describeMessage(bytes)));

@@ -21,15 +21,16 @@ const print = (record) => console.log(JSON.stringify(record));
 /** The code with which the test itself reads and forges. It comes from the sources, and has no planted bug. */
 async function loadTools() {
   const files = [
-    "sdk/e2ee/ciphers",
-    "sdk/e2ee/decisions",
-    "sdk/e2ee/encoding",
-    "sdk/e2ee/roster",
-    "mls/framing",
-    "mls/group",
-    "mls/proposals",
-    "mls/transition",
-  ];
+    "base/ciphers",
+    "base/encoding",
+    "base/signatures",
+    "groups/decisions",
+    "groups/roster",
+    "messages/key-blocks",
+  ]
+    .map((file) => "sdk/e2ee/" + file).concat(
+      ["framing", "group", "key-package", "labeled", "proposals", "transition"].map((file) => "mls/" + file),
+    );
   const modules = await Promise.all(files.map((file) => load(job.sources, file + ".js")));
   return Object.assign({ mls: await load(job.sources, "mls/mls.js") }, ...modules);
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createKeyPackage, signatureKeyPair } from "../../Sources/Web/mls/mls.js";
-import { claimBatch, PACKAGE_BYTES_MAX, PROOF_BYTES_MAX } from "../../Sources/Web/sdk/e2ee/additions.js";
-import { encode } from "../../Sources/Web/sdk/e2ee/encoding.js";
+import { claimBatch, PACKAGE_BYTES_MAX, PROOF_BYTES_MAX } from "../../Sources/Web/sdk/e2ee/groups/additions.js";
+import { encode } from "../../Sources/Web/sdk/e2ee/base/encoding.js";
 
 /** Devices whose proofs and key packages have about these sizes, and a server that has the packages. */
 async function directory(count, proofBytes, packageBytes) {

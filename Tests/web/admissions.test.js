@@ -6,8 +6,8 @@ import {
   founded,
   inEpoch,
   isDeferred,
-} from "../../Sources/Web/sdk/e2ee/admissions.js";
-import { wasMissed } from "../../Sources/Web/sdk/e2ee/sharing/entitlement.js";
+} from "../../Sources/Web/sdk/e2ee/core/group-state.js";
+import { wasMissed } from "../../Sources/Web/sdk/e2ee/core/entitlement.js";
 
 const GROUP = founded(["ann", "bob", "cat"], 0);
 const commit = (state, author, epoch, seq, decisions, more) =>

@@ -5,7 +5,7 @@ import { checkView, parseHello, parseSignal } from "../../Sources/Web/sdk/calls/
 import { isFresh, makesOffers, pairCipher } from "../../Sources/Web/sdk/calls/keys.js";
 import { Recovery } from "../../Sources/Web/sdk/calls/recovery.js";
 import { ReceiveQueue, SendQueue, WINDOW } from "../../Sources/Web/sdk/calls/sequence.js";
-import { encode } from "../../Sources/Web/sdk/e2ee/encoding.js";
+import { encode } from "../../Sources/Web/sdk/e2ee/base/encoding.js";
 import { range } from "./support.js";
 
 const CALL = { conversation_id: "0a1b2c3d-0000-4000-8000-00000000abcd", call_id: "c" };

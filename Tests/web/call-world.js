@@ -2,10 +2,10 @@
 
 import { signatureKeyPair } from "../../Sources/Web/mls/crypto.js";
 import { Calls } from "../../Sources/Web/sdk/calls/martlet-calls.js";
-import { founded } from "../../Sources/Web/sdk/e2ee/admissions.js";
-import { CallMembers } from "../../Sources/Web/sdk/e2ee/call-members.js";
-import { encode } from "../../Sources/Web/sdk/e2ee/encoding.js";
-import { Session } from "../../Sources/Web/sdk/e2ee/session.js";
+import { founded } from "../../Sources/Web/sdk/e2ee/core/group-state.js";
+import { CallMembers } from "../../Sources/Web/sdk/e2ee/groups/call-members.js";
+import { encode } from "../../Sources/Web/sdk/e2ee/base/encoding.js";
+import { Session } from "../../Sources/Web/sdk/e2ee/groups/session.js";
 import { Emitter } from "../../Sources/Web/sdk/emitter.js";
 import { MartletError } from "../../Sources/Web/sdk/errors.js";
 import { fakeBrowser } from "./call-browser.js";

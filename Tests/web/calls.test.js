@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Link } from "../../Sources/Web/sdk/calls/link.js";
-import { Members } from "../../Sources/Web/sdk/e2ee/members.js";
-import { STANDBY_ID } from "../../Sources/Web/sdk/e2ee/standby.js";
+import { Members } from "../../Sources/Web/sdk/e2ee/groups/members.js";
+import { STANDBY_ID } from "../../Sources/Web/sdk/e2ee/identity/standby.js";
 import { callTest, encrypt, GROUP } from "./call-world.js";
 
 /** The first client calls, and the others answer. */

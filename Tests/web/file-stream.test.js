@@ -1,10 +1,10 @@
 // Reading an encrypted file in parts, from a server that a member helps to replace it.
 
 import assert from "node:assert/strict";
-import { CHUNK_BYTES, SEALED_CHUNK_BYTES, sealFile } from "../../Sources/Web/sdk/e2ee/ciphers.js";
-import { decode } from "../../Sources/Web/sdk/e2ee/encoding.js";
-import { useErrorClass } from "../../Sources/Web/sdk/e2ee/errors.js";
-import { openStream } from "../../Sources/Web/sdk/e2ee/file-stream.js";
+import { CHUNK_BYTES, SEALED_CHUNK_BYTES, sealFile } from "../../Sources/Web/sdk/e2ee/base/ciphers.js";
+import { decode } from "../../Sources/Web/sdk/e2ee/base/encoding.js";
+import { useErrorClass } from "../../Sources/Web/sdk/e2ee/base/errors.js";
+import { openStream } from "../../Sources/Web/sdk/e2ee/base/file-stream.js";
 import { MartletError } from "../../Sources/Web/sdk/errors.js";
 
 useErrorClass(MartletError);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { DEVICES_MAX, withinLimit } from "../../Sources/Web/sdk/e2ee/plan.js";
+import { DEVICES_MAX, withinLimit } from "../../Sources/Web/sdk/e2ee/groups/plan.js";
 
 const PHONE = { device_id: "phone" }, STANDBY = { device_id: "martlet-standby" };
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Conversations } from "../../Sources/Web/sdk/e2ee/conversations.js";
+import { Conversations } from "../../Sources/Web/sdk/e2ee/groups/conversations.js";
 
 /** How many of 1,000 devices that are due start to renew their keys when a message arrives. */
 function renewing(size) {

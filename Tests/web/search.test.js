@@ -1,10 +1,10 @@
 // The matching rules and the index with which the SDK searches encrypted conversations.
 
 import assert from "node:assert/strict";
-import { applyChange, emptyState, gapsOf, storedBlock } from "../../Sources/Web/sdk/e2ee/index-changes.js";
-import { lookUp } from "../../Sources/Web/sdk/e2ee/index-lookup.js";
-import { union, without } from "../../Sources/Web/sdk/e2ee/ranges.js";
-import { patternOf } from "../../Sources/Web/sdk/e2ee/search-pattern.js";
+import { applyChange, emptyState, gapsOf, storedBlock } from "../../Sources/Web/sdk/e2ee/search/index-changes.js";
+import { lookUp } from "../../Sources/Web/sdk/e2ee/search/index-lookup.js";
+import { union, without } from "../../Sources/Web/sdk/e2ee/search/ranges.js";
+import { patternOf } from "../../Sources/Web/sdk/e2ee/search/search-pattern.js";
 import { fold } from "../../Sources/Web/sdk/text/folding.js";
 import { findWords } from "../../Sources/Web/sdk/text/search-marks.js";
 import cases from "./search-cases.json" with { type: "json" };

@@ -1,4 +1,4 @@
-// The methods of `chat` that write annotations, votes and stars. They load on demand, as part of martlet-mls.js.
+// The methods of `chat` that write annotations, votes and stars.
 
 /** @import { Annotations, Chat, Message, MessageRef } from "./martlet-types.d.ts" */
 /** @import { Json, Parts } from "./types.d.ts" */
@@ -6,6 +6,7 @@
 import { digestOf, isChoice, questionOf, STAR, VOTE } from "./annotations.js";
 import { ANNOTATION, checkMessages, checkPage } from "./claims.js";
 import { query, segment, toJSON, wellFormed } from "./encoding.js";
+import { failure } from "./errors.js";
 import { messageID } from "./ids.js";
 import { conform, count } from "./schema.js";
 
@@ -16,13 +17,10 @@ const EMPTY_PAGES_MAX = 10;
 
 /**
  * @param {Parts} parts
- * @param {typeof import("./errors.js").MartletError} MartletError That of martlet.js, so that `instanceof` works.
  * @returns {Pick<Chat, "annotate" | "annotated" | "star" | "starred" | "poll" | "vote" | "closePoll">}
  */
-export function annotationsAPI({ self, request, people, places, encryption, incoming }, MartletError) {
+export function annotationsAPI({ self, request, people, places, encryption, incoming }) {
   const chat = /** @type {Chat} */ (self);
-  /** @type {(code: string, message: string, field?: string) => Error} */
-  const failure = (code, message, field) => new MartletError({ code, message, ...field && { field } });
   /** The last write of each message and kind that is under way. @type {Map<string, Promise<unknown>>} */
   const writes = new Map();
 
@@ -52,13 +50,14 @@ export function annotationsAPI({ self, request, people, places, encryption, inco
       message,
       (engine, target, id) => engine.annotating.write(target, id, { kind, value: secret, closes }),
       plain,
+      value !== null && kind !== STAR,
     );
   }
 
   /** @param {unknown} kind @param {string} field */
   function checkKind(kind, field) {
     if (typeof kind === "string" && /^[a-z\d._-]{1,32}$/.test(kind) && !/^\.\.?$/.test(kind)) return;
-    throw failure("invalid_request", `${field} must have 1 to 32 of a-z, 0-9, ".", "_" and "-"`, field);
+    throw failure("invalid_request", `${field} must have 1 to 32 of a-z, 0-9, ".", "_" and "-"`, { field });
   }
 
   /** The poll as the caller has seen it, if it passes the whole message. @param {Json} message */
@@ -92,7 +91,7 @@ export function annotationsAPI({ self, request, people, places, encryption, inco
       checkKind(kind, "kind");
       if (closes !== undefined) checkKind(closes, "closes");
       if (value !== null && (typeof value !== "string" || !value)) {
-        throw failure("invalid_request", "value must be a string that is not empty, or null", "value");
+        throw failure("invalid_request", "value must be a string that is not empty, or null", { field: "value" });
       }
       const annotation = value === null ? { kind, value } : { kind, value: wellFormed(value), closes };
       return await inTurn(message, kind, () => write(message, annotation));
@@ -144,7 +143,7 @@ export function annotationsAPI({ self, request, people, places, encryption, inco
         const poll = await pollOf(message);
         if (!Array.isArray(indexes) || !isChoice(poll, indexes)) {
           const rule = `indexes must list ${poll.multiple ? "different numbers" : "at most one number"}`;
-          throw failure("invalid_request", `${rule} from 0 to ${poll.options.length - 1}`, "indexes");
+          throw failure("invalid_request", `${rule} from 0 to ${poll.options.length - 1}`, { field: "indexes" });
         }
         const options = indexes.toSorted((a, b) => a - b), value = options.length ? toJSON({ options }) : null;
         return write(message, { kind: VOTE, value }, toJSON({ options, poll: digestOf(poll) }).padEnd(BALLOT_LENGTH));

@@ -59,7 +59,7 @@ export function payloadOf(body) {
   }
   if (body?.kind === "message") return conform(contentSchema({ kind, client_message_id: text }), body);
   if (body?.kind === "edit") return conform(contentSchema({ kind, target: name }), body);
-  return conform(object({ kind, target: name, emoji: name }, { fingerprint: name }), body);
+  return conform(object({ kind, target: name, emoji: name }, { fingerprint: name, revision: lenient(count) }), body);
 }
 
 /**
@@ -102,13 +102,35 @@ export const isEnvelope = (emoji) => /^{"generation":/.test(emoji);
 const isSharedWith = (sharedBy, { shared_by, sender_id, seq }, joinedSeq = Infinity) =>
   !!sharedBy && (shared_by ? sharedBy === shared_by : sharedBy === sender_id && seq <= joinedSeq);
 
+/** A reaction or an annotation may be in doubt only as far as its message is. @type {(opened: Opened, message: Json, joinedSeq?: number) => boolean} */
+const isTrustedOn = ({ doubt, sharedBy }, message, joinedSeq) =>
+  !doubt || doubt === "retired_key" && message.unverified === doubt || isSharedWith(sharedBy, message, joinedSeq);
+
+/** Orders the versions of a reaction, an annotation or an edit. @param {Opened} opened @returns {Revision} */
+export const revisionOf = ({ payload, generation = 0, position }) =>
+  present({
+    generation: payload?.kind === "annotation" ? payload.generation ?? 0 : generation,
+    revision: payload?.revision,
+    position,
+  });
+
+/** T15: whether this device has seen a later version, or the removal of this one. @param {Opened | undefined} opened @param {Revision | undefined} latest */
+export function isOutdated(opened, latest) {
+  if (!opened || !latest) return false;
+  const { generation, revision, position } = revisionOf(opened);
+  // A restore loses revisions, and starts a new generation. Earlier releases give a reaction only its place in the log.
+  const order = generation - latest.generation ||
+    (revision && latest.revision ? revision - latest.revision : Number(position) - Number(latest.position));
+  return order < 0 || order === 0 && !!latest.isRemoved;
+}
+
 /**
  * The emoji of a reaction that is made for this message, and is authentic or was shared with it.
  * @type {(opened: Opened | undefined, message: Json, joinedSeq?: number) => string | undefined}
  */
-function reactionTo({ payload, doubt, sharedBy } = {}, message, joinedSeq) {
-  const { message_id, fingerprint, before_encryption } = message;
-  const isTrusted = !doubt || isSharedWith(sharedBy, message, joinedSeq);
+function reactionTo(opened = {}, message, joinedSeq) {
+  const { message_id, fingerprint, before_encryption } = message, { payload } = opened;
+  const isTrusted = isTrustedOn(opened, message, joinedSeq);
   if (payload?.kind !== "reaction" || payload.target !== message_id || !isTrusted) return undefined;
   const isForAnother = before_encryption ? payload.fingerprint : differ(payload.fingerprint, fingerprint);
   return isForAnother ? undefined : payload.emoji;
@@ -133,11 +155,14 @@ function withReactions(message, { reactions = [], joinedSeq }) {
   return message.reactions ? { ...message, reactions: all } : message;
 }
 
+/** Whether this device has seen a later edit. Those of earlier releases have no revision. @param {Payload} payload @param {MessageRecord | undefined} record */
+const isEdited = ({ kind, revision }, record) => Number(kind === "message" ? 0 : revision) < Number(record?.revision);
+
 /**
  * Why a decrypted payload must not be shown as this message; undefined if it may.
  * @type {(claimed: Json, self: string, payload: Payload, evidence: Evidence) => string | undefined}
  */
-function objection(claimed, self, payload, { opened, record, first, joinedSeq = Infinity }) {
+function objection(claimed, self, payload, { opened, record, first, cluster, joinedSeq = Infinity }) {
   const { conversation_id, message_id, seq, sender_id } = claimed;
   const isBound = payload.kind === "edit" ? payload.target === message_id : payload.kind === "message";
   if (!isBound || !belongs(claimed, self)) return "invalid";
@@ -148,6 +173,7 @@ function objection(claimed, self, payload, { opened, record, first, joinedSeq = 
   if (!isIDOfSeq(message_id, seq)) return first ? "replayed" : "invalid";
   const fingerprint = fingerprintOf(conversation_id, sender_id, payload);
   const isAnother = contradicts(record, { conversation_id, sender: sender_id, fingerprint });
+  if (!isAnother && isEdited(payload, record) && (record?.revisedIn ?? cluster) === cluster) return "replayed";
   // Since it joined, this device has had every key from MLS. A revoked device could have written the archive's.
   return isAnother || opened?.isFromRetiredArchive && seq > joinedSeq ? "invalid" : undefined;
 }
@@ -165,7 +191,9 @@ const refused = (claimed, unreadable) => ({ ...placeOf(claimed), message_type: "
 export function judgeUnopened(claimed, { since }, evidence) {
   const { message_type, message_id, seq, content, client_message_id } = claimed, place = placeOf(claimed);
   const refuse = (/** @type {string} */ unreadable) => refused(claimed, unreadable);
-  if (claimed.deleted) return present({ ...place, message_type, client_message_id, deleted: true });
+  if (claimed.deleted || evidence.record?.isDeleted) {
+    return present({ ...place, message_type, client_message_id, deleted: true });
+  }
   if (message_type === "system") {
     return conformJSON(EVENT, content) ? { ...place, message_type, content } : refuse("invalid");
   }
@@ -204,7 +232,10 @@ export function judgeMessage(claimed, { self, since }, evidence) {
     present({
       ...place,
       encrypted: true,
-      unverified: doubt,
+      // A restore from a backup has lost the edit.
+      unverified: doubt ?? (isEdited(payload, evidence.record) ? "outdated" : undefined),
+      before_key_change:
+        doubt === "retired_key" && opened.isEarlier && claimed.seq <= (evidence.joinedSeq ?? Infinity) || undefined,
       shared_by: opened.sharedBy,
       fingerprint: fingerprintOf(claimed.conversation_id, claimed.sender_id, payload),
       message_type: payload.message_type,
@@ -254,29 +285,29 @@ export function judgeUpdate(claimed, { opened, record }) {
   if (payload?.kind !== "edit" || payload.target !== message_id || doubt || !record) return undefined;
   const isByAuthor = record.sender === user_id &&
     !differ(record.fingerprint, fingerprintOf(conversation_id, user_id, payload));
-  const isOutdated = Number(payload.revision) < Number(record.revision);
   const { content, extras, mentions = [] } = payload;
-  return isByAuthor && !isOutdated ? present({ ...place, encrypted: true, content, extras, mentions }) : undefined;
+  return isByAuthor && !isEdited(payload, record)
+    ? present({ ...place, encrypted: true, content, extras, mentions })
+    : undefined;
 }
 
 /** Whether only its owner sees an annotation of this kind. @param {string} kind */
 export const isPrivate = (kind) => kind.startsWith("private.");
 
 /**
- * Whether a decrypted annotation was made for this message and kind. It may be in doubt only as far as the message is.
+ * Whether a decrypted annotation was made for this message and kind.
  * @param {string} kind
  * @param {Json} message
  * @param {Opened} opened
  * @param {number} [joinedSeq]
  */
-function isAnnotationOf(kind, message, { payload, doubt, sharedBy }, joinedSeq) {
+function isAnnotationOf(kind, message, opened, joinedSeq) {
+  const { payload } = opened;
   if (payload?.kind !== "annotation" || payload.target !== message.message_id || payload.name !== kind) return false;
   const isForAnother = message.before_encryption
     ? payload.fingerprint
     : !payload.fingerprint || differ(payload.fingerprint, message.fingerprint);
-  const isTrusted = !doubt || doubt === "retired_key" && message.unverified === doubt ||
-    isSharedWith(sharedBy, message, joinedSeq);
-  return !isForAnother && isTrusted;
+  return !isForAnother && isTrustedOn(opened, message, joinedSeq);
 }
 
 /**
@@ -293,10 +324,8 @@ export function judgeAnnotation(claimed, message, { self, opened = {}, latest, j
   // The server can withhold an annotation anyway.
   if (claimed.value == null) return { ...place, value: null };
   if (!claimed.encrypted && !opened.payload) return message.before_encryption ? claimed : undefined;
-  const { value = null, closes, generation = 0, revision = 0 } = opened.payload ?? {};
-  // A restore loses revisions, and starts a new generation.
-  const isOutdated = latest && (generation - latest.generation || revision - latest.revision) < 0;
-  if (isAnnotationOf(kind, message, opened, joinedSeq) && !isOutdated) {
+  const { value = null, closes } = opened.payload ?? {};
+  if (isAnnotationOf(kind, message, opened, joinedSeq) && !isOutdated(opened, latest)) {
     // The server checks a member's right to close only if the request says so too.
     const closing = closes === claimed.closes ? closes : undefined;
     return present({ ...place, encrypted: true, value, closes: closing, shared_by: opened.sharedBy });

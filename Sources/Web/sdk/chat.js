@@ -4,10 +4,14 @@
 /** @import * as T from "./martlet-types.d.ts" */
 /** @import { Host as CallHost } from "./calls/types.d.ts" */
 /** @import { StoredSession } from "./credentials.js" */
+/** @import { MartletError } from "./errors.js" */
 /** @import { Json, Parts, Request, Store } from "./types.d.ts" */
 
 import { accountAPI } from "./account.js";
 import { Acknowledgements } from "./acknowledgements.js";
+import { annotationsAPI } from "./annotations-api.js";
+import { withAnnotations } from "./annotations.js";
+import { callsOf } from "./calls-loader.js";
 import { checkFrame } from "./claims.js";
 import { briefly } from "./clock.js";
 import { conversationsAPI } from "./conversations-api.js";
@@ -17,14 +21,13 @@ import { segment } from "./encoding.js";
 import { EncryptedConversations } from "./encrypted-conversations.js";
 import { encryptingAccount, encryptingGroups, encryptionAPI, passkeysAPI } from "./encryption-api.js";
 import { Encryption } from "./encryption.js";
-import { failure, isRejection, isTransient, MartletError } from "./errors.js";
+import { failure, isRejection, isTransient } from "./errors.js";
 import { filesAPI, storedLink } from "./files-api.js";
 import { groupsAPI } from "./groups.js";
 import { Inbox } from "./inbox.js";
 import { Incoming } from "./incoming.js";
 import { messagesAPI } from "./messages-api.js";
 import { Nodes, resolveAddress } from "./nodes.js";
-import { bundle, onDemand, prepareFor, requireBundle } from "./on-demand.js";
 import { Outbox } from "./outbox.js";
 import { People } from "./people.js";
 import { Places } from "./places.js";
@@ -36,18 +39,6 @@ import { Transport } from "./transport.js";
 import { Uploader } from "./upload.js";
 
 const CONNECT_TIMEOUT_MS = 20_000;
-
-/**
- * These need martlet-mls.js, but not WebCrypto.
- * @param {Parts} parts
- * @returns {ReturnType<typeof import("./annotations-api.js").annotationsAPI>}
- */
-function onDemandAPI(parts) {
-  /** @type {Json} */
-  let api;
-  const load = () => requireBundle().then(({ annotationsAPI }) => api ??= annotationsAPI(parts, MartletError));
-  return onDemand("annotate annotated star starred poll vote closePoll", load);
-}
 
 export class Chat {
   user_id = "";
@@ -111,22 +102,26 @@ export class Chat {
     host.upload = uploader.upload.bind(uploader);
     host.locate = (/** @type {string} */ id) => storedLink(parts, id);
     host.acknowledge = (/** @type {string} */ id) => acknowledgements.release(id);
+    host.cluster = () => restores.clusterID;
     host.emit = (/** @type {Json} */ event) => emitter.emit("encryption", event);
     const encryption = new Encryption({ self: this, options, request, encrypted, places, nodes, host });
     this.#encryption = encryption;
     const incoming = this.#incoming = new Incoming(this, encrypted, encryption);
     /** @type {Parts} */
     const parts = { self: this, request, nodes, people, places, receipts, uploader, encryption, incoming };
-    this.#callHost = { ...parts, transport, emitter, MartletError };
+    this.#callHost = { ...parts, transport, emitter };
     const { upload } = this.#methods = {
       ...conversationsAPI(parts),
       ...messagesAPI(parts),
       ...filesAPI(parts),
-      ...onDemandAPI(parts),
-      .../** @type {Pick<T.Chat, "call" | "currentCall">} */ (onDemand("call currentCall", () => this.#calls())),
+      ...annotationsAPI(parts),
+      .../** @type {Pick<T.Chat, "call" | "currentCall">} */ ({
+        call: async (place, options) => (await callsOf(this.#callHost)).call(place, options),
+        currentCall: async (place) => (await callsOf(this.#callHost)).currentCall(place),
+      }),
     };
     this.encryption = encryptionAPI(encryption, places);
-    this.passkeys = passkeysAPI(encryption, places);
+    this.passkeys = passkeysAPI(encryption);
     this.groups = encryptingGroups(groupsAPI(request), parts);
     this.account = encryptingAccount(accountAPI(request, () => this.#deviceID), parts);
     this.#outbox = new Outbox({ self: this, request, store, emitter, transport, people, places, encryption, upload });
@@ -232,17 +227,13 @@ export class Chat {
     return isOwn ? frame : undefined;
   }
 
-  async #calls() {
-    return (await requireBundle()).callsOf(this.#callHost);
-  }
-
   /** @param {Json} frame */
   #receive(frame) {
     // A program that has only martlet.js ignores calls.
-    if (/^call/.test(frame.type)) return this.#calls().then((calls) => calls.receive(frame), () => {});
+    if (/^call/.test(frame.type)) return callsOf(this.#callHost).then((calls) => calls.receive(frame), () => {});
     this.#callHost.onFrame?.(frame);
     const { isCatchingUp } = this.#restores;
-    this.#restores.observe(frame);
+    this.#restores.observe(frame, () => this.#incoming.handled());
     this.#encryption.observe(frame);
     switch (frame.type) {
       case "welcome":
@@ -315,7 +306,6 @@ export class Chat {
   /** @type {T.Chat["send"]} */
   async send(to, content, options = {}) {
     this.#typing.reset();
-    if (!bundle && options.extras?.poll) await prepareFor([options]);
     return await this.#outbox.send(to, content, options);
   }
 
@@ -358,7 +348,7 @@ export class Chat {
 
   /** @type {T.Chat["withAnnotations"]} */
   withAnnotations(message, change) {
-    return bundle?.withAnnotations(message, change, this.user_id) ?? message;
+    return withAnnotations(message, change, this.user_id);
   }
 
   // People

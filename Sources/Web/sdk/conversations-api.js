@@ -6,14 +6,13 @@
 import { checkPage, checkRow } from "./claims.js";
 import { sleep } from "./clock.js";
 import { query } from "./encoding.js";
-import { canRetry } from "./encryption.js";
+import { canRetry } from "./errors.js";
 import { looksLikeUUID } from "./ids.js";
-import { prepareFor } from "./on-demand.js";
 import { findMessages } from "./search.js";
 
 /**
  * @param {Parts} parts
- * @returns {Pick<Chat, "conversations" | "conversation" | "history" | "search" | "attachments" | "encrypt" | "set" | "clear">}
+ * @returns {Pick<Chat, "conversations" | "conversation" | "history" | "search" | "attachments" | "encrypt" | "allowPlaintext" | "set" | "clear">}
  */
 export function conversationsAPI(parts) {
   const { self, request, people, places, receipts, encryption, incoming } = parts;
@@ -37,7 +36,6 @@ export function conversationsAPI(parts) {
         return { messages: [], next_cursor: null, has_more: false };
       });
       const messages = await incoming.history(id, page.messages);
-      await prepareFor(messages);
       for (const message of messages) people.annotate(message);
       // Receipts and profiles that take longer arrive as events.
       const senders = messages.map((/** @type {Message} */ message) => message.sender_id);
@@ -59,8 +57,10 @@ export function conversationsAPI(parts) {
 
     async encrypt(place) {
       const engine = await encryption.engine(true);
-      await engine.activation.encrypt(await places.resolve(place));
+      await engine.activation.encrypt(await places.resolve(place), (await encryption.policy()).needsConsent);
     },
+
+    allowPlaintext: async (place) => encryption.allowPlaintext(await places.resolve(place)),
 
     async set(place, settings) {
       const change = () => request("PATCH", places.path(place) + "/settings", settings);
@@ -68,7 +68,7 @@ export function conversationsAPI(parts) {
       // A client without MLS can only ask the server.
       const engine = disappearing_ms !== undefined &&
         await encryption.engineFor(target).catch((error) => canRetry(error) && Promise.reject(error));
-      return rowOf(place, await (engine ? engine.timers.set(target, disappearing_ms ?? 0, change) : change()));
+      return rowOf(place, await (engine ? engine.settings.setTimer(target, disappearing_ms ?? 0, change) : change()));
     },
 
     clear: (place) => request("DELETE", places.path(place)),

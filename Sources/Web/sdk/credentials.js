@@ -1,11 +1,12 @@
 // Signing in, and keeping an access token fresh.
 
 /** @import { ConnectOptions, Session } from "./martlet-types.d.ts" */
+/** @import { MartletError } from "./errors.js" */
 /** @import { Nodes } from "./nodes.js" */
 /** @import { Json, Store } from "./types.d.ts" */
 
 import { KEY_MARK, loadBundle } from "./encryption.js";
-import { failure, isRejection, MartletError } from "./errors.js";
+import { failure, isRejection } from "./errors.js";
 import { randomID } from "./ids.js";
 import { sha256 } from "./sha256.js";
 
@@ -67,7 +68,7 @@ export async function signIn(options, nodes, store, host) {
   } else if (recovery_code || options.passkey) {
     /** @param {string} path @param {Json} [body] */
     const post = (path, body) => nodes.call("POST", "/v1/sessions/" + path, { body });
-    session = await (await loadBundle()).signIn(options, post, host, MartletError);
+    session = await (await loadBundle()).signIn(options, post, host);
     session.login = recovery_code && sha256(recovery_code);
   } else if (reset) {
     const body = { code: reset.split("#reset=").at(-1), request_id: randomID(), device_name };

@@ -6,8 +6,16 @@ export const KEY_PREFIX = "encrypted ";
 /** The start of a conversation's encryption, while only the fact is known. */
 export const UNKNOWN_START = Number.MAX_SAFE_INTEGER;
 
-/** The conversations that this device has ever seen encrypted. The server can add to them, but take none away. */
+const WAS_DEFAULT = "default encryption";
+
+/**
+ * The conversations that this device has ever seen encrypted, and those in which its user allows plaintext. The server can
+ * add to the first, but take none away.
+ */
 export class EncryptedConversations {
+  /** Whether this device or its account has ever seen the server encrypt by default. */
+  wasDefault = false;
+
   #store;
   /** `since` is the seq from which there is no plaintext. @type {Map<string, { id: string, since: number, at?: number }>} */
   #known = new Map();
@@ -19,6 +27,24 @@ export class EncryptedConversations {
 
   async load() {
     for (const entry of await this.#store.all(KEY_PREFIX)) this.#known.set(entry.id, entry);
+    this.wasDefault ||= !!await this.#store.get(WAS_DEFAULT);
+  }
+
+  /** Returns whether that is news. */
+  rememberDefault() {
+    if (this.wasDefault) return false;
+    this.#store.set(WAS_DEFAULT, this.wasDefault = true);
+    return true;
+  }
+
+  /** @param {string} user_id @param {string} id */
+  allow(user_id, id) {
+    return this.#store.update(`plaintext ${user_id} ${id}`, () => true);
+  }
+
+  /** Another tab may have stored the choice. @param {string} user_id @param {string} id */
+  async isAllowed(user_id, id) {
+    return !!await this.#store.get(`plaintext ${user_id} ${id}`);
   }
 
   get isEmpty() {

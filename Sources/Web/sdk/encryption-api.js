@@ -7,85 +7,152 @@
 /** @import { Json, Self } from "./types.d.ts" */
 
 import { briefly } from "./clock.js";
-import { canRetry, KEY_MARK } from "./encryption.js";
-import { failure } from "./errors.js";
+import { historyAllowed } from "./e2ee/core/entitlement.js";
+import { KEY_MARK } from "./encryption.js";
+import { canRetry, failure } from "./errors.js";
 import { createdGroup, placeID, randomID } from "./ids.js";
-import { onDemand } from "./on-demand.js";
 
 /** @param {Place} place */
 const groupOf = (place) => ({ id: placeID(place).toLowerCase() });
 
+/** For `catch`: a client without MLS can only ask the server. @param {Json} error */
+const unlessUnsupported = (error) => canRetry(error) ? Promise.reject(error) : undefined;
+
+/** The engine, if this client encrypts new groups. @param {Encryption} encryption */
+const engineForNew = async (encryption) =>
+  (await encryption.policy()).startsNew ? encryption.optionalEngine() : undefined;
+
 /** A group that is still new may be encrypted later. @param {Encryption} encryption @param {Place} place */
 const engineForGroup = async (encryption, place) =>
-  await encryption.engineFor(groupOf(place)) ?? encryption.engineForNew();
+  await encryption.engineFor(groupOf(place)).catch(unlessUnsupported) ?? engineForNew(encryption);
 
 /** @param {Encryption} encryption @param {Place} place @param {string} code */
 async function inviteCode(encryption, place, code) {
-  const engine = await engineForGroup(encryption, place).catch(() => {});
-  const secret = await engine?.members.inviteSecret(groupOf(place), code).catch((error) => {
-    if (canRetry(error)) throw error;
-  });
+  const engine = await engineForGroup(encryption, place).catch(encryption.log.failed("making a link's key"));
+  const secret = await engine?.invites.secretFor(groupOf(place), code).catch(unlessUnsupported);
   return secret ? code + KEY_MARK + secret : code;
 }
 
-/** Methods of e2ee/api.js. @param {string} names @param {Encryption} encryption @param {Places} places */
-const ofEngine = (names, encryption, places) => onDemand(names, async () => (await encryption.engine()).api(places));
+/** What works with the account's keys, once the server has this device's. @param {Encryption} encryption */
+async function keysOf(encryption) {
+  const engine = await encryption.engine();
+  await engine.ready();
+  return engine.keys;
+}
 
-/** `chat.passkeys`. @param {Encryption} encryption @param {Places} places @returns {Passkeys} */
-export const passkeysAPI = (encryption, places) => ofEngine("list add remove use", encryption, places);
-
-/** `chat.encryption`. @param {Encryption} encryption @param {Places} places @returns {EncryptionAPI} */
-export const encryptionAPI = (encryption, places) => ({
-  ...ofEngine(
-    "conversation acknowledge admit recoveryCode restore replaceKeys requestKeys askForKeys keyRequests " +
-      "answerKeyRequest preference safetyNumber verify devices newDevices acknowledgeDevices",
-    encryption,
-    places,
-  ),
-  status: () =>
-    encryption.engine().then(
-      (engine) => engine.status(),
-      (error) => canRetry(error) ? Promise.reject(error) : "unsupported",
-    ),
-  inviteCode: (place, code) => inviteCode(encryption, place, code),
+/** `chat.passkeys`. @param {Encryption} encryption @returns {Passkeys} */
+export const passkeysAPI = (encryption) => ({
+  list: async () => (await keysOf(encryption)).recovery.list(),
+  add: async (options) => (await keysOf(encryption)).recovery.add(options),
+  remove: async (passkey_id) => (await keysOf(encryption)).recovery.remove(passkey_id),
+  use: async (passkey_id) => (await keysOf(encryption)).recovery.use(passkey_id),
 });
 
-/**
- * Makes changes of members take effect in the MLS group too.
- * @type {(groups: Groups, parts: { self: Self, encryption: Encryption, places: Places }) => Groups}
- */
+/** `chat.encryption`. @param {Encryption} encryption @param {Places} places @returns {EncryptionAPI} */
+export function encryptionAPI(encryption, places) {
+  const engine = () => encryption.engine(), keys = () => keysOf(encryption);
+  return {
+    status: async () => await (await encryption.optionalEngine())?.status() ?? "unsupported",
+    mode: async (place) => encryption.mode(await places.resolve(place)),
+    diagnostics: () => Promise.resolve(encryption.diagnostics()),
+
+    async conversation(place, { check = false } = {}) {
+      const opened = await engine(), target = await places.resolve(place);
+      return opened.describe(target, await encryption.policy(target), check);
+    },
+    acknowledge: async (place, ids) => (await engine()).description.acknowledge(await places.resolve(place), ids),
+    async admit(place, user_ids) {
+      const { activation, members } = await engine(), target = await places.resolve(place), users = [user_ids].flat();
+      await activation.requireKeys(users);
+      await members.intend(target, users);
+      await members.update(target);
+    },
+    answerShareRequest: async (place, id, isAgreed) =>
+      (await engine()).sharing.answer((await places.resolve(place)).id, id, isAgreed === true),
+    inviteCode: (place, code) => inviteCode(encryption, place, code),
+
+    recoveryCode: async () => (await keys()).recoveryCode(),
+    restore: async (code) => (await keys()).restore(code),
+    replaceKeys: async () => (await keys()).replaceKeys(),
+    newSecret: async () => (await keys()).newSecret(),
+    confirmSecret: async (begins) => (await keys()).confirmSecret(begins),
+    requestKeys: async (show, options) => (await keys()).requestKeys(show, options),
+    askForKeys: async (show, options) => (await keys()).requests.ask(show, options),
+    keyRequests: async () => (await keys()).requests.list(),
+    answerKeyRequest: async (device_id, code) => (await keys()).requests.answer(device_id, code),
+    preference: async (name, own) => (await keys()).preference(name, own),
+    safetyNumber: async (user_id) => (await keys()).safetyNumber(user_id),
+    verify: async (user_id, number, isVerified) => (await keys()).verify(user_id, number, isVerified),
+
+    devices: async () => (await engine()).ownDevices.listed(),
+    newDevices: async () => (await engine()).ownDevices.unacknowledged(),
+    acknowledgeDevices: async (device_ids) => (await engine()).ownDevices.apply({ type: "acknowledged", device_ids }),
+  };
+}
+
+/** @typedef {{ self: Self, encryption: Encryption, places: Places }} GroupParts */
+
+/** @param {Groups} groups @param {GroupParts} parts @returns {Groups["create"]} */
+const creating =
+  (groups, { self, encryption, places }) =>
+  async (name, member_ids = [], { encrypted, request_id = randomID(), ...more } = {}) => {
+    const target = { id: createdGroup(/** @type {Json} */ (more).sender_id ?? self.user_id, request_id) };
+    const engine = encrypted ? await encryption.engine(true) : encrypted ?? await engineForNew(encryption);
+    const { needsConsent } = await encryption.policy();
+    const isEncrypted = engine && (encrypted || needsConsent && await engine.status() === "ready");
+    if (isEncrypted) await engine.activation.requireKeys(needsConsent ? [] : member_ids);
+    const group = await groups.create(name, member_ids, { ...more, request_id, encrypted });
+    if (encrypted === false && needsConsent && !encryption.isEncrypted(target.id)) {
+      await encryption.allowPlaintext(target);
+    }
+    if (!engine) return places.remember(group);
+    if (isEncrypted) encryption.fix(target);
+    await engine.members.founded(target, member_ids, historyAllowed(more.settings));
+    if (isEncrypted) {
+      // The group exists, and its first message tries again.
+      await engine.activation.encrypt(target, needsConsent)
+        .catch((error) =>
+          needsConsent && canRetry(error) ? encryption.log.failed("encrypting")(error) : Promise.reject(error)
+        );
+    }
+    return places.remember({ ...group, group_id: target.id, conversation_id: target.id });
+  };
+
+/** Makes changes of members, links and the history setting take effect in the MLS group too. @type {(groups: Groups, parts: GroupParts) => Groups} */
 export const encryptingGroups = (groups, { self, encryption, places }) => ({
   ...groups,
-  create: async (name, member_ids = [], { encrypted, request_id = randomID(), ...more } = {}) => {
-    const engine = encrypted ? await encryption.engine(true) : encrypted ?? await encryption.engineForNew();
-    if (encrypted && engine) await engine.activation.requireKeys(member_ids);
-    const group = await groups.create(name, member_ids, { ...more, request_id, encrypted });
-    if (!engine) return places.remember(group);
-    const id = createdGroup(/** @type {Json} */ (more).sender_id ?? self.user_id, request_id);
-    await engine.members.founded({ id }, member_ids, more);
-    if (encrypted) await engine.activation.encrypt({ id });
-    return places.remember({ ...group, group_id: id, conversation_id: id });
+  create: creating(groups, { self, encryption, places }),
+  change: async (place, changes) => {
+    const request = () => groups.change(place, changes), chosen = /** @type {Json} */ (changes?.settings ?? {});
+    const engine = (chosen.history || chosen.history_last) && await engineForGroup(encryption, place);
+    if (!engine) return request();
+    const isComplete = chosen.history && (chosen.history !== "last" || chosen.history_last);
+    const settings = isComplete ? chosen : { ...(await groups.get(place)).settings, ...chosen };
+    // Only the user's own words are signed.
+    if (!chosen.history && settings.history !== "last") return request();
+    return engine.settings.setHistory(groupOf(place), historyAllowed(settings), request);
   },
-  // If the commit fails, the next message makes it.
   add: async (place, user_ids) => {
-    const target = groupOf(place), engine = await encryption.engineFor(target);
-    if (engine) await engine.members.intendToAdmit(target, user_ids);
-    else await (await encryption.engineForNew())?.members.amendFounders(target, user_ids, []);
-    const result = await groups.add(place, user_ids);
-    await engine?.members.update(target).catch(() => {});
-    return result;
+    const target = groupOf(place),
+      engine = await encryption.engineFor(target),
+      request = () => groups.add(place, user_ids);
+    if (engine) {
+      await engine.activation.requireKeys(user_ids, (await encryption.policy()).needsConsent);
+      return engine.members.admitWith(target, user_ids, request);
+    }
+    await (await engineForNew(encryption))?.members.amendFounders(target, user_ids, []);
+    return request();
   },
   approve: async (place, user_id) => {
     const target = groupOf(place), request = () => groups.approve(place, user_id);
-    const engine = await encryption.engineFor(target).catch((error) => canRetry(error) && Promise.reject(error));
-    return engine ? engine.members.approve(target, user_id, request) : request();
+    const engine = await encryption.engineFor(target).catch(unlessUnsupported);
+    return engine ? engine.members.admitWith(target, [user_id], request) : request();
   },
   remove: async (place, user_id) => {
     const target = groupOf(place), request = () => groups.remove(place, user_id);
-    // A client without MLS can only ask the server.
-    const engine = await encryption.engineFor(target).catch((error) => canRetry(error) && Promise.reject(error));
+    const engine = await encryption.engineFor(target).catch(unlessUnsupported);
     if (engine && user_id !== self.user_id) return engine.members.remove(target, user_id, request);
-    await (await encryption.engineForNew())?.members.amendFounders(target, [], [user_id]);
+    await (await engineForNew(encryption))?.members.amendFounders(target, [], [user_id]);
     return request();
   },
   leave: async (place) => {
@@ -97,9 +164,23 @@ export const encryptingGroups = (groups, { self, encryption, places }) => ({
     const invite = await groups.invite(place, options);
     return { ...invite, code: await inviteCode(encryption, place, invite.code) };
   },
+  invites: async (place) => {
+    const { invites } = await groups.invites(place), target = groupOf(place);
+    const engine = encryption.isEncrypted(target.id) ? await encryption.optionalEngine() : undefined;
+    const ended = await engine?.invites.haveEnded(target, invites.map(({ code }) => code));
+    return { invites: invites.map((invite, at) => ended?.[at] ? { ...invite, ended: true } : invite) };
+  },
+  revokeInvite: async (place, text) => {
+    const [code] = String(text).split("#"), request = () => groups.revokeInvite(place, code);
+    const engine = await engineForGroup(encryption, place);
+    return engine ? engine.invites.revoke(groupOf(place), code, request) : request();
+  },
   join: async (text) => {
     const [code, secret] = String(text).split(KEY_MARK), result = await groups.join(code), id = result.group_id;
-    if (id && secret) await encryption.engine().then((engine) => engine.members.joined({ id }, secret)).catch(() => {});
+    if (!id || !secret) return result;
+    await encryption.engine().then((engine) => engine.members.joined({ id }, secret)).catch(
+      encryption.log.failed("joining"),
+    );
     return result;
   },
 });
@@ -123,7 +204,7 @@ export const encryptingAccount = (account, { encryption, incoming }) => ({
     }
     try {
       if (key) await (await encryption.engine()).keys.handOver(key);
-    } catch (error) {
+    } catch (/** @type {Json} */ error) {
       // The new device can still sign in, and get the keys from elsewhere.
       if (isForKeys || canRetry(error)) throw error;
     }

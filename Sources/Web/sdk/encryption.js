@@ -1,31 +1,36 @@
-// Decides which conversations are encrypted, and loads /martlet-mls.js to handle them. Without that file or WebCrypto
-// this is a client without MLS, which still never sends plaintext to a conversation that it knows to be encrypted.
+// Loads /martlet-mls.js, and collects the facts from which e2ee/core/mode.js decides how a conversation is written to.
+// Without that file or WebCrypto this is a client without MLS, which still never sends plaintext to a conversation that
+// it knows to be encrypted.
 
+/** @import { Mode } from "./e2ee/core/mode.js" */
 /** @import { Engine } from "./e2ee/engine.js" */
+/** @import { Target } from "./e2ee/types.d.ts" */
 /** @import { ConnectOptions, MessageRef } from "./martlet-types.d.ts" */
 /** @import { EncryptedConversations } from "./encrypted-conversations.js" */
 /** @import { Places } from "./places.js" */
 /** @import { Json, Request, Self } from "./types.d.ts" */
 
+import { modeOf } from "./e2ee/core/mode.js";
 import { segment } from "./encoding.js";
-import { failure, isTransient, MartletError } from "./errors.js";
+import { canRetry, failure, isRejection } from "./errors.js";
+import { importBundle } from "./hosting.js";
 import { messageID } from "./ids.js";
-import { requireBundle } from "./on-demand.js";
+import { Log } from "./log.js";
 import { conform, uuid } from "./schema.js";
 
 const REOPEN_AFTER_MS_MAX = 600_000;
 /** Separates a link's code from the key in its fragment, which the server must not see. */
 export const KEY_MARK = "#key=";
 
-/** @param {Json} error */
-export const canRetry = ({ code }) => isTransient(code) || code === "storage_failed" || code === "token_unavailable";
+/** @type {Awaited<ReturnType<typeof importBundle>> | undefined} */
+let bundle;
 
-/** @param {string[]} [nodes] */
-export async function loadBundle(nodes) {
+/** @param {Parameters<typeof importBundle>[0]} [isExpected] */
+export async function loadBundle(isExpected) {
   if (!globalThis.crypto?.subtle) {
     throw failure("encryption_unsupported", "encryption needs HTTPS: this page has no WebCrypto");
   }
-  return await requireBundle(nodes);
+  return bundle ??= await importBundle(isExpected);
 }
 
 /**
@@ -41,6 +46,7 @@ export async function loadBundle(nodes) {
 
 export class Encryption {
   isClosed = false;
+  log = new Log();
 
   /** @type {Engine | undefined} */
   #engine;
@@ -48,7 +54,8 @@ export class Encryption {
   #problem;
   #parts;
   #device = "";
-  #encryptsNew = false;
+  /** The server's `encryption.default`; true while that is unknown. */
+  #isDefault = true;
   #onWelcome = () => {};
   /** @type {Promise<void> | undefined} */
   #opening = new Promise((resolve) => this.#onWelcome = () => resolve(this.#open()));
@@ -63,6 +70,8 @@ export class Encryption {
     this.#parts = parts;
   }
 
+  // The engine
+
   /** Resolves when the device's keys are published, or cannot be. @param {string} device_id */
   async connected(device_id) {
     this.#plain.clear();
@@ -71,49 +80,52 @@ export class Encryption {
     if (isFirst) this.#onWelcome();
     else if (!this.#engine) this.#opening ??= this.#open();
     await this.#opening;
-    await this.#engine?.connected().catch(() => {});
+    await this.#engine?.connected().catch(this.log.failed("connecting"));
+    if (this.#parts.encrypted.wasDefault) this.#engine?.activation.recordDefault().catch(this.log.failed("recording"));
   }
 
   async #open(isForced = false) {
-    const { self, options, request, encrypted, nodes, host } = this.#parts;
+    const { self, options, request, encrypted, nodes, host } = this.#parts, choice = options.encryption;
     try {
       if (this.isClosed) throw failure("closed", "the client was closed");
-      if (options.encryption === false || !this.#device) {
-        throw failure("encryption_unsupported", "encryption is turned off");
-      }
-      const isDefault = options.encryption === "default", loading = loadBundle(isDefault ? nodes.configured : []);
-      const [bundle, about] = await Promise.allSettled([loading, request("GET", "/v1/server")]);
+      if (choice === false || !this.#device) throw failure("encryption_unsupported", "encryption is turned off");
+      /** @param {string} url */
+      const isExpected = (url) =>
+        choice === "required" ||
+        this.#followsServer && nodes.configured.some((node) => url.startsWith(node + "/martlet-mls.js"));
+      const [loaded, about] = await Promise.allSettled([loadBundle(isExpected), request("GET", "/v1/server")]);
       const { encryption, limits } = about.status === "fulfilled" ? about.value : /** @type {Json} */ ({});
-      this.#encryptsNew = isDefault && (encryption ? !!encryption.default : !limits);
-      if (bundle.status === "rejected") throw bundle.reason;
+      const isKnown = !!(encryption || limits);
+      if (isKnown) this.#isDefault = !!encryption?.default;
+      if (encryption?.default && this.#followsServer) encrypted.rememberDefault();
+      if (loaded.status === "rejected" && (isKnown || choice !== "adaptive")) throw loaded.reason;
       if (about.status === "rejected" && !about.reason.status) throw about.reason;
       // A proxy may have sent an error or a page of its own, so retry instead of treating encryption as unsupported.
-      if (!encryption && !limits) throw failure("unavailable", "the server's response was invalid");
+      if (!isKnown || loaded.status === "rejected") throw failure("unavailable", "the server's response was invalid");
       // Publishing keys would end the window in which an upgrade can be rolled back.
       if (!encryption && !isForced) throw failure("encryption_not_ready", "the cluster's upgrade is not complete");
-      const { CheckingEngine } = bundle.value;
-      if (!CheckingEngine) {
-        throw failure("encryption_unsupported", "martlet-mls.js is older than martlet.js; update it");
+      if (!loaded.value.EncryptionEngine) {
+        throw failure("encryption_unsupported", "martlet-mls.js is older than martlet.js; update it", {
+          is_broken: true,
+        });
       }
-      const engine = await CheckingEngine.open({
+      const engine = await loaded.value.EncryptionEngine.open({
         ...host,
         user_id: self.user_id,
         device_id: this.#device,
         limits,
-        encryptsNew: this.#encryptsNew,
-        encryptsNotes: isDefault,
         wasReset: !!options.reset && !options.keep_keys,
         recovery_code: options.recovery_code,
         searchIndex: options.search_index,
         request,
         since: encrypted.since,
         remember: encrypted.remember,
-        MartletError,
+        log: this.log,
       });
       if (this.isClosed) await engine.close(false);
       this.#engine = engine;
     } catch (error) {
-      this.#problem = error;
+      this.log.failed("loading")(this.#problem = error);
       // Until the device has published its keys, others take it for one without encryption.
       clearTimeout(this.#reopening);
       const pause = Math.min(500 * 2 ** this.#failedOpens++, REOPEN_AFTER_MS_MAX);
@@ -127,6 +139,12 @@ export class Encryption {
       (canRetry(this.#problem) || this.#problem.code === "encryption_not_ready");
   }
 
+  get #engineState() {
+    const { code, is_broken } = this.#problem ?? {};
+    const isMissing = code === "encryption_unsupported" && !is_broken || code === "encryption_not_ready";
+    return this.#engine ? "open" : isMissing ? "missing" : "failing";
+  }
+
   /** The engine, or an error that says why there is none. */
   async engine(isForced = false) {
     await this.#opening;
@@ -135,49 +153,123 @@ export class Encryption {
     return this.#engine;
   }
 
-  /** Whether a first message would turn encryption on. @param {{ peer?: string }} target */
-  #mayStart({ peer }) {
-    const { self, options } = this.#parts;
-    return this.#encryptsNew || options.encryption === "default" && peer === self.user_id;
+  /** The engine; undefined if this client will never have one. */
+  optionalEngine() {
+    return this.engine().catch((error) => canRetry(error) ? Promise.reject(error) : undefined);
+  }
+
+  /** The engine, if any conversation is known to be encrypted. */
+  async engineIfUsed() {
+    return this.#parts.encrypted.isEmpty ? undefined : await this.optionalEngine();
+  }
+
+  /** The engine if the conversation is encrypted, for work that sends no content. @param {Target} target */
+  async engineFor(target) {
+    if (!this.isEncrypted(target.id)) await this.#opening;
+    if (!this.isEncrypted(target.id) && !this.#plain.has(target.id)) await this.#engine?.activation.isEncrypted(target);
+    return this.isEncrypted(target.id) ? this.engine() : undefined;
+  }
+
+  // The mode
+
+  get #followsServer() {
+    return this.#parts.options.encryption === "default" || this.#parts.options.encryption === "adaptive";
+  }
+
+  /** What the application wants for a conversation, or for a new group. @param {{ peer?: string }} target */
+  #policy({ peer }) {
+    const { self, options: { encryption: choice }, encrypted } = this.#parts;
+    const needsConsent = choice === "required" || choice === "adaptive" && encrypted.wasDefault;
+    return {
+      needsConsent,
+      startsNew: needsConsent || this.#followsServer && (this.#isDefault || peer === self.user_id),
+    };
+  }
+
+  /** @param {{ peer?: string }} target */
+  async policy(target = {}) {
+    await this.#opening;
+    return this.#policy(target);
+  }
+
+  /** @param {Target} target @param {boolean} mayStart A first message may turn encryption on. @returns {Promise<Mode>} */
+  async mode(target, mayStart = true) {
+    const { id } = target, { self, encrypted, request } = this.#parts;
+    if (!encrypted.has(id)) await this.#opening;
+    if (encrypted.has(id) || this.#plain.has(id)) return encrypted.has(id) ? "encrypt" : "plain";
+    const activation = this.#engine?.activation, engine = this.#engineState;
+    const isChosen = this.#followsServer || this.#policy(target).needsConsent;
+    const recalled = isChosen ? await activation?.recall(target) : undefined;
+    if (recalled?.wasDefault && encrypted.rememberDefault()) this.#plain.clear();
+    const isAllowed = !!recalled?.isAllowed || isChosen && await encrypted.isAllowed(self.user_id, id);
+    let { needsConsent, startsNew } = this.#policy(target);
+    startsNew &&= mayStart;
+    // An engine that cannot be loaded must not stop the chats that were plain all along.
+    if (startsNew && !needsConsent && engine === "failing" && this.#problem.is_broken) {
+      startsNew = (await request("GET", `/v1/conversations/${segment(id)}/encryption`)).new !== false;
+    }
+    const canStart = !!await activation?.canStart(target, { needsConsent, startsNew: startsNew && !isAllowed });
+    return modeOf({ needsConsent, startsNew, isAllowed, canStart, engine, isEncrypted: encrypted.has(id) });
   }
 
   /**
-   * The engine if the conversation is encrypted, otherwise undefined.
-   * @param {{ id: string, peer?: string }} target
-   * @param {boolean} isSending A new conversation may be encrypted by default now.
+   * The engine with which to write, or undefined for plaintext. Throws if neither is possible.
+   * @param {Target} target
+   * @param {boolean} [isRequired] The caller allows no plaintext.
+   * @param {boolean} [mayStart]
+   * @returns {Promise<Engine | undefined>}
    */
-  async engineFor(target, isSending = false) {
-    const { id } = target, { encrypted } = this.#parts;
-    if (!encrypted.has(id)) await this.#opening;
-    if (!encrypted.has(id)) {
-      if (this.#plain.has(id) || !this.#engine && !(isSending && this.#mayStart(target) && canRetry(this.#problem))) {
-        return;
-      }
-      if (!await (await this.engine()).activation.decide(target, isSending) && !encrypted.has(id)) {
-        return void (isSending && this.#plain.add(id));
-      }
-    }
-    return this.engine();
-  }
-
-  /** Like `engineFor`, for a message or its files. @param {{ id: string, peer?: string }} target @param {boolean} [isRequired] */
-  async engineForSend(target, isRequired) {
+  async engineForSend(target, isRequired, mayStart = true) {
     if (isRequired) this.#plain.delete(target.id);
-    const engine = await this.engineFor(target, true);
-    if (!engine && isRequired) throw failure("not_encrypted", "the conversation is not encrypted; nothing was sent");
-    return engine;
+    const mode = await this.mode(target, mayStart);
+    if (mode === "ask") {
+      throw failure("plaintext_not_allowed", "the conversation is not encrypted, and the user has not allowed that");
+    }
+    if (mode === "plain" && isRequired) {
+      throw failure("not_encrypted", "the conversation is not encrypted; nothing was sent");
+    }
+    if (mode === "plain") return void (mayStart && this.#plain.add(target.id));
+    const engine = await this.engine();
+    if (this.isEncrypted(target.id)) return engine;
+    if (mode === "wait") return this.engineForSend(target, isRequired, mayStart);
+    try {
+      await engine.activation.encrypt(target, this.#policy(target).needsConsent);
+      return engine;
+    } catch (/** @type {Json} */ error) {
+      // Only those who may edit a group can encrypt it.
+      if (target.peer || !isRejection(error) || error.code !== "forbidden") throw error;
+      return this.engineForSend(target, isRequired, false);
+    }
   }
 
-  /** Whether a message can be sent as it is, without waiting. @param {{ id: string, peer?: string }} target */
+  /** @param {Target} target */
+  async allowPlaintext(target) {
+    const { self, encrypted } = this.#parts;
+    if (encrypted.has(target.id)) throw failure("encryption_required", "the conversation is encrypted for good");
+    await encrypted.allow(self.user_id, target.id);
+    await this.#opening;
+    await this.#engine?.activation.recordConsent(target).catch(this.log.failed("recording consent"));
+  }
+
+  /** The user has asked for encryption, so nothing that the server says can make it plain. @param {Target} target */
+  fix({ id }) {
+    this.#parts.encrypted.remember(id);
+  }
+
+  /** Whether a message can be sent as it is, without waiting. @param {Target} target */
   isPlain(target) {
-    return !this.isEncrypted(target.id) &&
-      (this.#plain.has(target.id) || !this.#opening && !this.#engine && !this.#mayStart(target));
+    if (this.isEncrypted(target.id)) return false;
+    const facts = { ...this.#policy(target), isEncrypted: false, isAllowed: false, canStart: false };
+    return this.#plain.has(target.id) ||
+      !this.#opening && !this.#engine && modeOf({ ...facts, engine: this.#engineState }) === "plain";
   }
 
   /** @param {string} id */
   isEncrypted(id) {
     return this.#parts.encrypted.has(id);
   }
+
+  // Writing
 
   /** The fields to send instead of an outbox item's; undefined in a plain conversation. @param {Json} item */
   async seal(item) {
@@ -206,37 +298,33 @@ export class Encryption {
     return !!this.#engine;
   }
 
-  /** Runs `encrypted` or `plain` for a message, and `encrypted` after all if the server demands it. @type {(message: MessageRef, encrypted: (engine: Engine, target: Json, id: string) => Json, plain: () => Json) => Promise<Json>} */
-  async change(message, encrypted, plain) {
-    const { places, request } = this.#parts, message_id = messageID(message);
-    await this.#opening;
-    if (!this.#engine && this.#parts.encrypted.isEmpty) return plain();
+  /**
+   * Runs `encrypted` or `plain` for a message, and `encrypted` after all if the server demands it.
+   * @param {MessageRef} message
+   * @param {(engine: Engine, target: Target, id: string) => Json} encrypted
+   * @param {() => Json} plain
+   * @param {boolean} hasContent `plain` would show the server something that the user has written.
+   * @returns {Promise<Json>}
+   */
+  async change(message, encrypted, plain, hasContent = true) {
+    const { places, request } = this.#parts, message_id = messageID(message), { needsConsent } = await this.policy();
+    if (!this.#engine && this.#parts.encrypted.isEmpty && !needsConsent) return plain();
     // The server is asked only about a message that this device has not seen encrypted.
     const conversation_id = /** @type {Json} */ (message).conversation_id ??
       await (await this.engineIfUsed())?.reading.conversationOf(message_id) ??
       (await request("GET", `/v1/messages/${segment(message_id)}/conversation`)).conversation_id;
     if (!conform(uuid, String(conversation_id).toLowerCase())) throw failure("not_found", "there is no such message");
-    const target = await places.resolve({ conversation_id }), engine = await this.engineFor(target);
+    const target = await places.resolve({ conversation_id });
+    const engine = await (hasContent ? this.engineForSend(target, false, false) : this.engineFor(target));
     return engine ? encrypted(engine, target, message_id) : plain().catch(async (/** @type {Json} */ error) => {
       if (error.code !== "encryption_required" || !this.#engine) throw error;
       return encrypted(await this.engine(), target, message_id);
     });
   }
 
-  /** The engine; undefined if this client will never have one. */
-  optionalEngine() {
-    return this.engine().catch((error) => canRetry(error) ? Promise.reject(error) : undefined);
-  }
-
-  /** The engine, if any conversation is known to be encrypted. */
-  async engineIfUsed() {
-    return this.#parts.encrypted.isEmpty ? undefined : await this.optionalEngine();
-  }
-
-  /** The engine, if this client encrypts new conversations. */
-  async engineForNew() {
-    await this.#opening;
-    return this.#encryptsNew ? await this.optionalEngine() : undefined;
+  diagnostics() {
+    const state = `engine=${this.#engineState} option=${this.#parts.options.encryption} default=${this.#isDefault}`;
+    return [state, ...this.#engine?.diagnostics() ?? [], this.log.text].join("\n");
   }
 
   /** Frames arrive before the engine is open. @param {Json} frame */

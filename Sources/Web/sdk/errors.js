@@ -1,8 +1,17 @@
+export const BRAND = Symbol.for("MartletError");
+
 /** An error from the server, with all of its fields, or from the client itself. */
 export class MartletError extends Error {
   /** Minifying renames the class. @override */
   static get name() {
     return "MartletError";
+  }
+  /** Each bundle has a copy of this class, and all count as one. @override @param {unknown} value */
+  static [Symbol.hasInstance](value) {
+    return this === MartletError ? BRAND in Object(value) : super[Symbol.hasInstance](value);
+  }
+  get [BRAND]() {
+    return true;
   }
   /** @type {number | undefined} */
   status;
@@ -20,13 +29,16 @@ export class MartletError extends Error {
   }
 }
 
-/** @param {string} code @param {string} message */
-export const failure = (code, message) => new MartletError({ code, message });
+/** @param {string} code @param {string} message @param {object} [fields] */
+export const failure = (code, message, fields) => new MartletError({ code, message, ...fields });
 
 const TRANSIENT_CODES = ["unavailable", "overloaded", "draining", "rate_limited", "unknown"];
 
 /** Whether a request that failed with this code can succeed later. @param {string} code */
 export const isTransient = (code) => TRANSIENT_CODES.includes(code);
 
+/** The same, for work that also needs the key store and a token. @param {{ code: string }} error */
+export const canRetry = ({ code }) => isTransient(code) || code === "storage_failed" || code === "token_unavailable";
+
 /** Whether the server rejected the request itself, so that a retry is pointless. @param {unknown} error */
-export const isRejection = (error) => error instanceof MartletError && Number(error.status) < 429;
+export const isRejection = (error) => Number(/** @type {MartletError | undefined} */ (error)?.status) < 429;

@@ -22,27 +22,36 @@ function importFile(url) {
 }
 
 /**
- * @param {string[]} [nodes] If one of them served this file, only a 404 means that the bundle is missing, since any
- *   other error is a proxy's. Other hosts often answer a missing file with 403 or a page.
+ * @param {(url: string) => boolean} [isExpected] Whether the file must be there. No failure then means that it is missing.
  * @returns {Promise<typeof import("./e2ee/martlet-mls.js")>}
  */
-export async function importBundle(nodes) {
-  const missing = failure("encryption_unsupported", "encryption and annotations need martlet-mls.js beside martlet.js");
+export async function importBundle(isExpected) {
   /** @type {URL | undefined} */
   let url;
   try {
     // Browsers remember a failed import.
     url = new URL("martlet-mls.js" + (failedLoads ? "?" + failedLoads : ""), import.meta.url);
     return await importFile(url);
-  } catch {
-    const isExpected = nodes?.some((node) => url?.href.startsWith(node + "/martlet-mls.js"));
-    if (!url?.protocol.startsWith("http") || !globalThis.document && !isExpected) throw missing;
-    failedLoads++;
-    const response = await fetch(url).catch(() => {});
-    const isThere = !response || response.status >= 429 || isExpected && response.status !== 404 ||
-      response.ok && /script/.test(response.headers.get("content-type") ?? "");
-    throw isThere ? failure("unavailable", "martlet-mls.js could not be loaded") : missing;
+  } catch (/** @type {Json} */ error) {
+    const isDownload = !!url?.protocol.startsWith("http") && error instanceof TypeError;
+    if (url && isDownload) {
+      failedLoads++;
+      if (isExpected?.(url.href) || await mayBeHosted(url)) {
+        throw failure("unavailable", "martlet-mls.js could not be loaded");
+      }
+    } else if (url && !/no permission|not.found|cannot find/i.test(`${error.code} ${error}`)) {
+      throw failure("encryption_unsupported", `martlet-mls.js failed while loading (${error})`, { is_broken: true });
+    }
+    throw failure("encryption_unsupported", "encryption needs martlet-mls.js beside martlet.js");
   }
+}
+
+/** A released application may host only martlet.js, on a server that answers for the other file with 403 or a page. @param {URL} url */
+async function mayBeHosted(url) {
+  if (!isBrowser) return false;
+  const response = await fetch(url).catch(() => {});
+  return !response || response.status >= 429 ||
+    response.ok && /script/.test(response.headers.get("content-type") ?? "");
 }
 
 /** @returns {Promise<typeof import("./calls/martlet-calls.js")>} */

@@ -49,5 +49,8 @@ const lowBits = (id) => BigInt("0x0" + (/^[\da-f-]{18}-([\da-f]{4})-([\da-f]{12}
 /** @param {string} message_id @param {number} seq */
 export const isIDOfSeq = (message_id, seq) => lowBits(message_id) >> 14n === (2n << 48n) + BigInt(seq);
 
+/** @param {string} message_id */
+export const seqOf = (message_id) => Number(BigInt.asUintN(48, lowBits(message_id) >> 14n));
+
 /** How often the cluster had been restored from a backup when the message was stored. @param {string} message_id */
 export const restoreNumber = (message_id) => Number(lowBits(message_id) & 0x3fffn);

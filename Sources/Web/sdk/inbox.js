@@ -5,7 +5,6 @@
 /** @import { Receipts } from "./receipts.js" */
 /** @import { Json, Self } from "./types.d.ts" */
 
-import { prepareFor } from "./on-demand.js";
 import { Repeats } from "./repeats.js";
 
 /**
@@ -65,8 +64,9 @@ export class Inbox {
   /** @param {Json} frame @param {number} restores */
   #receive(frame, restores) {
     const profiles = this.#parts.people.ready([frame.sender_id, frame.user_id, frame.actor].filter(Boolean));
-    this.#previous = this.#previous.then(() => profiles).then(() => prepareFor([frame]))
-      .then(() => this.#dispatch(frame, restores)).catch(console.error);
+    this.#previous = this.#previous.then(() => profiles).then(() => this.#dispatch(frame, restores)).catch(
+      console.error,
+    );
   }
 
   /** The cluster has lost messages. Their seqs, which unsent acknowledgements name, will belong to other messages. */

@@ -8,7 +8,7 @@
 import { isEnvelope, judgeBareRow, judgeBareUpdate, judgeUnopened } from "./boundary.js";
 import { checkMessages, checkRow } from "./claims.js";
 import { backoff, sleep } from "./clock.js";
-import { canRetry } from "./encryption.js";
+import { canRetry } from "./errors.js";
 
 const ORDERED_FRAMES = ["message", "update", "annotation", "group", "gone", "restored", "conversation"];
 
@@ -52,6 +52,12 @@ export class Incoming {
     this.#queues.set(id, [done, waiting]);
   }
 
+  /** Resolves to whether all frames so far have been opened before the client ended. */
+  async handled() {
+    await Promise.all([...this.#queues.values()].map(([done]) => done));
+    return !this.#encryption.isClosed;
+  }
+
   /** The client asks for frames again that nobody has listened to. */
   rewind() {
     this.#pastPlaintext = new Set();
@@ -62,7 +68,8 @@ export class Incoming {
     for (let attempts = 0; !this.#encryption.isClosed; attempts++) {
       try {
         return await (await this.#encryption.engine()).reading.receive(frame, waiting);
-      } catch (error) {
+      } catch (/** @type {Json} */ error) {
+        this.#encryption.log.failed("opening a frame", { type: frame.type, seq: frame.seq })(error);
         if (canRetry(error)) await sleep(backoff(attempts));
         else if (frame.type === "message") return this.#withoutEngine(frame);
         else if (frame.type === "update") return judgeBareUpdate(frame);

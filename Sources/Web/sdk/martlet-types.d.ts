@@ -70,9 +70,12 @@ export interface Message extends Omit<API.Message, "message_type" | "extras" | "
    * It was encrypted, but somebody other than its sender may have written it. `keys_changed`: with an account key that
    * the user has not accepted. `retired_key`: with or under one that has been replaced, or by a member who had left
    * when this device got the message. `not_admitted`: by a user whom no member has admitted. `shared`: it is from
-   * before this user joined, and only the member `shared_by` says who wrote it.
+   * before this user joined, and only the member `shared_by` says who wrote it. `outdated`: this device has seen a later
+   * edit, which a restore from a backup has lost.
    */
-  unverified?: "keys_changed" | "retired_key" | "not_admitted" | "shared";
+  unverified?: "keys_changed" | "retired_key" | "not_admitted" | "shared" | "outdated";
+  /** With `retired_key`: it is from before this device joined. One line after the last such message can replace their marks. */
+  before_key_change?: true;
   shared_by?: string;
   /** Of an encrypted message. Show a quote only if its `fingerprint` is the reply's `reply_fingerprint`. */
   fingerprint?: string;
@@ -308,8 +311,11 @@ export interface Events {
     | { kind: "status"; status: "ready" | "locked" }
     /** The account has another device. `newDevices` lists it until it is acknowledged. */
     | { kind: "device_added"; device_id: string; has_keys: boolean }
-    /** This device has replaced the account's secret by itself. Ask the user to save the new `recoveryCode`. */
+    /** This device has replaced the account's secret, other than by `replaceKeys`. Ask the user to save the new `recoveryCode`. */
     | { kind: "recovery_code_changed" }
+    /** The conversation's `share_requests`, or any conversation's `held_by`, have changed. */
+    | { kind: "share_requests"; conversation_id: string }
+    | { kind: "held" }
     /** `keyRequests` has changed. */
     | { kind: "key_requests"; requests: KeyRequest[] }
     /** Messages that were unreadable may be readable now; without an ID, in any conversation. */
@@ -338,16 +344,28 @@ export interface ConversationEncryption {
   readers: string[];
   /** Members who cannot, until somebody calls `admit`. */
   waiting: string[];
-  /** Verified users whose keys have changed. Sends fail with `keys_changed` until `verify` is called. */
+  /** Users whose verified keys have changed, or whose former keys are back. Sends fail with `keys_changed` until `verify` is called. */
   changed: string[];
+  /** Readers who say that they send this user nothing until they have accepted this user's new keys. */
+  held_by?: string[];
+  share_requests?: ShareRequest[];
   notices: SecurityNotice[];
   /** The first message will turn encryption on. */
   by_default?: boolean;
-  /** What prevents encryption: webhooks, and users without a device that supports it. Once encrypted: such users among `waiting`. */
+  /** What prevents encryption: webhooks, and users without a device that supports it. Once encrypted: such members. */
   hooks?: boolean;
   unable?: string[];
   /** Users who have a client that could not read encrypted messages. */
   partly_able?: string[];
+}
+
+/** A member asks for earlier messages, and their keys have changed or this device cannot tell. Ask the user. */
+export interface ShareRequest {
+  id: string;
+  user_id: string;
+  /** `missed`: this user's own messages. `history`: the group's, from before the member joined. */
+  kind: "missed" | "history";
+  count: number;
 }
 
 export interface EncryptionDevice {
@@ -377,9 +395,19 @@ export interface Encryption {
   preference(name: string, own?: Preference): Promise<Preference | undefined>;
   /** A `locked` device needs `restore`, `askForKeys`, `requestKeys`, `passkeys.use` or `replaceKeys`. */
   status(): Promise<"ready" | "locked" | "unsupported">;
+  /** What a send would do. With `ask` it fails until `chat.allowPlaintext` or `chat.encrypt`; with `wait` it stays in the outbox. */
+  mode(place: Place): Promise<"encrypt" | "plain" | "ask" | "wait">;
+  /** A log for a report of a problem. It has IDs, numbers and error codes, but no content and no key. */
+  diagnostics(): Promise<string>;
+  /** Rejects with `gone` if the request has changed since it was shown. */
+  answerShareRequest(place: Place, id: string, isAgreed: boolean): Promise<void>;
+  /** Set while this device is locked because another has replaced the secret and handed the new one down. */
+  newSecret(): Promise<{ begins: string } | undefined>;
+  /** Unlocks this device. Call it only if the user says that their new recovery code `begins` so: a thief can hand one down too. */
+  confirmSecret(begins: string): Promise<void>;
   /** With `check`, also finds the users who prevent encryption. */
   conversation(place: Place, options?: { check?: boolean }): Promise<ConversationEncryption>;
-  /** Acknowledges these notices, or all. That accepts the new keys of contacts who were not verified. */
+  /** Acknowledges these notices, or all. */
   acknowledge(place: Place, notice_ids?: number[]): Promise<void>;
   /** The account's devices, including this one. */
   devices(): Promise<EncryptionDevice[]>;
@@ -545,10 +573,12 @@ export interface ConnectOptions {
   /** Makes this a further device of somebody: show the code, and have it approved on a device that is signed in. */
   link?: (link: { code: string; qr_code: string; expires_at: number }) => void;
   /**
-   * False: no MLS. "default", as in the web chat: new conversations follow the server's `encryption.default`, and a new
-   * one with oneself is always encrypted.
+   * "required", which is recommended: new conversations are encrypted, and plaintext needs `allowPlaintext`.
+   * "default": new ones follow the server's `encryption.default`, and a new one with oneself is always encrypted.
+   * "adaptive", as in the web chat: "required" once this device or its account has seen that default on, and until then
+   * "default". False: no MLS.
    */
-  encryption?: boolean | "default";
+  encryption?: boolean | "required" | "default" | "adaptive";
   /** Builds the search index of encrypted conversations in the background, instead of from the first search on. */
   search_index?: boolean;
   device_name?: string;
@@ -574,7 +604,7 @@ export type GroupResult = API.GroupResult;
 export interface Groups {
   /**
    * Retried safely after a lost response. Pass your own `request_id` to retry across calls or restarts too.
-   * `encrypted` turns encryption on at once or, if false, keeps it from being turned on by default.
+   * `encrypted` turns encryption on at once or, if false, keeps it from being turned on by default and allows plaintext.
    */
   create(name: string, member_ids?: string[], more?: { description?: string; settings?: API.GroupSettings | object; request_id?: string; encrypted?: boolean }): Promise<Required<GroupResult>>;
   get(group: Place): Promise<Group>;
@@ -588,8 +618,8 @@ export interface Groups {
   leave(group: Place): Promise<GroupResult>;
   /** Makes a code that others `join` with. */
   invite(group: Place, options?: { expires_in_ms?: number; uses_max?: number }): Promise<Invite>;
-  /** The valid invites. Their codes have no key; `encryption.inviteCode` adds it. */
-  invites(group: Place): Promise<API.ListInvitesResponse>;
+  /** The valid invites. Their codes have no key; `encryption.inviteCode` adds it. If one has `ended`, the links shared for it admit nobody. */
+  invites(group: Place): Promise<{ invites: (API.ListInvitesResponse["invites"][0] & { ended?: true })[] }>;
   /** `code` may include its key, which is not sent. */
   revokeInvite(group: Place, code: string): Promise<GroupResult>;
   join(code: string): Promise<API.JoinByInviteResponse>;
@@ -679,7 +709,7 @@ export interface CallParticipant {
    * attempts continue. `refused`: see `refusal`; nothing is sent to that device or taken from it.
    */
   readonly state: "listed" | "connecting" | "connected" | "reconnecting" | "failed" | "refused";
-  /** `keys_changed` ends with `encryption.acknowledge` or `verify`, and `not_admitted` with `encryption.admit`. */
+  /** `keys_changed` ends with `encryption.verify`, and `not_admitted` with `encryption.admit`. */
   readonly refusal?: "unverified" | "keys_changed" | "not_admitted";
   readonly muted: boolean;
   /** Play it in an `<audio>` element. */
@@ -897,6 +927,8 @@ export interface Chat {
 
   /** Turns end-to-end encryption on for a conversation, for good. */
   encrypt(place: Place): Promise<void>;
+  /** Records, for all the account's devices, that the user agrees to plaintext here. It ends when the conversation is encrypted. */
+  allowPlaintext(place: Place): Promise<void>;
   readonly encryption: Encryption;
   readonly passkeys: Passkeys;
   readonly groups: Groups;

@@ -19,6 +19,13 @@ export function messagesAPI({ request, places, encryption }) {
     const plain = () => request("PATCH", pathOf(message), change);
     return encryption.change(message, (engine, target, id) => engine.sending.edit(target, id, change), plain);
   };
+  /** @param {string} path @param {string} message_id */
+  const removeReaction = async (path, message_id) => {
+    const update = await request("DELETE", path);
+    await encryption.engineIfUsed().then((engine) => engine?.sending.reactionRemoved(message_id))
+      .catch(encryption.log.failed("recording a removal"));
+    return update;
+  };
   /** @param {string} method @returns {Chat["pin"]} */
   const pinning = (method) => async (message) => {
     await request(method, `${places.path(message)}/pins/${segment(messageID(message))}`);
@@ -26,7 +33,7 @@ export function messagesAPI({ request, places, encryption }) {
   return {
     react(message, emoji) {
       const path = pathOf(message) + "/reaction";
-      if (!emoji) return request("DELETE", path);
+      if (!emoji) return removeReaction(path, messageID(message));
       const plain = () => request("PUT", path, { emoji });
       return encryption.change(message, (engine, target, id) => engine.sending.react(target, id, emoji), plain);
     },
@@ -34,7 +41,12 @@ export function messagesAPI({ request, places, encryption }) {
     async report(message, reason, text) {
       // The operator cannot read an encrypted message, so the report discloses it. No key leaves the device.
       const plain = () => Promise.resolve();
-      text ??= await encryption.change(message, (engine, target, id) => engine.reading.disclose(target, id), plain)
+      text ??= await encryption.change(
+        message,
+        (engine, target, id) => engine.reading.disclose(target, id),
+        plain,
+        false,
+      )
         .catch(() => {});
       return request("POST", pathOf(message) + "/report", { reason, text });
     },

@@ -2,11 +2,11 @@
 /** @import { Emitter } from "./emitter.js" */
 /** @import { Json, Request, Self } from "./types.d.ts" */
 
+import { interpret } from "./annotations.js";
 import { PROFILE } from "./claims.js";
 import { sleep } from "./clock.js";
 import { query, segment } from "./encoding.js";
 import { failure } from "./errors.js";
-import { bundle } from "./on-demand.js";
 import { conform, list, name } from "./schema.js";
 
 const BATCH_MAX = 100;
@@ -69,7 +69,7 @@ export class People {
     message.sender = this.get(message.sender_id);
     message.mine = message.sender_id === this.#self.user_id;
     message.text = message.message_type === "text" && message.content || "";
-    bundle?.interpret?.(message, this.#self.user_id);
+    interpret(message, this.#self.user_id);
     return message;
   }
 

@@ -16,6 +16,7 @@ export class Restores {
   /** Every restore gives the cluster a new ID, and later messages a higher number. @type {{ id?: string, number: number }} */
   #known = { number: 0 };
   #current = this.#known;
+  #saved = Promise.resolve(true);
 
   /** @param {Store} store */
   constructor(store) {
@@ -31,8 +32,12 @@ export class Restores {
     return this.#known.id ? this.#known.number : undefined;
   }
 
-  /** @param {Json} frame */
-  observe({ type, cluster_id, message_id }) {
+  get clusterID() {
+    return this.#current.id;
+  }
+
+  /** @param {Json} frame @param {() => Promise<boolean>} handled Resolves to whether the frames so far have taken effect. */
+  observe({ type, cluster_id, message_id }, handled) {
     if (type === "welcome" && cluster_id) {
       this.isCatchingUp = this.isNew = !!this.#known.id && cluster_id !== this.#known.id;
       this.#current = { id: cluster_id, number: this.isNew ? 0 : this.#known.number };
@@ -42,6 +47,10 @@ export class Restores {
       this.#current = { ...this.#current, number: restoreNumber(message_id) };
     }
     const isChanged = this.#current.id !== this.#known.id || this.#current.number !== this.#known.number;
-    if (isChanged && !this.isCatchingUp) this.#store.set(KEY, this.#known = this.#current);
+    if (!isChanged || this.isCatchingUp) return;
+    this.#known = this.#current;
+    // If the client ends before it has handled the `restored` frames, its next run must get them again.
+    const saved = Promise.all([this.#saved, this.isNew ? handled() : true]).then((all) => all.every(Boolean));
+    this.#saved = saved.then((isHandled) => (isHandled && this.#store.set(KEY, this.#known), isHandled));
   }
 }

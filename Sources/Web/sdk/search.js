@@ -5,7 +5,6 @@
 
 import { checkPage } from "./claims.js";
 import { query } from "./encoding.js";
-import { prepareFor } from "./on-demand.js";
 
 /** The server returns an empty page with a cursor if a search takes long. This many of them are skipped. */
 const EMPTY_PAGES_MAX = 10;
@@ -28,7 +27,6 @@ export async function findMessages({ request, people, places, encryption, incomi
   const { messages, ...rest } =
     await engine?.reading.search({ ...scope, ...fields, has: fields.has || scope.has }, onServer) ??
       await onServer(fields);
-  await prepareFor(messages);
   const found = messages.map((/** @type {Json} */ message) => people.annotate(places.remember(message)));
   // The local index does not follow annotations.
   for (const message of found) if (message.encrypted) delete message.poll;

@@ -9,8 +9,7 @@
 import { checkFrame } from "./claims.js";
 import { backoff, now, sleep } from "./clock.js";
 import { toJSON } from "./encoding.js";
-import { canRetry } from "./encryption.js";
-import { isRejection, isTransient } from "./errors.js";
+import { canRetry, isRejection, isTransient } from "./errors.js";
 
 const FRAME_BYTES_MAX = 1_000_000;
 const WINDOW_MAX = 20;

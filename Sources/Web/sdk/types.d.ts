@@ -85,10 +85,12 @@ export interface Payload {
   generation?: number;
 }
 
-/** Orders a user's annotations of one message and kind. */
+/** Orders a user's reactions to one message, or annotations of one message and kind. */
 export interface Revision {
   generation: number;
-  revision: number;
+  revision?: number;
+  position?: number;
+  isRemoved?: boolean;
 }
 
 /** A body for which this device has a key. */
@@ -104,6 +106,8 @@ export interface Opened {
   /** The members without admission for whom its sender meant it too. */
   waiting?: string[];
   isFromRetiredArchive?: boolean;
+  /** Its key is from that archive or from the standby, so the body may be older than the doubt. */
+  isEarlier?: boolean;
   generation?: number;
   position?: number;
   expiresAt?: number;
@@ -114,10 +118,13 @@ export interface MessageRecord {
   conversation_id: string;
   sender: string;
   fingerprint?: string;
-  /** That of its latest edit. */
+  /** That of its latest edit, and the cluster's ID at the time. */
   revision?: number;
+  revisedIn?: string;
+  isDeleted?: boolean;
   /** The hashes of its bodies, and its files. Their keys are deleted with it. */
   bodies: string[];
+  positions?: Record<string, number>;
   media: string[];
 }
 
@@ -134,4 +141,6 @@ export interface Evidence {
   /** The seq at which this device last joined the group. */
   joinedSeq?: number;
   now?: number;
+  /** The cluster's ID, which changes with a restore. */
+  cluster?: string;
 }

@@ -107,8 +107,11 @@ export async function admission_under_a_swapped_key_is_announced(world) {
     const [user, other] = site === "POST /v1/encryption/devices" ? statement.users : [];
     if (user?.user_id === bob.user_id && !other && swaps-- > 0) user.account_key = invented.proof.account_key;
   });
+  // The real key is a former one now, so only Ann can bring it back.
+  await assert.rejects(ann.say(group), { code: "keys_changed" });
+  await ann.verify(bob);
   await ann.say(group);
-  const pending = (await ann.chat.encryption.conversation(group.id)).notices.filter(({ pending }) => pending);
+  const pending = ann.events.encryption.filter(({ pending }) => pending);
   assert.ok(pending.some(({ kind, user_ids }) => kind === "keys_changed" && user_ids.includes(bob.user_id)));
   assert.ok(pending.some(({ kind, user_ids }) => kind === "readers_added" && user_ids.includes(eve.user_id)));
 }

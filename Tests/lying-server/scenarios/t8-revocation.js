@@ -31,8 +31,10 @@ async function afterTheft(world) {
 
 export async function revoked_device_reads_nothing_new(world) {
   const { ann, bob, tablet, direct, forger, oldKey, recovery_code, state } = await afterTheft(world);
-  const hasNewSecret = async () => await tablet.chat.encryption.recoveryCode().catch(() => {}) === recovery_code;
-  assert.ok(await world.until(hasNewSecret), "the other device did not get the new secret");
+  const { begins } = await world.until(() => tablet.chat.encryption.newSecret());
+  assert.ok(recovery_code.startsWith(begins) && await tablet.chat.encryption.status() === "locked");
+  await tablet.chat.encryption.confirmSecret(begins);
+  assert.equal(await tablet.chat.encryption.recoveryCode(), recovery_code);
   await world.delivered(await ann.say(direct), bob, tablet);
   assert.ok(!await forger.canReadLast(state, world.wire), "the revoked device is still in the group");
   const { hash } = await forger.newest(), record = await world.until(() => forger.archived(hash));
@@ -85,7 +87,7 @@ async function deleteMessage(world) {
 export async function deletion_removes_key_from_device(world) {
   const { devices, hash } = await deleteMessage(world);
   for (const device of devices) {
-    assert.ok(await world.until(() => !device.vault().has("key " + hash)), `${device.name} keeps the key`);
+    assert.ok(await world.until(() => !device.bodyKeys().has(hash)), `${device.name} keeps the key`);
   }
 }
 
@@ -187,12 +189,13 @@ export async function second_revocation_on_another_device(world) {
   const { recovery_code } = await ann.chat.account.revoke(stolen.device_id);
   assert.equal((await ann.chat.account.revoke(stolen.device_id)).recovery_code, undefined);
   await laptop.open();
+  await laptop.chat.encryption.confirmSecret(recovery_code.slice(0, 9));
   assert.equal(await laptop.chat.encryption.recoveryCode(), recovery_code);
   // The tablet could still collect the second secret.
   laptop.line.liar.request = ({ method }) => method === "DELETE" && Response.json({ device_id: tablet.device_id });
   assert.ok((await laptop.chat.account.revoke(tablet.device_id)).recovery_code);
   await tablet.open();
-  assert.equal(tablet.status, "locked");
+  assert.deepEqual([tablet.status, await tablet.chat.encryption.newSecret()], ["locked", undefined]);
 }
 
 export async function refused_revocation_keeps_the_alert(world) {

@@ -4,8 +4,8 @@ import { createKeyPackage, decodeKeyPackage, signKeyPackage } from "../../../Sou
 import { NO_POSITION, signLeaf } from "../../../Sources/Web/mls/leaf.js";
 import { encryptionKeyPair, signatureKeyPair } from "../../../Sources/Web/mls/mls.js";
 import { encodeMessage } from "../../../Sources/Web/mls/wire.js";
-import { encode } from "../../../Sources/Web/sdk/e2ee/encoding.js";
-import { certify, INVITES_EXTENSION } from "../../../Sources/Web/sdk/e2ee/roster.js";
+import { encode } from "../../../Sources/Web/sdk/e2ee/base/encoding.js";
+import { certify, INVITES_EXTENSION } from "../../../Sources/Web/sdk/e2ee/base/signatures.js";
 
 /** The server knows a device once it has connected and caught up. */
 const connectOnce = (url, token, device_id) =>

@@ -2,14 +2,14 @@
 // Nothing is captured and no connection is made before `join`.
 
 import { now } from "../clock.js";
-import { failure } from "../e2ee/errors.js";
+import { failure } from "../e2ee/base/errors.js";
 import { Emitter } from "../emitter.js";
 import { isDirectID, randomID } from "../ids.js";
 import { Capture, requireSupport } from "./capture.js";
 import { Seat } from "./seat.js";
 
 /** @import * as T from "../martlet-types.d.ts" */
-/** @import { CallMembers } from "../e2ee/call-members.js" */
+/** @import { CallMembers } from "../e2ee/groups/call-members.js" */
 /** @import { Json } from "../types.d.ts" */
 /** @import { Requests } from "./requests.js" */
 /** @import { Host, View } from "./types.d.ts" */

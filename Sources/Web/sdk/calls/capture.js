@@ -1,6 +1,6 @@
 // The microphone, the camera and the screen, from the moment that the user joins a call until they leave it.
 
-import { failure } from "../e2ee/errors.js";
+import { failure } from "../e2ee/base/errors.js";
 
 /** @import { CallError, CallOptions } from "../martlet-types.d.ts" */
 /** @import { Json } from "../types.d.ts" */

@@ -1,7 +1,7 @@
 // The keys of a pair of seats, with which signals are encrypted. docs/encryption-protocol.md describes them.
 
 import { agree, expand, extract, KEY_BYTES, NONCE_BYTES, open, seal } from "../../mls/crypto.js";
-import { decode, encode, jsonBytes } from "../e2ee/encoding.js";
+import { decode, encode, jsonBytes } from "../e2ee/base/encoding.js";
 
 /** @import { Bytes } from "../e2ee/types.d.ts" */
 /** @import { CallName, Party } from "./types.d.ts" */

@@ -1,7 +1,7 @@
 // The entry point of /martlet-calls.js, which martlet.js loads at the first call. It follows the calls of all of a
 // client's conversations. docs/encryption-protocol.md describes how they are secured.
 
-import { useErrorClass } from "../e2ee/errors.js";
+import { adoptErrorClass } from "../e2ee/legacy/errors.js";
 import { isTransient } from "../errors.js";
 import { isDirectID, isPeerOf } from "../ids.js";
 import { Call } from "./call.js";
@@ -34,7 +34,7 @@ export class Calls {
 
   /** @param {Host} host */
   constructor(host) {
-    useErrorClass(host.MartletError);
+    adoptErrorClass(host.MartletError);
     this.#host = host;
     this.#requests = new Requests((frame) => {
       this.#keepTicking();

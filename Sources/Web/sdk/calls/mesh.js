@@ -7,7 +7,7 @@ import { isFresh, pairCipher, statementOf } from "./keys.js";
 import { Peer } from "./peer.js";
 import { WINDOW } from "./sequence.js";
 
-/** @import { CallMembers, Refusal } from "../e2ee/call-members.js" */
+/** @import { CallMembers, Refusal } from "../e2ee/groups/call-members.js" */
 /** @import { Capture } from "./capture.js" */
 /** @import { Packet } from "./channel.js" */
 /** @import { CallName, ListedSeat, Party } from "./types.d.ts" */

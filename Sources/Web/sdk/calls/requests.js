@@ -1,7 +1,7 @@
 // Frames that need a response. They are idempotent, so each is repeated until it has one.
 
 import { now } from "../clock.js";
-import { failure } from "../e2ee/errors.js";
+import { failure } from "../e2ee/base/errors.js";
 import { isTransient } from "../errors.js";
 import { randomID } from "../ids.js";
 

@@ -3,15 +3,15 @@
 
 import { ephemeralKeyPair } from "../../mls/crypto.js";
 import { now } from "../clock.js";
-import { encode } from "../e2ee/encoding.js";
-import { failure } from "../e2ee/errors.js";
+import { encode } from "../e2ee/base/encoding.js";
+import { failure } from "../e2ee/base/errors.js";
 import { isTransient } from "../errors.js";
 import { randomID } from "../ids.js";
 import { checkView } from "./frames.js";
 import { statementOf } from "./keys.js";
 import { Mesh } from "./mesh.js";
 
-/** @import { CallMembers } from "../e2ee/call-members.js" */
+/** @import { CallMembers } from "../e2ee/groups/call-members.js" */
 /** @import { CallOptions } from "../martlet-types.d.ts" */
 /** @import { Json } from "../types.d.ts" */
 /** @import { Capture } from "./capture.js" */

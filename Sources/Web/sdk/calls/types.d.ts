@@ -9,7 +9,8 @@ import type { Json, Parts } from "../types.d.ts";
 export interface Host extends Parts {
   transport: Transport;
   emitter: Emitter;
-  MartletError: typeof MartletError;
+  /** Only from a released martlet.js. */
+  MartletError?: typeof MartletError;
   /** Set by martlet-calls.js, which then gets every frame. */
   onFrame?: (frame: Json) => void;
 }

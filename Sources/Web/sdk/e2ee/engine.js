@@ -2,99 +2,87 @@
 // sdk/encryption.js decides when.
 
 import { isSupported } from "../../mls/crypto.js";
-import { Activation } from "./activation.js";
-import { Annotating } from "./annotating.js";
-import { publicAPI } from "./api.js";
-import { CallMembers } from "./call-members.js";
-import { Contacts } from "./contacts.js";
-import { Conversations } from "./conversations.js";
-import { failure, useErrorClass } from "./errors.js";
-import { Files } from "./files.js";
-import { Identity } from "./identity.js";
-import { Keyring } from "./keyring.js";
-import { Keys } from "./keys.js";
-import { Members } from "./members.js";
-import { MessageRecords } from "./message-records.js";
-import { PUBLISHING_MS } from "./own-devices.js";
-import { Opener } from "./opener.js";
-import { Reading } from "./reading.js";
-import { Sending } from "./sending.js";
+import { Clock } from "./base/clock.js";
+import { failure } from "./base/errors.js";
+import { Vault } from "./base/vault.js";
+import { PUBLISHING_MS } from "./core/devices.js";
+import { Files } from "./files/files.js";
+import { Activation } from "./groups/activation.js";
+import { CallMembers } from "./groups/call-members.js";
+import { Conversations } from "./groups/conversations.js";
+import { Description } from "./groups/description.js";
+import { Invites } from "./groups/invites.js";
+import { Members } from "./groups/members.js";
+import { Settings } from "./groups/settings.js";
+import { AccountRecords, RECORD_PREFIX } from "./identity/account-records.js";
+import { Identity } from "./identity/identity.js";
+import { Keys } from "./identity/keys.js";
+import { Trust } from "./identity/trust.js";
+import { upgradeStore } from "./legacy/records.js";
+import { Annotating } from "./messages/annotating.js";
+import { Archive } from "./messages/archive.js";
+import { Keyring } from "./messages/keyring.js";
+import { MessageRecords } from "./messages/message-records.js";
+import { Opener } from "./messages/opener.js";
+import { Reading } from "./messages/reading.js";
+import { Sending } from "./messages/sending.js";
 import { Sharing } from "./sharing/sharing.js";
-import { Timers } from "./timers.js";
-import { Vault } from "./vault.js";
 
-/** @import { Host, Json } from "./types.d.ts" */
+/** @import { Policy } from "./groups/activation.js" */
+/** @import { Host, Json, Parts, Target } from "./types.d.ts" */
 
 const PURGE_MS = 60_000;
 
 export class Engine {
+  /** @type {Parts} */
   #parts;
   #conversations;
-  #purging;
   /** @type {Promise<void> | undefined} */
   #setUp;
   #isSettingUp = false;
-  /** @type {ReturnType<typeof setTimeout> | undefined} */
-  #deviceCheck;
+  #isConnected = false;
+  #cancelDeviceCheck = () => {};
 
-  /** @param {Host} host @param {Vault} vault */
-  constructor({ emit, ...rest }, vault) {
+  /** @param {Host} outer @param {Vault} vault */
+  constructor(outer, vault) {
     /** @type {Host} */
-    const host = {
-      ...rest,
-      emit: (event) => {
-        if (event.kind === "readable") this.reading.indexer.readable(event.conversation_id);
-        // A device that has just been let in gets a list of readers.
-        if (["readable", "readers_added"].includes(event.kind)) this.sharing.readable(event.conversation_id);
-        if (event.kind === "status") this.#keysChanged();
-        emit(event);
-      },
-    };
-    const identity = new Identity(host, vault), keyring = new Keyring(host, vault, identity);
-    const ownDevices = this.ownDevices = identity.ownDevices, contacts = new Contacts(host, vault, identity);
-    const parts = this.#parts = {
-      host,
-      vault,
-      identity,
-      ownDevices,
-      keyring,
-      records: new MessageRecords(vault),
-      contacts,
-      onTrustChanged: () => this.sharing.wake(),
-    };
+    const host = { ...outer, emit: (event) => (this.#react(event), outer.emit(event)) };
+    const identity = new Identity(host, vault), ownDevices = this.ownDevices = identity.ownDevices;
+    const choices = new AccountRecords(host, vault, identity), archive = new Archive(host, vault, identity);
+    const trust = new Trust({ host, vault, identity, choices }, (user_ids) => this.#trustChanged(user_ids));
+    const keyring = new Keyring(host, vault, archive), records = new MessageRecords(host, vault);
+    const parts = this.#parts = { host, vault, identity, ownDevices, choices, trust, keyring, archive, records };
     const conversations = this.#conversations = new Conversations(parts, (isAgain) => this.ready(isAgain));
-    const files = this.files = new Files(host, vault), timers = this.timers = new Timers(conversations);
-    this.keys = new Keys(parts, conversations);
+    const files = this.files = new Files(host, vault), settings = this.settings = new Settings(conversations);
+    this.keys = new Keys(parts, conversations, (mayContinue) => this.reading.readAll(mayContinue));
     const activation = this.activation = new Activation(parts, conversations);
+    this.description = new Description(parts, conversations, activation);
+    this.invites = new Invites(parts, conversations);
     const opener = new Opener(parts, files), sharing = this.sharing = new Sharing(parts, conversations, opener);
     const members = this.members = new Members(parts, conversations, activation, sharing);
-    this.reading = new Reading(parts, { conversations, activation, members, timers, opener, sharing });
+    /** @type {Reading} */
+    this.reading = new Reading(parts, { conversations, activation, members, settings, opener, sharing });
     this.sending = new Sending(parts, conversations, files, this.reading);
     this.annotating = new Annotating(parts, this.reading, this.sending);
-    this.#purging = setInterval(() => this.#purge(), PURGE_MS);
   }
 
-  /** A disappearing message leaves the search index before its key is deleted. */
-  async #purge() {
-    const now = Date.now();
-    await this.reading.indexer.index.purge().catch(() => {});
-    await this.#parts.keyring.purge(now).catch(() => {});
-  }
-
-  /** Uses only local storage. @param {Host} host @param {Vault} [vault] By default the one that `host` names. */
+  /** Uses only local storage. @param {Omit<Host, "clock"> & Partial<Host>} host @param {Vault} [vault] By default the one that `host` names. */
   static async open(host, vault) {
-    useErrorClass(host.MartletError);
     if (!await isSupported()) {
       throw failure(
         "encryption_unsupported",
         "encryption needs HTTPS, and a browser whose WebCrypto has X25519 and Ed25519",
       );
     }
-    const engine = new Engine(host, vault ?? await Vault.open(host));
+    const engine = new Engine({ clock: new Clock(), ...host }, vault ?? await Vault.open(host)), parts = engine.#parts;
     try {
-      await engine.#parts.identity.load();
-      await engine.reading.indexer.load();
-      await engine.sharing.gaps.load();
+      await upgradeStore(parts.vault, RECORD_PREFIX);
+      await Promise.all([
+        parts.identity.load(),
+        parts.records.open(),
+        engine.reading.indexer.load(),
+        engine.sharing.gaps.load(),
+      ]);
     } catch (error) {
       await engine.close(false);
       throw error;
@@ -103,28 +91,57 @@ export class Engine {
     return engine;
   }
 
+  /** A disappearing message leaves the search index before its key is deleted. */
+  async #purge() {
+    const { host: { clock, log }, keyring } = this.#parts, now = clock.now();
+    clock.after(PURGE_MS, () => this.#purge());
+    await this.reading.indexer.index.purge().catch(log.failed("purging the index"));
+    await keyring.purge(now).catch(log.failed("purging keys"));
+  }
+
+  /** What one part announces to the application can give others work. @param {Json} event */
+  #react({ kind, conversation_id: id, user_ids }) {
+    if (kind === "readable") this.reading.indexer.readable(id);
+    // A device that has just been let in gets a list of readers.
+    if (kind === "readable" || kind === "readers_added") this.sharing.readable(id);
+    if (kind === "keys_changed") this.sharing.keysChanged(id, user_ids);
+    if (kind !== "status") return;
+    this.#parts.host.log.note("status", { isUnlocked: !!this.#parts.identity.proof });
+    this.sharing.readable();
+    this.sharing.wake();
+  }
+
+  /** @param {string[]} user_ids */
+  #trustChanged(user_ids) {
+    if (!this.#isConnected) return;
+    this.#conversations.follow(user_ids).catch(this.#parts.host.log.failed("following a change of keys"));
+    this.sharing.wake();
+  }
+
   /**
    * Resolves when the server has this device's keys. A failed attempt is repeated by the next call.
    * @param {boolean} isAgain Also repeats one that succeeded.
    * @returns {Promise<void>}
    */
   ready(isAgain = false) {
-    const { keyring, contacts } = this.#parts;
+    const { host, archive, choices } = this.#parts;
     if (this.#setUp && (!isAgain || this.#isSettingUp)) return this.#setUp;
     this.#isSettingUp = true;
     return this.#setUp = this.keys.setUp().then(() => {
-      keyring.scheduleArchive();
-      keyring.prune();
-      contacts.verifications.upload().catch(() => {});
+      archive.schedule();
+      archive.prune();
+      choices.upload();
       this.reading.indexer.schedule();
     }, (error) => {
       this.#setUp = undefined;
+      host.log.failed("publishing keys")(error);
       throw error;
     }).finally(() => this.#isSettingUp = false);
   }
 
   /** Anything may have happened while there was no connection, even a restore from a backup. */
   connected() {
+    this.#isConnected = true;
     this.#conversations.reset();
     this.reading.forget();
     this.sharing.connected();
@@ -134,36 +151,33 @@ export class Engine {
   /** Takes note of a frame of any conversation, before it is opened. @param {Json} frame */
   observe(frame) {
     if (frame.type === "devices_changed") this.devicesChanged();
-    else this.sharing.observe(frame).catch(() => {});
-  }
-
-  /** This device was unlocked, or has new keys. */
-  #keysChanged() {
-    this.sharing.readable();
-    this.sharing.wake();
+    else this.sharing.observe(frame).catch(this.#parts.host.log.failed("observing a frame"));
   }
 
   /** Another device of the user has signed in, or has published keys. */
   devicesChanged() {
     this.#conversations.recheck();
-    this.#checkDevices().catch(() => {});
+    this.#checkDevices().catch(this.#parts.host.log.failed("checking the devices"));
   }
 
   async #checkDevices() {
     await Promise.allSettled([this.#setUp]);
     await this.ready(true);
-    this.keys.requests.list().catch(() => {});
-    clearTimeout(this.#deviceCheck);
-    const isUndecided = (await this.ownDevices.all()).some(({ state }) => state === "unidentified");
-    if (isUndecided) this.#deviceCheck = setTimeout(() => this.devicesChanged(), PUBLISHING_MS);
+    this.keys.requests.announce();
+    this.#cancelDeviceCheck();
+    if (!(await this.ownDevices.all()).some(({ state }) => state === "unidentified")) return;
+    this.#cancelDeviceCheck = this.#parts.host.clock.after(PUBLISHING_MS, () => this.devicesChanged());
   }
 
-  /** @param {import("../places.js").Places} places */
-  api(places) {
-    return publicAPI(this, places);
+  /** @param {Target} target @param {Policy} policy @param {boolean} isThorough */
+  async describe(target, policy, isThorough) {
+    const description = await this.description.describe(target, policy, isThorough), { sharing } = this;
+    if (!description.encrypted) return description;
+    const held_by = sharing.holds.holders.filter((user) => description.readers.includes(user));
+    return { ...description, held_by, share_requests: await sharing.questions.open(target.id) };
   }
 
-  /** @param {import("./types.d.ts").Target} target */
+  /** @param {Target} target */
   callMembers(target) {
     return CallMembers.open(this.#conversations, target);
   }
@@ -175,7 +189,14 @@ export class Engine {
     return identity.proof ? "ready" : "locked";
   }
 
-  /** Archives what the user's other devices may still need, and signs for those who used this device's invites. */
+  /** The state of this device and of its loaded conversations, without content or keys. */
+  diagnostics() {
+    const { host: { user_id, device_id }, identity, vault } = this.#parts;
+    const device = `user=${user_id} device=${device_id} unlocked=${!!identity.proof} store=${!vault.isTemporary}`;
+    return [device, ...this.#conversations.diagnostics()];
+  }
+
+  /** Archives what the user's other devices may still need, and signs for those who used this user's links. */
   async leave() {
     await this.#conversations.joinAll(false).finally(() =>
       Promise.allSettled(this.#conversations.withInvites().map((target) => this.members.leaving(target)))
@@ -184,9 +205,10 @@ export class Engine {
 
   /** @param {boolean} forgets Also deletes the keys. */
   async close(forgets) {
-    clearInterval(this.#purging);
-    clearTimeout(this.#deviceCheck);
-    for (const part of [this.#parts.keyring, this.keys.requests, this.reading, this.files, this.sharing]) part.close();
-    await this.#parts.vault.close(forgets);
+    const { host, keyring, vault } = this.#parts;
+    this.#isConnected = false;
+    host.clock.stop();
+    for (const part of [keyring, this.reading, this.files]) part.close();
+    await vault.close(forgets);
   }
 }

@@ -8,10 +8,11 @@ import { segment } from "../encoding.js";
 import { KEY_PREFIX } from "../encrypted-conversations.js";
 import { MartletError } from "../errors.js";
 import { isDirectID } from "../ids.js";
+import { Log } from "../log.js";
 import { conform, text } from "../schema.js";
 import { Engine } from "./engine.js";
-import { memoryStorage } from "./file-storage.js";
-import { databaseStorage, Vault } from "./vault.js";
+import { memoryStorage, resolved } from "./base/file-storage.js";
+import { databaseStorage, Vault } from "./base/vault.js";
 
 /** @import { StoredSession } from "../credentials.js" */
 /** @import { Json, Request, Storage } from "./types.d.ts" */
@@ -24,15 +25,18 @@ const AGE_MS_MAX = 2 * 86_400_000;
 /** Keeps changes in memory. Its ranges have only those, so the engine finds no chores. @param {Storage} stored @returns {Storage} */
 function copyOf(stored) {
   const changed = new Set(), memory = memoryStorage(new Map());
+  /** @type {Storage["get"]} */
+  const get = async (keys) => {
+    const [own, original] = await Promise.all([memory.get(keys), stored.get(keys)]);
+    return keys.map((key, at) => (changed.has(key) ? own : original)[at]);
+  };
   return {
     ...memory,
-    get: async (keys) => {
-      const [own, original] = await Promise.all([memory.get(keys), stored.get(keys)]);
-      return keys.map((key, at) => (changed.has(key) ? own : original)[at]);
-    },
-    write: (changes) => {
-      for (const key of changes.keys()) changed.add(key);
-      return memory.write(changes, false);
+    get,
+    write: async (changes) => {
+      const keys = [...changes.keys()], before = await get(keys);
+      for (const key of keys) changed.add(key);
+      return memory.write(resolved(new Map(keys.map((key, at) => [key, before[at]])), changes), false);
     },
     close: () => stored.close(),
   };
@@ -92,7 +96,6 @@ export async function readPush({ type, conversation_id: id, message_id, user_id:
     device_id,
     storeName: undefined,
     limits: {},
-    encryptsNew: false,
     wasReset: false,
     linkKeys: undefined,
     request,
@@ -101,7 +104,9 @@ export async function readPush({ type, conversation_id: id, message_id, user_id:
     emit() {},
     since: () => known.since,
     remember() {},
-    MartletError,
+    acknowledge() {},
+    cluster: () => undefined,
+    log: new Log(),
   }, vault);
   try {
     const message = await engine.reading.message(id, message_id);

@@ -1,23 +1,29 @@
 // Types that the engine's modules share. Keys and other bytes in JSON are base64url.
 
-import type { SecurityNotice } from "../martlet-types.d.ts";
 import type { Bytes, KeyPair } from "../../mls/types.d.ts";
+import type { Log } from "../log.js";
 import type { Json, Request } from "../types.d.ts";
+import type { Clock } from "./base/clock.js";
+import type { Vault } from "./base/vault.js";
+import type { CommitFacts, Decisions, EpochNumber, GroupState, Intents, StoredNotice } from "./core/types.d.ts";
+import type { AccountRecords } from "./identity/account-records.js";
+import type { Identity } from "./identity/identity.js";
+import type { OwnDevices } from "./identity/own-devices.js";
+import type { Trust } from "./identity/trust.js";
+import type { Archive } from "./messages/archive.js";
+import type { Keyring } from "./messages/keyring.js";
+import type { MessageRecords } from "./messages/message-records.js";
 
-export type { Bytes, Json, KeyPair, Request, SecurityNotice };
+export type { Bytes, Json, KeyPair, Request };
 export type { Changes, Group, Member } from "../../mls/types.d.ts";
 
-/** What martlet.js gives the engine. */
+/** All that the engine has of the world. martlet.js gives it. */
 export interface Host {
   user_id: string;
   device_id: string;
   /** The name of a database in browsers, a file elsewhere. Without one, keys are kept in memory. */
   storeName: string | undefined;
   limits: Record<string, number>;
-  /** Encrypts new conversations whenever every member can. */
-  encryptsNew: boolean;
-  /** A new conversation with oneself is encrypted, whatever the server's default. */
-  encryptsNotes?: boolean;
   /** Builds the search index without waiting for the first search. */
   searchIndex?: boolean;
   /** The device signed in with an operator's reset link, and makes new keys if it is locked. */
@@ -30,16 +36,74 @@ export interface Host {
   recovery_code?: string;
   request: Request;
   upload(file: Blob, options: Json): Promise<Json>;
-  /** The URL of a file as the server has it. A martlet.js of feature level 5 has `download` instead. */
-  locate?(media_id: string): Promise<{ url: string }>;
-  download?(media_id: string): Promise<Blob>;
+  /** The URL of a file as the server has it. */
+  locate(media_id: string): Promise<{ url: string }>;
   emit(event: Json): void;
-  /** Sends the receipts of a conversation that were held back. A martlet.js of feature level 5 holds none back. */
-  acknowledge?(conversation_id: string): void;
+  /** Sends the receipts of a conversation that were held back. */
+  acknowledge(conversation_id: string): void;
+  /** The cluster's ID, which changes with every restore from a backup. */
+  cluster(): string | undefined;
   /** The seq after which a conversation has only encrypted messages, if it is known to be encrypted. */
   since(conversation_id: string): number | undefined;
   remember(conversation_id: string, since?: number): void;
-  MartletError: new (error: Json) => Error & { code: string };
+  clock: Clock;
+  log: Log;
+}
+
+/** The owners of the device's stored state. */
+export interface Parts {
+  host: Host;
+  vault: Vault;
+  identity: Identity;
+  ownDevices: OwnDevices;
+  choices: AccountRecords;
+  trust: Trust;
+  keyring: Keyring;
+  archive: Archive;
+  records: MessageRecords;
+}
+
+/** The directory's entry for a user. */
+export interface Listing {
+  user_id: string;
+  account_key?: string;
+  backup?: string;
+  devices: {
+    device_id: string;
+    signature_key?: string;
+    certificate?: string;
+    temporary?: boolean;
+    lasting?: boolean;
+    signed_out?: boolean;
+    key_packages?: number;
+  }[];
+}
+
+/** An entry of a conversation's encryption log. `epoch` is the one that a commit ends. */
+export interface LogEntry extends EpochNumber {
+  position: number;
+  kind: "commit" | "application";
+  after_seq: number;
+  timestamp: number;
+  message?: string;
+  proofs?: string;
+  welcome?: boolean;
+}
+
+/** The server's description of a conversation's encryption. */
+export interface View extends EpochNumber {
+  encrypted: boolean;
+  since_seq: number;
+  last_seq: number;
+  position: number;
+  member_epoch: number;
+  disappearing_ms: number;
+  active: boolean;
+  new: boolean;
+  hooks: boolean;
+  entries: LogEntry[];
+  has_more: boolean;
+  member_ids?: string[];
 }
 
 /** A conversation, and the other user if it is a direct one. */
@@ -83,87 +147,7 @@ export interface Proofs {
 }
 
 /** A commit in the encryption log. `proofs` is undefined if they are malformed. */
-export interface LoggedCommit {
-  position: number;
-  generation: number;
-  /** The epoch that it ends. */
-  epoch: number;
-  after_seq: number;
-  timestamp: number;
-  message?: string;
-  welcome?: boolean;
-  proofs: Proofs | undefined;
-}
-
-/** What a member tells the others with a commit. */
-export interface Decisions {
-  /** `keep` and `admit` together are all the admitted users. */
-  all?: boolean;
-  /** Users whom the member knows to be admitted. */
-  keep?: string[];
-  /** Users whom the member admits now. */
-  admit?: string[];
-  remove?: string[];
-  leave?: string[];
-  /** Invite keys that no longer admit anybody. */
-  invites?: string[];
-  /** The timer that the member sets now. */
-  timer?: number;
-  known_timer?: number;
-}
-
-/** Who may read a conversation, as this device knows it. It is never modified. */
-export interface Admissions {
-  /** The admitted users, and the seq at which each was admitted. */
-  members: Map<string, number>;
-  /** The first authenticated epoch in which each user is known to have been admitted, since they last were. */
-  admittedIn?: Map<string, EpochNumber>;
-  /** `reportedAt` is the seq of the server's event, until a commit has told the others. */
-  former: Map<string, { wasRemoved: boolean; reportedAt?: number }>;
-  /** Members whose admission no signed decision shows yet. */
-  unsigned: string[];
-  /** Those of them who had departed before, which only `admit` overrides. */
-  returned: string[];
-  /** While this user is not admitted: the members whom another member's commit dismissed with it. */
-  evicted: string[];
-  /** Commits that count once the user accepts their `awaitedKey`. */
-  deferred: CommitFacts[];
-  deadInvites: string[];
-  timer: number;
-  /** The last generation with a signed list of all members. */
-  listedIn: number;
-  /** The epoch up to which decisions are applied. */
-  generation: number;
-  epoch: number;
-}
-
-export interface EpochNumber {
-  generation: number;
-  epoch: number;
-}
-
-/** What this device has verified about a commit. `epoch` is the one that it starts. */
-export interface CommitFacts extends EpochNumber {
-  seq: number;
-  /** The committer, if its account key is the expected one. */
-  author?: string;
-  /** The author's new account key, if the user had verified the old one and has not accepted this one. */
-  awaitedKey?: string;
-  /** Only the server says in which epoch it was made. */
-  isEpochClaimed?: boolean;
-  /** This device made it. */
-  isOwn?: boolean;
-  decisions?: Decisions;
-  /** The users whom it brings into the group. */
-  added?: string[];
-  /** The users in the group that it welcomes this device to. */
-  vouched?: string[];
-  /** The user who joins by it, and the admitted member's invite key that they have proven. */
-  invited?: { user: string; key: string };
-}
-
-/** `keys` are the users' account keys that a `keys_changed` notice is about. */
-export type StoredNotice = SecurityNotice & { keys?: [string, string][] };
+export type LoggedCommit = Omit<LogEntry, "proofs"> & { proofs: Proofs | undefined };
 
 /** Encrypted bytes for another device of the user. */
 export interface Parcel {
@@ -181,20 +165,31 @@ export interface Roster {
 
 /** A commit whose fate the log has not shown yet. */
 export interface PendingCommit {
-  body: Json;
+  body: EpochNumber & { commit: string };
   epochState: Bytes;
   messageState: Bytes;
   roster: Roster;
   /** What it is based on, if the device has no state yet. */
-  admissions?: Admissions;
+  admissions?: GroupState;
   decisions?: Decisions;
   invited?: CommitFacts["invited"];
   renewsKeys?: boolean;
   isJoining?: boolean;
 }
 
-/** The small part of a conversation's state. */
-export interface Head {
+/** What a group was when it last matched the members' devices. */
+export interface Checked {
+  roster: Roster;
+  state: GroupState;
+  pinsVersion: string | undefined;
+  at: number;
+  member_epoch: number;
+  recipient_devices?: string[];
+  waiting: string[];
+}
+
+/** The small part of a conversation's state. Its epoch is the latest that this device has been in, and never goes back. */
+export interface Head extends EpochNumber, Intents {
   /** The last processed entry of the encryption log, and its `after_seq`. */
   position?: number;
   afterSeq: number;
@@ -202,36 +197,26 @@ export interface Head {
   epochStart?: number;
   /** The seq at which this device last joined the group. */
   joinedSeq?: number;
-  /** The seq from which on it has recorded the receipts of this user's messages. */
-  observedSeq?: number;
-  /** The first epoch that it was in when it last joined. */
-  joinedIn?: { generation: number; epoch: number };
-  /** The latest epoch that this device has been in. It never goes back. */
-  generation: number;
-  epoch: number;
+  /** The first epoch that it was in when it last joined, and when it first did. */
+  joinedIn?: EpochNumber;
+  firstIn?: EpochNumber;
   since?: number;
   /** The other user of a direct conversation. */
   peer?: string;
   /** The generation has an invalid commit. */
   isBroken?: boolean;
-  /** Like `distrusted`, it is for tabs of earlier releases, which share this record. */
-  isInStep?: boolean;
-  /** Users whom this user has chosen to admit, and when. */
-  admitting: [string, number][];
-  /** Users whom this user has removed, and the timer that it has set, until a commit has told the others. */
-  removing?: string[];
-  timer?: number;
   /** Those whom this user named when creating the group on this device. */
   founders?: { users: string[]; at: number };
-  /** Users in the roster who are not admitted. */
-  distrusted: string[];
-  /** Account keys that another key of the same user has followed in this group. */
-  replacedKeys?: string[];
-  /** The public keys of this device's invites, and the secret of the invite with which this user joins. */
-  invites: string[];
+  /** That of the pins when all keys in use were last reviewed. */
+  pinsVersion?: string;
+  /** The secret of the invite with which this user joins. */
   inviteSecret?: string;
   notices: StoredNotice[];
   renewedAt: number;
+  // For tabs of earlier releases, which share this record.
+  isInStep?: boolean;
+  distrusted: string[];
+  invites: string[];
 }
 
 /** Opens one body, whose SHA-256 is `id`. */
@@ -242,7 +227,7 @@ export interface BodyKey {
   generation: number;
   /** Unknown for a shared key, and for one that an earlier release stored. */
   epoch?: number;
-  /** Its place in the encryption log; unknown for own messages. */
+  /** Its place in the encryption log, which names its block. It is unknown until an own message is read. */
   position?: number;
   /** By this device's clock. Such a key is never archived. */
   expiresAt?: number;

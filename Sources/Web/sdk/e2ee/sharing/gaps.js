@@ -1,13 +1,14 @@
 // The messages that were sent to this user, but that no device of theirs could read. Their senders are asked for the
 // keys, and until those arrive, no receipt goes past them.
 
-import { synchronize } from "../commits.js";
-import { listOf } from "../encoding.js";
+import { synchronize } from "../groups/commits.js";
+import { listOf } from "../base/encoding.js";
 import { leaveNote, rangeOf } from "./notes.js";
 import { pagesBetween } from "./pages.js";
 
-/** @import { Opener } from "../opener.js" */
-/** @import { Parts, Session } from "../session.js" */
+/** @import { Opener } from "../messages/opener.js" */
+/** @import { Session } from "../groups/session.js" */
+/** @import { Parts } from "../types.d.ts" */
 /** @import { Json } from "../types.d.ts" */
 /** @import { Gap, Range } from "./types.d.ts" */
 
@@ -54,7 +55,7 @@ export class Gaps {
   /** The last seq that may be acknowledged. @param {string} id */
   limit(id) {
     const gap = this.#gaps.get(id);
-    return !gap || Date.now() - (gap.askedAt ?? Infinity) > HELD_MS ? Infinity : gap.first - 1;
+    return !gap || this.#parts.host.clock.now() - (gap.askedAt ?? Infinity) > HELD_MS ? Infinity : gap.first - 1;
   }
 
   /** Marks those of the missing messages that nobody has received. Resolves to whether any is news. @param {string} id @param {Json[]} missing @param {Range} range */
@@ -88,9 +89,9 @@ export class Gaps {
     const { host, vault } = this.#parts, before = this.#gaps.get(id);
     if (gap) this.#gaps.set(id, gap);
     else this.#gaps.delete(id);
-    if (before && (gap?.first ?? Infinity) > before.first) host.acknowledge?.(id);
+    if (before && (gap?.first ?? Infinity) > before.first) host.acknowledge(id);
     // The messages come again, because they are not acknowledged.
-    await vault.write([[PREFIX + id, gap]]).catch(() => {});
+    await vault.write([[PREFIX + id, gap]]).catch(host.log.failed("storing a gap"));
   }
 
   /** Finds out what is still missing, and asks for it. Resolves to whether something has become readable. @param {Session} session */
@@ -105,18 +106,21 @@ export class Gaps {
     const lastOf = new Map(missing.map(({ sender_id, seq }) => [sender_id, seq]));
     const due = [...lastOf].filter(([sender, seq]) => {
       const request = gap.asked.get(sender);
-      return request?.account !== account || request.seq < seq || Math.abs(Date.now() - request.at) > ASK_AGAIN_MS;
+      return request?.account !== account || request.seq < seq ||
+        Math.abs(host.clock.now() - request.at) > ASK_AGAIN_MS;
     });
     const reached = await leaveNote(host, id, due.map(([sender]) => sender), { type: "missed" });
     const asked = new Map([...gap.asked].filter(([sender]) => lastOf.has(sender)));
-    for (const [sender, seq] of due) if (reached.includes(sender)) asked.set(sender, { account, seq, at: Date.now() });
+    for (const [sender, seq] of due) {
+      if (reached.includes(sender)) asked.set(sender, { account, seq, at: host.clock.now() });
+    }
     // Whoever has changed the gap meanwhile checks it again.
     const current = this.#gaps.get(id);
     if (current !== gap) {
       if (current) current.asked = asked;
       return false;
     }
-    const first = missing[0]?.seq, { askedAt = Date.now() } = gap;
+    const first = missing[0]?.seq, { askedAt = host.clock.now() } = gap;
     this.#settled.set(id, first ? first - 1 : gap.last);
     await this.#set(id, first && { ...gap, first, asked, askedAt });
     return !(first <= gap.first) || lastOf.size < gap.asked.size;
@@ -126,8 +130,8 @@ export class Gaps {
   async #missing(session, first, last) {
     const { host } = this.#parts, missing = [];
     // Since it joined, this device has had the key of every valid message.
-    last = await session.use(async () => {
-      const isJoined = await synchronize(session, false).finally(() => session.trySave());
+    last = await session.transact(async () => {
+      const isJoined = await synchronize(session, false);
       return isJoined ? Math.min(last, session.head.joinedSeq ?? last) : last;
     });
     for await (const page of first > last ? [] : pagesBetween(host, session.id, first, last)) {

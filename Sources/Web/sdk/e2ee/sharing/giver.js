@@ -1,22 +1,25 @@
 // Gives members the keys of messages: to one who has missed this user's own, and a group's history to a newcomer.
+// core/entitlement.js says which may go at once, and which need the user's agreement.
 
+import { segment } from "../../encoding.js";
 import { isDirectID, isPeerOf } from "../../ids.js";
-import { standingOf } from "../contacts.js";
-import { batches } from "../encoding.js";
-import { failure } from "../errors.js";
-import { prepare } from "../sealer.js";
-import { isStandby } from "../standby.js";
-import { historyFor, wasMissed } from "./entitlement.js";
+import { batches } from "../base/encoding.js";
+import { failure } from "../base/errors.js";
+import { historyAllowed, verdictOnHistory, verdictOnMissed } from "../core/entitlement.js";
+import { prepare } from "../groups/commits.js";
+import { lookUp } from "../identity/directory.js";
+import { isStandby } from "../identity/standby.js";
+import { observedHistory } from "../legacy/records.js";
 import { leaveNote, rangeOf } from "./notes.js";
 import { pagesBetween } from "./pages.js";
 import { KEYS_MAX, shareSealer } from "./shares.js";
 
 /** @import { Opened } from "../../types.d.ts" */
-/** @import { Opener } from "../opener.js" */
-/** @import { Parts, Session } from "../session.js" */
-/** @import { Json } from "../types.d.ts" */
-/** @import { Observations } from "./observations.js" */
-/** @import { Range, SharedKey } from "./types.d.ts" */
+/** @import { Verdict } from "../core/entitlement.js" */
+/** @import { Session } from "../groups/session.js" */
+/** @import { Opener } from "../messages/opener.js" */
+/** @import { Json, Parts } from "../types.d.ts" */
+/** @import { Range, SharedKey, Withheld } from "./types.d.ts" */
 
 /** A member may ask for keys while they are on their way. */
 const REPEAT_AFTER_MS = 60_000;
@@ -26,141 +29,141 @@ const REPEAT_AFTER_MS = 60_000;
 export class Giver {
   #parts;
   #opener;
-  #observations;
-  /** The history that was last shared, by conversation, user and account key. @type {Map<string, { oldest: number, at: number }>} */
+  /** The bodies that were last shared, by conversation, user and both account keys. @type {Map<string, { ids: Set<string>, at: number }>} */
   #shared = new Map();
-  /** The same for missed messages. @type {Map<string, { first: number, last: number, at: number }>} */
-  #resent = new Map();
 
-  /** @param {Parts} parts @param {Opener} opener @param {Observations} observations */
-  constructor(parts, opener, observations) {
+  /** @param {Parts} parts @param {Opener} opener */
+  constructor(parts, opener) {
     this.#parts = parts;
     this.#opener = opener;
-    this.#observations = observations;
   }
 
   /**
    * Brings the member's devices into the group, so that it misses nothing further. Undefined if it cannot be given keys
-   * yet: nobody has admitted it, it has no standby, or this user had verified other keys.
+   * yet: nobody has admitted it, or it has no standby under the key in use.
    * @param {Session} session
    * @param {Range} range
    */
   async recipient(session, range) {
-    const { id } = session, { user_id } = range, { host, contacts } = this.#parts, isDirect = isDirectID(id);
+    const { id } = session, { user_id } = range, { host, vault } = this.#parts, isDirect = isDirectID(id);
     if (user_id === host.user_id || isDirect && !isPeerOf(id, host.user_id, user_id)) return undefined;
     if (isDirect) session.peer ??= user_id;
-    const { admittedAt, ...known } = await session.use(async () => {
+    const known = await session.transact(async () => {
       await prepare(session);
-      const isRemoved = session.head.removing?.includes(user_id);
-      const admittedAt = isDirect ? 0 : isRemoved ? undefined : session.admissions?.members.get(user_id);
-      const admittedIn = isDirect ? undefined : session.admissions?.admittedIn?.get(user_id);
-      const { observedSeq = Infinity } = session.head;
-      return { admittedAt, admittedIn, last: Number(session.view.last_seq), observedSeq };
+      const { state, head: { removing, firstIn }, view } = session, inUse = session.inUse.get(user_id);
+      const admittedAt = isDirect ? 0 : removing?.includes(user_id) ? undefined : state?.members.get(user_id);
+      const admittedIn = isDirect ? undefined : state?.admittedIn.get(user_id), pin = await session.keys.pin(user_id);
+      if (admittedAt === undefined || !firstIn || !inUse || pin?.key !== inUse.key || pin.offered) return undefined;
+      return { admittedAt, admittedIn, inUse, firstIn, last: view.last_seq, history: state?.history };
     });
-    if (admittedAt === undefined) return undefined;
-    const directory = await contacts.lookUp([user_id]), unapproved = await contacts.pin(directory);
-    const standby = directory.get(user_id)?.devices.find(isStandby), [pin] = await contacts.pins([user_id]);
-    if (!standby || unapproved.length || pin?.key !== standby.account_key) return undefined;
-    const seal = await shareSealer(this.#parts, id, standby);
-    return seal &&
-      { range, admittedAt, ...known, seal, account: pin.key, isAccepted: standingOf(pin, pin.key) === "current" };
+    const standby = known && (await lookUp(host, [user_id])).get(user_id)?.devices.find(isStandby);
+    const seal = standby && standby.account_key === known.inUse.key && await shareSealer(this.#parts, id, standby);
+    if (!seal) return undefined;
+    // In a group of an earlier release, nobody may have signed the setting.
+    const history = known.history ?? await observedHistory(vault, id) ?? Number.MAX_SAFE_INTEGER;
+    return { ...known, history, range, seal };
   }
 
-  /**
-   * Shares this user's messages that the member has never received. Resolves to false if some are left for another
-   * device, or until the user accepts the member's new keys, because this one cannot tell whether they were received.
-   * @param {Session} session
-   * @param {Recipient} recipient
-   */
-  async missed(session, recipient) {
-    const { range, last, isAccepted, observedSeq } = recipient, { user_id: self } = this.#parts.host;
-    const member = { ...recipient, received: await this.#observations.received(session.id, range.user_id) };
-    const name = this.#nameOf(session, recipient), earlier = this.#resent.get(name);
-    const first = Math.max(range.delivered_seq, range.joined_seq) + 1;
-    const isRepeated = earlier && Date.now() - earlier.at < REPEAT_AFTER_MS && first >= earlier.first;
-    const from = isRepeated ? Math.max(first, earlier.last + 1) : first;
-    const unknownUpTo = isAccepted ? 0 : observedSeq;
-    let isComplete = true;
-    if (from > last) return true;
-    await this.#share(session, recipient, [from, last], (message, body) => {
-      const isDue = body.key?.sender === self && wasMissed(message, body, member);
-      if (isDue && message.seq <= unknownUpTo) isComplete = false;
-      return isDue && message.seq > unknownUpTo;
-    });
-    if (isComplete) this.#resent.set(name, isRepeated ? { ...earlier, last } : { first, last, at: Date.now() });
-    return isComplete;
+  /** Shares this user's messages that the member has never received. @param {Session} session @param {Recipient} recipient @param {Set<string>} agreed */
+  missed(session, recipient, agreed) {
+    const { range, last } = recipient, first = Math.max(range.delivered_seq, range.joined_seq) + 1;
+    return this.#share(
+      session,
+      recipient,
+      first > last ? undefined : [first, last],
+      agreed,
+      ({ seq }, { key, waiting }) => {
+        if (key?.sender !== this.#parts.host.user_id) return "keep";
+        const sealedIn = key.epoch === undefined ? undefined : { generation: key.generation, epoch: key.epoch };
+        return verdictOnMissed({ seq, sealedIn, waiting }, recipient);
+      },
+    );
   }
 
-  /** A share can be worthless once either side has replaced its keys. @param {Session} session @param {Recipient} recipient */
-  #nameOf({ id }, { range, account }) {
-    return `${id} ${range.user_id} ${account} ${this.#parts.identity.accountKey}`;
+  /** Shares the messages from before the member joined. @param {Session} session @param {Recipient} recipient @param {Set<string>} agreed */
+  async history(session, recipient, agreed, before = Infinity) {
+    const { verdict, seqs } = verdictOnHistory(recipient, recipient.history, before);
+    // A client without MLS may have turned the history on, which it cannot sign.
+    const isShown = async () =>
+      recipient.history ||
+      historyAllowed((await this.#parts.host.request("GET", "/v1/groups/" + segment(session.id))).settings);
+    let isAnnounced = false;
+    const announce = () =>
+      session.transact(() => {
+        if (!isAnnounced) session.notify({ kind: "history_shared", user_ids: [recipient.range.user_id] }, false);
+        isAnnounced = true;
+        return session.save();
+      });
+    return this.#share(
+      session,
+      recipient,
+      verdict !== "keep" && await isShown() ? seqs : undefined,
+      agreed,
+      () => verdict,
+      announce,
+    );
+  }
+
+  /** This user has just admitted these. What needs agreement waits for their request. @param {Session} session @param {string[]} user_ids */
+  async welcome(session, user_ids) {
+    if (session.state?.history === 0) return;
+    for (const user_id of user_ids) {
+      const range = await rangeOf(this.#parts.host, session.id, user_id);
+      const recipient = range?.user_id === user_id && range.first_seq < range.joined_seq &&
+        await this.recipient(session, range);
+      if (recipient) await this.history(session, recipient, new Set());
+    }
   }
 
   /** What was shared may be lost, as after a restore. */
   forget() {
     this.#shared.clear();
-    this.#resent.clear();
   }
 
-  /** Shares the messages from before the member joined, as far as the group allows. @param {Session} session @param {Recipient} recipient */
-  async history(session, recipient, before = Infinity) {
-    const { user_id } = recipient.range, name = this.#nameOf(session, recipient);
-    const seqs = historyFor(recipient, await this.#observations.historyAllowed(session.id), before);
-    const earlier = this.#shared.get(name);
-    if (!seqs || earlier && Date.now() - earlier.at < REPEAT_AFTER_MS && seqs[0] >= earlier.oldest) return;
-    let isAnnounced = false;
-    const isWhole = await this.#share(session, recipient, seqs, () => true, async () => {
-      if (isAnnounced) return;
-      isAnnounced = true;
-      await session.use(async () => {
-        session.notify({ kind: "history_shared", user_ids: [user_id] }, false);
-        await session.save();
-      });
-    });
-    // This device may have more keys by the time that the newcomer asks.
-    if (isWhole || before < Infinity) this.#shared.set(name, { oldest: seqs[1], at: Date.now() });
-  }
-
-  /** This user has just admitted these. @param {Session} session @param {string[]} user_ids */
-  async welcome(session, user_ids) {
-    if (!await this.#observations.historyAllowed(session.id)) return;
-    for (const user_id of user_ids) {
-      const range = await rangeOf(this.#parts.host, session.id, user_id);
-      const recipient = range?.user_id === user_id && range.first_seq < range.joined_seq &&
-        await this.recipient(session, range);
-      if (recipient) await this.history(session, recipient);
-    }
+  /** A share can be worthless once either side has replaced its keys. @param {Session} session @param {Recipient} recipient */
+  #recentlyShared({ id }, { range, inUse }) {
+    const name = `${id} ${range.user_id} ${inUse.key} ${this.#parts.identity.accountKey}`,
+      at = this.#parts.host.clock.now();
+    for (const [each, entry] of this.#shared) if (at - entry.at >= REPEAT_AFTER_MS) this.#shared.delete(each);
+    const entry = this.#shared.get(name) ?? { ids: new Set(), at };
+    this.#shared.set(name, entry);
+    return entry.ids;
   }
 
   /**
    * Only what has passed the trust boundary is shared, so the server cannot move an old message into the range.
    * @param {Session} session
    * @param {Recipient} recipient
-   * @param {[number, number]} seqs
-   * @param {(message: Json, opened: Opened) => boolean} isWanted
+   * @param {[number, number] | undefined} seqs
+   * @param {Set<string>} agreed The bodies that the user has agreed to share with this key.
+   * @param {(message: Json, opened: Opened) => Verdict} verdictOn
    * @param {() => Promise<void>} [announce] Called before keys leave the device.
-   * @returns {Promise<boolean>} Whether this device could read and trust every message.
+   * @returns {Promise<Withheld[]>} The bodies that need agreement.
    */
-  async #share(session, { range: { user_id }, seal }, seqs, isWanted, announce) {
-    const { host } = this.#parts;
-    let isWhole = true;
-    for await (const page of pagesBetween(host, session.id, ...seqs)) {
-      const messages = await this.#opener.openMessages(session, page, false);
-      isWhole &&= !messages.some(({ unreadable, unverified }) => unreadable || unverified);
-      const found = messages.flatMap((message) =>
-        this.#opener.bodiesOf(message).filter((opened) => isWanted(message, opened))
-          .flatMap((opened) => sharedKey(opened, host.user_id) ?? []).map((key) => ({ seq: message.seq, key }))
-      );
+  async #share(session, recipient, seqs, agreed, verdictOn, announce) {
+    const { host } = this.#parts, shared = this.#recentlyShared(session, recipient), withheld = [];
+    for await (const page of seqs ? pagesBetween(host, session.id, ...seqs) : []) {
+      const found = [];
+      for (const message of await this.#opener.openMessages(session, page, false)) {
+        for (const [at, opened] of this.#opener.bodiesOf(message).entries()) {
+          const key = sharedKey(opened, host.user_id),
+            verdict = key && !shared.has(key.id) && verdictOn(message, opened);
+          if (!key || !verdict || verdict === "keep") continue;
+          if (verdict === "give" || agreed.has(key.id)) found.push({ seq: message.seq, key });
+          else withheld.push({ id: key.id, isMessage: at === 0 });
+        }
+      }
       for (const batch of batches(found, KEYS_MAX)) {
         await announce?.();
         const places = batch.map(({ seq }) => seq), keys = batch.map(({ key }) => key);
-        const sealed = await seal({ from: Math.min(...places), to: Math.max(...places), keys });
-        if (!(await leaveNote(host, session.id, [user_id], sealed)).length) {
+        const sealed = await recipient.seal({ from: Math.min(...places), to: Math.max(...places), keys });
+        if (!(await leaveNote(host, session.id, [recipient.range.user_id], sealed)).length) {
           throw failure("unavailable", "the member has left, or has no room for more keys");
         }
+        for (const { id } of keys) shared.add(id);
       }
     }
-    return isWhole;
+    return withheld;
   }
 }
 

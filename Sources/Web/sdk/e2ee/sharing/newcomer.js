@@ -1,17 +1,15 @@
 // Asks for the messages from before this user joined a group that shows its history: first the member who admitted the
 // user, and if they stay unreadable, other members in turn.
 
-import { roster as leavesOf } from "../../../mls/group.js";
 import { EVENT } from "../../claims.js";
 import { conformJSON } from "../../schema.js";
-import { inviteKeys, synchronize } from "../commits.js";
-import { decode, encode, listOf } from "../encoding.js";
-import { invitesOf } from "../roster.js";
-import { HISTORY_MAX } from "./entitlement.js";
+import { inviteKeys, synchronize } from "../groups/commits.js";
+import { decode, encode, listOf } from "../base/encoding.js";
+import { HISTORY_MAX } from "../core/entitlement.js";
 import { leaveNote } from "./notes.js";
 import { pagesBetween } from "./pages.js";
 
-/** @import { Session } from "../session.js" */
+/** @import { Session } from "../groups/session.js" */
 /** @import { Json } from "../types.d.ts" */
 /** @import { Range } from "./types.d.ts" */
 
@@ -20,12 +18,11 @@ const ASK_AGAIN_MS = 3_600_000;
 
 /** The member whose invite this user has used. @param {Session} session */
 const inviter = (session) =>
-  session.use(async () => {
-    await synchronize(session, false).finally(() => session.trySave());
-    const { group, roster, head: { inviteSecret } } = session;
+  session.transact(async () => {
+    await synchronize(session, false);
+    const { state, head: { inviteSecret } } = session;
     const key = inviteSecret && encode((await inviteKeys(decode(inviteSecret))).publicKey);
-    const leaf = key && group && leavesOf(group).find((each) => invitesOf([each]).includes(key));
-    return leaf ? roster?.devices.get(encode(leaf.signatureKey))?.user_id : undefined;
+    return state?.links.find((link) => link.key === key)?.by;
   });
 
 /** The member who has added or approved this user. @param {Session} session @param {Range} range @returns {Promise<string | undefined>} */
@@ -57,7 +54,7 @@ export function askForHistory(session, missing, range) {
     const period = `${identity.unlocked().proof.account_key} ${range.joined_seq}`, [stored] = await vault.get([name]);
     // One request covers many pages.
     const last = stored?.period === period && before > stored.before - HISTORY_MAX ? stored : undefined;
-    if (last && Math.abs(Date.now() - last.at) < ASK_AGAIN_MS) return true;
+    if (last && Math.abs(host.clock.now() - last.at) < ASK_AGAIN_MS) return true;
     const attempts = last?.attempts ?? 0;
     if (attempts >= ATTEMPTS_MAX) return false;
     const members = listOf((await session.readView({ members: 1 })).member_ids);
@@ -67,7 +64,7 @@ export function askForHistory(session, missing, range) {
     if (!candidates.length) return false;
     const request = { type: "history", before: Math.max(before, last?.before ?? 0) };
     await leaveNote(host, id, [candidates[attempts % candidates.length]], request);
-    await vault.write([[name, { period, before: request.before, at: Date.now(), attempts: attempts + 1 }]]);
+    await vault.write([[name, { period, before: request.before, at: host.clock.now(), attempts: attempts + 1 }]]);
     return true;
   });
 }

@@ -4,10 +4,10 @@
 import { random } from "../../../mls/crypto.js";
 import { query, segment } from "../../encoding.js";
 import { conformJSON, count, flag, list, name, number, object, oneOf, text, uuid } from "../../schema.js";
-import { batches, decode, encode, jsonBytes } from "../encoding.js";
-import { isRejection } from "../errors.js";
-import { DEVICE } from "../proofs.js";
-import { expect } from "../responses.js";
+import { batches, decode, encode, jsonBytes } from "../base/encoding.js";
+import { isRejection } from "../base/errors.js";
+import { DEVICE } from "../groups/proofs.js";
+import { expect } from "../base/responses.js";
 
 /** @import { Host, Json } from "../types.d.ts" */
 /** @import { Note, Range } from "./types.d.ts" */
@@ -24,7 +24,8 @@ const NOTES = object({
   has_more: flag,
 });
 const CONTENTS = [
-  object({ type: oneOf(["missed"]) }),
+  object({ type: oneOf(["missed", "released"]) }),
+  object({ type: oneOf(["held"]), key: name }),
   object({ type: oneOf(["history"]), before: count }),
   object({ type: oneOf(["keys"]), signer: DEVICE, reference: name, kem: name, ciphertext: text, signature: name }),
 ];

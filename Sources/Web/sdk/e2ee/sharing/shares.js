@@ -3,13 +3,13 @@
 import { decodeKeyPackage, inspectKeyPackage } from "../../../mls/key-package.js";
 import { decryptWithLabel, encryptWithLabel } from "../../../mls/labeled.js";
 import { conform, conformJSON, count, list, matching, name, object, oneOf } from "../../schema.js";
-import { decode, encode, jsonBytes } from "../encoding.js";
-import { invalid } from "../errors.js";
-import { claimPackages } from "../responses.js";
-import { isCertified, sign, verify } from "../roster.js";
-import { findStandbyPackages } from "../standby.js";
+import { decode, encode, jsonBytes } from "../base/encoding.js";
+import { invalid } from "../base/errors.js";
+import { claimPackages } from "../base/responses.js";
+import { isCertified, sign, verify } from "../base/signatures.js";
+import { findStandbyPackages } from "../identity/standby.js";
 
-/** @import { Parts } from "../session.js" */
+/** @import { Parts } from "../types.d.ts" */
 /** @import { DeviceProof } from "../types.d.ts" */
 /** @import { SealedShare, Share } from "./types.d.ts" */
 

@@ -1,22 +1,23 @@
 // Passes message keys between members, for those who could not get them from MLS. It works through the notes that wait
 // for this user, and retries in the background. docs/encryption-protocol.md has the rules.
 
-import { segment } from "../../encoding.js";
-import { isRejection } from "../errors.js";
+import { isRejection } from "../base/errors.js";
 import { Gaps, isMissing } from "./gaps.js";
 import { Giver } from "./giver.js";
 import { askForHistory, forgetHistoryRequest } from "./newcomer.js";
 import { deleteNotes, listNotes, rangeOf } from "./notes.js";
-import { Observations } from "./observations.js";
+import { Holds } from "./holds.js";
+import { Questions } from "./questions.js";
 import { pagesBetween } from "./pages.js";
 import { shareOpener } from "./shares.js";
 import { judgeSharer, takeShare } from "./taker.js";
 
-/** @import { Conversations } from "../conversations.js" */
-/** @import { Opener } from "../opener.js" */
-/** @import { Parts, Session } from "../session.js" */
+/** @import { Conversations } from "../groups/conversations.js" */
+/** @import { Opener } from "../messages/opener.js" */
+/** @import { Session } from "../groups/session.js" */
+/** @import { Parts } from "../types.d.ts" */
 /** @import { Json } from "../types.d.ts" */
-/** @import { Note, Range, SealedShare } from "./types.d.ts" */
+/** @import { Note, Range, SealedShare, Topic } from "./types.d.ts" */
 
 /** Lets the messages of one catch-up share a request. */
 const GATHER_MS = 100;
@@ -26,14 +27,15 @@ const NOTE_LIFETIME_MS = 30 * 86_400_000;
 const WELCOME_MS = 5_000;
 const PAGE_MAX = 100;
 
-/** @param {{ conversation_id: string, user_id: string }} each */
-const memberOf = ({ conversation_id, user_id }) => `${conversation_id} ${user_id}`;
+/** @param {Note} note @returns {Topic} */
+const topicOf = ({ conversation_id, user_id, content }) => (
+  { conversation_id, user_id, kind: content?.type === "history" ? "history" : "missed" }
+);
 
 export class Sharing {
   #parts;
   #conversations;
   #opener;
-  #observations;
   #giver;
   /** The service worker's engine never connects, and so never shares. */
   #isConnected = false;
@@ -45,8 +47,9 @@ export class Sharing {
   #isAsked = false;
   /** Shares that stay for the user's other devices, and until when. @type {Map<string, number>} */
   #kept = new Map();
-  /** @type {ReturnType<typeof setTimeout> | undefined} */
-  #timer;
+  /** The requests whose questions are open, so that they need not be read again. @type {Set<string>} */
+  #waiting = new Set();
+  #cancelRun = () => {};
   #isRunning = false;
   #isDue = false;
   #failures = 0;
@@ -56,8 +59,9 @@ export class Sharing {
     this.#parts = parts;
     this.#conversations = conversations;
     this.#opener = opener;
-    this.#observations = new Observations(parts.vault);
-    this.#giver = new Giver(parts, opener, this.#observations);
+    this.#giver = new Giver(parts, opener);
+    this.questions = new Questions(parts);
+    this.holds = new Holds(parts);
     this.gaps = new Gaps(parts, opener);
   }
 
@@ -65,12 +69,13 @@ export class Sharing {
     this.#isConnected = true;
     this.#ranges.clear();
     this.#giver.forget();
+    this.#waiting.clear();
     this.wake(this.gaps.ids);
   }
 
   /** Takes note of a frame of any conversation. @param {Json} frame */
   async observe(frame) {
-    const { type, conversation_id: id } = frame, { host } = this.#parts;
+    const { type, conversation_id: id } = frame;
     // Another device of the user may take the keys, and archive them.
     // A note that arrives before `sync_done` may not be announced by `key_note`.
     if (type === "key_note" || type === "sync_done") this.wake(this.gaps.ids);
@@ -78,21 +83,27 @@ export class Sharing {
     if (type === "restored") await this.gaps.restored(id, frame.up_to_seq);
     if (type === "group" || type === "restored") this.readable(id);
     if (type === "restored") this.#giver.forget();
-    // Only such an event tells the user of the new setting.
-    const isAnnounced = type === "group" && frame.event === "settings" && frame.changed?.includes("history");
-    if (type === "restored" || isAnnounced) await this.#observations.settings(frame);
-    if (type === "group" && frame.event === "created") {
-      const { settings } = await host.request("GET", "/v1/groups/" + segment(id));
-      await this.created(id, settings);
-    }
-    const isReceipt = type === "status" && frame.user_id !== host.user_id ||
-      type === "receipts" && frame.delivered_count >= frame.member_count;
-    if (isReceipt && host.since(id) !== undefined) await this.#observations.receipt(frame);
   }
 
-  /** The event of a group's creation does not have its settings. @param {string} conversation_id @param {Json} settings */
-  created(conversation_id, settings) {
-    return this.#observations.settings({ conversation_id, seq: 0, settings });
+  /** @param {string} id @param {string[]} user_ids Their keys have changed in this conversation. */
+  keysChanged(id, user_ids) {
+    this.#waiting.clear();
+    this.holds.notice(id, user_ids).then(
+      (isHeld) => (isHeld || this.#isAsked) && this.wake(),
+      this.#failed("noting a hold"),
+    );
+  }
+
+  /** Answers one of `questions`. Sharing goes on in the background. @param {string} conversation_id @param {string} id @param {boolean} isAgreed */
+  async answer(conversation_id, id, isAgreed) {
+    await this.questions.answer(conversation_id, id, isAgreed);
+    this.#waiting.clear();
+    this.wake();
+  }
+
+  /** @param {string} work */
+  #failed(work) {
+    return this.#parts.host.log.failed(work);
   }
 
   /** Marks the messages whose keys may still come, and asks for them. @param {Session} session @param {Json[]} messages */
@@ -105,7 +116,10 @@ export class Sharing {
     if (!range) return;
     if (await this.gaps.notice(id, missing, range)) this.wake([id]);
     const earlier = missing.filter(({ seq }) => seq >= range.first_seq && seq < range.joined_seq);
-    if (earlier.length && identity.proof && await askForHistory(session, earlier, range).catch(() => false)) {
+    if (
+      earlier.length && identity.proof &&
+      await askForHistory(session, earlier, range).catch(this.#failed("asking for history"))
+    ) {
       for (const message of earlier) message.awaited = "history";
     }
   }
@@ -124,10 +138,7 @@ export class Sharing {
   async admitted(session, user_ids) {
     if (this.#isAsked) this.wake();
     const work = this.#parts.vault.lock("giving", () => this.#giver.welcome(session, user_ids));
-    await new Promise((resolve) => {
-      const timer = setTimeout(resolve, WELCOME_MS);
-      Promise.allSettled([work]).then(() => resolve(clearTimeout(timer)));
-    });
+    await this.#parts.host.clock.within(WELCOME_MS, work.catch(this.#failed("sharing history")));
   }
 
   /** Gaps may have closed. @param {string} [id] Undefined for any conversation. */
@@ -147,15 +158,15 @@ export class Sharing {
 
   /** @param {number} delay */
   #schedule(delay) {
-    clearTimeout(this.#timer);
-    if (this.#isConnected) this.#timer = setTimeout(() => this.#run(), delay);
+    this.#cancelRun();
+    if (this.#isConnected) this.#cancelRun = this.#parts.host.clock.after(delay, () => this.#run());
     else this.#isDue = false;
   }
 
   async #run() {
     this.#isRunning = true;
     this.#isDue = false;
-    const isDone = await this.#work().catch(() => false);
+    const isDone = await this.#work().catch(this.#failed("sharing"));
     this.#isRunning = false;
     if (this.#isDue) this.#schedule(GATHER_MS);
     else if (!isDone) this.#schedule(Math.min(RETRY_MS_MIN * 2 ** this.#failures++, RETRY_MS_MAX));
@@ -166,17 +177,23 @@ export class Sharing {
     const { host, vault, identity } = this.#parts;
     await this.#conversations.ready();
     const notes = await listNotes(host).catch((error) => isRejection(error) ? [] : Promise.reject(error));
-    const requests = notes.filter(({ content }) => content?.type !== "keys");
+    /** @param {(string | undefined)[]} types */
+    const ofType = (...types) => notes.filter(({ content }) => types.includes(content?.type));
+    const requests = ofType("missed", "history", undefined),
+      shares = ofType("keys").filter((note) => !this.#isKept(note));
     this.#isAsked = requests.length > 0;
     if (!identity.proof) return true;
-    const shares = notes.filter((note) => !requests.includes(note) && !(Date.now() < Number(this.#kept.get(note.id))));
+    await this.holds.take(ofType("held", "released"));
+    await this.holds.tell();
+    await this.questions.keepOnly(requests.map(topicOf));
     let isDone = !shares.length || await vault.lock("taking", () => this.#take(shares));
     for (const id of [...this.#changed]) {
       this.#changed.delete(id);
       try {
         const hasNews = await this.gaps.check(this.#conversations.session(id));
         if (hasNews) host.emit({ kind: "readable", conversation_id: id });
-      } catch {
+      } catch (error) {
+        this.#failed("checking a gap")(error);
         this.#changed.add(id);
         isDone = false;
       }
@@ -185,27 +202,33 @@ export class Sharing {
     return isDone;
   }
 
+  /** @param {Note} note */
+  #isKept({ id }) {
+    return this.#parts.host.clock.now() < Number(this.#kept.get(id));
+  }
+
   /**
-   * Handles notes in groups, and deletes those that are finished. Resolves to whether all are.
+   * Handles notes in groups, and deletes those that are finished. Resolves to false if some need another attempt.
    * @param {Note[]} notes
    * @param {(note: Note) => string} nameOf
    * @param {(session: Session, notes: Note[]) => Promise<boolean>} handle Resolves to false to keep them.
    */
   async #each(notes, nameOf, handle) {
+    const { host } = this.#parts;
     let isDone = true;
     for (const group of Map.groupBy(notes, nameOf).values()) {
       const isFinished = await handle(this.#conversations.session(group[0].conversation_id), group)
-        .catch(({ code }) => code === "not_member");
-      const finished = group.filter(({ timestamp }) => isFinished || Date.now() - timestamp > NOTE_LIFETIME_MS);
-      await deleteNotes(this.#parts.host, finished.filter(({ id }) => !(Date.now() < Number(this.#kept.get(id)))));
-      isDone &&= finished.length === group.length;
+        .catch((error) => this.#failed("handling notes")(error) ?? error.code === "not_member");
+      const finished = group.filter(({ timestamp }) => isFinished || host.clock.now() - timestamp > NOTE_LIFETIME_MS);
+      await deleteNotes(host, finished.filter((note) => !this.#isKept(note)));
+      isDone &&= group.every((note) => finished.includes(note) || this.#waiting.has(note.id));
     }
     return isDone;
   }
 
   /** @param {Note[]} notes */
   #take(notes) {
-    const { host, keyring } = this.#parts, open = shareOpener(this.#parts);
+    const { host, archive } = this.#parts, open = shareOpener(this.#parts);
     const sealedIn = (/** @type {Note} */ note) => /** @type {SealedShare} */ (note.content);
     /** @param {Note} note */
     const nameOf = (note) => JSON.stringify([note.conversation_id, sealedIn(note).signer]);
@@ -223,11 +246,11 @@ export class Sharing {
         await takeShare(session, share, { signer, ...sharer });
         if (!at || at === shares.length - 1) host.emit({ kind: "readable", conversation_id: session.id });
       }
-      await keyring.archive().catch((error) => error.code === "storage_full" || Promise.reject(error));
+      await archive.upload();
       // The keys of disappearing messages are never archived.
       for (const { note, keys } of shares) {
         const until = Math.max(...keys.map(({ expires_at = 0 }) => expires_at));
-        if (until > Date.now()) this.#kept.set(note.id, Math.min(until, note.timestamp + NOTE_LIFETIME_MS));
+        if (until > host.clock.now()) this.#kept.set(note.id, Math.min(until, note.timestamp + NOTE_LIFETIME_MS));
       }
       return true;
     });
@@ -243,22 +266,22 @@ export class Sharing {
 
   /** @param {Note[]} notes */
   #give(notes) {
-    return this.#each(notes, (note) => `${memberOf(note)} ${note.content?.type}`, async (session, group) => {
-      const [note] = group.toSorted((a, b) => a.delivered_seq - b.delivered_seq), { content } = note;
+    return this.#each(notes, (note) => JSON.stringify([topicOf(note), !note.content]), async (session, group) => {
+      if (group.every(({ id }) => this.#waiting.has(id))) return false;
+      const [note] = group.toSorted((a, b) => a.delivered_seq - b.delivered_seq), topic = topicOf(note);
       // Preparing a message would turn encryption on.
-      if (!content || !(await session.readView({})).encrypted) return true;
+      if (!note.content || !(await session.readView({})).encrypted) return true;
       const recipient = await this.#giver.recipient(session, note);
-      if (!recipient || content.type === "history" && !recipient.isAccepted) return false;
-      if (content.type === "missed") return this.#giver.missed(session, recipient);
-      for (const { content } of group) {
-        if (content?.type === "history") await this.#giver.history(session, recipient, content.before);
-      }
-      return true;
+      if (!recipient) return false;
+      const account = recipient.inUse.key, agreed = new Set((await this.questions.get(topic, account))?.agreed);
+      const withheld = topic.kind === "missed" ? await this.#giver.missed(session, recipient, agreed) : [];
+      const limits = new Set(group.flatMap(({ content }) => content?.type === "history" ? content.before : []));
+      for (const before of limits) withheld.push(...await this.#giver.history(session, recipient, agreed, before));
+      const isOpen = await this.questions.ask(topic, account, [
+        ...new Map(withheld.map((body) => [body.id, body])).values(),
+      ]);
+      for (const { id } of isOpen ? group : []) this.#waiting.add(id);
+      return !isOpen;
     });
-  }
-
-  close() {
-    this.#isConnected = false;
-    clearTimeout(this.#timer);
   }
 }

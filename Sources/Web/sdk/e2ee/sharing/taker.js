@@ -3,14 +3,13 @@
 
 import { isEnvelope } from "../../boundary.js";
 import { isDirectID, isPeerOf } from "../../ids.js";
-import { bodyID, openBody } from "../ciphers.js";
-import { synchronize } from "../commits.js";
-import { standingOf } from "../contacts.js";
-import { authorship } from "../decisions.js";
-import { decode, parse } from "../encoding.js";
+import { bodyID, openBody } from "../base/ciphers.js";
+import { synchronize } from "../groups/commits.js";
+import { authorship } from "../groups/decisions.js";
+import { decode, parse } from "../base/encoding.js";
 import { pagesBetween } from "./pages.js";
 
-/** @import { Session } from "../session.js" */
+/** @import { Session } from "../groups/session.js" */
 /** @import { BodyKey, DeviceProof, Json } from "../types.d.ts" */
 /** @import { Share } from "./types.d.ts" */
 
@@ -29,15 +28,13 @@ export function judgeSharer(session, signer) {
     return Promise.resolve(undefined);
   }
   if (isDirectID(id)) session.peer ??= user_id;
-  return session.use(async () => {
-    await synchronize(session, false).finally(() => session.trySave());
+  return session.transact(async () => {
+    await synchronize(session, false);
     if (!session.view.active) return undefined;
-    if (!isDirectID(id) && !session.admissions?.members.has(user_id)) return "later";
-    const { author, awaitedKey } = await authorship(session, signer);
-    await session.trySave();
-    if (!author || awaitedKey) return author ? "later" : undefined;
-    const standing = standingOf(await session.pin(user_id), account_key);
-    return { doubt: standing === "current" ? undefined : standing === "unconfirmed" ? "keys_changed" : "retired_key" };
+    if (!isDirectID(id) && !session.state?.members.has(user_id)) return "later";
+    const { author, isHeld } = await authorship(session, signer);
+    if (!author || isHeld) return author ? "later" : undefined;
+    return { doubt: await session.keys.standing(user_id, account_key) === "current" ? undefined : "retired_key" };
   });
 }
 
@@ -57,9 +54,8 @@ const envelopesOf = ({ message_type, content, sender_id, reactions = [], annotat
  * @param {{ signer: DeviceProof, doubt?: BodyKey["doubt"] }} sharer
  */
 export async function takeShare(session, { from, to, keys }, { signer, doubt }) {
-  const { host, keyring } = session.parts, known = await keyring.find(keys.map(({ id }) => id));
-  const offered = new Map(keys.filter(({ id }) => !known.has(id)).map((key) => [key.id, key]));
-  if (!offered.size || from > to) return;
+  const { host, keyring } = session.parts, offered = new Map(keys.map((key) => [key.id, key]));
+  if (from > to) return;
   /** @type {{ seq: number, key: BodyKey }[]} */
   const taken = [];
   let pages = 0;
@@ -73,7 +69,7 @@ export async function takeShare(session, { from, to, keys }, { signer, doubt }) 
         const origin = own && sender === signer.user_id
           ? doubt && { doubt, account: signer.account_key }
           : { doubt: /** @type {const} */ ("shared"), sharedBy: signer.user_id };
-        const timer = payload.expires_in_ms > 0 && Date.now() + payload.expires_in_ms;
+        const timer = payload.expires_in_ms > 0 && host.clock.now() + payload.expires_in_ms;
         const expiresAt = timer ? Math.min(timer, expires_at ?? 0) || 1 : undefined;
         const place = { generation: Number(generation) || 0, position: Number(position) || undefined };
         taken.push({ seq: message.seq, key: { id, key, sender, expiresAt, ...place, ...origin } });
@@ -81,13 +77,14 @@ export async function takeShare(session, { from, to, keys }, { signer, doubt }) 
     }
     if (++pages === PAGES_MAX) break;
   }
-  await session.use(async () => {
+  await session.transact(async () => {
     // Since it joined, this device has had every key from its author.
     const { joinedSeq = Infinity } = session.head;
     const allowed = taken.filter(({ seq, key }) => !key.sharedBy || seq <= joinedSeq).map(({ key }) => key);
-    await keyring.add(allowed, session.changes);
-    await session.save(true).catch((error) => {
-      keyring.forget(allowed);
+    const known = await keyring.find(session.id, allowed), added = allowed.filter(({ id }) => !known.has(id));
+    await keyring.add(session, added);
+    await session.save().catch((error) => {
+      keyring.forget(session.id, added);
       throw error;
     });
   });

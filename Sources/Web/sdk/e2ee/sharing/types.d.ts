@@ -25,7 +25,7 @@ export interface Note extends Range {
   id: string;
   conversation_id: string;
   timestamp: number;
-  content?: { type: "missed" } | { type: "history"; before: number } | SealedShare;
+  content?: { type: "missed" } | { type: "released" } | { type: "held"; key: string } | { type: "history"; before: number } | SealedShare;
 }
 
 export interface SharedKey {
@@ -45,10 +45,28 @@ export interface Share {
   keys: SharedKey[];
 }
 
-/** The last message that a user is known to have received, and the restore in which it got its seq. */
-export interface Received {
-  restore: number;
-  seq: number;
+/** What a member asks for. */
+export interface Topic {
+  conversation_id: string;
+  user_id: string;
+  kind: "missed" | "history";
+}
+
+/** A body whose key needs the user's agreement. The others are reactions and annotations. */
+export interface Withheld {
+  id: string;
+  isMessage: boolean;
+}
+
+/** The lists have the hashes of bodies. `count` is the number of messages in `open`. */
+export interface Question {
+  id: string;
+  topic: Topic;
+  account: string;
+  count: number;
+  open: string[];
+  agreed: string[];
+  declined: string[];
 }
 
 /** The messages of a conversation that this device waits for. */

@@ -1,0 +1,12 @@
+import { isRejection } from "../../errors.js";
+
+export { failure, isRejection } from "../../errors.js";
+
+/** For `catch` around checks of others' bytes, which do no I/O: whatever goes wrong there, the input is invalid. */
+export const invalid = () => undefined;
+
+/** For `catch`: the server's refusal is an answer, unless it only asks for a new token. @param {{ code?: string }} error */
+export function unlessRefused(error) {
+  if (!isRejection(error) || error.code === "unauthenticated") throw error;
+  return undefined;
+}

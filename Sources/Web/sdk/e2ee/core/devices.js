@@ -1,0 +1,92 @@
+// The user's other devices, as this device has seen them. Every new one is announced until the user acknowledges it, and
+// signing one out replaces the secret if it ever had one (T14).
+
+/** @import { DeviceEvent, OwnDevice, Sighting } from "./types.d.ts" */
+
+/** A device publishes its signature key this soon after it has signed in, unless it has no MLS. */
+export const PUBLISHING_MS = 3_000;
+const DEVICES_MAX = 100, IDS_MAX = 8;
+
+/** @param {OwnDevice} device @param {string} id */
+export const hasID = ({ device_id, ids = [] }, id) => device_id === id || ids.includes(id);
+
+/** Nothing says that a device which the server has never listed had no secret. @param {OwnDevice[]} devices @param {string} id */
+export function mayHaveSecret(devices, id) {
+  const entries = devices.filter((each) => hasID(each, id));
+  return !entries.length || entries.some(({ account, isLockedOut }) => account && !isLockedOut);
+}
+
+/** The devices that get a new secret. @param {OwnDevice[]} devices @param {string} present The account key that it replaces. */
+export const heirsAmong = (devices, present) =>
+  devices.filter(({ account, isRevoked, isLockedOut, isUnlisted }) =>
+    account === present && !isRevoked && !isLockedOut && !isUnlisted
+  );
+
+/** `known` is undefined before the first listing. @param {OwnDevice[] | undefined} known @param {DeviceEvent} event @returns {OwnDevice[] | undefined} */
+export function nextDevices(known, event) {
+  // The devices in the first listing count as known.
+  if (!known) return event.type === "listed" ? event.seen.map((each) => ({ ...each, seenAt: event.now })) : undefined;
+  const next = step(known, event);
+  // A flood of invented devices must not push out a sign-out that is under way.
+  return next.filter(({ isRevoked }, at) => isRevoked || at >= next.length - DEVICES_MAX);
+}
+
+/** @param {OwnDevice[]} known @param {DeviceEvent} event @returns {OwnDevice[]} */
+function step(known, event) {
+  switch (event.type) {
+    case "listed":
+      // A device that the server leaves out still has the secret. It is announced again if it comes back.
+      return merged(known, event.seen, true, event.now).map((each) =>
+        event.seen.some(({ device_id, key }) => device_id === each.device_id && (!key || key === each.key))
+          ? { ...each, isUnlisted: undefined, state: each.isUnlisted ? "new" : each.state }
+          : { ...each, isUnlisted: true, state: each.state === "new" ? "new" : undefined }
+      );
+    case "joined": {
+      const isKnown = (/** @type {Sighting} */ { device_id, key }) =>
+        event.areNew || known.some((each) => each.key === key || hasID(each, device_id));
+      const hidden = event.seen.filter((each) => !isKnown(each));
+      return [
+        ...hidden.map((device) => ({ ...device, seenAt: event.now, isUnlisted: true })),
+        ...merged(known, event.seen.filter(isKnown), false, event.now),
+      ];
+    }
+    case "acknowledged":
+      return known.map((each) =>
+        each.state === "new" && (event.device_ids?.includes(each.device_id) ?? true)
+          ? { ...each, state: undefined }
+          : each
+      );
+    case "revoked": {
+      const { device_id, isRevoked, now: seenAt } = event;
+      const all = known.some((each) => hasID(each, device_id))
+        ? known
+        : [...known, { device_id, account: "?", seenAt }];
+      return all.map((each) => hasID(each, device_id) ? { ...each, isRevoked } : each);
+    }
+    case "replaced":
+      return known.map((each) => {
+        const isOut = each.key ? event.revoked.includes(each.key) : each.isRevoked && event.isOwn;
+        // Another device may be lying, so signing this one out here still replaces the secret.
+        if (isOut) return { ...each, state: undefined, isUnlisted: true, isRevoked: false, isLockedOut: event.isOwn };
+        return each.account && each.account === event.from ? { ...each, account: event.to } : each;
+      });
+  }
+}
+
+/** @param {OwnDevice[]} before @param {Sighting[]} seen @param {boolean} areIDsCurrent @param {number} now */
+function merged(before, seen, areIDsCurrent, now) {
+  let known = before.map((each) => ({ ...each }));
+  for (const { device_id, key, account } of seen) {
+    const same = key ? known.find((each) => each.key === key) : undefined;
+    const unidentified = known.find((each) => each.device_id === device_id && (!each.key || !key));
+    if (same && unidentified && same !== unidentified) known = known.filter((each) => each !== unidentified);
+    let device = same ?? unidentified;
+    if (!device) known.push(device = { device_id, seenAt: now, state: "unidentified" });
+    if (device.state === "unidentified" && (key || now - device.seenAt >= PUBLISHING_MS)) device.state = "new";
+    if (account && account !== device.account) Object.assign(device, { account, state: "new", isLockedOut: undefined });
+    device.ids = [...new Set([...device.ids ?? [], device.device_id, device_id])].slice(-IDS_MAX);
+    device.key = key ?? device.key;
+    if (areIDsCurrent) device.device_id = device_id;
+  }
+  return known;
+}

@@ -1,0 +1,60 @@
+// T12: which earlier messages a member may be given the keys of. A request and its range are the server's claims, so they
+// only narrow what this device knows itself. Receipts decide nothing.
+
+import { isBefore } from "./epochs.js";
+
+/** @import { EpochNumber, KeyInUse } from "./types.d.ts" */
+
+/** The seqs that one request for history covers. The newcomer asks again for older ones. */
+export const HISTORY_MAX = 10_000;
+/** Allows for the messages between a member's joining and its admission. */
+const ADMISSION_DELAY_SEQS = 50;
+
+/**
+ * @typedef {object} Member
+ * @property {{ user_id: string, first_seq: number, joined_seq: number, delivered_seq: number }} range
+ * @property {number} admittedAt
+ * @property {EpochNumber} [admittedIn] Undefined in a direct conversation.
+ * @property {KeyInUse} inUse
+ * @property {EpochNumber} firstIn This device's first epoch in the conversation.
+ */
+
+/** @typedef {"give" | "ask" | "keep"} Verdict `ask` needs the user's agreement. */
+
+/**
+ * For one of this user's messages that the member claims to have missed.
+ * @param {{ seq: number, sealedIn: EpochNumber | undefined, waiting?: string[] }} body `waiting` are the members whom its
+ *   sender knew to await their admission.
+ * @param {Member} member
+ * @returns {Verdict}
+ */
+export function verdictOnMissed({ seq, sealedIn, waiting = [] }, { range, admittedAt, admittedIn, inUse, firstIn }) {
+  const isSince = (/** @type {EpochNumber | undefined} */ epoch) => !epoch || !!sealedIn && !isBefore(sealedIn, epoch);
+  const wasMeant = seq > admittedAt && isSince(admittedIn) || waiting.includes(range.user_id);
+  if (!wasMeant || seq <= Math.max(range.delivered_seq, range.joined_seq)) return "keep";
+  // Before its own time, this device cannot know which key the member had.
+  return isSince(firstIn) && isSince(inUse.since) ? "give" : "ask";
+}
+
+/**
+ * The history that a newcomer may get. Without agreement, it goes only to the key with which this device saw them
+ * admitted, and only as far as the members have signed.
+ * @param {Member} member
+ * @param {number} allowed How many earlier messages the group shows.
+ * @param {number} before
+ * @returns {{ verdict: Verdict, seqs: [newest: number, oldest: number] }}
+ */
+export function verdictOnHistory({ range, admittedAt, admittedIn, inUse, firstIn }, allowed, before) {
+  const newest = Math.min(admittedAt, range.joined_seq - 1, before - 1);
+  const claimed = Math.max(1, range.first_seq, newest - HISTORY_MAX + 1);
+  const oldest = allowed ? Math.max(claimed, admittedAt - allowed - ADMISSION_DELAY_SEQS) : claimed;
+  const isWitnessed = !!admittedIn && isBefore(firstIn, admittedIn) && !isBefore(admittedIn, inUse.since ?? firstIn);
+  const verdict = oldest > newest ? "keep" : allowed && isWitnessed && !inUse.isChanged ? "give" : "ask";
+  return { verdict, seqs: [newest, oldest] };
+}
+
+/** How many earlier messages a group's settings show to a newcomer. @param {{ history?: string, history_last?: number }} [settings] */
+export function historyAllowed({ history, history_last = 0 } = {}) {
+  if (history === "all") return Number.MAX_SAFE_INTEGER;
+  return history === "last" && Number.isSafeInteger(history_last) ? Math.max(0, history_last) : 0;
+}

@@ -1,0 +1,254 @@
+// T13: a conversation's readers, invite keys, timer and history setting, as a bounded function of its authenticated log.
+// Only the decisions of admitted members add to it. The server's events, and decisions under a key that the user has yet
+// to accept, can only take away.
+
+import { isBefore } from "./epochs.js";
+
+/** @import { CommitFacts, Decisions, EpochNumber, GroupEvent, GroupState, Link } from "./types.d.ts" */
+
+/** The times that a conversation's timer can have, besides 0. */
+export const TIMERS = [1, 7, 90].map((days) => days * 86_400_000);
+export const MEMBERS_MAX = 4_096, LINKS_MAX = 64, DEAD_INVITES_MAX = 1_024;
+const AWAITED_MAX = 32;
+const USER_ID = /^[\w.@|+:='~-]{1,64}$/, KEY = /^[\w-]{43}$/;
+
+/** The shortest of the timers that are on; 0 if none is. @param {(number | undefined)[]} timers */
+export const shortestTimer = (timers) => TIMERS.find((timer) => timers.includes(timer)) ?? 0;
+
+/** Whether a user's commits count. @param {GroupState} state @param {string} self @param {string | undefined} user */
+export const mayDecide = (state, self, user) => !!user && (user === self || state.members.has(user));
+
+/** Whether this invite key still admits this user. @param {GroupState} state @param {string} user @param {string} key */
+export const mayUseInvite = (state, user, key) =>
+  !state.deadInvites.includes(key) && !state.former.get(user)?.wasRemoved;
+
+/** @param {Iterable<string>} users */
+const validUsers = (users) => [...users].filter((user) => USER_ID.test(user));
+
+/** The state of a device that has no earlier knowledge. @param {Iterable<string>} users @param {number} seq @returns {GroupState} */
+export const founded = (users, seq) => ({
+  members: new Map(validUsers(users).slice(0, MEMBERS_MAX).map((user) => [user, seq])),
+  admittedIn: new Map(),
+  former: new Map(),
+  unsigned: [],
+  returned: [],
+  evicted: [],
+  links: [],
+  deadInvites: [],
+  endedTags: [],
+  timer: 0,
+  listedIn: 0,
+  generation: 0,
+  epoch: 0,
+});
+
+/** Returns the same object if nothing changes. @param {GroupState} state @param {string} self @param {GroupEvent} event @returns {GroupState} */
+export function reduce(state, self, event) {
+  const { awaited } = state;
+  if (event.type === "resolved") return awaited && event.isAccepted ? awaited.state : { ...state, awaited: undefined };
+  const isHeld = event.type === "commit" && event.isHeld && mayDecide(awaited?.state ?? state, self, event.author);
+  const next = step(state, self, event.type === "commit" && event.isHeld ? narrowed(event) : event);
+  if (!awaited && !isHeld) return next;
+  const ifAccepted = step(awaited?.state ?? state, self, event), keys = [...awaited?.keys ?? []];
+  if (next === state && ifAccepted === awaited?.state) return state;
+  if (isHeld && !keys.some(([, key]) => key === event.account)) {
+    keys.push([String(event.author), String(event.account)]);
+  }
+  return { ...next, awaited: keys.length > AWAITED_MAX ? undefined : { keys, state: ifAccepted } };
+}
+
+/** The part of a commit that only takes away. @param {CommitFacts} facts @returns {GroupEvent} */
+function narrowed({ added: _added, vouched: _vouched, decisions = {}, ...facts }) {
+  const { remove, leave, invites, timer: known_timer, history: known_history } = decisions;
+  return { ...facts, type: "commit", decisions: { remove, leave, invites, known_timer, known_history } };
+}
+
+/** The functions below modify only this copy. @param {GroupState} state @param {string} self @param {GroupEvent} event @returns {GroupState} */
+function step(state, self, event) {
+  if (event.type === "departed" && !isNews(state, event)) return state;
+  const { members, admittedIn, former } = state;
+  const next = { ...state, members: new Map(members), admittedIn: new Map(admittedIn), former: new Map(former) };
+  if (event.type === "commit") commit(next, self, event);
+  if (event.type === "entered") enter(next, event);
+  if (event.type === "departed") depart(next, event);
+  if (event.type === "restored") rewind(next, event.seq);
+  if (event.type === "readded") { for (const user of event.user_ids) next.former.delete(user); }
+  if (event.type === "abandoned") {
+    next.former.delete(self);
+    next.members = new Map([[self, event.seq]]);
+  }
+  // A member who has thrown the others out must not take the group along when they go.
+  if (next.evicted.length && (event.type === "abandoned" || !next.members.size)) reinstate(next);
+  return bounded(next);
+}
+
+/** @param {GroupState} state */
+function bounded(state) {
+  const { members, admittedIn, former } = state, isMember = (/** @type {string} */ user) => members.has(user);
+  for (const user of admittedIn.keys()) if (!isMember(user)) admittedIn.delete(user);
+  for (const user of former.keys()) if (former.size > MEMBERS_MAX) former.delete(user);
+  return {
+    ...state,
+    unsigned: [...new Set(state.unsigned)].filter(isMember),
+    returned: [...new Set(state.returned)].filter(isMember),
+    deadInvites: [...new Set(state.deadInvites)].slice(-DEAD_INVITES_MAX),
+    endedTags: [...new Set(state.endedTags)].slice(-2 * LINKS_MAX),
+  };
+}
+
+// Readers
+
+/** @param {GroupState} state @param {string} user @param {CommitFacts} facts */
+function enrol(state, user, { seq, generation, epoch, isEpochClaimed }) {
+  if (!USER_ID.test(user) || !state.members.has(user) && state.members.size >= MEMBERS_MAX) return;
+  state.former.delete(user);
+  state.members.set(user, seq);
+  if (isEpochClaimed) state.admittedIn.delete(user);
+  else state.admittedIn.set(user, { generation, epoch });
+}
+
+/** Overrides a departure, unless the server reported that one after this commit. @param {GroupState} state @param {string} user @param {CommitFacts} facts */
+function admit(state, user, facts) {
+  const isEarlier = !facts.isOwn && Number(state.former.get(user)?.reportedAt) > facts.seq;
+  if (!isEarlier) enrol(state, user, facts);
+}
+
+/** Never overrides a departure, which the member who vouches may have missed. @param {GroupState} state @param {string} user @param {CommitFacts} facts */
+function keep(state, user, facts) {
+  if (!state.former.has(user) && !state.members.has(user)) enrol(state, user, facts);
+}
+
+/** Records an authenticated epoch for those of these members who have none. @param {GroupState} state @param {Iterable<string>} users @param {EpochNumber} by */
+function confirm({ admittedIn }, users, { generation, epoch }) {
+  for (const user of users) if (!admittedIn.has(user)) admittedIn.set(user, { generation, epoch });
+}
+
+/** @type {(state: GroupState, user: string, wasRemoved: boolean, facts: CommitFacts) => void} */
+function dismiss(state, user, wasRemoved, facts) {
+  const earlier = state.former.get(user), isLater = !facts.isOwn && Number(earlier?.reportedAt) > facts.seq;
+  // A removed member may know any link. A removal that is only restated has ended those already.
+  if (state.members.delete(user) && wasRemoved) endLinks(state, () => true);
+  if (isLater) return;
+  state.former.delete(user);
+  state.former.set(user, { wasRemoved: wasRemoved || !!earlier?.wasRemoved });
+}
+
+/** @param {GroupState} state */
+function reinstate(state) {
+  for (const user of state.evicted) {
+    state.former.delete(user);
+    state.members.set(user, 0);
+  }
+  Object.assign(state, { returned: state.evicted, evicted: [] });
+}
+
+// Links
+
+/** @param {GroupState} state @param {(link: Link) => boolean} isEnded */
+function endLinks(state, isEnded) {
+  const ended = state.links.filter(isEnded);
+  state.links = state.links.filter((link) => !ended.includes(link));
+  state.deadInvites = [...state.deadInvites, ...ended.map(({ key }) => key)];
+  state.endedTags = [...state.endedTags, ...ended.map(({ tag }) => tag).filter(Boolean)];
+}
+
+/** A key that has ended never opens again. The oldest links make room for signed ones. @param {GroupState} state @param {Link[]} links */
+function openLinks(state, links) {
+  for (const link of links) {
+    const known = state.links.find(({ key }) => key === link.key);
+    const isValid = KEY.test(link.key) && KEY.test(link.account) && USER_ID.test(link.by) &&
+      /^[\w-]{0,22}$/.test(link.tag);
+    if (!isValid || state.deadInvites.includes(link.key) || known && (known.tag || !link.tag)) continue;
+    if (!link.tag && state.links.length >= LINKS_MAX) continue;
+    state.links = [...state.links.filter((each) => each !== known), link];
+    if (state.links.length > LINKS_MAX) endLinks(state, (each) => each === state.links[0]);
+  }
+}
+
+// Events
+
+/** @param {GroupState} state @param {string} self @param {CommitFacts} facts */
+function commit(state, self, facts) {
+  const { author, decisions, added = [], vouched = [], invited, generation, epoch } = facts;
+  const isByMember = mayDecide(state, self, author);
+  const before = new Set(state.members.keys()), departed = new Set(state.former.keys());
+  if (invited && mayUseInvite(state, invited.user, invited.key)) admit(state, invited.user, facts);
+  if (isByMember) {
+    for (const user of vouched) (user === self ? admit : keep)(state, user, facts);
+    // Earlier releases and other clients sign no decisions. They admit a user by adding a device.
+    if (!decisions) { for (const user of added) admit(state, user, facts); }
+  }
+  const arrived = [...state.members.keys()].filter((user) => !before.has(user));
+  state.unsigned = [...state.unsigned, ...arrived];
+  state.returned = [...state.returned, ...arrived.filter((user) => departed.has(user))];
+  if (isByMember && decisions) {
+    decideReaders(state, self, decisions, facts);
+    decideSettings(state, decisions, facts);
+  }
+  if (facts.isMissed && isBefore(state, facts)) Object.assign(state, { generation, epoch });
+}
+
+/** Departures come first, so that they make room. @type {(state: GroupState, self: string, decisions: Decisions, facts: CommitFacts) => void} */
+function decideReaders(state, self, { keep: kept = [], admit: admitted = [], remove = [], leave = [] }, facts) {
+  const named = new Set([...remove, ...leave]), stays = (/** @type {string} */ user) => !named.has(user);
+  const dismissed = [...named].filter((user) => state.members.has(user) && user !== facts.author);
+  if (facts.author === self) state.evicted = state.evicted.filter(stays);
+  else if (dismissed.includes(self)) state.evicted = dismissed;
+  for (const user of validUsers(remove)) dismiss(state, user, true, facts);
+  for (const user of validUsers(leave)) dismiss(state, user, false, facts);
+  for (const user of kept) keep(state, user, facts);
+  confirm(state, kept, facts);
+  for (const user of admitted.filter(stays)) admit(state, user, facts);
+  if (!state.former.has(self)) state.evicted = [];
+  const signed = new Set([...kept, ...admitted]);
+  state.returned = state.returned.filter((user) => !admitted.includes(user));
+  state.unsigned = state.unsigned.filter((user) => !signed.has(user));
+}
+
+/** @param {GroupState} state @param {Decisions} decisions @param {CommitFacts} facts */
+function decideSettings(state, decisions, { author, account, generation }) {
+  const { links = [], known_links = [], invites = [], ended_tags = [], all, timer, history, known_history } = decisions;
+  const ended = new Set(invites.filter((key) => KEY.test(key)));
+  state.deadInvites = [...state.deadInvites, ...ended];
+  endLinks(state, ({ key }) => ended.has(key));
+  // A link in another's name would outlast its real maker's keys, so only a device without a state takes those.
+  if (!state.generation && !state.listedIn) openLinks(state, known_links);
+  openLinks(state, [...known_links, ...links].filter((link) => link.by === author && link.account === account));
+  state.endedTags = [...ended_tags.filter((tag) => tag.length <= 22), ...state.endedTags];
+  state.timer = timer ?? shortestTimer([state.timer, decisions.known_timer]);
+  state.history = history ??
+    (known_history === undefined ? state.history : Math.min(known_history, state.history ?? Infinity));
+  if (all) state.listedIn = generation;
+}
+
+/** @param {GroupState} state @param {GroupEvent & { type: "entered" }} event */
+function enter(state, { generation, epoch, leafLinks, hasNewKeys }) {
+  Object.assign(state, { generation, epoch });
+  confirm(state, state.members.keys(), state);
+  // Earlier releases only put a link's key into their leaf. Once it is known, a removal ends it wherever it is.
+  openLinks(state, leafLinks.filter(({ by }) => state.members.has(by)));
+  // Devices that join later cannot check the decisions that this user signed with earlier keys.
+  if (hasNewKeys) state.listedIn = 0;
+}
+
+/** @param {GroupState} state @param {GroupEvent & { type: "departed" }} event */
+const isNews = ({ members, evicted }, { user_ids, seq }) =>
+  user_ids.some((user) => seq > Number(members.get(user)) || evicted.includes(user));
+
+/** @param {GroupState} state @param {GroupEvent & { type: "departed" }} event */
+function depart(state, { user_ids, wasRemoved, seq }) {
+  state.evicted = state.evicted.filter((user) => !user_ids.includes(user));
+  for (const user of user_ids.filter((user) => seq > Number(state.members.get(user)))) {
+    state.members.delete(user);
+    state.former.set(user, { wasRemoved, reportedAt: seq });
+    if (wasRemoved) endLinks(state, () => true);
+  }
+}
+
+/** @param {GroupState} state @param {number} seq */
+function rewind({ members, former }, seq) {
+  for (const [user, since] of members) members.set(user, Math.min(since, seq));
+  for (const [user, departure] of former) {
+    if (Number(departure.reportedAt) > seq) former.set(user, { ...departure, reportedAt: Math.max(seq, 1) });
+  }
+}

@@ -1,0 +1,132 @@
+// What this user has chosen for a group, and what the next commit therefore has to say. An intent ends when a commit has
+// carried it, or when a later decision has overtaken it (T13).
+
+import { mayDecide } from "./group-state.js";
+
+/** @import { Decisions, GroupEvent, GroupState, Intents } from "./types.d.ts" */
+
+const ADMITTING_MS = 7 * 86_400_000;
+/**
+ * A commit has room for everybody whom the server lists. Members can make the other lists as long as they like, so
+ * those are cut, and continue in the next commit.
+ */
+const UNLISTED_MAX = 128, RESTATED_MAX = 256;
+
+/**
+ * Divides the server's members into those who may read and those who still need a member's admission.
+ * `chosen` are those whom this user is about to admit.
+ * @param {GroupState | undefined} state
+ * @param {{ self: string, intents: Intents, members: string[], now: number }} situation
+ */
+export function admissionOf(state, { self, intents: { admitting, removing = [] }, members, now }) {
+  const intended = new Set(admitting.filter(([, at]) => now - at < ADMITTING_MS).map(([user]) => user));
+  /** @param {string} user */
+  const isAdmitted = (user) =>
+    user === self || !removing.includes(user) && (intended.has(user) || !!state?.members.has(user));
+  const admitted = members.filter(isAdmitted);
+  return {
+    admitted,
+    waiting: members.filter((user) => !isAdmitted(user)),
+    chosen: admitted.filter((user) => intended.has(user)),
+  };
+}
+
+/**
+ * The intents that remain after an event.
+ * @param {Intents} intents
+ * @param {{ self: string, before: GroupState, event: GroupEvent }} change
+ * @returns {Intents}
+ */
+export function remaining(intents, { self, before, event }) {
+  const { admitting, removing, opening, ending, timer, history } = intents;
+  if (event.type === "departed") {
+    const isOver = (/** @type {Intents["admitting"][0]} */ [user, , seq = Infinity]) =>
+      event.user_ids.includes(user) && event.seq > seq;
+    const isRemoval = event.wasRemoved && event.user_ids.some((user) => event.seq > Number(before.members.get(user)));
+    return { ...intents, admitting: admitting.filter((each) => !isOver(each)), opening: isRemoval ? [] : opening };
+  }
+  if (event.type !== "commit" || !event.decisions || !mayDecide(before, self, event.author)) return intents;
+  const { decisions, isOwn } = event, { admit = [], remove = [], links = [], invites = [] } = decisions;
+  /** A complete list also restates removals from before the intent. @param {string} user */
+  const isRemoved = (user) => remove.includes(user) && (!decisions.all || before.members.has(user));
+  const isRemoval = !isOwn && remove.some((user) => before.members.has(user) || isRemoved(user));
+  /** @param {number | undefined} intended @param {number | undefined} decided */
+  const unlessDecided = (intended, decided) =>
+    decided === intended || decided !== undefined && !isOwn && !event.isHeld ? undefined : intended;
+  return {
+    admitting: admitting.filter(([user]) => isOwn ? !admit.includes(user) : !isRemoved(user)),
+    removing: removing?.filter((user) => !isOwn || !remove.includes(user)),
+    opening: opening?.filter(({ key }) =>
+      !isRemoval && !invites.includes(key) && !(isOwn && links.some((link) => link.key === key))
+    ),
+    ending: ending?.filter((key) => !invites.includes(key)),
+    timer: unlessDecided(timer, decisions.timer),
+    history: unlessDecided(history, decisions.history),
+  };
+}
+
+/**
+ * @typedef {object} Situation
+ * @property {string} self
+ * @property {number} generation
+ * @property {Intents} intents
+ * @property {Set<string>} listed The server's members.
+ * @property {string[]} chosen The users whom this user has chosen to admit.
+ * @property {string[]} arriving The users whom the commit adds to the group.
+ * @property {Set<string>} present The users who are in the group now.
+ * @property {Map<string, string>} accounts The pinned keys of the links' makers, and this user's own.
+ * @property {string[]} leafKeys The invite keys in the leaves that stay.
+ */
+
+/** What this device's next commit must tell the others; an empty object if there is nothing. @param {GroupState} state @param {Situation} situation @returns {Decisions} */
+export function decisionsDue(state, situation) {
+  const { timer, history } = situation.intents, all = state.listedIn !== situation.generation;
+  const readers = readersDue(state, situation, all),
+    lists = { ...readers, ...linksDue(state, situation, all, readers) };
+  return {
+    ...Object.fromEntries(Object.entries(lists).filter(([, list]) => list.length)),
+    ...all && { all, known_timer: state.timer },
+    ...all && state.history !== undefined && { known_history: state.history },
+    ...timer !== undefined && { timer },
+    ...history !== undefined && { history },
+  };
+}
+
+/** @param {GroupState} state @param {Situation} situation @param {boolean} all */
+function readersDue(state, { self, intents: { removing = [] }, listed, chosen, arriving, present }, all) {
+  const former = [...state.former].filter(([user]) => user !== self && !chosen.includes(user));
+  const news = former.filter(([user, { reportedAt }]) => reportedAt || present.has(user));
+  const told = [...new Map([...all ? former.slice(-RESTATED_MAX) : [], ...news])].slice(-RESTATED_MAX);
+  const usersThat = (/** @type {boolean} */ wereRemoved) =>
+    told.filter(([, { wasRemoved }]) => wasRemoved === wereRemoved).map(([user]) => user);
+  // A few users who are not listed may be a passing state of the server. More must not use up the room.
+  const unlisted = [...state.members.keys()].filter((user) => !listed.has(user) && user !== self);
+  const surplus = new Set(unlisted.slice(UNLISTED_MAX));
+  const stays = (/** @type {string} */ user) =>
+    state.members.has(user) && !removing.includes(user) && !surplus.has(user);
+  const kept = new Set(all ? state.members.keys() : [...state.unsigned.filter((user) => user !== self), ...arriving]);
+  return {
+    keep: [...kept].filter(stays),
+    admit: [...new Set([...chosen, ...state.returned.filter((user) => user !== self && stays(user))])],
+    remove: [...new Set([...removing, ...usersThat(true)])],
+    leave: [...usersThat(false), ...[...surplus].slice(0, RESTATED_MAX)],
+  };
+}
+
+/** @param {GroupState} state @param {Situation} situation @param {boolean} all @param {{ remove: string[] }} readers */
+function linksDue(state, { self, intents, accounts, leafKeys }, all, { remove }) {
+  const { removing = [], opening = [], ending = [] } = intents;
+  const isRemoval = remove.some((user) => removing.includes(user) || state.former.get(user)?.reportedAt);
+  // A device that was signed out can derive the links that its account has made.
+  const ended = [...state.links, ...opening].filter(({ key, by, account }) =>
+    isRemoval || ending.includes(key) || (accounts.get(by) ?? account) !== account
+  ).map(({ key }) => key);
+  const restated = remove.length || all ? state.deadInvites.slice(-RESTATED_MAX) : [];
+  const isLive = (/** @type {{ key: string }} */ { key }) => !ended.includes(key) && !state.deadInvites.includes(key);
+  return {
+    invites: [...new Set([...restated, ...isRemoval ? leafKeys.slice(0, RESTATED_MAX) : [], ...ending, ...ended])],
+    links: opening.filter((link) => link.by === self && isLive(link)),
+    known_links: all ? state.links.filter(isLive) : [],
+    ended_tags: all ? state.endedTags : [],
+  };
+}

@@ -1,0 +1,89 @@
+// T11: which account key counts as a contact's. An unverified contact's new key replaces the pin, with a notice. A
+// verified contact's is held until the user decides, and so is a key that was replaced before (T15).
+
+/** @import { EpochNumber, KeyInUse, Pin, PinEvent, Standing, Verification } from "./types.d.ts" */
+
+const FORMER_MAX = 32;
+
+/** @param {Pin | undefined} pin @param {string} key */
+const formerBefore = (pin, key) =>
+  [...new Set([...pin?.former ?? [], ...pin ? [pin.key] : []])].filter((each) => each !== key).slice(-FORMER_MAX);
+
+/** @param {Pin} pin @param {string} key @returns {Pin} */
+function listed(pin, key) {
+  if (key === (pin.offered ?? pin.key)) return pin;
+  if (pin.isVerified || pin.former?.includes(key)) return { ...pin, offered: key };
+  if (key === pin.key) return { ...pin, offered: undefined };
+  return { key, former: formerBefore(pin, key), isUnconfirmed: true, decidedAt: pin.decidedAt };
+}
+
+/** @param {Pin | undefined} pin @param {Verification} verification @returns {Pin} */
+const decided = (pin, { key, isVerified, at }) => ({ key, isVerified, former: formerBefore(pin, key), decidedAt: at });
+
+/** @param {Pin | undefined} pin @param {Verification | undefined} verification @returns {Pin | undefined} */
+function synchronized(pin, verification) {
+  if (!verification || verification.at <= (pin?.decidedAt ?? 0)) {
+    return pin && pin.decidedAt === undefined ? { ...pin, decidedAt: 0 } : pin;
+  }
+  const { key, isVerified, at } = verification;
+  // The decision may be older than the change that this device has seen.
+  if (!pin?.former?.includes(key) || pin.offered === key) return decided(pin, verification);
+  return { ...pin, decidedAt: at, ...isVerified && { isVerified, offered: pin.offered ?? pin.key } };
+}
+
+/** Returns the same object if nothing changes. @param {Pin | undefined} pin @param {PinEvent} event @returns {Pin | undefined} */
+export function nextPin(pin, event) {
+  switch (event.type) {
+    case "met":
+      return pin ?? { key: event.key };
+    case "listed":
+      return pin ? listed(pin, event.key) : { key: event.key };
+    case "contradicted":
+      return pin?.isVerified && !pin.offered ? { ...pin, offered: pin.key } : pin;
+    case "acknowledged":
+      return pin?.isUnconfirmed && pin.key === event.key ? { ...pin, isUnconfirmed: false } : pin;
+    case "decided":
+      return decided(pin, event.verification);
+    case "synchronized":
+      return synchronized(pin, event.verification);
+  }
+}
+
+/** @param {Pin | undefined} pin @param {string} key @param {KeyInUse} [inUse] @returns {Standing} */
+export function standingOf(pin, key, inUse) {
+  if (!pin) return "unknown";
+  if (key === pin.key) return "current";
+  if (pin.former?.includes(key)) {
+    return inUse?.key === key && (pin.isUnconfirmed || pin.isSelf) ? "former" : "retired";
+  }
+  return key === pin.offered ? "held" : "unknown";
+}
+
+/**
+ * The key whose safety number the user is shown: the one that reads, or that will if the user accepts it.
+ * @param {Pin} pin
+ * @param {string | undefined} listedKey The directory's.
+ */
+export function shownKey(pin, listedKey) {
+  const { key, offered, isVerified } = listedKey && (pin.isVerified || pin.offered) ? listed(pin, listedKey) : pin;
+  return { key: offered ?? key, verified: !!isVerified && !offered, changed: !!(offered ?? pin.offered) };
+}
+
+/**
+ * Brings a conversation's key for a user in line with the pin. `isNews` calls for a notice.
+ * @param {KeyInUse | undefined} inUse
+ * @param {Pin} pin
+ * @param {EpochNumber} next The first epoch that can have the key.
+ * @returns {{ inUse: KeyInUse, isNews: boolean }}
+ */
+export function putInUse(inUse, { key, offered, former = [], isUnconfirmed = false }, next) {
+  if (inUse?.key === key) {
+    const isSame = inUse.offered === offered;
+    return { inUse: isSame ? inUse : { ...inUse, offered }, isNews: !isSame && !!offered };
+  }
+  const isChanged = !!inUse || isUnconfirmed;
+  return {
+    inUse: { key, offered, since: isChanged || former.length ? next : undefined, isChanged },
+    isNews: isChanged && inUse?.offered !== key || !!offered,
+  };
+}

@@ -1,0 +1,200 @@
+// The values that the core decides on. Keys are base64url. No value is ever modified.
+
+import type { SecurityNotice } from "../../martlet-types.d.ts";
+
+export interface EpochNumber {
+  generation: number;
+  epoch: number;
+}
+
+// Contacts
+
+/** A contact's account key. Nothing is encrypted to another one, or to anybody whose pin has `offered`. */
+export interface Pin {
+  key: string;
+  isVerified?: boolean;
+  /** The key that waits for the user's decision. It equals `key` if the directory has gone back to that. */
+  offered?: string;
+  /** `key` has replaced another, and the user has not acknowledged the notice. */
+  isUnconfirmed?: boolean;
+  former?: string[];
+  /** When the user last verified or accepted a key; 0 if the archive has no such decision. */
+  decidedAt?: number;
+  isSelf?: boolean;
+}
+
+export interface Verification {
+  key: string;
+  isVerified: boolean;
+  at: number;
+}
+
+export type PinEvent =
+  /** A conversation is about to use this key, or has found it in its group. */
+  | { type: "met"; key: string }
+  /** The same, and the directory lists it. */
+  | { type: "listed"; key: string }
+  /** A message has come under a key that the directory does not list. */
+  | { type: "contradicted" }
+  | { type: "acknowledged"; key: string }
+  /** The user has decided on this device. */
+  | { type: "decided"; verification: Verification }
+  /** What the archive has of the user's other devices. */
+  | { type: "synchronized"; verification: Verification | undefined };
+
+/**
+ * `held` waits for the user's decision. A `former` key is one that a conversation still uses, because it has not read up
+ * to the change; after that it is `retired`.
+ */
+export type Standing = "current" | "held" | "former" | "retired" | "unknown";
+
+/** The key that one conversation uses for a user, and has told its user about. */
+export interface KeyInUse {
+  key: string;
+  offered?: string;
+  /** Messages from this epoch on were meant for this key. It is missing if this device has never known another. */
+  since?: EpochNumber;
+  /** It has replaced another while the user was in the conversation. */
+  isChanged?: boolean;
+}
+
+/** `keys` are the users' account keys that a `keys_changed` notice is about. */
+export type StoredNotice = SecurityNotice & { keys?: [string, string][] };
+
+// Groups
+
+/** The key of an invite link. `tag` names its code, and is empty for a key that was only found in a leaf. */
+export interface Link {
+  key: string;
+  tag: string;
+  by: string;
+  /** The account key of its maker. The link's secret follows from that account's. */
+  account: string;
+}
+
+/** What a member tells the others with a commit. docs/encryption-protocol.md explains the fields. */
+export interface Decisions {
+  all?: boolean;
+  keep?: string[];
+  admit?: string[];
+  remove?: string[];
+  leave?: string[];
+  links?: Link[];
+  known_links?: Link[];
+  /** Invite keys that no longer admit anybody. */
+  invites?: string[];
+  ended_tags?: string[];
+  timer?: number;
+  known_timer?: number;
+  history?: number;
+  known_history?: number;
+}
+
+/** A conversation's readers, invite keys, timer and history setting. */
+export interface GroupState extends EpochNumber {
+  /** The admitted users, and the seq at which each was admitted. */
+  members: Map<string, number>;
+  /** The first authenticated epoch in which each user is known to have been admitted, since they last were. */
+  admittedIn: Map<string, EpochNumber>;
+  /** `reportedAt` is the seq of the server's event, until a commit has told the others. */
+  former: Map<string, { wasRemoved: boolean; reportedAt?: number }>;
+  /** Members whose admission no signed decision shows yet. */
+  unsigned: string[];
+  /** Those of them who had departed before, which only `admit` overrides. */
+  returned: string[];
+  /** While this user is not admitted: the members whom another member's commit dismissed with it. */
+  evicted: string[];
+  links: Link[];
+  deadInvites: string[];
+  /** The tags of links that have ended. */
+  endedTags: string[];
+  timer: number;
+  /** How many earlier messages a newcomer gets; undefined until a member has signed that. */
+  history?: number;
+  /** The last generation with a signed list of all members. */
+  listedIn: number;
+  /** Held keys under which decisions were made, and the state that holds if the user accepts them all. */
+  awaited?: { keys: [string, string][]; state: GroupState };
+}
+
+/** What this device has verified about a commit. `epoch` is the one that it starts. */
+export interface CommitFacts extends EpochNumber {
+  seq: number;
+  /** The committer, if its account key is the pinned or a held one. */
+  author?: string;
+  account?: string;
+  isHeld?: boolean;
+  /** Only the server says in which epoch it was made. */
+  isEpochClaimed?: boolean;
+  /** This device has only its signed decisions. */
+  isMissed?: boolean;
+  /** This device made it. */
+  isOwn?: boolean;
+  decisions?: Decisions;
+  /** The users whom it brings into the group. */
+  added?: string[];
+  /** The users in the group that it welcomes this device to. */
+  vouched?: string[];
+  /** The user who joins by it, and the admitted member's invite key that they have proven. */
+  invited?: { user: string; key: string };
+}
+
+export type GroupEvent =
+  | CommitFacts & { type: "commit" }
+  /** `leafLinks` are the invite keys in the epoch's tree. */
+  | EpochNumber & { type: "entered"; leafLinks: Link[]; hasNewKeys: boolean }
+  /** The server has reported it, and the user has been shown it. */
+  | { type: "departed"; user_ids: string[]; wasRemoved: boolean; seq: number }
+  /** The seqs after this one will be used again. */
+  | { type: "restored"; seq: number }
+  /** The user has accepted all awaited keys, or one of them is no longer offered. */
+  | { type: "resolved"; isAccepted: boolean }
+  /** A client that signs no decisions may have added these again. */
+  | { type: "readded"; user_ids: string[] }
+  /** Nobody who could admit this user is left. */
+  | { type: "abandoned"; seq: number };
+
+/** What this user has chosen, until a commit has told the others. */
+export interface Intents {
+  /** Users to admit, and when they were chosen. */
+  admitting: [user: string, at: number, seq?: number][];
+  removing?: string[];
+  opening?: Link[];
+  /** Invite keys to end. */
+  ending?: string[];
+  timer?: number;
+  history?: number;
+}
+
+// The account's devices
+
+export interface OwnDevice {
+  /** It changes with every sign-in. */
+  device_id: string;
+  /** All that it has had. */
+  ids?: string[];
+  /** Its signature key, which stays. */
+  key?: string;
+  /** The latest account key whose secret it is known to have had. */
+  account?: string;
+  seenAt: number;
+  /** Missing once the user knows the device. */
+  state?: "unidentified" | "new";
+  /** The server no longer lists it, so the user could not sign it out. It gets no new secret. */
+  isUnlisted?: boolean;
+  /** The user has signed it out here, and the secret must be replaced. */
+  isRevoked?: boolean;
+  /** This device has done that. */
+  isLockedOut?: boolean;
+}
+
+export type Sighting = Pick<OwnDevice, "device_id" | "key" | "account">;
+
+export type DeviceEvent =
+  | { type: "listed"; seen: Sighting[]; now: number }
+  /** They are in a group. Unless `areNew`, they were there before this device, and may have signed out long ago. */
+  | { type: "joined"; seen: Sighting[]; areNew: boolean; now: number }
+  | { type: "acknowledged"; device_ids?: string[] }
+  | { type: "revoked"; device_id: string; isRevoked: boolean; now: number }
+  /** The secret `to` has replaced `from`, and was not given to the devices with the keys `revoked`. */
+  | { type: "replaced"; from: string | undefined; to: string; revoked: string[]; isOwn: boolean };

@@ -1,0 +1,136 @@
+// Encrypted files. The server stores them without name or type; those travel with the key, inside the message.
+
+import { CHUNK_BYTES, openFile, sealFile } from "../base/ciphers.js";
+import { failure } from "../base/errors.js";
+import { downloadWhole, invalidFile, openStream } from "../base/file-stream.js";
+import { expiring } from "../base/vault.js";
+
+/** @import { FileKey, Host, Json } from "../types.d.ts" */
+/** @import { Vault } from "../base/vault.js" */
+
+const LINK_MS = 3_600_000;
+/** A `blob:` URL has the page's origin, so a type that can run scripts, such as HTML or SVG, is never used. */
+const SAFE_TYPE = /^(image\/(jpeg|png|gif|webp|avif)|(audio|video)\/(mp4|webm|ogg|mpeg|wav|aac|flac|quicktime|x-m4a))$/;
+
+/** The hashes of a file's chunks travel in its message, and take 43 bytes each. */
+const STREAMED_BYTES_MAX = 512 * CHUNK_BYTES;
+
+/** @param {FileKey} key */
+function safeType({ type }) {
+  const bare = type.split(";")[0].toLowerCase();
+  return SAFE_TYPE.test(bare) ? bare : "application/octet-stream";
+}
+
+export class Files {
+  #host;
+  #vault;
+  /** A retry uploads the same ciphertext, so that it can resume. @type {WeakMap<object, ReturnType<typeof sealFile>>} */
+  #sealed = new WeakMap();
+  /** Keys that could not be stored. @type {Map<string, FileKey>} */
+  #unsaved = new Map();
+  /** @type {{ url: string, expires_at: number }[]} */
+  #links = [];
+
+  /** @param {Host} host @param {Vault} vault */
+  constructor(host, vault) {
+    this.#host = host;
+    this.#vault = vault;
+  }
+
+  /** @param {string[]} media @returns {Promise<(FileKey | undefined)[]>} */
+  async keys(media) {
+    const stored = media.length ? await this.#vault.get(media.map((id) => "file " + id)) : [];
+    return stored.map((key, index) => key ?? this.#unsaved.get(media[index]));
+  }
+
+  /** Like `chat.upload`. @param {Json} file @param {Json} options */
+  async upload(file, { name = file.name ?? "", type = file.type, id, ...options }) {
+    if (!this.#sealed.has(file)) this.#sealed.set(file, sealFile(new Blob([file])));
+    const { blob, key, hash, chunks } = await /** @type {ReturnType<typeof sealFile>} */ (this.#sealed.get(file));
+    const { media_id } = await this.#host.upload(blob, { ...options, id: id && `${id} ${hash}` });
+    const [known] = await this.keys([media_id]);
+    if (!media_id || known && known.hash !== hash) {
+      throw failure("unavailable", "the server gave the file another one's ID");
+    }
+    const size = file.size ?? file.length;
+    const isStreamed = /^(audio|video)\//.test(type) && size > CHUNK_BYTES && size <= STREAMED_BYTES_MAX;
+    const record = { media_id, key, hash, name, type: type ?? "", ...isStreamed && { size, chunks } };
+    await this.#vault.write([["file " + media_id, record]], true);
+    this.#sealed.delete(file);
+    return { media_id, size, name, content_type: type };
+  }
+
+  /** The keys for a message's files. A file that was uploaded in plaintext is replaced by an encrypted copy. @param {string[]} media */
+  async attach(media) {
+    const keys = await this.keys(media);
+    for (const [index, id] of media.entries()) {
+      if (keys[index]) continue;
+      const { media_id } = await this.upload(await this.#download(id), {});
+      [keys[index]] = await this.keys([media_id]);
+    }
+    return /** @type {FileKey[]} */ (keys);
+  }
+
+  /**
+   * Stores the keys of a received message's files. Returns false if a media ID already stands for another file.
+   * @param {(Pick<FileKey, "media_id" | "key" | "hash"> & Partial<FileKey>)[]} files
+   * @param {number | undefined} expiresAt
+   */
+  remember(files, expiresAt) {
+    return this.#vault.lock("files", async () => {
+      const known = await this.keys(files.map(({ media_id }) => media_id));
+      if (known.some((key, index) => key && (key.hash !== files[index].hash || key.key !== files[index].key))) {
+        return false;
+      }
+      const added = files.filter((_, index) => !known[index]).map((file) => ({ name: "", type: "", ...file }));
+      if (!added.length) return true;
+      const deleted = await this.#vault.get(added.map(({ media_id }) => "deleted file " + media_id));
+      if (deleted.some((hash, index) => hash && hash !== added[index].hash)) return false;
+      await this.#vault.write(added.flatMap((key) => expiring("file " + key.media_id, key, expiresAt)))
+        .catch(() => added.forEach((key) => this.#unsaved.set(key.media_id, key)));
+      return true;
+    });
+  }
+
+  /** Makes the keys of an own message's files expire with it. @param {FileKey[]} keys @param {number} expiresAt */
+  async expire(keys, expiresAt) {
+    if (keys.length) await this.#vault.write(keys.flatMap((key) => expiring("file " + key.media_id, key, expiresAt)));
+  }
+
+  /** The file as the server has it. @param {string} media_id @param {(share: number) => void} [onProgress] */
+  async #download(media_id, onProgress) {
+    return await downloadWhole((await this.#host.locate(media_id)).url, onProgress);
+  }
+
+  /** The decrypted file; undefined if it is not an encrypted one. @param {string} media_id @param {(share: number) => void} [onProgress] */
+  async read(media_id, onProgress) {
+    const [key] = await this.keys([media_id]);
+    const [wasEncrypted] = key ? [] : await this.#vault.get(["deleted file " + media_id]);
+    if (wasEncrypted) throw failure("gone", "the file's key was deleted with a message");
+    if (!key) return undefined;
+    const blob = await openFile(await this.#download(media_id, onProgress), key);
+    if (!blob) throw invalidFile();
+    return new File([blob], key.name, { type: safeType(key) });
+  }
+
+  /** Like `chat.link`; undefined if the file is not an encrypted one. @param {string} media_id @param {{ onProgress?: (share: number) => void }} [options] */
+  async link(media_id, options) {
+    const file = await this.read(media_id, options?.onProgress);
+    if (!file) return undefined;
+    while (this.#links[0]?.expires_at < this.#host.clock.now()) URL.revokeObjectURL(this.#links.shift()?.url ?? "");
+    const link = { url: URL.createObjectURL(file), expires_at: this.#host.clock.now() + LINK_MS };
+    this.#links.push(link);
+    return { ...link, file };
+  }
+
+  /** Like `chat.stream`. @param {string} media_id */
+  async stream(media_id) {
+    const [key] = await this.keys([media_id]), { locate } = this.#host;
+    const stream = key && await openStream(key, () => locate(media_id));
+    return stream && { ...stream, type: safeType(key) };
+  }
+
+  close() {
+    for (const { url } of this.#links.splice(0)) URL.revokeObjectURL(url);
+  }
+}

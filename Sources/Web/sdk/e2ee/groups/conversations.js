@@ -1,0 +1,172 @@
+// The encrypted conversations of one device: their sessions, and keeping the device in their groups.
+
+import { roster as leavesOf } from "../../../mls/group.js";
+import { checkPage, checkRow } from "../../claims.js";
+import { query } from "../../encoding.js";
+import { directConversation, isPeerOf } from "../../ids.js";
+import { listOf } from "../base/encoding.js";
+import { failure } from "../base/errors.js";
+import { SMALL_GROUP, synchronize } from "./commits.js";
+import { readLog } from "./log-reader.js";
+import { isRenewalDue } from "./plan.js";
+import { invitesOf } from "./roster.js";
+import { Session } from "./session.js";
+
+/** @import { Json, Parts, Target } from "../types.d.ts" */
+
+const RENEWAL_RETRY_MS = 3_600_000;
+const STORED_MAX = 100_000;
+
+export class Conversations {
+  #parts;
+  /** @type {Map<string, Session>} */
+  #sessions = new Map();
+
+  /** @param {Parts} parts @param {(isAgain?: boolean) => Promise<void>} ready Resolves when the server has this device's keys. */
+  constructor(parts, ready) {
+    this.#parts = parts;
+    this.ready = ready;
+  }
+
+  /** A device that has its keys need not wait for its own partition. */
+  async readyIfLocked() {
+    const { identity } = this.#parts;
+    if (identity.proof) return;
+    await this.ready();
+    // A device is also locked for a moment while it replaces its keys. This waits for that.
+    await identity.load();
+    // The account's key may be this device's after all.
+    if (!identity.proof && identity.accountKey) await this.ready(true);
+  }
+
+  /** Forgets what was learned from the server during a connection. */
+  reset() {
+    this.recheck();
+    for (const session of this.#sessions.values()) {
+      session.ownSeqs.clear();
+      session.unadmittedIn = session.leftOutIn = "";
+    }
+  }
+
+  /** Makes the next message in every conversation compare the group with the directory. */
+  recheck() {
+    for (const session of this.#sessions.values()) session.checked = undefined;
+  }
+
+  /** @param {string} id */
+  session(id) {
+    let session = this.#sessions.get(id);
+    if (!session) this.#sessions.set(id, session = new Session(this.#parts, id));
+    return session;
+  }
+
+  /** @type {<T>(target: Target, work: (session: Session) => T | Promise<T>) => Promise<T>} */
+  transact({ id, peer }, work) {
+    const session = this.session(id);
+    session.peer ??= peer;
+    return session.transact(() => work(session));
+  }
+
+  /** The user's conversations, with `encrypted` set from this device's memory too. @returns {Promise<Json[]>} */
+  async rows() {
+    const { host } = this.#parts, rows = new Map();
+    let cursor;
+    do {
+      /** @type {Json} */
+      const page = await host.request("GET", "/v1/conversations" + query({ limit: 100, cursor }));
+      // A proxy's page must not pass for an account that has nothing to lose.
+      if (!Array.isArray(page?.conversations)) throw failure("unavailable", "the server's response was invalid");
+      const checked = listOf(page.conversations).map((raw) => checkRow(raw, host.user_id));
+      const added = checked.filter((row) => row && !rows.has(row.conversation_id));
+      for (const row of added) rows.set(row.conversation_id, row);
+      cursor = added.length && checkPage(page).next_cursor;
+    } while (cursor);
+    for (const row of rows.values()) if (row.encrypted) host.remember(row.conversation_id);
+    return [...rows.values()].map((row) => ({ ...row, encrypted: host.since(row.conversation_id) !== undefined }));
+  }
+
+  /** The conversation of a row or message. A peer counts only if the ID follows from it. @param {Json} row @returns {Target} */
+  target({ conversation_id: id, peer_id, sender_id, recipient_id }) {
+    const { user_id } = this.#parts.host, peer = peer_id ?? (sender_id === user_id ? recipient_id : sender_id);
+    return { id, peer: isPeerOf(id, user_id, peer) ? peer : undefined };
+  }
+
+  /** Reads every encrypted conversation's log, joins its group, and archives the keys. @param {boolean} isCommitting Also updates the groups' devices. */
+  async joinAll(isCommitting = !this.#parts.identity.hasJoinedAll) {
+    const { host, identity, archive } = this.#parts, { proof } = identity;
+    if (!proof) return;
+    let problem;
+    for (const row of (await this.rows()).filter(({ encrypted }) => encrypted)) {
+      await this.transact(this.target(row), (session) => synchronize(session, isCommitting)).catch((error) => {
+        host.log.failed("joining", { conversation: row.conversation_id })(error);
+        if (["unavailable", "unknown", "storage_failed"].includes(error.code)) problem = error;
+      });
+    }
+    await archive.upload();
+    if (problem) throw problem;
+    if (!identity.hasJoinedAll) await identity.markJoined(proof.certificate);
+  }
+
+  /** Reads the logs of the conversations with these users, whose keys may have changed (T11). @param {string[]} user_ids */
+  async follow(user_ids) {
+    const { host, vault } = this.#parts, direct = user_ids.map((user) => directConversation(host.user_id, user));
+    for (const [name, state] of await vault.list("admissions ", STORED_MAX)) {
+      const id = name.slice("admissions ".length);
+      if (!direct.includes(id) && !user_ids.some((user) => state.members.has(user))) continue;
+      await this.transact({ id }, (session) => readLog(session)).catch(
+        host.log.failed("following", { conversation: id }),
+      );
+    }
+  }
+
+  /** The loaded conversations in which this user has links. @returns {Target[]} */
+  withInvites() {
+    const { user_id } = this.#parts.host;
+    return [...this.#sessions.values()].filter(({ state }) => state?.links.some(({ by }) => by === user_id));
+  }
+
+  /** A device that only reads must replace its keys too. @param {Session} session */
+  renewIfDue(session) {
+    const { clock, log } = this.#parts.host;
+    if (!session.group || !isRenewalDue(session) || clock.now() - session.renewalTriedAt < RENEWAL_RETRY_MS) return;
+    // The devices of a large group fall due together, and only one commit can win. So each message wakes only some.
+    if (clock.random() * Number(session.roster?.devices.size) > SMALL_GROUP) return;
+    session.renewalTriedAt = clock.now();
+    session.transact(() => synchronize(session, true)).catch(log.failed("renewing", { conversation: session.id }));
+  }
+
+  /** A generation that an earlier release has started lacks the links, so somebody who has just used one would wait. @param {Target} target */
+  republishInvites(target) {
+    return this.transact(target, async (session) => {
+      const own = () => session.state?.links.filter(({ by }) => by === this.#parts.host.user_id) ?? [];
+      if (!own().length && !session.head.opening?.length) return;
+      const group = await synchronize(session, false) && session.group;
+      const published = group ? invitesOf(leavesOf(group)) : [];
+      const isMissing = [...own(), ...session.head.opening ?? []].some(({ key }) => !published.includes(key));
+      if (isMissing) await synchronize(session, true);
+    });
+  }
+
+  /** Joins the group, and commits what this user has chosen meanwhile. @param {Target} target */
+  async maintain(target) {
+    await this.readyIfLocked();
+    await this.transact(target, (session) => {
+      const { admitting, removing = [], opening = [], ending = [], history } = session.head;
+      return synchronize(
+        session,
+        [...admitting, ...removing, ...opening, ...ending].length > 0 || history !== undefined,
+      );
+    });
+  }
+
+  /** The loaded conversations' states, for a report of a problem. */
+  diagnostics() {
+    return [...this.#sessions.values()].filter(({ head }) => head.generation).map((
+      { id, head, roster, state, view, pending },
+    ) =>
+      `${id} epoch=${head.generation}.${head.epoch} server=${view?.generation}.${view?.epoch} position=${head.position} ` +
+      `joined=${head.joinedSeq} devices=${roster?.devices.size} readers=${state?.members.size} ` +
+      `broken=${!!head.isBroken} pending=${!!pending}`
+    );
+  }
+}

@@ -1,0 +1,165 @@
+// Members' decisions about readers, links and settings, as they travel with commits. The commit's authenticated data has
+// their hash, so the server cannot strip them. Their own signature lets a device check those of commits that it missed.
+
+import { equal, utf8 } from "../../../mls/bytes.js";
+import { hash } from "../../../mls/crypto.js";
+import { conformJSON, count, flag, list, name, object, oneOf, text } from "../../schema.js";
+import { encode } from "../base/encoding.js";
+import { isCertified, sign, verify } from "../base/signatures.js";
+import { compareEpochs } from "../core/epochs.js";
+import { founded, LINKS_MAX, mayDecide, TIMERS } from "../core/group-state.js";
+import { isStandby } from "../identity/standby.js";
+import { USERS_MAX } from "./proofs.js";
+import { invitesOf, isInviteProven } from "./roster.js";
+
+/** @import { CommitFacts, Decisions, GroupState } from "../core/types.d.ts" */
+/** @import { Bytes, DeviceProof, KeyPair, LoggedCommit, Member, Proofs, Roster } from "../types.d.ts" */
+/** @import { Place } from "./roster.js" */
+/** @import { Session } from "./session.js" */
+
+const LABEL = "martlet decisions";
+const names = list(name, USERS_MAX), timer = oneOf([0, ...TIMERS]);
+const links = list(object({ key: name, tag: text, by: name, account: name }), LINKS_MAX);
+const DECISIONS = object({}, {
+  all: flag,
+  keep: names,
+  admit: names,
+  remove: names,
+  leave: names,
+  links,
+  known_links: links,
+  invites: names,
+  ended_tags: names,
+  history: count,
+  known_history: count,
+  timer,
+  known_timer: timer,
+});
+
+/** @param {string} text */
+const binding = async (text) => utf8(`${LABEL} ${encode(await hash(utf8(text)))}`);
+
+/** @param {Place} place @param {number} epoch The one that the commit starts. @param {string} user @param {string} text */
+const statement = ({ id, generation }, epoch, user, text) => [id, generation, epoch, user, text];
+
+/** @type {(keys: KeyPair, signer: DeviceProof, place: Place, epoch: number, decisions: Decisions) => Promise<{ proof: Proofs["decisions"], authenticatedData: Bytes }>} */
+export async function signDecisions(keys, signer, place, epoch, decisions) {
+  const text = JSON.stringify(decisions), authenticatedData = await binding(text);
+  if (text === "{}") return { proof: undefined, authenticatedData };
+  const signature = await sign(keys, LABEL, statement(place, epoch, signer.user_id, text));
+  return { proof: { text, signer, signature }, authenticatedData };
+}
+
+/**
+ * The decisions of a commit that MLS has authenticated. They are undefined if its client makes none.
+ * @type {(authenticatedData: Bytes, proofs: Proofs) => Promise<{ isValid: boolean, decisions?: Decisions }>}
+ */
+export async function boundDecisions(authenticatedData, proofs) {
+  if (!equal(authenticatedData.slice(0, LABEL.length), utf8(LABEL))) return { isValid: true };
+  const text = proofs.decisions?.text ?? "{}", decisions = conformJSON(DECISIONS, text);
+  return { isValid: !!decisions && equal(authenticatedData, await binding(text)), decisions };
+}
+
+/** The decisions of a commit that this device did not process. @param {Place} place @param {LoggedCommit} commit */
+async function signedDecisions(place, { generation, epoch, proofs }) {
+  if (!proofs?.decisions) return undefined;
+  const { text, signer, signature } = proofs.decisions;
+  const signed = statement({ ...place, generation }, epoch + 1, signer.user_id, text);
+  const isSigned = await isCertified(signer) && await verify(signer.signature_key, LABEL, signed, signature);
+  /** @type {Decisions | undefined} */
+  const decisions = isSigned ? conformJSON(DECISIONS, text) : undefined;
+  return decisions && { signer, decisions };
+}
+
+/**
+ * Whose decisions a device's are. Anyone can certify a device under a made-up account key.
+ * @type {(session: Session, proof: DeviceProof | undefined) => Promise<Pick<CommitFacts, "author" | "account" | "isHeld">>}
+ */
+export async function authorship(session, proof) {
+  if (!proof || isStandby(proof)) return {};
+  const { user_id: author, account_key: account } = proof;
+  const standing = await session.keys.confirmedStanding(author, account), isHeld = standing === "held";
+  if (isHeld) await session.keys.review([author]);
+  return isHeld || standing === "current" || standing === "former" ? { author, account, isHeld } : {};
+}
+
+/** Applies the decisions made under held keys once the user has accepted those. @param {Session} session */
+export async function resolveAwaited(session) {
+  const { state: before } = session, { self } = session.place();
+  if (!before?.awaited) return;
+  const standings = await Promise.all(before.awaited.keys.map(([user, key]) => session.keys.standing(user, key)));
+  const isAccepted = !standings.includes("unknown");
+  if (isAccepted && standings.includes("held")) return;
+  session.apply({ type: "resolved", isAccepted });
+  const user_ids = [...session.state?.members.keys() ?? []].filter((user) =>
+    user !== self && !before.members.has(user)
+  );
+  if (user_ids.length) session.notify({ kind: "readers_added", user_ids });
+}
+
+/**
+ * The user who joins by this commit with the key of a member's link.
+ * @type {(session: Session, state: GroupState, proofs: Proofs, joiner: DeviceProof | undefined, tree: { leaves: Member[], roster: Roster }) => Promise<CommitFacts["invited"]>}
+ */
+export async function invitedBy(session, state, { invite }, joiner, { leaves, roster }) {
+  if (!invite || !joiner || !await isInviteProven(session.place(), invite, joiner)) return undefined;
+  const invited = { user: joiner.user_id, key: invite.key };
+  const link = state.links.find(({ key, tag }) => key === invite.key && tag);
+  if (link) return await session.keys.standing(link.by, link.account) === "retired" ? undefined : invited;
+  // The link of an earlier release counts as long as an admitted member's leaf has it.
+  for (const leaf of leaves.filter((leaf) => invitesOf([leaf]).includes(invite.key))) {
+    const owner = roster.devices.get(encode(leaf.signatureKey));
+    if (!mayDecide(state, session.place().self, owner?.user_id)) continue;
+    const { author, isHeld } = await authorship(session, owner);
+    if (author && !isHeld) return invited;
+  }
+}
+
+/** The users whom a commit claims to bring into the group. @param {LoggedCommit | undefined} commit @returns {string[]} */
+export const usersOf = (commit) => [
+  ...commit?.proofs?.devices?.map(({ user_id }) => user_id) ?? [],
+  ...commit?.proofs?.absent?.users.map(([user]) => user) ?? [],
+];
+
+/**
+ * Applies the decisions that this device has missed. A device without a state starts from the first complete list of
+ * readers; if there is none, the result is undefined. A group of an earlier release begins without one, so there the
+ * list must be from a founder or a present reader.
+ * @param {Session} session
+ * @param {LoggedCommit[]} commits
+ * @param {{ leaves: Member[], roster: Roster }} [group] The group that is being joined, which has the invite keys.
+ */
+export async function catchUp(session, commits, group) {
+  const place = session.place(), isFirst = !session.state;
+  /** Members may have replaced the keys with which they were admitted. @type {Map<string, string>} */
+  const firstKeys = new Map();
+  const founders = usersOf(commits[0]), isPresent = (/** @type {string} */ user) => !!group?.roster.users.has(user);
+  let state = session.state;
+  for (const commit of commits) {
+    const { generation, proofs } = commit, epoch = commit.epoch + 1, seq = commit.after_seq;
+    if (!proofs || state && compareEpochs({ generation, epoch }, state) <= 0) continue;
+    const { signer, decisions } = await signedDecisions(place, commit) ?? {};
+    if (!state && signer && decisions?.all && (founders.includes(signer.user_id) || isPresent(signer.user_id))) {
+      state = founded([signer.user_id, ...commit === commits[0] ? [] : founders.filter(isPresent)], seq);
+      firstKeys.set(signer.user_id, signer.account_key);
+    }
+    if (!state) continue;
+    // An earlier release may have added them again. This device cannot check that, but must not announce their removal.
+    if (isFirst && !signer && !proofs.external) {
+      state = session.fold(state, { type: "readded", user_ids: usersOf(commit) });
+    }
+    const invited = group && await invitedBy(session, state, proofs, proofs.devices?.[0], group);
+    if (invited) state = session.fold(state, { type: "commit", generation, epoch, seq, invited, isEpochClaimed: true });
+    if (!signer || !mayDecide(state.awaited?.state ?? state, place.self, signer.user_id)) continue;
+    const origin = firstKeys.get(signer.user_id) === signer.account_key
+      ? { author: signer.user_id, account: signer.account_key }
+      : await authorship(session, signer);
+    if (!origin.author) continue;
+    state = session.fold(state, { type: "commit", generation, epoch, seq, ...origin, decisions, isMissed: true });
+    const keys = (proofs.devices ?? []).map(({ user_id, account_key }) => [user_id, account_key]);
+    for (const [user, key] of isFirst ? [...keys, ...proofs.absent?.users ?? []] : []) {
+      if (!firstKeys.has(user)) firstKeys.set(user, key);
+    }
+  }
+  return state;
+}

@@ -1,0 +1,134 @@
+// Reads a conversation's encryption log in order: takes the body keys of each epoch, then the commit that ends it.
+// Positions and epochs in the log are claims. The state advances only by what MLS has authenticated.
+
+import { processMessage } from "../../../mls/messages.js";
+import { isDirectID } from "../../ids.js";
+import { conformJSON, count, lenient, matching, name, object } from "../../schema.js";
+import { decode, encode } from "../base/encoding.js";
+import { takeCommit } from "./epochs.js";
+import { invalid } from "../base/errors.js";
+import { readProofs, welcomesDevice } from "./joining.js";
+import { isStandby } from "../identity/standby.js";
+
+/** @import { Session } from "./session.js" */
+/** @import { BodyKey, DeviceProof, Json, PendingCommit, View } from "../types.d.ts" */
+
+const digest = matching(/^[\w-]{43}$/);
+/** What an MLS application message carries. An edit or a reaction names its `target`. */
+const KEY_MESSAGE = object({ hash: digest, key: digest }, { expires_in_ms: lenient(count), target: name });
+
+/** Reads to the end of the log, and updates `session.view`. @param {Session} session */
+export async function readLog(session, withMembers = false) {
+  const start = session.head.position ?? await firstPosition(session);
+  session.amend({ position: start });
+  await readFrom(session, withMembers, start);
+  const { view, group, pending, head: { position: end = 0, epochStart = 0 } } = session;
+  const isBehind = (group || pending) && session.parts.identity.proof && session.compareEpoch() < 0;
+  // An earlier response may have left out an entry, or damaged it.
+  if (view.active && (isBehind || end > view.position)) {
+    session.amend({ position: epochStart });
+    await readFrom(session, withMembers, end);
+  }
+  if (session.pending && !canSucceed(session.pending.body, session.view)) session.replace({ pending: undefined });
+  for (const seq of session.ownSeqs) if (seq - 1 <= session.head.afterSeq) session.ownSeqs.delete(seq);
+  await session.keys.reviewAll();
+}
+
+/** @param {Session} session @param {boolean} withMembers @param {number} readUpTo Entries up to here were read before. */
+async function readFrom(session, withMembers, readUpTo) {
+  const { id, parts: { host, keyring } } = session;
+  for (let after = Number(session.head.position);; after = Number(session.head.position)) {
+    const view = session.view = await session.readView({ after, members: withMembers ? 1 : undefined });
+    if (view.encrypted) {
+      session.amend({ since: Math.min(session.head.since ?? Infinity, view.since_seq) });
+      host.remember(id, session.head.since);
+    }
+    const keys = [];
+    try {
+      for (const entry of view.entries) {
+        if (entry.kind === "commit") await takeCommit(session, entry, after);
+        else {
+          const key = await takeKey(session, entry);
+          if (key) keys.push(key);
+          if (key || entry.position > readUpTo) await keyring.index(session, entry.after_seq + 1, key);
+        }
+        session.amend({ position: entry.position, afterSeq: entry.after_seq });
+      }
+    } finally {
+      // MLS has already erased what it needs to derive these again.
+      await keyring.add(session, keys);
+    }
+    await session.checkpoint();
+    if (!view.has_more || Number(session.head.position) <= after) return;
+  }
+}
+
+/**
+ * Takes the key from a live message without a request, if all entries before it are known or are this tab's own.
+ * @param {Session} session
+ * @param {Json} envelope
+ * @param {number} seq
+ * @param {string} id The hash of its body, for which this device has no key yet.
+ */
+export async function takeLive(session, envelope, seq, id) {
+  const { head, ownSeqs } = session;
+  const own = [...ownSeqs].filter((each) => each - 1 > head.afterSeq && each < seq);
+  const isNext = envelope.position === Number(head.position) + own.length + 1;
+  if (!isNext || !await takeFromEnvelope(session, envelope, id)) return false;
+  session.amend({ position: envelope.position, afterSeq: seq - 1 });
+  for (const each of ownSeqs) if (each < seq) ownSeqs.delete(each);
+  return true;
+}
+
+/** Returns true if the envelope of a message had the key of this body. @param {Session} session @param {Json} envelope @param {string} id */
+export async function takeFromEnvelope(session, envelope, id) {
+  const key = envelope.epoch === session.head.epoch && await takeKey(session, envelope);
+  if (key) await session.parts.keyring.add(session, [key], key.id === id);
+  return key && key.id === id;
+}
+
+/** @param {PendingCommit["body"]} commit @param {View} view */
+const canSucceed = ({ generation, epoch }, view) =>
+  epoch === 0 ? generation === view.generation + 1 : generation === view.generation && epoch === view.epoch;
+
+/** A device can read nothing from before its welcome. @param {Session} session @returns {Promise<number>} */
+async function firstPosition(session) {
+  const { commits, position } = await readProofs(session);
+  const first = commits.find((commit) => welcomesDevice(session, commit));
+  return first ? Math.max(0, first.position - 1) : position;
+}
+
+/** Own and invalid messages have no key, nor have proposals. @param {Session} session @param {Json} entry @returns {Promise<BodyKey | undefined>} */
+export async function takeKey(session, { position, message }) {
+  const { group, roster, head: { generation, epoch } } = session;
+  const result = group && await processMessage(group, decode(message), { accept: () => false }).catch(invalid);
+  if (result?.type === "proposal" && result.sender.type === "member") session.replace({ group: result.group });
+  if (result?.type !== "application") return;
+  const device = roster?.devices.get(encode(result.sender.signatureKey));
+  // Nothing announces a standby to its user, so whoever has the secret must not be able to write with it.
+  const sender = device && !isStandby(device) ? device : undefined;
+  const { hash: id, key, expires_in_ms, target } = conformJSON(KEY_MESSAGE, new TextDecoder().decode(result.data)) ??
+    {};
+  const isForStandby = session.kind === "standby";
+  const doubt = sender && id && !isForStandby && await doubtAbout(session, sender);
+  session.replace({ group: result.group });
+  if (!sender || !id) return;
+  const expiresAt = expires_in_ms ? session.parts.host.clock.now() + expires_in_ms : undefined;
+  const origin = (doubt || isForStandby) && { doubt: doubt || undefined, account: sender.account_key };
+  return { id, key, sender: sender.user_id, generation, epoch, position, expiresAt, target, ...origin };
+}
+
+/** Checks a sender when its message arrives. @param {Session} session @param {DeviceProof} sender @returns {Promise<BodyKey["doubt"]>} */
+async function doubtAbout(session, { user_id, account_key }) {
+  const { state, keys, parts: { host, trust } } = session;
+  const standing = await keys.confirmedStanding(user_id, account_key)
+    .catch((error) => host.log.failed("checking a sender")(error) ?? keys.standing(user_id, account_key));
+  if (standing === "unknown") {
+    await trust.contradict(user_id);
+    keys.reportForeign(user_id, account_key);
+  }
+  if (standing === "held") await keys.review([user_id]);
+  if (standing === "unknown" || standing === "held") return "keys_changed";
+  if (standing === "retired") return "retired_key";
+  return isDirectID(session.id) || user_id === host.user_id || state?.members.has(user_id) ? undefined : "not_admitted";
+}

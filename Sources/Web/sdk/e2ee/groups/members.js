@@ -1,0 +1,218 @@
+// Admits users to an encrypted group, directly or by an invite key, and removes them.
+
+import { backoff } from "../../clock.js";
+import { failure, isRejection, unlessRefused } from "../base/errors.js";
+import { reduce } from "../core/group-state.js";
+import { prepare, synchronize } from "./commits.js";
+import { readLog } from "./log-reader.js";
+
+/** @import { GroupEvent } from "../core/types.d.ts" */
+/** @import { Sharing } from "../sharing/sharing.js" */
+/** @import { Json, Parts, Target } from "../types.d.ts" */
+/** @import { Activation } from "./activation.js" */
+/** @import { Conversations } from "./conversations.js" */
+/** @import { Session } from "./session.js" */
+
+const STORAGE_ATTEMPTS_MAX = 5;
+
+export class Members {
+  #parts;
+  #conversations;
+  #activation;
+  #sharing;
+
+  /** @param {Parts} parts @param {Conversations} conversations @param {Activation} activation @param {Sharing} sharing */
+  constructor(parts, conversations, activation, sharing) {
+    this.#sharing = sharing;
+    this.#parts = parts;
+    this.#conversations = conversations;
+    this.#activation = activation;
+  }
+
+  /**
+   * For work that follows a change on the server. Its failure is not reported, and would leave a newcomer waiting.
+   * @type {<T>(work: () => Promise<T>) => Promise<T>}
+   */
+  async #outlastingStorage(work) {
+    for (let attempts = 1;; attempts++) {
+      try {
+        return await work();
+      } catch (error) {
+        if (/** @type {Json} */ (error).code !== "storage_failed" || attempts === STORAGE_ATTEMPTS_MAX) throw error;
+        await this.#parts.host.clock.sleep(backoff(attempts - 1));
+      }
+    }
+  }
+
+  /** Records what this user chose when creating a group. @param {Target} target @param {string[]} users @param {number | undefined} history */
+  founded(target, users, history) {
+    return this.#conversations.transact(target, (session) => {
+      if (!session.head.founders && !session.state) {
+        session.amend({ founders: { users, at: this.#parts.host.clock.now() }, history });
+      }
+      return session.save();
+    });
+  }
+
+  /** @param {Target} target @param {string[]} added @param {string[]} removed */
+  amendFounders(target, added, removed) {
+    return this.#conversations.transact(target, async (session) => {
+      const { founders } = session.head;
+      if (!founders) return;
+      const users = [...new Set([...founders.users, ...added])].filter((user) => !removed.includes(user));
+      session.amend({ founders: { ...founders, users } });
+      await session.save();
+    });
+  }
+
+  /**
+   * Admits users whom `request` adds or approves, except those that it refuses. If the commit fails, the next message
+   * makes it.
+   * @param {Target} target
+   * @param {string[]} user_ids
+   * @param {() => Promise<Json>} request
+   */
+  async admitWith(target, user_ids, request) {
+    await this.intend(target, user_ids);
+    const result = await request().catch(async (error) => {
+      if (isRejection(error)) await this.#withdraw(target, user_ids);
+      throw error;
+    });
+    const refused = Array.isArray(result?.members)
+      ? result.members.filter((/** @type {Json} */ each) => each && !["added", "already"].includes(each.result))
+      : [];
+    if (refused.length) await this.#withdraw(target, refused.map((/** @type {Json} */ { user_id }) => user_id));
+    await this.update(target).catch(this.#parts.host.log.failed("admitting", { conversation: target.id }));
+    return result;
+  }
+
+  /** Records that these users may read, which takes effect with the next commit. @param {Target} target @param {string[]} user_ids */
+  async intend(target, user_ids) {
+    await this.#conversations.readyIfLocked();
+    await this.#conversations.transact(target, async (session) => {
+      // An earlier removal that is read later would overtake this.
+      await synchronize(session, false);
+      const { admitting, removing } = session.head, isOther = (/** @type {string} */ user) => !user_ids.includes(user);
+      /** @type {typeof admitting} */
+      const chosen = [...new Set(user_ids)].map((user) => [user, this.#parts.host.clock.now(), session.view.last_seq]);
+      session.amend({
+        admitting: [...admitting.filter(([user]) => isOther(user)), ...chosen],
+        removing: removing?.filter(isOther),
+      });
+      session.checked = undefined;
+      await session.save();
+    });
+  }
+
+  /** @param {Target} target @param {string[]} user_ids */
+  #withdraw(target, user_ids) {
+    return this.#conversations.transact(target, (session) => {
+      session.amend({ admitting: session.head.admitting.filter(([user]) => !user_ids.includes(user)) });
+      return session.save();
+    });
+  }
+
+  /** Commits pending additions and removals, and gives the newcomers the history. @param {Target} target */
+  async update(target) {
+    await this.#conversations.readyIfLocked();
+    const chosen = await this.#outlastingStorage(() =>
+      this.#conversations.transact(target, async (session) => {
+        const users = session.head.admitting.map(([user]) => user);
+        await prepare(session);
+        return users;
+      })
+    );
+    await this.#sharing.admitted(this.#conversations.session(target.id), chosen);
+  }
+
+  /**
+   * Signs the admissions that nobody has signed yet. A later device may be unable to check who joined with a link.
+   * @param {Target} target
+   */
+  leaving(target) {
+    return this.#conversations.transact(target, async (session) => {
+      await readLog(session);
+      if (session.state?.unsigned.some((user) => user !== this.#parts.host.user_id)) await prepare(session);
+    });
+  }
+
+  /**
+   * Removes a reader whatever the server does with `request`, unless it refuses openly.
+   * @param {Target} target
+   * @param {string} user_id
+   * @param {() => Promise<Json>} request
+   */
+  remove(target, user_id, request) {
+    const { removals } = this.#conversations.session(target.id), removal = { user_id };
+    removals.add(removal);
+    return this.#remove(target, user_id, request).finally(() => removals.delete(removal));
+  }
+
+  /** @param {Target} target @param {string} user_id @param {() => Promise<Json>} request */
+  async #remove(target, user_id, request) {
+    await this.#conversations.readyIfLocked();
+    return await this.#conversations.transact(target, async (session) => {
+      const { removing = [], admitting } = session.head;
+      session.amend({
+        removing: [...new Set([...removing, user_id])],
+        admitting: admitting.filter(([user]) => user !== user_id),
+      });
+      await session.save();
+      const result = await request().catch(async (error) => {
+        if (isRejection(error)) session.amend({ removing, admitting });
+        await session.checkpoint();
+        throw error;
+      });
+      await prepare(session).catch((/** @type {Json} */ { code: reason }) => {
+        const message = `the other members do not know of the removal yet (${reason}); the next message tells them`;
+        throw failure("removal_pending", message, { reason });
+      });
+      return result;
+    });
+  }
+
+  /** Takes note of the events that say that members have left or were removed. @param {Session} session @param {Json[]} events */
+  async departed(session, events) {
+    /** @type {(GroupEvent & { type: "departed" })[]} */
+    const departures = events.filter(({ event }) => event === "left" || event === "removed")
+      .map(({ event, seq, actor, user_ids = [actor] }) => ({
+        type: "departed",
+        user_ids,
+        seq,
+        wasRemoved: event === "removed",
+      }));
+    if (!departures.length) return;
+    await session.transact(async () => {
+      const { state, head } = session, { self } = session.place();
+      // The log may admit them first, or again.
+      const isNews = departures.some((event) =>
+        event.seq > head.afterSeq || state && reduce(state, self, event) !== state
+      );
+      if (isNews) await readLog(session).catch(unlessRefused);
+      const before = session.state;
+      for (const event of departures.sort((a, b) => a.seq - b.seq)) session.apply(event);
+      if (session.state !== before) await session.save();
+    });
+  }
+
+  /** @param {Target} target @param {string | undefined} secret From the invite link's fragment. */
+  joined(target, secret) {
+    return this.#outlastingStorage(() => this.#enter(target, secret));
+  }
+
+  /** @param {Target} target @param {string | undefined} secret */
+  async #enter(target, secret) {
+    await this.#conversations.transact(target, async (session) => {
+      session.amend({ inviteSecret: secret ?? session.head.inviteSecret });
+      // A user who has left can still have a leaf, but only the invite admits them again.
+      if (session.group && session.state?.former.has(this.#parts.host.user_id)) {
+        await readLog(session).catch(unlessRefused);
+        session.replace({ group: undefined });
+      }
+      await session.save();
+    });
+    if (!await this.#activation.isEncrypted(target)) return;
+    await this.#conversations.maintain(target);
+    await this.#sharing.joined(this.#conversations.session(target.id));
+  }
+}

@@ -1,0 +1,101 @@
+// T11 in one conversation: the account keys that it uses for its readers. A pin changes only through `adopt`, and a
+// conversation uses a key only after `review` has told the user about it.
+
+import { putInUse, standingOf } from "../core/pins.js";
+import { accountsOf, lookUp } from "../identity/directory.js";
+
+/** @import { Pin, Standing } from "../core/types.d.ts" */
+/** @import { Session } from "./session.js" */
+
+export class ReaderKeys {
+  #session;
+  /** Cached for one transaction, because the log can have thousands of messages from one sender. @type {Map<string, Pin | undefined>} */
+  #pins = new Map();
+  /** The keys that the directory has been asked about in this transaction. @type {Set<string>} */
+  #asked = new Set();
+
+  /** @param {Session} session */
+  constructor(session) {
+    this.#session = session;
+  }
+
+  forget() {
+    this.#pins.clear();
+    this.#asked.clear();
+  }
+
+  /** @param {string} user_id */
+  async pin(user_id) {
+    if (!this.#pins.has(user_id)) this.#pins.set(user_id, (await this.#session.parts.trust.pins([user_id]))[0]);
+    return this.#pins.get(user_id);
+  }
+
+  /** By what this device knows already. @param {string} user_id @param {string} key @returns {Promise<Standing>} */
+  async standing(user_id, key) {
+    return standingOf(await this.pin(user_id), key, this.#session.inUse.get(user_id));
+  }
+
+  /** Any member can certify a device under a made-up key, so an unknown one counts only if the directory lists it. @param {string} user_id @param {string} key */
+  async confirmedStanding(user_id, key) {
+    const { host } = this.#session.parts, name = `${user_id} ${key}`;
+    if (await this.standing(user_id, key) === "unknown" && user_id !== host.user_id && !this.#asked.has(name)) {
+      const accounts = accountsOf(await lookUp(host, [user_id]));
+      this.#asked.add(name);
+      if (accounts.get(user_id) === key || !await this.pin(user_id)) await this.adopt(accounts);
+    }
+    return this.standing(user_id, key);
+  }
+
+  /** Takes the directory's keys as those to encrypt to. Returns the users whose keys are held. @param {Map<string, string>} accounts @param {string[]} users */
+  async adopt(accounts, users = [...accounts.keys()]) {
+    await this.#session.parts.trust.take("listed", accounts);
+    return this.review(users);
+  }
+
+  /** Puts these users' pinned keys in use, with a notice for each change. Returns those whose keys are held. @param {string[]} users */
+  async review(users) {
+    const session = this.#session, pins = await session.parts.trust.pins(users), { generation, epoch } = session.head;
+    const inUse = new Map(session.inUse), news = [];
+    for (const [at, user] of users.entries()) {
+      const pin = pins[at];
+      this.#pins.set(user, pin);
+      if (!pin) continue;
+      const next = { generation, epoch: session.roster?.users.get(user) === pin.key ? epoch : epoch + 1 };
+      const result = putInUse(inUse.get(user), pin, next), isPending = !!(pin.offered || pin.isUnconfirmed);
+      const key = pin.offered ?? pin.key, last = this.#lastNoticeOf(user);
+      inUse.set(user, result.inUse);
+      const isTold = last?.keys?.some(([, each]) => each === key) && (last.pending || !isPending);
+      if (result.isNews && !isTold) news.push({ user, key, isPending });
+    }
+    if (users.some((user) => inUse.get(user) !== session.inUse.get(user))) session.replace({ inUse });
+    if (news.length) {
+      const user_ids = news.map(({ user }) => user);
+      const keys = news.map(({ user, key }) => /** @type {[string, string]} */ ([user, key]));
+      session.notify({ kind: "keys_changed", user_ids, keys }, news.some(({ isPending }) => isPending));
+    }
+    return users.filter((_, at) => pins[at]?.offered);
+  }
+
+  /** Call it at the end of the log. Until then, what was sent under a former key may be from before its replacement. */
+  async reviewAll() {
+    const session = this.#session, { head, roster, inUse, pinsVersion } = session, { host, identity } = session.parts;
+    const isOwnCurrent = !identity.accountKey || inUse.get(host.user_id)?.key === identity.accountKey;
+    if (!roster || head.pinsVersion === pinsVersion && isOwnCurrent) return;
+    await this.review([...new Set([host.user_id, ...inUse.keys(), ...roster.users.keys()])]);
+    session.amend({ pinsVersion });
+  }
+
+  /** Tells the user, once, that something has come under a key that is not its user's. @param {string} user_id @param {string} key */
+  reportForeign(user_id, key) {
+    const session = this.#session;
+    const isNoticed = session.head.notices.some(({ keys }) => keys?.some(([, each]) => each === key));
+    if (!isNoticed) session.notify({ kind: "keys_changed", user_ids: [user_id], keys: [[user_id, key]] });
+  }
+
+  /** @param {string} user */
+  #lastNoticeOf(user) {
+    return this.#session.head.notices.findLast(({ kind, user_ids }) =>
+      kind === "keys_changed" && user_ids.includes(user)
+    );
+  }
+}

@@ -1,0 +1,28 @@
+// Leaves a few encrypted bytes for another device of the user. They go into the archive or, if that is full, beside the
+// list of earlier archive keys in the account's `backup`.
+
+import { conformJSON, list, object, text } from "../../schema.js";
+import { decode, encode, jsonBytes } from "../base/encoding.js";
+import { lookUpRecords } from "../base/responses.js";
+
+/** @import { Host, Parcel } from "../types.d.ts" */
+
+const KEPT_MAX = 20;
+const BACKUP = object({ earlier: text, parcels: list(object({ id: text, data: text })) });
+
+/** Without parcels, a backup is just the sealed list, as earlier releases expect. @param {string} earlier @param {Parcel[]} parcels */
+export const packBackup = (earlier, parcels) =>
+  parcels.length ? encode(jsonBytes({ earlier, parcels: parcels.slice(-KEPT_MAX) })) : earlier;
+
+/** @param {string | undefined} backup @returns {{ earlier: string | undefined, parcels: Parcel[] }} */
+export const unpackBackup = (backup) =>
+  conformJSON(BACKUP, new TextDecoder().decode(decode(backup))) ?? { earlier: backup, parcels: [] };
+
+/** Returns the records that the archive has no room for. @param {Host} host @param {Parcel[]} records @returns {Promise<Parcel[]>} */
+export const archiveIfPossible = (host, records) =>
+  host.request("POST", "/v1/users/me/archive", { records })
+    .then(() => [], (error) => error.code === "storage_full" ? records : Promise.reject(error));
+
+/** @param {Host} host @param {string} id @param {string | undefined} backup That of the account. */
+export const findParcel = async (host, id, backup) =>
+  (unpackBackup(backup).parcels.find((parcel) => parcel.id === id) ?? (await lookUpRecords(host, [id]))[0])?.data;

@@ -1,0 +1,125 @@
+// The only owner of pins (T11). It stores what core/pins.js decides. Every change of a key has a new version, by which
+// all conversations, in all tabs, notice that they must check their groups and tell their user.
+
+import { random } from "../../../mls/crypto.js";
+import { encode } from "../base/encoding.js";
+import { nextPin } from "../core/pins.js";
+import { storedPin, upgradedPin } from "../legacy/records.js";
+
+/** @import { Vault } from "../base/vault.js" */
+/** @import { Pin, PinEvent, Verification } from "../core/types.d.ts" */
+/** @import { Host } from "../types.d.ts" */
+/** @import { AccountRecords } from "./account-records.js" */
+/** @import { Identity } from "./identity.js" */
+
+export const PINS_VERSION = "pins version";
+
+/** @typedef {{ host: Host, vault: Vault, identity: Identity, choices: AccountRecords }} Parts */
+
+export class Trust {
+  #parts;
+  #onChange;
+
+  /** @param {Parts} parts @param {(user_ids: string[]) => void} onChange Their keys have changed, or have been decided on. */
+  constructor(parts, onChange) {
+    this.#parts = parts;
+    this.#onChange = onChange;
+  }
+
+  /** @param {string[]} user_ids @returns {Promise<(Pin | undefined)[]>} */
+  async pins(user_ids) {
+    const { host, vault, identity: { accountKey: key, formerAccountKeys: former } } = this.#parts;
+    const pins = await vault.get(user_ids.map((user) => "pin " + user));
+    const own = key ? { key, former, isSelf: true } : undefined;
+    return pins.map((pin, at) => user_ids[at] === host.user_id ? own : upgradedPin(pin));
+  }
+
+  /** Those of these users whose keys wait for a decision. @param {string[]} user_ids */
+  async held(user_ids) {
+    const pins = await this.pins(user_ids);
+    return user_ids.filter((_, at) => pins[at]?.offered);
+  }
+
+  /**
+   * Takes keys that are about to be used. Only a session may take `listed` ones, because it raises the notices.
+   * At a first or a changed key, what the user has decided on other devices comes first.
+   * @param {"met" | "listed"} type
+   * @param {Map<string, string>} accounts
+   */
+  async take(type, accounts) {
+    const users = [...accounts.keys()], pins = await this.pins(users);
+    const unsure = users.filter((user, at) => {
+      const pin = pins[at];
+      return !pin ||
+        type === "listed" && (pin.decidedAt === undefined || pin.key !== accounts.get(user) || pin.offered);
+    });
+    // Reading does not depend on the archive. The first message to this user looks again.
+    const decisions = await this.#decisions(unsure)
+      .catch((error) =>
+        type === "met" ? void this.#parts.host.log.failed("fetching verifications")(error) : Promise.reject(error)
+      );
+    await this.#apply(unsure, (user) => {
+      const synchronized = decisions?.get(user) ?? [];
+      return [...synchronized, { type, key: String(accounts.get(user)) }, ...synchronized];
+    });
+  }
+
+  /** Takes over what the user has decided on other devices. @param {string} user_id */
+  async synchronize(user_id) {
+    const decisions = await this.#decisions([user_id]);
+    await this.#apply([user_id], (user) => decisions.get(user) ?? []);
+  }
+
+  /** @param {string[]} user_ids @returns {Promise<Map<string, PinEvent[]>>} */
+  async #decisions(user_ids) {
+    const { host, identity, choices } = this.#parts, users = user_ids.filter((user) => user !== host.user_id);
+    const found = identity.proof && users.length
+      ? await choices.fetch(users.map((user) => "verification " + user))
+      : [];
+    return new Map(found.map((choice, at) => {
+      const verification = /** @type {Verification | undefined} */ (choice?.key ? choice : undefined);
+      return [users[at], [{ type: "synchronized", verification }]];
+    }));
+  }
+
+  /** A message has come from this user under a key that the directory does not list. @param {string} user_id */
+  contradict(user_id) {
+    return this.#apply([user_id], () => [{ type: "contradicted" }]);
+  }
+
+  /** The user has seen the notice of this key. @param {string} user_id @param {string} key */
+  acknowledge(user_id, key) {
+    return this.#apply([user_id], () => [{ type: "acknowledged", key }]);
+  }
+
+  /** The user has verified this key, or has accepted it without that. @param {string} user_id @param {string} key @param {boolean} isVerified */
+  async decide(user_id, key, isVerified) {
+    const { host, choices } = this.#parts, [pin] = await this.pins([user_id]);
+    const verification = { key, isVerified, at: Math.max(host.clock.now(), (pin?.decidedAt ?? 0) + 1) };
+    await choices.put("verification " + user_id, verification);
+    await this.#apply([user_id], () => [{ type: "decided", verification }]);
+    await choices.upload();
+  }
+
+  /** @param {string[]} user_ids @param {(user_id: string) => PinEvent[]} eventsOf */
+  async #apply(user_ids, eventsOf) {
+    const { host, vault } = this.#parts, users = user_ids.filter((user) => user !== host.user_id);
+    if (!users.length) return;
+    const changed = await vault.lock("pins", async () => {
+      const before = await this.pins(users),
+        after = users.map((user, at) => eventsOf(user).reduce(nextPin, before[at]));
+      const changed = users.filter((_, at) =>
+        before[at] && (before[at].key !== after[at]?.key || before[at].offered !== after[at]?.offered)
+      );
+      /** @type {[string, unknown][]} */
+      const changes = after.flatMap((pin, at) =>
+        pin && pin !== before[at] ? [["pin " + users[at], storedPin(pin)]] : []
+      );
+      if (changed.length) changes.push([PINS_VERSION, encode(random(12))]);
+      if (changes.length) await vault.write(changes, true);
+      return changed;
+    });
+    for (const user of changed) host.log.note("pin changed", { user });
+    if (changed.length) this.#onChange(changed);
+  }
+}

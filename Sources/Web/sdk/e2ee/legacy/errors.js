@@ -1,0 +1,6 @@
+import { BRAND, MartletError } from "../../errors.js";
+
+/** Makes this bundle's errors instances of a released martlet.js's class, which checks the prototype. @param {typeof MartletError} [type] */
+export function adoptErrorClass(type) {
+  if (type && !(BRAND in type.prototype)) Object.setPrototypeOf(MartletError.prototype, type.prototype);
+}

@@ -1,0 +1,152 @@
+// What this device remembers about the messages that it has read or sent: what each message ID stands for, where each
+// message first stood, and the latest version of everything that can change. The server can then neither repeat a
+// message, nor put another in its place, nor bring an earlier version back (T15).
+
+import { seqOf } from "../../ids.js";
+import { expiring, inBlock } from "../base/vault.js";
+import { HAS_SINGLE_RECORDS } from "../legacy/records.js";
+
+/** @import { Evidence, MessageRecord, Revision } from "../../types.d.ts" */
+/** @import { Vault } from "../base/vault.js" */
+/** @import { Host, Json } from "../types.d.ts" */
+
+const CACHED_MAX = 20_000, SEQS_PER_BLOCK = 32, SIGHTINGS_BLOCK_MS = 16_000;
+
+/** @typedef {{ message_id: string, user_id: string, kind: string }} Slot Where an annotation or a reaction stands. */
+/** @typedef {{ fingerprint: string, timestamp?: number, singles: string[] }} Sighting `singles` are its names in earlier releases. */
+
+/** The kind of a reaction's slot. No annotation can have it. */
+export const REACTION = " reaction";
+
+/** @param {Slot} slot */
+const slotName = ({ message_id, user_id, kind }) => "annotation " + JSON.stringify([message_id, user_id, kind]);
+/** An ID begins with its conversation's hash. @param {string} id */
+const recordName = (id) =>
+  inBlock(`messages ${id.slice(0, 18).replace(/\s/g, "")} ${Math.floor(seqOf(id) / SEQS_PER_BLOCK)}`, id);
+/** The time is part of the fingerprint, so a repetition cannot move to another block. @param {Omit<Sighting, "singles">} sighting */
+const sightingName = ({ fingerprint, timestamp = 0 }) =>
+  inBlock(`seen ${Math.floor(timestamp / SIGHTINGS_BLOCK_MS)}`, fingerprint);
+
+export class MessageRecords {
+  #host;
+  #vault;
+  /** Least recently used first. It also holds what is not stored yet, or could not be. @type {Map<string, Json>} */
+  #cache = new Map();
+  /** @type {Map<string, Json>} */
+  #unsaved = new Map();
+  #hasSingles = false;
+
+  /** @param {Host} host @param {Vault} vault */
+  constructor(host, vault) {
+    this.#host = host;
+    this.#vault = vault;
+  }
+
+  async open() {
+    [this.#hasSingles] = await this.#vault.get([HAS_SINGLE_RECORDS]);
+  }
+
+  /** @param {string} name @param {Json} value */
+  #keep(name, value) {
+    this.#cache.delete(name);
+    if (value) this.#cache.set(name, value);
+    if (this.#cache.size > CACHED_MAX) this.#cache.delete(this.#cache.keys().next().value ?? "");
+  }
+
+  /**
+   * Makes entries available to the methods below. They do not wait, so that no other message comes between a check and
+   * what follows from it.
+   * @param {{ ids?: (string | undefined)[], sightings?: Sighting[], slots?: Slot[] }} wanted
+   */
+  async load({ ids = [], sightings = [], slots = [] }) {
+    const entries = [
+      ...slots.map((slot) => [slotName(slot)]),
+      ...ids.flatMap((id) => id ? [[recordName(id), "message " + id]] : []),
+      ...sightings.map((each) => [sightingName(each), ...each.singles.map((name) => "seen " + name)]),
+    ];
+    const names = entries.filter(([name]) => !this.#cache.has(name)).flatMap((all) => this.#hasSingles ? all : all[0]);
+    const stored = new Map((names.length ? await this.#vault.get(names) : []).map((value, at) => [names[at], value]));
+    for (const all of entries) {
+      this.#keep(
+        all[0],
+        this.#cache.get(all[0]) ?? all.map((name) => stored.get(name)).find(Boolean),
+      );
+    }
+  }
+
+  /** @param {string | undefined} message_id @returns {MessageRecord | undefined} */
+  get(message_id) {
+    return message_id ? this.#cache.get(recordName(message_id)) : undefined;
+  }
+
+  /** @param {Omit<Sighting, "singles">} sighting @returns {Evidence["first"]} */
+  firstSeen(sighting) {
+    const first = this.#cache.get(sightingName(sighting));
+    // b561689 stored "SEQ ID", under a name that includes the generation.
+    return typeof first === "string" ? { message_id: first.split(" ")[1], generation: Infinity } : first;
+  }
+
+  /** @param {string} name @param {Json} value @param {number | undefined} expiresAt */
+  #set(name, value, expiresAt) {
+    if (JSON.stringify(this.#cache.get(name)) === JSON.stringify(value)) return;
+    this.#keep(name, value);
+    for (const [key, each] of expiring(name, value, expiresAt)) this.#unsaved.set(key, each);
+  }
+
+  /**
+   * Adds what an authentic message or edit has shown.
+   * @param {string} message_id
+   * @param {MessageRecord} record
+   * @param {{ generation?: number, expiresAt?: number, timestamp?: number }} more
+   */
+  add(message_id, { conversation_id, sender, fingerprint, revision = 0, bodies, positions, media }, more) {
+    const earlier = this.get(message_id), { generation, expiresAt, timestamp } = more;
+    const isRevised = revision > (earlier?.revision ?? 0);
+    const record = {
+      conversation_id,
+      sender,
+      fingerprint: earlier?.fingerprint ?? fingerprint,
+      revision: isRevised ? revision : earlier?.revision ?? 0,
+      revisedIn: isRevised ? this.#host.cluster() : earlier?.revisedIn,
+      isDeleted: earlier?.isDeleted,
+      bodies: [...new Set([...earlier?.bodies ?? [], ...bodies])],
+      positions: { ...positions, ...earlier?.positions },
+      media: [...new Set([...earlier?.media ?? [], ...media])],
+    };
+    this.#set(recordName(message_id), record, expiresAt);
+    if (fingerprint && this.firstSeen({ fingerprint, timestamp })?.message_id !== message_id) {
+      this.#set(sightingName({ fingerprint, timestamp }), { message_id, generation }, expiresAt);
+    }
+  }
+
+  /** The newest annotation or reaction that this device has seen or written there. @param {Slot} slot @returns {Revision | undefined} */
+  latest(slot) {
+    return this.#cache.get(slotName(slot));
+  }
+
+  /** Call it only with one that is not outdated. @param {Slot} slot @param {Revision} revision @param {number} [expiresAt] */
+  advance(slot, revision, expiresAt) {
+    this.#set(slotName(slot), revision, expiresAt);
+  }
+
+  /** Removals are not signed. Revisions are times, so one that is repeated spares what came after it. @param {Slot} slot @param {number} time */
+  async removed(slot, time = Infinity) {
+    await this.load({ slots: [slot] });
+    const latest = this.latest(slot);
+    if (latest && Number(latest.revision) <= time) this.#set(slotName(slot), { ...latest, isRemoved: true }, undefined);
+    await this.save();
+  }
+
+  /** The message was deleted. Its ID stays taken. @param {string} message_id */
+  empty(message_id) {
+    const record = this.get(message_id), emptied = { isDeleted: true, bodies: [], positions: {}, media: [] };
+    if (record) this.#set(recordName(message_id), { ...record, ...emptied }, undefined);
+  }
+
+  /** Showing a message does not wait for this. */
+  async save() {
+    const changes = this.#unsaved;
+    this.#unsaved = new Map();
+    if (changes.size) await this.#vault.write(changes).catch(this.#host.log.failed("storing message records"));
+  }
+}

@@ -1,0 +1,303 @@
+// Collects the evidence with which the trust boundary judges messages, updates and annotations, and remembers what it accepts.
+
+import {
+  fingerprintOf,
+  hasContent,
+  isEnvelope,
+  isOutdated,
+  isPrivate,
+  judgeAnnotation,
+  judgeMessage,
+  judgeUpdate,
+  payloadOf,
+  revisionOf,
+} from "../../boundary.js";
+import { conform, list, name } from "../../schema.js";
+import { privateContext } from "./annotating.js";
+import { bodyID, openBody, openRecord } from "../base/ciphers.js";
+import { decode, parse } from "../base/encoding.js";
+import { KeyFinder } from "./key-finder.js";
+import { REACTION } from "./message-records.js";
+
+/** @import { Opened, Payload } from "../../types.d.ts" */
+/** @import { Files } from "../files/files.js" */
+/** @import { Session } from "../groups/session.js" */
+/** @import { BodyKey, Json, Parts } from "../types.d.ts" */
+
+/** @param {Json} message @param {Opened | undefined} opened */
+function sightingOf({ conversation_id: id, sender_id }, { payload, generation } = {}) {
+  const fingerprint = payload && fingerprintOf(id, sender_id, payload);
+  if (!fingerprint) return undefined;
+  const { timestamp, client_message_id } = payload;
+  return {
+    fingerprint,
+    timestamp,
+    singles: [fingerprint, [id, generation, sender_id, timestamp, client_message_id].join(" ")],
+  };
+}
+
+/** The standby yields a key at any time, so its timer runs from the time of sending. @param {BodyKey} key @param {Payload | undefined} payload */
+const expiryOf = ({ expiresAt, isFromStandby }, payload) =>
+  expiresAt && isFromStandby && payload?.timestamp && payload.expires_in_ms
+    ? Math.min(expiresAt, payload.timestamp + payload.expires_in_ms)
+    : expiresAt;
+
+/** Undefined unless it limits the trust in one of these bodies. @param {Session} session @param {(Opened | undefined)[]} bodies */
+const joinedSeqFor = (session, bodies) =>
+  bodies.some((opened) => opened?.doubt === "retired_key" || opened?.sharedBy)
+    ? session.transact(() => session.head.joinedSeq)
+    : undefined;
+
+/** @param {Json} message @param {Json} annotation */
+const slotOf = ({ message_id }, { user_id, kind }) => ({ message_id, user_id, kind });
+
+export class Opener {
+  #parts;
+  #files;
+  #finder;
+  /** When the key of each message that was opened expires. @type {WeakMap<object, number | undefined>} */
+  expiries = new WeakMap();
+  /** @type {WeakMap<object, Opened[]>} */
+  #bodies = new WeakMap();
+
+  /** @param {Parts} parts @param {Files} files */
+  constructor(parts, files) {
+    this.#parts = parts;
+    this.#files = files;
+    this.#finder = new KeyFinder(parts);
+  }
+
+  /** @param {Session} session @param {Json[]} claimed Messages of one conversation. @param {boolean} isLive @returns {Promise<Json[]>} */
+  async openMessages(session, claimed, isLive) {
+    const { host, identity, records } = this.#parts;
+    const sealed = claimed.filter((message) => message.message_type === "encrypted" && !message.deleted);
+    const reactions = claimed.filter((message) => !message.deleted).flatMap((message) =>
+      (message.reactions ?? []).filter((/** @type {Json} */ { emoji }) => isEnvelope(emoji))
+        .map((/** @type {Json} */ { emoji, user_ids }) => ({ message, text: emoji, sender: user_ids[0] }))
+    );
+    const all = await this.#open(session, [
+      ...sealed.map(({ content, sender_id }) => ({ text: content, sender: sender_id })),
+      ...reactions,
+    ], isLive && sealed.length ? sealed.map(({ seq }) => seq) : undefined);
+    const bodies = new Map(sealed.map((message, index) => [message, all[index]]));
+    /** @type {Map<Json, Json[]>} */
+    const reactionsTo = new Map(claimed.map((message) => [message, []]));
+    for (const [index, { message, sender }] of reactions.entries()) {
+      const slot = { message_id: message.message_id, user_id: sender, kind: REACTION };
+      reactionsTo.get(message)?.push({ user_id: sender, opened: all[sealed.length + index], slot });
+    }
+    const joinedSeq = await joinedSeqFor(session, all);
+    const sightings = new Map(sealed.map((message) => [message, sightingOf(message, bodies.get(message))]));
+    await records.load({
+      ids: claimed.flatMap((message) => [message.message_id, bodies.get(message)?.payload?.reply_to]),
+      sightings: [...sightings.values()].filter((each) => !!each),
+      slots: [...reactionsTo.values()].flat().map(({ slot }) => slot),
+    });
+
+    const conversation = { self: host.user_id, since: host.since(session.id) ?? 0 }, verdicts = new Map();
+    for (const message of claimed.toSorted((a, b) => a.seq - b.seq)) {
+      const opened = bodies.get(message), payload = opened?.payload, sighting = sightings.get(message);
+      const reactions = reactionsTo.get(message)?.filter(({ slot, opened }) =>
+        !isOutdated(opened, records.latest(slot))
+      ) ?? [];
+      const verdict = judgeMessage(message, conversation, {
+        opened,
+        whyNoKey: identity.proof ? "not_for_device" : "locked",
+        record: records.get(message.message_id),
+        quoted: records.get(payload?.reply_to),
+        first: sighting && records.firstSeen(sighting),
+        reactions,
+        cluster: host.cluster(),
+        joinedSeq,
+        now: host.clock.now(),
+      });
+      const shown = reactions.filter(({ user_id, opened }) =>
+        opened?.payload?.target === message.message_id &&
+        verdict.reactions?.some((/** @type {Json} */ each) =>
+          each.emoji === opened.payload.emoji && each.user_ids.includes(user_id)
+        )
+      );
+      for (const { slot, opened } of shown) this.#advance(slot, opened);
+      if (verdict.encrypted && verdict.content !== undefined && opened) {
+        this.#remember(verdict, opened);
+        this.#bodies.set(verdict, [opened, ...shown.map(({ opened }) => opened)]);
+      }
+      if (verdict.unreadable || verdict.unverified) {
+        const { seq, unreadable, unverified } = verdict, { generation, epoch, position } = parse(message.content ?? "");
+        const place = { generation: Number(generation), epoch: Number(epoch), position: Number(position) };
+        host.log.note("message", { conversation: session.id, seq, unreadable, unverified, ...place });
+      }
+      verdicts.set(message, verdict);
+      this.expiries.set(verdict, opened?.expiresAt);
+    }
+    await this.#annotate(session, verdicts);
+    records.save();
+    await Promise.all([...verdicts].map(async ([message, verdict]) => {
+      const { payload, expiresAt } = bodies.get(message) ?? {};
+      if (verdict.media && payload?.files && !await this.#files.remember(payload.files, expiresAt)) {
+        delete verdict.media;
+      }
+    }));
+    return claimed.map((message) => verdicts.get(message));
+  }
+
+  /** Gives the readable messages their annotations. @param {Session} session @param {Map<Json, Json>} verdicts By claimed message. */
+  async #annotate(session, verdicts) {
+    const items = [...verdicts].flatMap(([{ annotations = [] }, message]) => {
+      if (!annotations.length || message.content === undefined || message.message_type === "system") return [];
+      message.annotations = [];
+      const distinct = new Map(annotations.map((/** @type {Json} */ each) => [`${each.kind} ${each.user_id}`, each]));
+      return [...distinct.values()].map((claimed) => ({ message, claimed }));
+    });
+    if (!items.length) return;
+    const bodies = await this.#openAnnotations(session, items), joinedSeq = await joinedSeqFor(session, bodies);
+    for (const [at, { message, claimed }] of items.entries()) {
+      const annotation = this.#judgeAnnotation(claimed, message, bodies[at], joinedSeq), opened = bodies[at];
+      if (annotation && annotation.value !== null) message.annotations.push(annotation);
+      if (annotation && !annotation.unreadable && opened?.key) this.#bodies.get(message)?.push(opened);
+    }
+  }
+
+  /**
+   * The frame of an annotation, as it may be passed on; undefined if it must be dropped.
+   * @param {Session} session
+   * @param {Json} claimed
+   * @param {() => Promise<Json>} readTarget Reads the message that it is for.
+   */
+  async openAnnotation(session, claimed, readTarget) {
+    const { records } = this.#parts, { type, conversation_id, message_id, seq } = claimed;
+    const place = { conversation_id, message_id };
+    const [opened] = await this.#openAnnotations(session, [{ message: place, claimed }]);
+    const joinedSeq = await joinedSeqFor(session, [opened]);
+    await records.load({ ids: [message_id] });
+    const record = records.get(message_id);
+    if (record && record.conversation_id !== conversation_id) return undefined;
+    const message = record || !opened?.payload ? { ...record, ...place } : await readTarget();
+    if (!message || message.unreadable || message.deleted) return undefined;
+    const annotation = this.#judgeAnnotation(claimed, message, opened, joinedSeq);
+    if (annotation && claimed.value == null && isPrivate(claimed.kind)) {
+      await records.removed(slotOf(place, claimed), claimed.timestamp ?? 0);
+    }
+    records.save();
+    // A repeated or misplaced body must not take the place of the real one. One without a key may be real.
+    const isForged = annotation?.unreadable && opened && !opened.doubt;
+    return annotation && !isForged && (annotation.encrypted || annotation.value === null)
+      ? { type, ...place, seq, ...annotation }
+      : undefined;
+  }
+
+  /** @param {Session} session @param {{ message: Json, claimed: Json }[]} items @returns {Promise<(Opened | undefined)[]>} */
+  async #openAnnotations(session, items) {
+    const { identity, records } = this.#parts;
+    const shared = items.filter(({ claimed }) => claimed.encrypted && claimed.value && !isPrivate(claimed.kind));
+    const sealed = shared.map(({ claimed }) => ({ text: claimed.value, sender: claimed.user_id }));
+    const bodies = new Map((shared.length ? await this.#open(session, sealed) : []).map((b, at) => [shared[at], b]));
+    const keys = items.some(({ claimed }) => isPrivate(claimed.kind)) ? await identity.archiveKeys() : [];
+    const all = await Promise.all(items.map(async (item) => {
+      const { message, claimed: { kind, value } } = item;
+      if (!isPrivate(kind)) return bodies.get(item);
+      const body = value && await openRecord(keys, privateContext(message, kind), value);
+      return body && { payload: payloadOf({ ...body, kind: "annotation", target: message.message_id, name: kind }) };
+    }));
+    await records.load({ slots: items.map(({ message, claimed }) => slotOf(message, claimed)) });
+    return all;
+  }
+
+  /** @param {Json} claimed @param {Json} message @param {Opened | undefined} opened @param {number} [joinedSeq] */
+  #judgeAnnotation(claimed, message, opened, joinedSeq) {
+    const { host, records } = this.#parts, slot = slotOf(message, claimed);
+    const evidence = { self: host.user_id, opened, latest: records.latest(slot), joinedSeq };
+    const annotation = judgeAnnotation(claimed, message, evidence);
+    if (annotation?.encrypted && !annotation.unreadable) this.#advance(slot, opened);
+    return annotation;
+  }
+
+  /** @param {import("./message-records.js").Slot} slot @param {Opened | undefined} opened One that has been shown. */
+  #advance(slot, opened) {
+    if (opened && !opened.doubt) this.#parts.records.advance(slot, revisionOf(opened), opened.expiresAt);
+  }
+
+  /** The authentic bodies of a message that was opened, and of its reactions and annotations. @param {Json} message */
+  bodiesOf(message) {
+    return this.#bodies.get(message) ?? [];
+  }
+
+  /** @param {Json} message @param {Opened} opened */
+  #remember({ conversation_id, message_id, sender_id, user_id: sender = sender_id, media = [] }, opened) {
+    const payload = /** @type {Payload} */ (opened.payload),
+      fingerprint = fingerprintOf(conversation_id, sender, payload);
+    const record = {
+      conversation_id,
+      sender,
+      fingerprint,
+      revision: payload.revision,
+      bodies: [String(opened.id)],
+      positions: { [String(opened.id)]: Number(opened.position) },
+      media,
+    };
+    this.#parts.records.add(message_id, record, { ...opened, timestamp: payload.timestamp });
+  }
+
+  /**
+   * Undefined for an update that must be dropped: it is forged, outdated or unreadable.
+   * @param {Session} session
+   * @param {Json} claimed
+   * @param {() => Promise<unknown>} readTarget Reads the message that it changes.
+   */
+  async openUpdate(session, claimed, readTarget) {
+    const { records } = this.#parts, { change, message_id, user_id } = claimed;
+    const text = change === "edited" ? claimed.content : claimed.emoji;
+    const [opened] = hasContent(claimed) ? await this.#open(session, [{ text, sender: user_id }]) : [];
+    // The edits of earlier releases have no revision, so they are ordered like reactions.
+    const slot = { message_id, user_id, kind: change === "edited" ? " edit" : REACTION };
+    await records.load({ ids: [message_id], slots: [slot] });
+    if (opened?.payload?.kind === "edit" && !records.get(message_id)) await readTarget();
+    const update = judgeUpdate(claimed, { opened, record: records.get(message_id) });
+    if (update?.change === "reaction" && !opened) await records.removed(slot, claimed.timestamp ?? 0);
+    if (!update || !opened) return update;
+    if (isOutdated(opened, records.latest(slot))) return undefined;
+    this.#advance(slot, opened);
+    if (change === "edited") this.#remember(update, opened);
+    records.save();
+    return update;
+  }
+
+  /** @param {Session} session @param {{ text: string, sender: string }[]} items @param {number[]} [liveSeqs] @returns {Promise<(Opened | undefined)[]>} */
+  async #open(session, items, liveSeqs) {
+    const envelopes = items.map(({ text }) => parse(text)), bodies = envelopes.map(({ body }) => decode(body));
+    const ids = await Promise.all(bodies.map(bodyID));
+    const wanted = ids.map((id, index) => ({
+      id,
+      sender: items[index].sender,
+      position: envelopes[index].position,
+      envelope: envelopes[index],
+    }))
+      .filter((_, at) => bodies[at].length);
+    const keys = await this.#finder.find(session, wanted, liveSeqs?.filter((_, at) => bodies[at].length));
+    // Another member may have named a body before this device fetched its real key.
+    const taken = wanted.filter(({ id, sender }) => keys.has(id) && keys.get(id)?.sender !== sender);
+    for (const [id, key] of taken.length ? await this.#parts.keyring.fetch(session.id, taken) : []) keys.set(id, key);
+    return Promise.all(items.map(async ({ sender }, index) => {
+      const key = keys.get(ids[index]);
+      if (!key) return undefined;
+      const { id, generation, isFromRetiredArchive, sharedBy, position = envelopes[index].position } = key;
+      const body = key.sender === sender ? await openBody(bodies[index], key.key, [session.id, sender]) : undefined;
+      const doubt = key.doubt === "keys_changed" && await this.#isAccepted(key) ? undefined : key.doubt;
+      const payload = payloadOf(body), expiresAt = expiryOf(key, payload);
+      const waiting = conform(list(name), body?.waiting);
+      const origin = { doubt, sharedBy, isFromRetiredArchive, isEarlier: isFromRetiredArchive || key.isFromStandby };
+      return { id, key, payload, waiting, generation, expiresAt, position, ...origin };
+    }));
+  }
+
+  /** The doubt about a message's sender ends when the key that it came with is pinned. @param {BodyKey} key */
+  async #isAccepted({ sender, account = "" }) {
+    const [pin] = await this.#parts.trust.pins([sender]);
+    return pin?.key === account || !!pin?.former?.includes(account);
+  }
+
+  forget() {
+    this.#finder.tails.forget();
+    this.#finder.standby.forget();
+  }
+}

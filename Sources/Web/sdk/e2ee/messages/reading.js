@@ -1,0 +1,265 @@
+// Decrypted views of what the server returns: frames, history, previews and search results.
+
+import { judgeRow } from "../../boundary.js";
+import { checkMessages, checkPage, EVENT } from "../../claims.js";
+import { query, segment } from "../../encoding.js";
+import { isIDOfSeq } from "../../ids.js";
+import { conformJSON } from "../../schema.js";
+import { failure, unlessRefused } from "../base/errors.js";
+import { Indexer } from "../search/indexer.js";
+import { readLog } from "../groups/log-reader.js";
+import { rewound } from "../core/notices.js";
+import { Search } from "../search/search.js";
+
+/** @import { Activation } from "../groups/activation.js" */
+/** @import { Conversations } from "../groups/conversations.js" */
+/** @import { Members } from "../groups/members.js" */
+/** @import { Opener } from "./opener.js" */
+/** @import { Session } from "../groups/session.js" */
+/** @import { Sharing } from "../sharing/sharing.js" */
+/** @import { Settings } from "../groups/settings.js" */
+/** @import { Json, Parts, Target } from "../types.d.ts" */
+
+/** Characters that always fit into a report. */
+const DISCLOSED_MAX = 4_000;
+const BATCH_MAX = 200, READERS_MAX = 4;
+
+export class Reading {
+  #parts;
+  #conversations;
+  #activation;
+  #members;
+  #settings;
+  #opener;
+  #sharing;
+  #search;
+  /** By frame. @type {WeakMap<object, Json>} */
+  #openedAhead = new WeakMap();
+
+  /** @param {Parts} parts @param {{ conversations: Conversations, activation: Activation, members: Members, settings: Settings, opener: Opener, sharing: Sharing }} others */
+  constructor(parts, { conversations, activation, members, settings, opener, sharing }) {
+    this.#parts = parts;
+    this.#conversations = conversations;
+    this.#activation = activation;
+    this.#members = members;
+    this.#settings = settings;
+    this.#opener = opener;
+    this.#sharing = sharing;
+    this.indexer = new Indexer(parts, {
+      rows: () => conversations.rows(),
+      history: (id, options) => this.#history(id, options),
+      expiryOf: (message) => this.#opener.expiries.get(message),
+    });
+    this.#search = new Search(parts.host, this.indexer);
+  }
+
+  /**
+   * A frame of an encrypted conversation, as it may be passed on; undefined if it must be dropped.
+   * @param {Json} frame
+   * @param {Json[]} waiting The conversation's frames that have arrived since.
+   * @returns {Promise<Json>}
+   */
+  async receive(frame, waiting = []) {
+    const id = frame.conversation_id, session = this.#conversations.session(id);
+    if (frame.type === "message") return this.#receiveMessage(session, frame, waiting);
+    if (frame.type === "group") return this.#event(session, frame).then(() => frame);
+    if (frame.type === "gone") await this.indexer.cut(id, frame.up_to_seq);
+    if (frame.type === "conversation") await this.indexer.cut(id, frame.cleared_seq);
+    if (frame.type === "restored") await this.indexer.drop(id);
+    // This device may have missed commits that are gone now.
+    if (frame.type === "gone") this.#conversations.maintain({ id }).catch(this.#failed("rejoining", id));
+    if (frame.type === "restored") await this.#rewind(session, frame.up_to_seq);
+    if (frame.type === "annotation") {
+      await this.#conversations.readyIfLocked();
+      return this.#opener.openAnnotation(session, frame, () => this.#find(id, frame.message_id).catch(unlessRefused));
+    }
+    if (frame.type !== "update") return frame;
+    await this.#conversations.readyIfLocked();
+    // A removal needs no key. It must not be passed on without the reaction that may have followed it.
+    if (frame.change === "reaction" && !this.#parts.identity.proof && !frame.emoji) return undefined;
+    const update = await this.#opener.openUpdate(
+      session,
+      frame,
+      () => this.#find(id, frame.message_id).catch(unlessRefused),
+    );
+    if (update) await this.indexer.updated(update);
+    if (update?.change === "deleted") await this.#deleteKeys(session, [frame], true);
+    return update;
+  }
+
+  /** Opens a message together with those that wait right behind it, so they share one write of the state. @param {Session} session @param {Json} frame @param {Json[]} waiting */
+  async #receiveMessage(session, frame, waiting) {
+    if (!this.#openedAhead.has(frame)) {
+      const next = [frame, ...waiting.slice(0, BATCH_MAX - 1)], end = next.findIndex(({ type }) => type !== "message");
+      const frames = end < 0 ? next : next.slice(0, end), messages = await this.openMessages(session.id, frames, true);
+      for (const [at, each] of frames.entries()) this.#openedAhead.set(each, messages[at]);
+    }
+    const message = this.#openedAhead.get(frame);
+    if (message.encrypted && !message.unreadable) this.#conversations.renewIfDue(session);
+    return message;
+  }
+
+  /** @param {Session} session @param {number} end The last seq that a restore has kept. */
+  #rewind(session, end) {
+    return session.transact(() => {
+      session.amend({ notices: rewound(session.head.notices, end) });
+      session.apply({ type: "restored", seq: end });
+    });
+  }
+
+  /** @param {string} work @param {string} conversation */
+  #failed(work, conversation) {
+    return this.#parts.host.log.failed(work, { conversation });
+  }
+
+  /** @param {Session} session @param {Json} frame */
+  async #event(session, frame) {
+    const { user_id: self } = this.#parts.host, { event, user_ids = [self] } = frame;
+    session.checked = undefined;
+    if (event === "disappearing") session.shownTimer = frame.disappearing_ms;
+    await this.#members.departed(session, [frame]);
+    const hasJoined = ["added", "joined"].includes(event) && user_ids.includes(self);
+    // The server does not replay the edits and deletions made while this user was not a member.
+    if (hasJoined) await this.indexer.drop(session.id);
+    if (event === "encrypted" || hasJoined) {
+      this.#conversations.maintain(this.#conversations.target({ conversation_id: session.id, peer_id: frame.actor }))
+        .catch(this.#failed("joining", session.id));
+    } else if (event === "joined") {
+      this.#conversations.republishInvites({ id: session.id }).catch(this.#failed("publishing links", session.id));
+    }
+  }
+
+  /** @param {string} id @param {Json[]} claimed Messages that have passed `checkMessages`. */
+  async openMessages(id, claimed, isLive = false) {
+    await this.#conversations.readyIfLocked();
+    const session = this.#conversations.session(id);
+    if (claimed.length) session.peer ??= this.#conversations.target(claimed[0]).peer;
+    const messages = await this.#opener.openMessages(session, claimed, isLive);
+    // An edit can overtake a page of history.
+    for (const [at, { unreadable, message_id }] of isLive ? [] : messages.entries()) {
+      if (unreadable !== "replayed" || !this.#parts.records.get(message_id)?.revision) continue;
+      const { claimed: page } = await this.#page(id, { around: message_id, limit: 1 });
+      const again = await this.#opener.openMessages(
+        session,
+        page.filter((each) => each.message_id === message_id),
+        false,
+      );
+      messages[at] = again[0] ?? messages[at];
+    }
+    await this.#sharing.notice(session, messages);
+    const events = messages.filter(({ message_type }) => message_type === "system")
+      .map(({ content, seq }) => ({ ...conformJSON(EVENT, content), seq }));
+    await this.#members.departed(session, events);
+    // The caller may still drop a live message without encryption.
+    await this.indexer.opened(id, messages.filter((message) => !isLive || !message.before_encryption));
+    await this.#deleteKeys(session, claimed.filter(({ deleted, content }) => deleted && !content), isLive);
+    return messages;
+  }
+
+  /** @param {Session} session @param {Json[]} deleted @param {boolean} isLive The log may have keys that were not taken yet. */
+  async #deleteKeys(session, deleted, isLive) {
+    const { keyring, records } = this.#parts;
+    const messages = deleted.filter(({ message_id, seq }) => isIDOfSeq(message_id, seq));
+    if (!messages.length) return;
+    await session.transact(async () => {
+      if (isLive) await readLog(session).catch(unlessRefused);
+      await records.load({ ids: messages.map(({ message_id }) => message_id) });
+      const own = messages.map(({ message_id, seq }) => ({ message_id, seq, record: records.get(message_id) }))
+        .filter(({ record }) => !record || record.conversation_id === session.id);
+      await keyring.delete(session.id, own);
+      for (const { message_id } of own) records.empty(message_id);
+      await records.save();
+    });
+  }
+
+  /** @param {string} id @param {Json} options */
+  async #page(id, options) {
+    const page = await this.#parts.host.request("GET", `/v1/conversations/${segment(id)}/messages${query(options)}`);
+    return {
+      fields: checkPage(page),
+      claimed: checkMessages(page.messages).filter(({ conversation_id }) => conversation_id === id),
+    };
+  }
+
+  /** @param {string} id @param {Json} options */
+  async #history(id, options) {
+    const { fields, claimed } = await this.#page(id, options);
+    await this.indexer.cut(id, fields.gone_up_to_seq);
+    return { ...fields, messages: await this.openMessages(id, claimed) };
+  }
+
+  /** Opens the history of all encrypted conversations, newest pages first. @param {() => boolean} mayContinue */
+  async readAll(mayContinue) {
+    /** @type {{ id: string, cursor?: string }[]} */
+    const due = (await this.#conversations.rows()).filter(({ encrypted }) => encrypted).map((row) => ({
+      id: row.conversation_id,
+    }));
+    await Promise.all(Array.from({ length: READERS_MAX }, async () => {
+      for (let next; mayContinue() && (next = due.shift());) {
+        const { id, cursor } = next,
+          page = await this.#history(id, { cursor, limit: 100 }).catch(this.#failed("reading", id));
+        if (page?.next_cursor) due.push({ id, cursor: page.next_cursor });
+      }
+    }));
+  }
+
+  /** The server can neither make previews nor decide the timer. @param {Json} claimed */
+  async row(claimed) {
+    const target = this.#conversations.target(claimed);
+    const page = claimed.last_message_preview &&
+      await this.#history(target.id, { limit: 1 }).catch(this.#failed("making a preview", target.id));
+    const last = page?.messages?.[0], row = judgeRow(claimed, last);
+    if (last && !last.before_encryption) row.last_message = last;
+    if ("pins" in row || "disappearing_ms" in row) {
+      row.disappearing_ms = await this.#settings.shownTimer(target, row.disappearing_ms);
+    }
+    return row;
+  }
+
+  /**
+   * Undefined if no encrypted conversation is searched. The query goes to the server only for plain conversations.
+   * @param {Json} fields
+   * @param {(fields: Json) => Promise<Json>} onServer
+   */
+  async search(fields, onServer) {
+    const { conversation_id: id } = fields;
+    if (!id) return this.#search.everywhere(fields, onServer);
+    return await this.#activation.isEncrypted({ id }) ? this.#search.inConversation(id, fields) : undefined;
+  }
+
+  /** The conversation in which this device has seen a message encrypted. @param {string} message_id */
+  async conversationOf(message_id) {
+    const { records } = this.#parts;
+    await records.load({ ids: [message_id] });
+    return records.get(message_id)?.conversation_id;
+  }
+
+  /** @param {string} id @param {string} message_id */
+  async #find(id, message_id) {
+    const { messages } = await this.#history(id, { around: message_id, limit: 1 });
+    return messages.find((/** @type {Json} */ each) => each.message_id === message_id);
+  }
+
+  /** @param {string} id @param {string} message_id */
+  async message(id, message_id) {
+    const message = await this.#find(id, message_id);
+    if (!message) throw failure("not_found", "there is no such message");
+    if (message.deleted) throw failure("gone", "the message was deleted");
+    return message;
+  }
+
+  /** A message's content for a report. @param {Target} target @param {string} message_id */
+  async disclose({ id }, message_id) {
+    const { encrypted, content } = await this.message(id, message_id);
+    return encrypted && content ? [...content].slice(0, DISCLOSED_MAX).join("") : undefined;
+  }
+
+  /** Forgets what was read ahead during a connection. */
+  forget() {
+    this.#opener.forget();
+  }
+
+  close() {
+    this.indexer.close();
+  }
+}
