@@ -3,6 +3,7 @@
 import { concat, equal } from "../../../mls/bytes.js";
 import { hash, HASH_BYTES, random } from "../../../mls/crypto.js";
 import { decode, encode, jsonBytes, parse } from "./encoding.js";
+import { invalid } from "./errors.js";
 
 /** @import { Bytes, Json } from "../types.d.ts" */
 
@@ -54,7 +55,7 @@ export async function sealRecord(key, id, value) {
 export async function openRecord(keys, id, record) {
   const bytes = decode(record), nonce = bytes.slice(0, NONCE_BYTES), sealed = bytes.slice(NONCE_BYTES);
   for (const key of keys) {
-    const json = await gcm("decrypt", await importKey(key), nonce, sealed, jsonBytes(id)).catch(() => {});
+    const json = await gcm("decrypt", await importKey(key), nonce, sealed, jsonBytes(id)).catch(invalid);
     if (json) return parse(json);
   }
 }
@@ -95,7 +96,7 @@ export async function sealFile(file) {
 
 /** Undefined if the file is not authentic. @param {Blob} file @param {{ key: string, hash: string }} expected */
 export async function openFile(file, expected) {
-  const opened = await transformFile("decrypt", file, decode(expected.key)).catch(() => {});
+  const opened = await transformFile("decrypt", file, decode(expected.key)).catch(invalid);
   return opened && opened.hash === expected.hash ? opened.blob : undefined;
 }
 
@@ -107,12 +108,10 @@ export async function openFile(file, expected) {
 export async function chunkOpener({ key, hash: fileHash, chunks, size = 0 }) {
   const hashes = decode(chunks), count = Math.ceil(size / CHUNK_BYTES);
   if (!count || hashes.length !== count * HASH_BYTES || encode(await hash(hashes)) !== fileHash) return undefined;
-  const secret = await importKey(decode(key)).catch(() => undefined);
+  const secret = await importKey(decode(key)).catch(invalid);
   return secret && (async (/** @type {number} */ index, /** @type {Bytes} */ sealed) => {
     const isExpected = sealed.length === Math.min(CHUNK_BYTES, size - index * CHUNK_BYTES) + TAG_BYTES &&
       equal(await hash(sealed), hashes.subarray(index * HASH_BYTES, (index + 1) * HASH_BYTES));
-    return isExpected
-      ? await gcm("decrypt", secret, chunkNonce(index, count), sealed).catch(() => undefined)
-      : undefined;
+    return isExpected ? await gcm("decrypt", secret, chunkNonce(index, count), sealed).catch(invalid) : undefined;
   });
 }

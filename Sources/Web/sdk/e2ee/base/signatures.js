@@ -2,6 +2,7 @@
 
 import { signWithLabel, verifyWithLabel } from "../../../mls/labeled.js";
 import { decode, encode, jsonBytes } from "./encoding.js";
+import { invalid } from "./errors.js";
 
 /** @import { DeviceProof, KeyPair } from "../types.d.ts" */
 
@@ -20,9 +21,7 @@ const verified = new Set();
 export async function verify(key, label, statement, signature) {
   const name = JSON.stringify([key, label, statement, signature]);
   if (verified.has(name)) return true;
-  if (!await verifyWithLabel(decode(key), label, jsonBytes(statement), decode(signature)).catch(() => false)) {
-    return false;
-  }
+  if (!await verifyWithLabel(decode(key), label, jsonBytes(statement), decode(signature)).catch(invalid)) return false;
   if (verified.size > VERIFIED_MAX) verified.clear();
   verified.add(name);
   return true;

@@ -87,7 +87,10 @@ export class Files {
       const deleted = await this.#vault.get(added.map(({ media_id }) => "deleted file " + media_id));
       if (deleted.some((hash, index) => hash && hash !== added[index].hash)) return false;
       await this.#vault.write(added.flatMap((key) => expiring("file " + key.media_id, key, expiresAt)))
-        .catch(() => added.forEach((key) => this.#unsaved.set(key.media_id, key)));
+        .catch((error) => {
+          this.#host.log.failed("storing file keys")(error);
+          for (const key of added) this.#unsaved.set(key.media_id, key);
+        });
       return true;
     });
   }

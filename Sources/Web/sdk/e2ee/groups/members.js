@@ -1,6 +1,5 @@
 // Admits users to an encrypted group, directly or by an invite key, and removes them.
 
-import { backoff } from "../../clock.js";
 import { failure, isRejection, unlessRefused } from "../base/errors.js";
 import { reduce } from "../core/group-state.js";
 import { prepare, synchronize } from "./commits.js";
@@ -13,7 +12,7 @@ import { readLog } from "./log-reader.js";
 /** @import { Conversations } from "./conversations.js" */
 /** @import { Session } from "./session.js" */
 
-const STORAGE_ATTEMPTS_MAX = 5;
+const STORAGE_ATTEMPTS_MAX = 5, STORAGE_BACKOFF_MS = 100;
 
 export class Members {
   #parts;
@@ -39,7 +38,8 @@ export class Members {
         return await work();
       } catch (error) {
         if (/** @type {Json} */ (error).code !== "storage_failed" || attempts === STORAGE_ATTEMPTS_MAX) throw error;
-        await this.#parts.host.clock.sleep(backoff(attempts - 1));
+        const { clock } = this.#parts.host;
+        await clock.sleep(clock.random() * STORAGE_BACKOFF_MS * 2 ** (attempts - 1));
       }
     }
   }

@@ -94,10 +94,11 @@ export class Keys {
   }
 
   async recoveryCode() {
-    const { identity, archive, choices } = this.#parts;
+    const { host, identity, archive, choices } = this.#parts;
     await identity.load();
     const code = await recoveryCode(identity.unlocked().secret);
-    await Promise.allSettled([archive.upload(), choices.upload(), this.recovery.refresh()]);
+    const uploads = [archive.upload(), choices.upload(), this.recovery.refresh()];
+    await Promise.all(uploads.map((upload) => upload.catch(host.log.failed("preparing for recovery"))));
     return code;
   }
 

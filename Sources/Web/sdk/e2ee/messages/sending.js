@@ -85,7 +85,7 @@ export class Sending {
       },
     );
     this.#attempts.set(item, [...this.#attempts.get(item) ?? [], key]);
-    if (sealed.expires_in_ms) await this.#files.expire(files, Date.now() + sealed.expires_in_ms);
+    if (sealed.expires_in_ms) await this.#files.expire(files, this.#parts.host.clock.now() + sealed.expires_in_ms);
     const { recipient_id, recipient_type, media } = item;
     return {
       client_message_id,

@@ -185,7 +185,8 @@ export class Indexer {
       const state = states.get(id);
       if (state?.keys !== keys) this.index.note(id, { kind: "check", keys });
       else if (!state.due.length && !this.#gaps(id, state, last_seq).length && this.index.isWritten(id)) continue;
-      if (!await this.#fill(id, last_seq, mayContinue).catch(() => false)) isComplete = false;
+      const failed = this.#parts.host.log.failed("indexing", { conversation: id });
+      if (!await this.#fill(id, last_seq, mayContinue).catch(failed)) isComplete = false;
     }
     return isComplete;
   }
@@ -204,16 +205,20 @@ export class Indexer {
   }
 
   async #fillAll() {
-    const { host: { clock }, identity, vault } = this.#parts;
+    const { host: { clock, log }, identity, vault } = this.#parts;
     if (!identity.proof || vault.isClosed) return false;
     const pause = () => clock.sleep(PAUSE_MS).then(() => !vault.isClosed);
     /** @param {Json} row */
     const fillRow = async ({ conversation_id: id, last_seq }) => {
       const isDue = isCheckDue(await this.index.state(id), await this.#keys(), clock.now());
       await this.#fill(id, isDue && await pause() ? await this.probe(id) : last_seq, pause);
+      return true;
     };
     let isDone = true;
-    for (const row of await this.list()) if (row.encrypted) await fillRow(row).catch(() => isDone = false);
+    for (const row of await this.list()) {
+      const failed = log.failed("indexing", { conversation: row.conversation_id });
+      if (row.encrypted && !await fillRow(row).catch(failed)) isDone = false;
+    }
     return isDone;
   }
 
