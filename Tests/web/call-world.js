@@ -2,12 +2,16 @@
 
 import { signatureKeyPair } from "../../Sources/Web/mls/crypto.js";
 import { Calls } from "../../Sources/Web/sdk/calls/martlet-calls.js";
+import { Clock } from "../../Sources/Web/sdk/e2ee/base/clock.js";
+import { encode } from "../../Sources/Web/sdk/e2ee/base/encoding.js";
+import { Vault } from "../../Sources/Web/sdk/e2ee/base/vault.js";
 import { founded } from "../../Sources/Web/sdk/e2ee/core/group-state.js";
 import { CallMembers } from "../../Sources/Web/sdk/e2ee/groups/call-members.js";
-import { encode } from "../../Sources/Web/sdk/e2ee/base/encoding.js";
 import { Session } from "../../Sources/Web/sdk/e2ee/groups/session.js";
+import { Trust } from "../../Sources/Web/sdk/e2ee/identity/trust.js";
 import { Emitter } from "../../Sources/Web/sdk/emitter.js";
-import { MartletError } from "../../Sources/Web/sdk/errors.js";
+import { failure, MartletError } from "../../Sources/Web/sdk/errors.js";
+import { Log } from "../../Sources/Web/sdk/log.js";
 import { fakeBrowser } from "./call-browser.js";
 
 export const GROUP = "0a1b2c3d-0000-4000-8000-00000000abcd";
@@ -106,7 +110,8 @@ export class Client {
   call;
   /** The conversation as this device has stored it, once it knows it to be encrypted. */
   session;
-  pins = new Map();
+  /** The account keys that the server's directory lists for this client. */
+  directory = new Map();
   /** The response to `GET /v1/server`. */
   about = {};
 
@@ -116,7 +121,7 @@ export class Client {
     this.device_id = user_id + server.clients.push(this);
     this.emitter = new Emitter();
     this.emitter.on("call", (call) => this.call = call);
-    const engine = { callMembers: () => new CallMembers(this.session, this.session) };
+    const engine = { callMembers: async () => new CallMembers(this.session, await this.session.copy()) };
     this.calls = new Calls({
       self: this,
       MartletError,
@@ -138,10 +143,44 @@ export class Client {
     this.call = await this.calls.call(GROUP, options);
   }
 
+  /** Changes the stored conversation. */
+  change(work) {
+    return this.session.transact(() => work(this.session));
+  }
+
+  /** Changes the stored proof of another client's device, or without `fields` deletes it. */
+  changeDevice({ identity: { key } }, fields) {
+    return this.change((session) => {
+      const devices = new Map(session.roster.devices);
+      if (fields) devices.set(key, { ...devices.get(key), ...fields });
+      else devices.delete(key);
+      session.replace({ roster: { ...session.roster, devices } });
+    });
+  }
+
+  /** The directory lists another account key for a user, and the conversation looks it up. */
+  meet(user_id, key) {
+    this.directory.set(user_id, key);
+    return this.change((session) => session.keys.adopt(new Map([[user_id, key]])));
+  }
+
   reconnect() {
     this.isOnline = true;
     this.calls.receive({ type: "welcome" });
   }
+}
+
+/** The parts of an engine that a session needs. Of the server's routes, only the directory responds. */
+async function partsOf(client) {
+  const { user_id, identity } = client;
+  const listing = (user_id) => ({ user_id, account_key: client.directory.get(user_id), devices: [] });
+  const request = (_method, path, body) =>
+    path === "/v1/encryption/devices"
+      ? Promise.resolve({ users: body.user_ids.map(listing) })
+      : Promise.reject(failure("unavailable", "the model has no log"));
+  const host = { user_id, request, clock: new Clock(), log: new Log(), emit() {} };
+  const parts = { host, identity, vault: await Vault.open(host), archive: { stored() {} } };
+  return { ...parts, trust: new Trust({ ...parts, choices: { put() {}, upload() {} } }, () => {}) };
 }
 
 /** Gives each client its own copy of a group with all of them. */
@@ -149,16 +188,19 @@ export async function encrypt(clients) {
   const proofs = [];
   for (const client of clients) {
     const { user_id, device_id } = client, signatureKeys = await signatureKeyPair();
-    client.identity = { key: encode(signatureKeys.publicKey), device: { signatureKeys } };
-    proofs.push({ user_id, device_id, signature_key: client.identity.key, account_key: "key of " + user_id });
+    const key = encode(signatureKeys.publicKey), accountKey = "key of " + user_id;
+    client.identity = { key, accountKey, device: { signatureKeys }, adopt() {} };
+    proofs.push({ user_id, device_id, signature_key: key, account_key: accountKey });
   }
+  const users = new Map(proofs.map(({ user_id, account_key }) => [user_id, account_key]));
+  const roster = { devices: new Map(proofs.map((proof) => [proof.signature_key, proof])), users };
   for (const client of clients) {
-    const contacts = { pins: (users) => users.map((user) => client.pins.get(user)) };
-    const session = client.session = new Session({ host: client, identity: client.identity, contacts }, GROUP);
-    session.roster = { devices: new Map(proofs.map((proof) => [proof.signature_key, { ...proof }])), users: new Map() };
-    session.admissions = founded(clients.map(({ user_id }) => user_id), 0);
-    session.copy = () => session.forgetPins();
-    session.use = () => Promise.resolve();
+    const session = new Session(await partsOf(client), GROUP);
+    await session.transact(async () => {
+      session.replace({ roster, state: founded(users.keys(), 0) });
+      await session.keys.adopt(users);
+    });
+    Object.assign(client, { session, directory: new Map(users) });
   }
 }
 

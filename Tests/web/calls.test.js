@@ -298,7 +298,7 @@ callTest("a seat from an earlier call is refused", "ann bob", async (world, ann,
 callTest("a seat that the server adds is refused, signed or not", "ann bob eve mal", async (world, ...clients) => {
   const [ann, bob, eve] = clients;
   await encrypt(clients.slice(0, 3));
-  for (const { session } of [ann, bob]) session.roster.devices.delete(eve.identity.key);
+  for (const client of [ann, bob]) await client.changeDevice(eve);
   await talk(world, clients);
   await world.pass(5_000);
   assert.deepEqual(ann.peers, ["bob connected", "eve unverified", "mal unverified"]);
@@ -321,24 +321,38 @@ callTest("altered and reflected signals are dropped", "ann bob", async (world, a
   assert.ok(world.browser.connections.every(({ peer }) => !peer));
 });
 
+const removeBob = (ann) => ann.change((session) => session.amend({ removing: ["bob"] }));
+const verifyBob = (ann, key) => ann.session.parts.trust.decide("bob", key, true);
+const REMOVAL = { type: "commit", generation: 1, epoch: 1, seq: 1, author: "ann", decisions: { remove: ["bob"] } };
+
+async function replaceVerifiedKey(ann, bob) {
+  await verifyBob(ann, "key of bob");
+  await ann.meet("bob", "new");
+  await ann.changeDevice(bob, { account_key: "new" });
+}
+
 const DISMISSALS = {
-  "this user is removing": [({ session }) => session.head.removing = ["bob"], "not_admitted"],
-  "another member has removed": [({ session }) => session.admissions.members.delete("bob"), "not_admitted"],
-  "has left the roster": [({ session }, bob) => session.roster.devices.delete(bob.identity.key), "unverified"],
-  "is a standby": [
-    ({ session }, bob) => session.roster.devices.get(bob.identity.key).device_id = STANDBY_ID,
+  "this user is removing": [removeBob, "not_admitted"],
+  "a commit has removed": [(ann) => ann.change((session) => session.apply(REMOVAL)), "not_admitted"],
+  "has left the roster": [(ann, bob) => ann.changeDevice(bob), "unverified"],
+  "is a standby": [(ann, bob) => ann.changeDevice(bob, { device_id: STANDBY_ID }), "unverified"],
+  "has a verified contact's new keys": [replaceVerifiedKey, "keys_changed"],
+  "has keys that are neither pinned nor listed": [
+    (ann, bob) => ann.changeDevice(bob, { account_key: "invented" }),
     "unverified",
   ],
-  "has unaccepted keys": [({ pins }) => pins.set("bob", { key: "key of bob", isUnconfirmed: true }), "keys_changed"],
-  "has other keys than the pinned": [({ pins }) => pins.set("bob", { key: "pinned" }), "keys_changed"],
-  "has replaced keys": [({ pins }) => pins.set("bob", { key: "new", former: ["key of bob"] }), "unverified"],
+  "has replaced keys": [(ann) => ann.meet("bob", "new"), "unverified"],
+  "has keys that another conversation has seen replaced": [
+    (ann) => ann.session.parts.trust.take("listed", new Map([["bob", "new"]])),
+    "unverified",
+  ],
 };
 
 for (const [name, [dismiss, refusal]] of Object.entries(DISMISSALS)) {
   callTest(`a seat that the server keeps is cut off: one that ${name}`, "ann bob", async (world, ann, bob) => {
     await encrypt([ann, bob]);
     await talk(world, [ann, bob]);
-    dismiss(ann, bob);
+    await dismiss(ann, bob);
     await world.pass(800);
     assert.deepEqual([ann.peers, ann.call.participants[0].microphone], [["bob " + refusal], undefined]);
     await world.pass(30_000);
@@ -346,14 +360,50 @@ for (const [name, [dismiss, refusal]] of Object.entries(DISMISSALS)) {
   });
 }
 
-callTest("accepting a change of keys connects the seat", "ann bob", async (world, ann, bob) => {
+const noticesOf = ({ session }) => session.head.notices.map(({ kind, user_ids }) => `${kind} ${user_ids}`);
+
+/** Bob's device has a new account key, which Ann has not looked up yet. */
+async function giveNewKey(ann, bob) {
+  ann.directory.set("bob", "new");
+  await ann.changeDevice(bob, { account_key: "new" });
+}
+
+callTest("a verified contact's new keys get media once they are accepted", "ann bob", async (world, ann, bob) => {
   await encrypt([ann, bob]);
-  ann.pins.set("bob", { key: "key of bob", isUnconfirmed: true });
+  await verifyBob(ann, "key of bob");
+  await giveNewKey(ann, bob);
   await talk(world, [ann, bob]);
   await world.pass(30_000);
-  ann.pins.clear();
+  assert.deepEqual([ann.peers, noticesOf(ann)], [["bob keys_changed"], ["keys_changed bob"]]);
+  assert.ok(world.browser.connections.every(({ peer }) => !peer));
+  await ann.session.parts.trust.decide("bob", "new", false);
   await world.pass(3_000);
   assert.deepEqual([ann.peers, bob.peers], [["bob connected"], ["ann connected"]]);
+});
+
+callTest("an unverified contact's new keys get media after one notice", "ann bob", async (world, ann, bob) => {
+  await encrypt([ann, bob]);
+  await giveNewKey(ann, bob);
+  await talk(world, [ann, bob]);
+  await world.pass(3_000);
+  assert.deepEqual([ann.peers, bob.peers], [["bob connected"], ["ann connected"]]);
+  await world.pass(60_000);
+  assert.deepEqual(noticesOf(ann), ["keys_changed bob"]);
+});
+
+callTest("a newly pinned key gets no media before this conversation's notice", "ann bob", async (world, ann, bob) => {
+  await encrypt([ann, bob]);
+  await giveNewKey(ann, bob);
+  await ann.session.parts.trust.take("listed", ann.directory);
+  const lock = Promise.withResolvers(), locked = ann.change(() => lock.promise);
+  await talk(world, [ann, bob]);
+  await world.pass(3_000);
+  assert.deepEqual(noticesOf(ann), []);
+  assert.ok(world.browser.connections.every(({ peer }) => !peer));
+  lock.resolve();
+  await locked;
+  await world.pass(3_000);
+  assert.deepEqual([ann.peers, noticesOf(ann)], [["bob connected"], ["keys_changed bob"]]);
 });
 
 callTest("a call is authenticated once its conversation is encrypted", "ann bob eve", async (world, ann, bob, eve) => {
@@ -369,11 +419,11 @@ callTest("a flood of frames does not delay cutting a seat off", "ann bob", async
   await talk(world, [ann, bob]);
   let frames = 0, passes = 0;
   const { session } = ann, { copy } = session;
-  session.head.removing = ["bob"];
-  session.copy = () => {
+  await removeBob(ann);
+  session.copy = (stored) => {
     if (ann.peers.includes("bob connected")) passes++;
     if (frames++ < 20) world.server.broadcast();
-    return copy();
+    return copy.call(session, stored);
   };
   await world.pass(800);
   assert.deepEqual([ann.peers, passes], [["bob not_admitted"], 1]);
@@ -397,7 +447,7 @@ callTest("a removal cuts a seat off although the server keeps the lock taken", "
   await encrypt([ann, bob]);
   await talk(world, [ann, bob]);
   const lock = Promise.withResolvers();
-  const conversations = { readyIfLocked() {}, session: () => ann.session, use: () => lock.promise };
+  const conversations = { readyIfLocked() {}, session: () => ann.session, transact: () => lock.promise };
   const removal = new Members({}, conversations).remove({ id: GROUP }, "bob");
   await world.pass(800);
   assert.deepEqual(ann.peers, ["bob not_admitted"]);

@@ -3,11 +3,8 @@
 import assert from "node:assert/strict";
 import { CHUNK_BYTES, SEALED_CHUNK_BYTES, sealFile } from "../../Sources/Web/sdk/e2ee/base/ciphers.js";
 import { decode } from "../../Sources/Web/sdk/e2ee/base/encoding.js";
-import { useErrorClass } from "../../Sources/Web/sdk/e2ee/base/errors.js";
 import { openStream } from "../../Sources/Web/sdk/e2ee/base/file-stream.js";
-import { MartletError } from "../../Sources/Web/sdk/errors.js";
 
-useErrorClass(MartletError);
 const plain = Uint8Array.from({ length: 2 * CHUNK_BYTES + 5 }, (_, at) => at % 251);
 const { blob, ...sealed } = await sealFile(new Blob([plain])), key = { ...sealed, size: plain.length };
 
