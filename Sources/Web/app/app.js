@@ -8,7 +8,7 @@ import { Chats, followJoinRequests, NewChat } from "./features/chat-list/index.j
 import { followDrafts } from "./features/composer/index.js";
 import { OpenConversation } from "./features/conversation/index.js";
 import { loadEmoji } from "./features/emoji/index.js";
-import { followEncryption, UnlockPrompt } from "./features/encryption/index.js";
+import { followEncryption, ReplacedCodePrompt, UnlockPrompt } from "./features/encryption/index.js";
 import { NewGroup } from "./features/groups/index.js";
 import { mayBeExport, openImport, recoverImports } from "./features/import/index.js";
 import { incompleteInvite, joinByInvite } from "./features/links/index.js";
@@ -67,7 +67,9 @@ class App extends Component {
   state = { phase: "starting", panel: undefined, server: JSON.parse(this.place.storage.getItem("martlet server") ?? "null"), notice: "", share: query.get("share") };
 
   componentDidMount() {
-    server(BASE.href).then((about) => {
+    server(BASE.href).then((answer) => {
+      // A server that has encrypted by default cannot take that back.
+      const about = this.state.server?.encryption?.default ? { ...answer, encryption: { ...answer.encryption, default: true } } : answer;
       this.setState({ server: about }, this.repairPush);
       if (!this.session) return;
       applyServer(this.session, about);
@@ -104,7 +106,8 @@ class App extends Component {
   signIn = async (options) => {
     // A stored session opens at once, even offline. Only the server can say whose a token is.
     const patience = options.token ? 20_000 : 0;
-    const chat = await connect({ ...options, url: BASE.href, store: this.place.store, patience, encryption: "default", search_index: true, device_name: deviceName() });
+    const encryption = this.state.server?.encryption?.default ? "required" : "adaptive";
+    const chat = await connect({ ...options, url: BASE.href, store: this.place.store, patience, encryption, search_index: true, device_name: deviceName() });
     // A session that has only ended leaves drafts and settings for its user.
     if ((this.place.storage.getItem("martlet user") ?? chat.user_id) !== chat.user_id) this.forget();
     this.place.storage.setItem("martlet user", chat.user_id);
@@ -324,6 +327,7 @@ class App extends Component {
           : html`<section class="nothing"><${ServerLogo} server=${about} size="72" /><p>${session.account.isCutOff ? t("Connecting…") : t("Select a chat or start a new one.")}</p></section>`}
       </main>
       <${UnlockPrompt} session=${session} />
+      <${ReplacedCodePrompt} session=${session} />
       ${this.state.share && html`
         <${OnDemand} load=${loadShare} view="Share" id=${this.state.share} session=${session} onOpen=${this.open} onClose=${() => this.setState({ share: null })} />`}`;
   }

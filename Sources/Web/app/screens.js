@@ -5,10 +5,11 @@ export { ChatChoices, Forward, MessageInfo, ReactionList, Report } from "./featu
 export {
   KeepRecoveryCode,
   MissingMessages,
+  ReplacedCode,
   SafetyNumber,
   Unlock,
   UnlockRequest,
   WaitingMembers,
 } from "./features/encryption/screens.js";
 export { OpenLink } from "./features/links/screens.js";
-export { Settings } from "./features/settings/screens.js";
+export { LostDevice, Settings } from "./features/settings/screens.js";

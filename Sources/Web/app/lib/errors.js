@@ -43,6 +43,7 @@ const REASONS = {
     t("This passkey can't unlock your encrypted chats yet. Use your recovery code or another device."),
   passkey_unsupported: () => t("Passkeys don't work in this browser or at this address."),
   pins_full: () => t("You can pin up to three messages. Unpin one first."),
+  plaintext_not_allowed: () => t("Not sent, because this chat isn't end-to-end encrypted."),
   rate_limited: () => t("Too many attempts. Try again in a moment."),
   recipient_unknown: () => t("This account no longer exists."),
   removal_pending: () =>

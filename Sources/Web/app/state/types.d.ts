@@ -3,6 +3,7 @@
 import type {
   Conversation,
   ConversationEncryption,
+  Encryption,
   Group,
   JoinRequest,
   KeyRequest,
@@ -34,6 +35,7 @@ export type Account = Readonly<{
   /** The whole list of conversations has been fetched. */
   isListed: boolean;
   limits: Readonly<Record<string, number>>;
+  /** The server does so, or once did. */
   encryptsByDefault: boolean;
   hasPreviews: boolean;
   /** Undefined if the server offers no calls. */
@@ -44,6 +46,14 @@ export type Account = Readonly<{
   keys?: "ready" | "locked" | "unsupported";
   /** The user has seen or entered the recovery code, or has dismissed the reminder. */
   hasSeenRecoveryCode: boolean;
+  /** Why this device has replaced the recovery code, until the user closes the dialog with the new one. */
+  replacedCode?: "signed_out" | "other";
+  /** How a recovery code begins that another device has made, while it awaits the user's confirmation. */
+  offeredCode?: string;
+  /** The user got back in with the recovery code or a passkey, and may have a lost device to sign out. */
+  hasRecovered?: boolean;
+  /** Counts the changes of `held_by`, which can concern any conversation. */
+  holdChanges?: number;
   newDevices: readonly { device_id: string; has_keys: boolean; timestamp: number }[];
   /** The user's locked devices that ask this one to unlock them. */
   keyRequests: readonly KeyRequest[];
@@ -80,6 +90,8 @@ export type Talk = Readonly<
     /** Counts the reasons to fetch `group` again. */
     groupChanges: number;
     security?: ConversationEncryption;
+    /** The result of `encryption.mode`, which is fetched with `security`. */
+    mode?: Awaited<ReturnType<Encryption["mode"]>>;
     /** Counts the reasons to fetch `security` again. */
     securityChanges: number;
     /** The page has announced encryption, and the user has not agreed to plaintext since. */

@@ -28,7 +28,10 @@ export function rightsIn(session, talk) {
   /** @param {"send" | "edit_info" | "add_members"} setting */
   const allows = (setting) => isAdmin || isActive && group?.settings[setting] === "all";
   const readOnly = closed || (group && !allows("send") ? t("Only admins can send messages.") : "");
+  const needsConsent = talk.mode === "ask" && !talk.encrypted;
   return {
+    /** The user has yet to choose between plaintext and encryption, and has no composer until then. */
+    needsConsent,
     /** What to show in place of the composer; empty if the user can write. */
     readOnly,
     isActive,
@@ -40,7 +43,8 @@ export function rightsIn(session, talk) {
     /** @param {Message} message */
     canEdit(message) {
       const { mine, deleted, forwarded, message_type, timestamp } = message, kind = kindFor(message);
-      return !readOnly && mine && !deleted && !forwarded && ["text", "image", "video", "file"].includes(message_type) &&
+      return !readOnly && !needsConsent && mine && !deleted && !forwarded &&
+        ["text", "image", "video", "file"].includes(message_type) &&
         (!kind || !!kind.keepsText) &&
         Date.now() - timestamp < (session.account.limits.edit_window_ms ?? EDIT_WINDOW_MS);
     },

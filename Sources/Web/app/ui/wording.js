@@ -37,9 +37,12 @@ export const doubtText = (unverified) =>
     ? t("From someone who hasn't been let in")
     : "";
 
-/** Why the sender may not have written a message, in a word or two; empty if there is no doubt. @param {Pick<Message, "unverified" | "before_encryption">} message */
-export const markOf = ({ unverified, before_encryption }) =>
-  before_encryption ? t("not encrypted") : unverified ? t("unconfirmed") : "";
+/** One line in the chat stands for the marks of the messages from before a change of keys. @param {Pick<Message, "unverified" | "before_key_change">} message */
+export const doubtMark = ({ unverified, before_key_change }) =>
+  unverified === "outdated" ? t("earlier version") : unverified && !before_key_change ? t("unconfirmed") : "";
+
+/** Why the sender may not have written a message, in a word or two; empty if there is no doubt. @param {Pick<Message, "unverified" | "before_encryption" | "before_key_change">} message */
+export const markOf = (message) => message.before_encryption ? t("not encrypted") : doubtMark(message);
 
 /** Keeps a message's mark wherever its words are shown. @param {Pick<Message, "unverified" | "before_encryption">} message @param {string} text */
 export function marked({ unverified, before_encryption }, text) {

@@ -11,7 +11,8 @@ import { t } from "../../lib/i18n.js";
 import { SUFFIX } from "../../lib/site.js";
 import { placeOf } from "../../state/conversations.js";
 import { changeAccount } from "../../state/state.js";
-import { confirm, toast } from "../../ui/overlays.js";
+import { confirm, toast, toastError } from "../../ui/overlays.js";
+import { confirmPlaintext, loadSecurity } from "../encryption/index.js";
 import { addChat, chatWith, meet } from "../sync/index.js";
 import { incomingOf, isJoined } from "./decisions.js";
 import { preferencesOf } from "./preferences.js";
@@ -30,6 +31,8 @@ export class Calls {
   isMinimised = false;
   /** The last action that failed in a call whose screen is open. @type {{ call?: Call, error: unknown } | undefined} */
   problem;
+  /** A call that could not start, because a verified contact has new keys. @type {{ talk: Talk, options: CallOptions, user_id: string } | undefined} */
+  review;
   /** The user has closed their incoming-call screens without answering or declining. @type {WeakSet<Call>} */
   #ignored = new WeakSet();
   /** @type {WeakSet<Call>} */
@@ -115,15 +118,31 @@ export class Calls {
   /** @param {Talk} talk @param {CallOptions} options @param {Call | undefined} call @param {any} error */
   async #refused(talk, options, call, error) {
     this.#forget();
-    const text = problemText(this.#session, error), mayBePlain = error?.code === "not_encrypted" && !talk.encrypted;
+    const session = this.#session, text = problemText(session, error), code = error?.code;
+    const mayBePlain = (code === "not_encrypted" || code === "plaintext_not_allowed") && !talk.encrypted;
+    const changed = code === "keys_changed" ? error.user_ids?.[0] : undefined;
     // A toast would be hidden behind the incoming-call screen.
     if (call && call === this.incoming) this.problem = { call, error };
-    else if (!mayBePlain && error?.code !== "cancelled") this.#tell(text, true);
+    else if (changed) this.review = { talk, options, user_id: changed };
+    else if (!mayBePlain && code !== "cancelled") this.#tell(text, true);
     this.changed();
-    if (mayBePlain && await confirm({ title: text, action: t("Continue without encryption") })) {
-      await this.join(talk, { ...options, require_encryption: false });
-    }
+    if (changed) loadSecurity(session, talk);
+    if (!mayBePlain) return;
+    const isAgreed = await confirmPlaintext(session, talk, { title: text, action: t("Continue without encryption") })
+      .catch((error) => void toastError(error));
+    if (isAgreed) await this.join(talk, { ...options, require_encryption: false });
   }
+
+  /** The user has closed the safety number that held their call up. The call starts if they have accepted it. */
+  reviewed = async () => {
+    const { review } = this;
+    this.review = undefined;
+    this.changed();
+    const security = review && await loadSecurity(this.#session, review.talk);
+    if (security && !security.changed.includes(review.user_id) && !this.own) {
+      await this.join(review.talk, review.options);
+    }
+  };
 
   /** A user talks in one tab at a time. The tab that loses the lock hangs up. @param {Own} own */
   #endInOtherTabs(own) {

@@ -14,6 +14,7 @@ import { Icon, IconButton } from "../../ui/icons.js";
 import { focusOn } from "../../ui/input.js";
 import { RoundButton } from "./buttons.js";
 import { phaseOf } from "./decisions.js";
+import { Holds } from "./holds.js";
 import { CallSettings } from "./settings.js";
 import { obstacleTexts, problemText, stateText } from "./texts.js";
 import { Tiles } from "./tiles.js";
@@ -86,6 +87,7 @@ export function CallScreen({ session, calls, call: joining, talk, onOpen }) {
       <div class="call-problems" role="alert">
         ${call && problemsIn(session, calls, call).map((text) => html`<p class="call-problem" key=${text}>${text}</p>`)}
       </div>
+      ${talk.encrypted && html`<${Holds} session=${session} talk=${talk} call=${call} />`}
       ${call?.screen && html`<p class="call-sharing" role="status">${t("You're sharing your screen.")}</p>`}
       <footer>
         <${RoundButton} kind=${call?.muted ? "lit" : ""} ...${microphoneButton(calls, call)} />
@@ -110,7 +112,9 @@ export function CallBar({ session, calls, call: joining, talk }) {
   const call = calls.own?.hasSeat ? joining : undefined;
   // The button that had the focus before the call may be gone.
   useLayoutEffect(() => void (document.activeElement === document.body && focusOn(".call-bar button")), []);
-  const title = session.title(talk), hasProblem = call && problemsIn(session, calls, call).length > 0;
+  const title = session.title(talk),
+    hasProblem = call &&
+      (problemsIn(session, calls, call).length > 0 || call.participants.some(({ state }) => state === "refused"));
   return html`
     <section class="call-bar" aria-label=${t("Call with {name}", { name: title })}>
       <button type="button" class="call-return" aria-label=${t("Return to call")} title=${t("Return to call")}

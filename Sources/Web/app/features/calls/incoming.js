@@ -11,6 +11,7 @@ import { ChatAvatar, Name } from "../../ui/avatar.js";
 import { useModal } from "../../ui/dialog.js";
 import { IconButton } from "../../ui/icons.js";
 import { RoundButton } from "./buttons.js";
+import { Holds } from "./holds.js";
 import { HideAddress } from "./settings.js";
 import { problemText } from "./texts.js";
 
@@ -20,6 +21,8 @@ export function Incoming({ session, calls, call, talk }) {
   // Not a button: somebody who is typing must not answer with their next key.
   useLayoutEffect(() => element.current.querySelector(".caller").focus(), []);
   const kind = call.video ? t("Incoming video call") : t("Incoming voice call");
+  const error =
+    /** @type {{ code?: string } | undefined} */ (calls.problem?.call === call ? calls.problem.error : undefined);
   const accept = (/** @type {boolean} */ video) => () => calls.join(talk, { video });
   return html`
     <dialog ref=${element} class="call-surface incoming" role="alertdialog" aria-label=${kind}
@@ -33,8 +36,9 @@ export function Incoming({ session, calls, call, talk }) {
           html`<p>${t("{actor} started a call", { actor: session.name(call.started_by) })}</p>`}
         ${calls.own && html`<p>${t("Answering ends your current call.")}</p>`}
       </div>
-      ${calls.problem?.call === call &&
-        html`<p class="call-problem" role="alert">${problemText(session, calls.problem.error)}</p>`}
+      ${error && error.code !== "keys_changed" &&
+        html`<p class="call-problem" role="alert">${problemText(session, error)}</p>`}
+      ${talk.encrypted && html`<${Holds} session=${session} talk=${talk} call=${call} />`}
       <${HideAddress} session=${session} />
       <footer>
         <${RoundButton} icon="hang-up" kind="stop" label=${t("Decline")} hasCaption onClick=${() => call.decline()} />

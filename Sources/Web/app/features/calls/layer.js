@@ -11,6 +11,7 @@ import { useSlice } from "../../ui/use-slice.js";
 import { useCalls } from "./actions.js";
 import { CallBar, CallScreen } from "./call-screen.js";
 import { toneFor } from "./decisions.js";
+import { SafetyNumber } from "./holds.js";
 import { Incoming } from "./incoming.js";
 import { followRinging } from "./notices.js";
 import { Sound } from "./players.js";
@@ -37,6 +38,8 @@ export function CallLayer({ session, notifier, onOpen }) {
     ${own && html`<${isMinimised ? CallBar : CallScreen} key=${own.id} ...${shared} onOpen=${onOpen} />`}
     ${incoming && caller &&
       html`<${Incoming} key=${incoming.call_id} session=${session} calls=${calls} call=${incoming} talk=${caller} />`}
+    ${calls.review &&
+      html`<${SafetyNumber} session=${session} user_id=${calls.review.user_id} onClose=${calls.reviewed} />`}
     ${others.map(({ session_id, microphone }) =>
       microphone && html`<${Sound} key=${session_id} stream=${microphone} speaker_id=${speaker_id} />`
     )}

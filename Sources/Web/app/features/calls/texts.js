@@ -37,6 +37,7 @@ export const problemText = (session, error) =>
     no_screen: t("This browser can't share its screen."),
     not_encrypted: t("This call can't be end-to-end encrypted."),
     permission_denied: deniedText(error?.device),
+    plaintext_not_allowed: t("This call can't be end-to-end encrypted."),
   });
 
 /** Why this device is no longer in a call; empty if the user hung up. @param {Session} session @param {Call} call */
@@ -72,17 +73,14 @@ export const stateText = (state) =>
 
 /** @param {string} name @param {CallParticipant["refusal"]} refusal */
 function refusalText(name, refusal) {
-  if (refusal === "keys_changed") {
-    return t("The safety number of {name} has changed. Review it in the chat to connect.", { name });
-  }
   return refusal === "not_admitted"
     ? t("{name} hasn't been let into this group, and can't hear or see you.", { name })
     : t("A device that claims to be {name} failed its security check. It can't hear or see you.", { name });
 }
 
-/** Why participants are not connected. One sentence covers all failures, since they often share a cause. @param {Session} session @param {Call} call */
+/** Why participants are not connected. One sentence covers all failures, since they often share a cause. holds.js asks about changed keys. @param {Session} session @param {Call} call */
 export function obstacleTexts(session, { participants }) {
-  const texts = participants.filter(({ state }) => state === "refused")
+  const texts = participants.filter(({ state, refusal }) => state === "refused" && refusal !== "keys_changed")
     .map(({ user_id, refusal }) => refusalText(session.name(user_id), refusal));
   const failed = participants.filter(({ state }) => state === "failed");
   if (!failed.length) return texts;

@@ -15,7 +15,7 @@ import { KeysBanner, NewDevicesBanner } from "../encryption/index.js";
 import { NotificationsOffer } from "../notifications/index.js";
 import { PersonRow, usePeople, watchPresence } from "../people/index.js";
 import { Hits, useHits } from "../search/index.js";
-import { AccountNotices, HomeScreenOffer, isIOSBrowser } from "../sign-in/index.js";
+import { AccountNotices, HomeScreenOffer, isIOSBrowser, LostPhoneOffer } from "../sign-in/index.js";
 import { chatWith } from "../sync/index.js";
 import { ChatRow, RowMenu } from "./chat-row.js";
 
@@ -65,6 +65,7 @@ export function Chats({ session, isArchive, onOpen, onHit, onPanel, onClose, ser
         <${IconButton} icon="star" label=${t("Starred messages")} onClick=${() => onPanel("starred")} />
         <${IconButton} icon="settings" label=${t("Settings")} onClick=${() => onPanel("settings")} />
       </header>
+      <${LostPhoneOffer} session=${session} />
       <${AccountNotices} session=${session} server=${server} />
       <${NewDevicesBanner} session=${session} />
       <${KeysBanner} session=${session} />

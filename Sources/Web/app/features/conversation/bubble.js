@@ -14,9 +14,11 @@ import { Icon, Tick } from "../../ui/icons.js";
 import { held } from "../../ui/input.js";
 import { kindFor } from "../../ui/kinds.js";
 import { OnDemand } from "../../ui/lazy.js";
+import { toastError } from "../../ui/overlays.js";
 import { RichText } from "../../ui/rich-text.js";
 import { Still } from "../../ui/still.js";
-import { doubtText, previewOf } from "../../ui/wording.js";
+import { doubtMark, doubtText, previewOf } from "../../ui/wording.js";
+import { sendPlain } from "../encryption/index.js";
 import { Attachment, Thumbnail } from "../media/index.js";
 
 /** Longer texts begin folded. */
@@ -120,7 +122,7 @@ export class Bubble extends Still {
     const doubt = doubtText(message.unverified);
     const mark = message.shared_by
       ? t("shared by {name}", { name: session.name(message.shared_by) })
-      : message.unverified && !doubt && t("unconfirmed");
+      : !doubt && doubtMark(message);
     const notes = deleted ? [] : [isPlain && t("not encrypted"), mark, edited_at && t("edited")];
     const foot = html`<span class=${notes.some(Boolean) ? "foot noted" : "foot"}>${
       notes.filter(Boolean).map((note) => note + " ").join("· ")
@@ -184,12 +186,16 @@ function Reactions({ session, message, onOpen }) {
 }
 
 /** @param {{ session: Session, message: BubbleProps["message"] }} props */
-function Failure({ session: { chat }, message: { error, client_message_id = "" } }) {
-  const again = error?.code === "not_encrypted" ? t("Send without encryption") : t("Retry");
+function Failure({ session, message: { error, conversation_id, client_message_id = "" } }) {
+  const { chat } = session, isPlain = error?.code === "not_encrypted" || error?.code === "plaintext_not_allowed";
+  const again = () =>
+    isPlain
+      ? sendPlain(session, conversation_id, client_message_id).catch(toastError)
+      : chat.retry(client_message_id).catch(() => {});
   return html`
     <p class="failed" role="alert">
       <span>${reason(error)}</span>
-      <button type="button" onClick=${() => chat.retry(client_message_id).catch(() => {})}>${again}</button>
+      <button type="button" onClick=${again}>${isPlain ? t("Send without encryption") : t("Retry")}</button>
       <button type="button" onClick=${() => chat.discard(client_message_id)}>${t("Delete")}</button>
     </p>
   `;

@@ -18,7 +18,7 @@ import { useSlice } from "../../ui/use-slice.js";
 import { loadCalls } from "../calls/index.js";
 import { Composer } from "../composer/index.js";
 import { EmojiPicker } from "../emoji/index.js";
-import { EncryptionBanner } from "../encryption/index.js";
+import { EncryptionBanner, PlaintextQuestion, withConsent } from "../encryption/index.js";
 import { useGroup } from "../groups/index.js";
 import { offerImport } from "../import/index.js";
 import { Viewer } from "../media/index.js";
@@ -52,7 +52,7 @@ class Conversation extends Component {
   // The dialog goes first, or going back would close it instead of the chat.
   leave = () => this.setState({ card: undefined }, this.props.onClose);
   forward = (messages) => this.openCard(Forward, { messages, onSent: this.endSelection });
-  react = (message, emoji) => this.props.session.chat.react(message, emoji).catch(toastError);
+  react = (message, emoji) => withConsent(this.props.session, message, () => this.props.session.chat.react(message, emoji)).catch(toastError);
 
   bubbleActions = {
     menu: (message, bubble) => this.state.selected || this.setState({ menu: { message, bubble } }),
@@ -80,7 +80,7 @@ class Conversation extends Component {
       .then(() => refresh(session, talk.conversation_id)).catch((error) => toastError(error, adminsOnly()));
     const hasInfo = talk.kind === "group" ? talk.group !== null : message.mine;
     return [
-      !rights.readOnly && [t("Reply"), "reply", () => this.bubbleActions.reply(message)],
+      !rights.readOnly && !rights.needsConsent && [t("Reply"), "reply", () => this.bubbleActions.reply(message)],
       textOf(message) && [t("Copy"), "copy", () => copyMessages(session, [message])],
       isFile(message) && message.media && [t("Save"), "export", () => save(message).catch(toastError)],
       rights.canEditInfo && [isPinned ? t("Unpin") : t("Pin"), "pin", pin],
@@ -133,6 +133,8 @@ class Conversation extends Component {
           ? html`
             <p class="read-only">${rights.readOnly}${session.account.blocks.has(talk.peer_id) && html`
               <button type="button" class="button quiet" onClick=${() => setBlocked(session, talk.peer_id, false).then(() => refresh(session, talk.conversation_id).catch(() => {}), toastError)}>${t("Unblock")}</button>`}</p>`
+          : rights.needsConsent
+          ? html`<${PlaintextQuestion} session=${session} talk=${talk} />`
           : html`<${Composer} key="composer" talk=${talk} timeline=${timeline} replyTo=${replyTo} session=${session} limit=${limit} ref=${this.setComposer} onSent=${() => this.list.toNewest()} />`}
         ${isOver && html`<p class="drop">${t("Drop files here to send them")}</p>`}
         ${menu && html`

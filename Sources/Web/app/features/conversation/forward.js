@@ -10,6 +10,7 @@ import { placeOf } from "../../state/conversations.js";
 import { Dialog } from "../../ui/dialog.js";
 import { SendButton } from "../../ui/icons.js";
 import { confirm, toast, toastError } from "../../ui/overlays.js";
+import { allowPlaintext, modeIfOnline } from "../encryption/index.js";
 import { ChatChoices } from "./chat-choices.js";
 
 /** @param {Session} session @param {Message[]} messages @param {Talk} talk @param {boolean} require_encryption */
@@ -23,16 +24,17 @@ async function forwardAll(session, messages, talk, require_encryption) {
   }
 }
 
-/** The chats that are not encrypted, and would not become so with a message. @param {Session} session @param {Talk[]} talks */
-async function plainAmong(session, talks) {
-  /** @param {Talk} talk */
-  const isPlain = async (talk) => {
-    if (talk.encrypted) return false;
-    const state = await session.chat.encryption.conversation(placeOf(talk)).catch(() => undefined);
-    return !state?.encrypted && !state?.by_default;
-  };
-  const arePlain = await Promise.all(talks.map(isPlain));
-  return talks.filter((_, index) => arePlain[index]);
+/**
+ * The chats to ask about: those that need consent and, for encrypted messages, all that may get them in plaintext.
+ * @param {Session} session
+ * @param {Talk[]} talks
+ * @param {boolean} isSecret
+ */
+async function plainAmong(session, talks, isSecret) {
+  const modes = await Promise.all(talks.map((talk) => talk.encrypted ? "encrypt" : modeIfOnline(session, talk)));
+  const undecided = talks.filter((_, index) => modes[index] === "ask");
+  const plain = talks.filter((_, index) => modes[index] !== "encrypt" && modes[index] !== "wait");
+  return { plain: isSecret ? plain : undecided, undecided };
 }
 
 /** @param {Session} session @param {Talk[]} talks */
@@ -54,8 +56,9 @@ export function Forward({ session, messages, onSent, onOpen, onClose }) {
   const names = formatList(chosen.map((talk) => session.title(talk)));
   const isSecret = messages.some(({ encrypted }) => encrypted);
   const send = async () => {
-    const plain = isSecret ? await plainAmong(session, chosen) : [];
+    const { plain, undecided } = await plainAmong(session, chosen, isSecret);
     if (plain.length && !await confirmPlain(session, plain)) return;
+    await Promise.all(undecided.map((talk) => allowPlaintext(session, talk))).catch(toastError);
     for (const talk of chosen) forwardAll(session, messages, talk, isSecret && !plain.includes(talk));
     onClose();
     onSent();

@@ -14,6 +14,7 @@ import { Tick } from "../../ui/icons.js";
 import { toast } from "../../ui/overlays.js";
 import { rightsIn } from "../../ui/rights.js";
 import { previewOf } from "../../ui/wording.js";
+import { withConsent } from "../encryption/index.js";
 
 /** @typedef {{ session: Session, talk: Talk, message: Message, onClose: () => void }} Props */
 
@@ -62,7 +63,7 @@ export function ReactionList({ session, talk, timeline, message, onClose }) {
   const all = reactions.flatMap(({ emoji, user_ids }) =>
     user_ids.toSorted(session.byName()).map((user_id) => ({ emoji, user_id }))
   );
-  const remove = () => run(() => session.chat.react(message, null).then(onClose));
+  const remove = () => run(() => withConsent(session, message, () => session.chat.react(message, null)).then(onClose));
   /** @param {{ emoji: string, user_id: string }} reaction */
   const row = ({ emoji, user_id }) =>
     html`<li key=${user_id}>

@@ -12,7 +12,7 @@ import { findMessage } from "../../state/timeline.js";
 import { Icon } from "../../ui/icons.js";
 import { OnDemand } from "../../ui/lazy.js";
 import { happened } from "../../ui/wording.js";
-import { firstLine, noticesOf, Unreadable, unreadableText } from "../encryption/index.js";
+import { firstLine, keyChangeLine, noticesOf, Unreadable, unreadableText } from "../encryption/index.js";
 import { importIn, loadImport } from "../import/index.js";
 import { highlight, loadMore, loadQuotes, markAllRead, markRead, setReadingUp, showNewest } from "../sync/index.js";
 import { Bubble } from "./bubble.js";
@@ -172,9 +172,11 @@ export class Messages extends Component {
     const lines = [firstLine(session, talk, timeline)], noticesAfter = noticesOf(session, talk, timeline);
     // A call has one line: its start while it runs, and then its end.
     const lastCall = !timeline.hasNewer && all.findLast(isCall);
+    const lastBeforeChange = all.findLast(({ before_key_change }) => before_key_change);
     let before, day, previous, explained, isDoubtExplained;
     for (const message of [...all, undefined]) {
       const notices = previous?.seq ? noticesAfter(previous) : [];
+      if (previous && previous === lastBeforeChange) notices.unshift(keyChangeLine());
       lines.push(...notices);
       if (notices.length) before = undefined;
       if (!(previous = message)) break;
@@ -208,7 +210,7 @@ export class Messages extends Component {
         before = undefined;
         continue;
       }
-      if (message.unverified === "retired_key" && !isDoubtExplained) {
+      if (message.unverified === "retired_key" && !message.before_key_change && !isDoubtExplained) {
         isDoubtExplained = true;
         const text = t("“Unconfirmed” means that this device can't check who wrote a message, because its sender has left or a device was signed out since.");
         lines.push(html`<div class="notice security" key="unconfirmed"><span>${text}</span></div>`);

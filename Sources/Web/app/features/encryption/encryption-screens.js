@@ -5,18 +5,19 @@
 /** @import { Session } from "../../ui/session.js" */
 
 import { html, useState } from "preact";
-import { unsupportedText } from "../../lib/errors.js";
 import { t } from "../../lib/i18n.js";
 import { Name } from "../../ui/avatar.js";
 import { Pending, Switch, useAction, useAnswer } from "../../ui/controls.js";
 import { Dialog } from "../../ui/dialog.js";
 import { Icon } from "../../ui/icons.js";
-import { confirm } from "../../ui/overlays.js";
 import { rightsIn } from "../../ui/rights.js";
 import { sendMessage } from "../sync/index.js";
 import { loadSecurity, recheckSenders, turnOnEncryption } from "./actions.js";
-import { namesOf, whyPlain } from "./encryption.js";
+import { confirmEncryption, obstacleText } from "./consent.js";
+import { CopyDiagnostics } from "./diagnostics.js";
+import { whyPlain } from "./encryption.js";
 import { Groups, RecoveryForm } from "./recovery-screens.js";
+import { unreadableText } from "./unreadable.js";
 
 /** The switch and the safety numbers in a chat's info panel. @param {{ session: Session, talk: Talk }} props */
 export function ChatEncryption({ session, talk }) {
@@ -25,21 +26,9 @@ export function ChatEncryption({ session, talk }) {
   const [run, isBusy, problem] = useAction();
   const [dialog, setDialog] = useState("");
   const [, redraw] = useState({});
-  const { unable = [], readers = [], hooks } = state ?? {};
-  const obstacle = session.account.keys === "unsupported"
-    ? unsupportedText()
-    : session.account.keys === "locked"
-    ? t("Unlock encrypted chats on this device to read and send messages.")
-    : hooks
-    ? t("Chats with webhooks can't be encrypted.")
-    : unable.length
-    ? t("No app that supports encryption: {people}", { people: namesOf(session, unable) })
-    : talk.kind === "group" && !rightsIn(session, talk).canEditInfo && t("Only admins can do this.");
+  const { readers = [] } = state ?? {}, obstacle = obstacleText(session, talk, state ?? {});
   const turnOn = async () => {
-    const text = t("This can't be undone. Bots, webhooks and apps without encryption won't work in this chat.");
-    if (await confirm({ title: t("Turn on end-to-end encryption?"), text, action: t("Turn on") })) {
-      await run(() => turnOnEncryption(session, talk));
-    }
+    if (await confirmEncryption()) await run(() => turnOnEncryption(session, talk));
     // The click has flipped the switch, whatever the outcome.
     redraw({});
   };
@@ -125,12 +114,17 @@ export function MissingMessages({ session, talk, message, onClose }) {
   };
   return html`
     <${Dialog} title=${t("Unreadable messages")} onClose=${onClose}>
-      <p class="soft">${t("If you had an earlier recovery code, it opens the messages from that time.")}</p>
-      <${RecoveryForm} session=${session} onDone=${onClose} />
+      ${message.unreadable === "not_for_device" && html`
+        <p class="soft">${t("If you had an earlier recovery code, it opens the messages from that time.")}</p>
+        <${RecoveryForm} session=${session} onDone=${onClose} />
+      `}
       ${!rightsIn(session, talk).readOnly && html`
-        <p class="soft">${t("Messages that never reached one of your unlocked devices can only be sent again.")}</p>
+        <p class="soft">${message.unreadable === "not_for_device"
+          ? t("Messages that never reached one of your unlocked devices can only be sent again.")
+          : unreadableText(message)}</p>
         <button type="button" class="button quiet" onClick=${ask}>${t("Ask to send them again")}</button>
       `}
+      <${CopyDiagnostics} session=${session} />
     <//>
   `;
 }

@@ -1,5 +1,16 @@
 // End-to-end encryption: its notices, banners and actions.
 
-export { encryptIfPossible, followEncryption, loadNewDevices, loadSecurity, setRecoveryCodeSeen } from "./actions.js";
-export { EncryptionBanner, firstLine, KeysBanner, NewDevicesBanner, noticesOf, UnlockPrompt } from "./encryption.js";
+export { KeysBanner, NewDevicesBanner, ReplacedCodePrompt, UnlockPrompt } from "./account-banners.js";
+export {
+  allowPlaintext,
+  followEncryption,
+  loadSecurity,
+  noteRecovery,
+  setRecovered,
+  setRecoveryCodeSeen,
+  signOutDevice,
+} from "./actions.js";
+export { EncryptionBanner, heldText, useSecurity } from "./chat-banners.js";
+export { confirmPlaintext, mayWrite, modeIfOnline, PlaintextQuestion, sendPlain, withConsent } from "./consent.js";
+export { firstLine, keyChangeLine, noticesOf } from "./encryption.js";
 export { Unreadable, unreadableText } from "./unreadable.js";

@@ -11,7 +11,7 @@ import { Copy, Pending, QR, submitting, useAction, useAnswer } from "../../ui/co
 import { Dialog } from "../../ui/dialog.js";
 import { confirm, toast } from "../../ui/overlays.js";
 import { RecoveryCodeField } from "../../ui/recovery-code-field.js";
-import { setRecoveryCodeSeen } from "./actions.js";
+import { loadOfferedCode, noteCodeKnown, noteRecovery, setRecoveryCodeSeen } from "./actions.js";
 import { Asking } from "./asking-screens.js";
 
 /** A long code, in groups of characters. @param {{ text: string }} props */
@@ -32,14 +32,15 @@ export function RecoveryForm({ session, onDone }) {
   const [run, isBusy, problem] = useAction({ invalid_recovery_code: wrong, wrong_recovery_code: wrong });
   const restore = async () => {
     // An unlocked device takes only earlier codes, which do not replace saving the current one.
-    const isCurrent = session.account.keys === "locked";
+    const isCurrent = session.account.keys === "locked", isOffered = !!session.account.offeredCode;
     await session.chat.encryption.restore(code).catch((/** @type {{ was_replaced?: boolean }} */ error) => {
       if (!error.was_replaced) throw error;
       throw new Problem(
         t("This code has been replaced. The new one is in the settings of the device that replaced it."),
       );
     });
-    if (isCurrent) setRecoveryCodeSeen(session, true);
+    if (isOffered) noteCodeKnown(session);
+    else if (isCurrent) noteRecovery(session, "code");
     toast(t("Your encrypted chats are unlocked."));
     onDone();
   };
@@ -58,6 +59,7 @@ function PasskeyUnlock({ session, onDone }) {
   const [run, isBusy, problem] = useAction();
   const unlock = async () => {
     await session.chat.passkeys.use();
+    noteRecovery(session, "passkey");
     toast(t("Your encrypted chats are unlocked."));
     onDone();
   };
@@ -86,20 +88,57 @@ function UnlockCode({ session, onDone }) {
   `;
 }
 
+/** A thief knows the old secret too, and can hand a new one down. Only the user can tell the two apart. @param {{ session: Session, begins: string, onDone: () => void, onDeny: () => void }} props */
+function OfferedCode({ session, begins, onDone, onDeny }) {
+  const [run, isBusy, problem] = useAction({ gone: t("The recovery code has changed again. Compare it once more.") });
+  const accept = async () => {
+    await session.chat.encryption.confirmSecret(begins).finally(() => loadOfferedCode(session));
+    toast(t("Your encrypted chats are unlocked."));
+    onDone();
+  };
+  return html`
+    <div class="encryption">
+      <p>${t("Your recovery code was changed on another device.")} ${t("The new one begins with:")}</p>
+      <p class="code" dir="ltr">${begins}</p>
+      <p class="soft">${t(
+        "Confirm only if you made this change yourself, and the new code on your other device begins the same way.",
+      )}</p>
+      ${problem}
+      <button type="button" class="button" disabled=${isBusy} onClick=${() => run(accept)}>${t(
+        "Yes, that was me",
+      )}</button>
+      <button type="button" class="button quiet" onClick=${onDeny}>${t("No, or I'm not sure")}</button>
+    </div>
+  `;
+}
+
 /** The ways to get keys onto a device. @param {{ session: Session, onDone: () => void }} props */
 function Unlocking({ session, onDone }) {
   const [isAsking, setAsking] = useState(false);
+  const [denied, setDenied] = useState("");
+  const { offeredCode } = session.account;
   const [run, isBusy, problem] = useAction();
   const unlocked = () => {
-    setRecoveryCodeSeen(session, true);
+    noteCodeKnown(session);
     onDone();
   };
   if (isAsking) return html`<${Asking} session=${session} onDone=${unlocked} onBack=${() => setAsking(false)} />`;
+  if (offeredCode && offeredCode !== denied) {
+    const deny = () => setDenied(offeredCode);
+    return html`<${OfferedCode} session=${session} begins=${offeredCode} onDone=${unlocked} onDeny=${deny} />`;
+  }
   const loss = t(
     "You won't be able to read earlier encrypted messages. Your contacts will see that your safety number has changed.",
   ) + " " + t("Your other devices will be locked.") + " " + t("Sign out a lost one under Devices in Settings.");
   return html`
     <div class="encryption">
+      ${offeredCode && html`
+        <p class="error" role="alert">
+          ${t(
+            "If you didn't change it, somebody else may have one of your devices. Sign that one out under Devices in Settings.",
+          )}
+        </p>
+      `}
       ${hasPasskeys && html`<${PasskeyUnlock} session=${session} onDone=${onDone} />`}
       <button type="button" class="button" onClick=${() => setAsking(true)}>${t("Ask my other devices")}</button>
       <${RecoveryForm} session=${session} onDone=${onDone} />
@@ -156,15 +195,17 @@ function OutdatedPasskeys({ session }) {
   `;
 }
 
-/** Shown after signing out a device that knew the account's secret. @param {{ session: Session, code: string, onClose: () => void }} props */
-export function ReplacedCode({ session, code, onClose }) {
-  const text = t(
-    "That device can't read new messages. It knew your recovery code, so save this new one instead.",
-  );
+/** Shown when this device has replaced the account's secret. @param {{ session: Session, onClose: () => void }} props */
+export function ReplacedCode({ session, onClose }) {
+  const { keys, connection, replacedCode } = session.account;
+  const [code] = useAnswer(() => session.chat.encryption.recoveryCode(), [keys, connection]);
+  const text = replacedCode === "signed_out"
+    ? t("That device can't read new messages. It knew your recovery code, so save this new one instead.")
+    : t("Your recovery code was no longer safe, and has been replaced. Save this new one instead.");
   return html`
     <${Dialog} title=${t("Recovery code")} onClose=${onClose}>
       <p>${text}</p>
-      <${RecoveryCode} session=${session} code=${code} />
+      ${code ? html`<${RecoveryCode} session=${session} code=${code} />` : html`<${Pending} response=${code} />`}
       <//>
   `;
 }
@@ -174,6 +215,7 @@ export function EncryptionSettings({ session }) {
   const [code, setCode] = useState("");
   const [isEntering, setEntering] = useState(false);
   const [run, isBusy, problem] = useAction();
+  useEffect(() => void (session.account.replacedCode && setCode("")), [session.account.replacedCode]);
   if (session.account.keys === "unsupported") return html`<p class="soft">${unsupportedText()}</p>`;
   if (session.account.keys === "locked") return html`<${Unlocking} session=${session} onDone=${() => {}} />`;
   /** @param {string} label @param {() => unknown} action */

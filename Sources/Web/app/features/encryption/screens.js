@@ -1,6 +1,7 @@
 // The parts of this feature that load on demand.
 
 export { UnlockRequest } from "./asking-screens.js";
+export { CopyDiagnostics } from "./diagnostics.js";
 export { ChatEncryption, MissingMessages, SafetyNumber, WaitingMembers } from "./encryption-screens.js";
 export {
   devicesWithKeys,

@@ -33,7 +33,10 @@ export function unreadableText({ unreadable, awaited, expires_in_ms }) {
 /** One line for a run of unreadable messages that starts with `message`. @param {{ session: Session, talk: Talk, message: Message }} props */
 export function Unreadable({ session, talk, message }) {
   const [isOpen, setOpen] = useState(false);
-  const canHelp = message.unreadable === "not_for_device" && !message.expires_in_ms && message.awaited !== "history";
+  const { unreadable, expires_in_ms, awaited } = message;
+  const canHelp = unreadable === "not_for_device"
+    ? !expires_in_ms && awaited !== "history"
+    : unreadable !== "locked" && unreadable !== "unsupported";
   return html`
     <div class="notice security">
       <span><${Icon} name="lock" size="14" />${unreadableText(message)}${canHelp &&

@@ -14,11 +14,11 @@ import { Dialog } from "../../ui/dialog.js";
 import { confirm } from "../../ui/overlays.js";
 import { durationText } from "../../ui/wording.js";
 
-const DAY = 86_400_000;
+const MINUTE = 60_000, DAY = 86_400_000;
 
-/** @param {Invite} invite */
-const stateText = ({ uses, uses_max, expires_at }) =>
-  [
+/** @param {Invite & { ended?: true }} invite */
+const stateText = ({ uses, uses_max, expires_at, ended }) =>
+  ended ? t("Ended") : [
     uses_max
       ? t("Used {number} of {total}", { number: uses, total: uses_max })
       : plural(uses, "Used {count} time", "Used {count} times"),
@@ -39,14 +39,16 @@ export function Invites({ session, talk, onClose }) {
   const [copied, setCopied] = useState("");
   const [lifetime, setLifetime] = useState("0");
   const [uses, setUses] = useState("0");
-  const create = async () => {
+  /** @param {number} [expires_in_ms] @param {number} [uses_max] */
+  const createWith = async (expires_in_ms, uses_max) => {
     const invite = await chat.groups.invite(talk, {
-      expires_in_ms: Number(lifetime) || undefined,
-      uses_max: Number(uses) || undefined,
+      expires_in_ms: expires_in_ms || undefined,
+      uses_max: uses_max || undefined,
     });
     setCode(invite.code.split("#")[0]);
     await load();
   };
+  const create = () => createWith(Number(lifetime), Number(uses));
   useEffect(() => void (invites?.length === 0 && run(create)), [!invites]);
   /** @param {Invite} invite */
   const revoke = async (invite) => {
@@ -60,8 +62,18 @@ export function Invites({ session, talk, onClose }) {
     await run(() => chat.groups.revokeInvite(talk, invite.code).then(load));
   };
   const shown = invites?.find((invite) => invite.code === code) ?? invites?.[0];
-  const [keyed] = useAnswer(async () => shown && await chat.encryption.inviteCode(talk, shown.code), [shown?.code]);
-  const url = shown && keyed?.startsWith(shown.code) && linkWith("invite", keyed);
+  // Asking for the key of an ended link would give its code a new one.
+  const live = shown?.ended ? undefined : shown;
+  const [keyed] = useAnswer(async () => live && await chat.encryption.inviteCode(talk, live.code), [live?.code]);
+  const url = live && keyed?.startsWith(live.code) && linkWith("invite", keyed);
+  /** The new link has what was left of the old one's limits. @param {Invite} ended */
+  const replace = async ({ code, uses, uses_max, expires_at }) => {
+    // Revoking first makes room, if the group has as many links as it may.
+    await chat.groups.revokeInvite(talk, code);
+    await createWith(expires_at && Math.max(expires_at - Date.now(), MINUTE), uses_max && uses_max - uses).catch((
+      error,
+    ) => load().then(() => Promise.reject(error)));
+  };
   /** @param {Invite} invite */
   const row = (invite) =>
     html`
@@ -102,8 +114,16 @@ export function Invites({ session, talk, onClose }) {
                 navigator.share({ url }).catch(() => {})}>${t("Share")}</button>`}
           </div>
         </div>
+      `} ${shown?.ended && html`
+        <div class="invite ended">
+          <p role="status">${t("This link has ended, because a member was removed or has a new safety number.")}</p>
+          <button type="button" class="button" disabled=${isBusy} onClick=${() => run(() => replace(shown))}>
+            ${t("Create a new link")}
+          </button>
+        </div>
+      `} ${(url || shown?.ended) && html`
         <section>
-          <h3 class="heading">${t("Active links")}</h3>
+          <h3 class="heading">${invites?.some(({ ended }) => ended) ? t("Links") : t("Active links")}</h3>
           <ul class="lines">${invites?.map(row)}</ul>
         </section>
       `}

@@ -11,7 +11,6 @@ import { bind, submitting, Switch } from "../../ui/controls.js";
 import { IconButton } from "../../ui/icons.js";
 import { toast } from "../../ui/overlays.js";
 import { SearchField, walk } from "../../ui/search-field.js";
-import { encryptIfPossible } from "../encryption/index.js";
 import { PersonRow, usePeople } from "../people/index.js";
 import { meet } from "../sync/index.js";
 
@@ -22,7 +21,9 @@ export function NewGroup({ session, onOpen, onClose }) {
   const [chosen, setChosen] = useState(/** @type {Person[]} */ ([]));
   const [problem, setProblem] = useState("");
   const [isBusy, setBusy] = useState(false);
-  const [isEncrypted, setEncrypted] = useState(true);
+  const [isWanted, setWanted] = useState(true);
+  const hasSwitch = session.account.encryptsByDefault, isUnsupported = session.account.keys === "unsupported";
+  const isEncrypted = isWanted && !isUnsupported;
   const field = useRef();
   useLayoutEffect(() => field.current.focus(), []);
   const found = usePeople(session, text);
@@ -38,11 +39,7 @@ export function NewGroup({ session, onOpen, onClose }) {
     if (!name.trim()) return setProblem(t("Enter a group name."));
     setBusy(true);
     try {
-      const group = await session.chat.groups.create(name.trim(), ids, isEncrypted ? {} : { encrypted: false });
-      // If this fails, whoever writes first turns encryption on.
-      if (isEncrypted && session.account.encryptsByDefault) {
-        await encryptIfPossible(session, group.group_id).catch(() => {});
-      }
+      const group = await session.chat.groups.create(name.trim(), ids, hasSwitch ? { encrypted: isEncrypted } : {});
       const missing = (group.members ?? []).filter(({ result }) => !["added", "already"].includes(result));
       if (missing.length) {
         toast(
@@ -71,10 +68,11 @@ export function NewGroup({ session, onOpen, onClose }) {
         <input class="field" type="text" aria-label=${t("Group name")} placeholder=${t(
           "Group name",
         )} maxlength="80" dir="auto" autocomplete="off" ref=${field} ...${bind(name, setName)} />
-        ${session.account.encryptsByDefault && html`
+        ${hasSwitch && html`
           <${Switch} icon="lock" label=${t(
             "End-to-end encryption",
-          )} note=${note} isOn=${isEncrypted} onPick=${setEncrypted} />
+          )} note=${note} isOn=${isEncrypted} isDisabled=${isUnsupported}
+            onPick=${setWanted} />
         `}
         <button type="submit" class="button" disabled=${isBusy}>${t("Create group")}</button>
         ${problem && html`<p class="error" role="alert">${problem}</p>`}

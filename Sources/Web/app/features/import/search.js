@@ -53,9 +53,9 @@ export async function searchImports(session, query, { talk, offset, limit }) {
   const found = await Promise.all(ids.map((id) => hitsIn(session, id, query).catch(() => (isPartial = true, []))));
   const all = found.flat().sort((a, b) => b.time - a.time || b.entry - a.entry);
   const hits = all.slice(offset, offset + limit).map(({ first, entry, time, name, text, file }) => {
-    const { conversation_id, message_id, sender_id, unverified, before_encryption } = first;
+    const { conversation_id, message_id, sender_id, unverified, before_encryption, before_key_change } = first;
     const shown = { message_type: "text", text: text || file?.name, timestamp: time, entry, claimed: name };
-    return { conversation_id, message_id, sender_id, unverified, before_encryption, ...shown };
+    return { conversation_id, message_id, sender_id, unverified, before_encryption, before_key_change, ...shown };
   });
   return { hits, hasMore: all.length > offset + limit, isPartial };
 }

@@ -11,6 +11,7 @@ import { confirm, toastError } from "../../ui/overlays.js";
 import { marked } from "../../ui/rich-text.js";
 import { rightsIn } from "../../ui/rights.js";
 import { useSlice } from "../../ui/use-slice.js";
+import { withConsent } from "../encryption/index.js";
 import { applyAnnotations } from "../sync/index.js";
 import { sharedText, totalText, unreadableText, Votes, votesText } from "./votes.js";
 
@@ -21,11 +22,15 @@ const showRefusal = (error) =>
     annotations_full: t("This poll can't take any more votes."),
   });
 
+/** @param {Session} session @param {Message} message @param {() => ReturnType<Session["chat"]["vote"]>} request */
+const annotate = (session, message, request) =>
+  withConsent(session, message, request).then((change) => change && applyAnnotations(session, change), showRefusal);
+
 /** @param {Session} session @param {Message} message */
 async function close(session, message) {
   const text = t("Nobody will be able to vote or change their vote.");
   if (!await confirm({ title: t("Close this poll?"), text, action: t("Close poll") })) return;
-  await session.chat.closePoll(message).then((change) => applyAnnotations(session, change), showRefusal);
+  await annotate(session, message, () => session.chat.closePoll(message));
 }
 
 /**
@@ -45,7 +50,7 @@ function useVote(session, message) {
     const choice = before.includes(index) ? others : [...others, index];
     pending.current = /** @type {number[] | undefined} */ (choice);
     redraw({});
-    await session.chat.vote(message, choice).then((change) => applyAnnotations(session, change), showRefusal);
+    await annotate(session, message, () => session.chat.vote(message, choice));
     // The bubble gets the new message in the next task.
     await new Promise((resolve) => setTimeout(resolve));
     if (pending.current === choice) pending.current = undefined;

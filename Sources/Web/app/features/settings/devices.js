@@ -1,17 +1,18 @@
-// The list of the user's devices in the settings.
+// The list of the user's devices, in the settings and after a recovery.
 
 /** @import { Talk } from "../../state/types.d.ts" */
 /** @import { Session } from "../../ui/session.js" */
 
-import { html, useState } from "preact";
+import { html, useEffect, useState } from "preact";
 import { t } from "../../lib/i18n.js";
 import { momentText } from "../../lib/times.js";
 import { hasEncryptedChats } from "../../state/conversations.js";
 import { Name } from "../../ui/avatar.js";
 import { Pending, useAction, useAnswer } from "../../ui/controls.js";
+import { Dialog } from "../../ui/dialog.js";
 import { confirm } from "../../ui/overlays.js";
-import { loadNewDevices, setRecoveryCodeSeen } from "../encryption/index.js";
-import { devicesWithKeys, ReplacedCode } from "../encryption/screens.js";
+import { signOutDevice } from "../encryption/index.js";
+import { devicesWithKeys } from "../encryption/screens.js";
 import { Approve, OpenLink } from "../links/screens.js";
 
 /** @typedef {{ device_id: string, name?: string, current?: boolean, connected?: boolean, last_active_at?: number, isSignedOut?: boolean }} Device */
@@ -24,13 +25,12 @@ function stateText({ current, connected, last_active_at, isSignedOut }) {
   return last_active_at ? t("Last active {when}", { when: momentText(last_active_at) }) : "";
 }
 
-/** @param {{ session: Session, server: unknown, onOpen: (talk: Talk) => void }} props */
-export function Devices({ session, server, onOpen }) {
+/** The devices, each with a button to sign it out. @param {{ session: Session, changes?: number }} props A new `changes` lists them again. */
+function DeviceList({ session, changes }) {
   const { chat } = session;
-  const [response, load] = useAnswer(() => chat.account.devices(), [session.account.newDevices.length]);
+  const [response, load] = useAnswer(() => chat.account.devices(), [session.account.newDevices.length, changes]);
   const [run, isBusy, problem] = useAction();
-  const [isScanning, setScanning] = useState(false);
-  const [outcome, setOutcome] = useState(/** @type {{ code?: string, isExposed?: boolean }} */ ({}));
+  const [isExposed, setExposed] = useState(false);
   /** @param {string} device_id */
   const revoke = async (device_id) => {
     const unlocked = hasEncryptedChats(session.state.conversations) ? await devicesWithKeys(chat) : [],
@@ -39,10 +39,9 @@ export function Devices({ session, server, onOpen }) {
     if (
       hadKeys && unlocked.length === 1 && !await confirm({ title: t("Sign out anyway?"), text, action: t("Sign out") })
     ) return;
-    const { recovery_code: code } = await chat.account.revoke(device_id);
-    if (code) setRecoveryCodeSeen(session, false);
-    setOutcome(hasEncryptedChats(session.state.conversations) ? { code, isExposed: hadKeys && !code } : {});
-    await Promise.all([load(), loadNewDevices(session)]);
+    const isReplaced = await signOutDevice(session, device_id);
+    setExposed(hadKeys && !isReplaced);
+    await load();
   };
   /** @type {Device[]} */
   const listed = [
@@ -76,21 +75,40 @@ export function Devices({ session, server, onOpen }) {
     "Signing out a device that has your encrypted chats changes your recovery code and safety numbers. The other devices keep access.",
   );
   const exposed = t("That device had your encrypted chats. If it was lost or stolen, reset encryption in Settings.");
+  return html`
+    ${listed.length > 1 && hasEncryptedChats(session.state.conversations) && session.account.keys === "ready" &&
+      html`<p class="soft small">${effect}</p>`}
+    <${Pending} response=${response} />
+    <ul class="lines">${[...listed, ...hidden].map(row)}</ul>
+    ${problem} ${isExposed && html`<p class="soft" role="status">${exposed}</p>`}
+  `;
+}
+
+/** @param {{ session: Session, server: unknown, onOpen: (talk: Talk) => void }} props */
+export function Devices({ session, server, onOpen }) {
+  const [isScanning, setScanning] = useState(false);
+  const [changes, setChanges] = useState(0);
+  const changed = () => setChanges((/** @type {number} */ count) => count + 1);
   const closeScanner = () => {
     setScanning(false);
-    load();
+    changed();
   };
   return html`
     <button type="button" class="button" onClick=${() => setScanning(true)}>${t("Scan or paste a link")}</button>
     ${isScanning &&
       html`<${OpenLink} session=${session} server=${server} isLinking onOpen=${onOpen} onClose=${closeScanner} />`}
-    <${Approve} chat=${chat} onDone=${load} />
-    ${listed.length > 1 && hasEncryptedChats(session.state.conversations) && session.account.keys === "ready" &&
-      html`<p class="soft small">${effect}</p>`}
-    <${Pending} response=${response} />
-    <ul class="lines">${[...listed, ...hidden].map(row)}</ul>
-    ${problem} ${outcome.code &&
-      html`<${ReplacedCode} session=${session} code=${outcome.code} onClose=${() => setOutcome({})} />`}
-    ${outcome.isExposed && html`<p class="soft" role="status">${exposed}</p>`}
+    <${Approve} chat=${session.chat} onDone=${changed} />
+    <${DeviceList} session=${session} changes=${changes} />
+  `;
+}
+
+/** Offered after a recovery. It closes together with the new recovery code. @param {{ session: Session, onClose: () => void }} props */
+export function LostDevice({ session, onClose }) {
+  const isDone = !session.account.hasRecovered && !session.account.replacedCode;
+  useEffect(() => void (isDone && onClose()), [isDone]);
+  return html`
+    <${Dialog} title=${t("Sign out a lost phone")} onClose=${onClose}>
+      <${DeviceList} session=${session} />
+      <//>
   `;
 }

@@ -1,3 +1,4 @@
 // The parts of this feature that load on demand.
 
+export { LostDevice } from "./devices.js";
 export { Settings } from "./settings.js";

@@ -14,7 +14,7 @@ import { Choice, Pending, Section, Switch, useAction, useAnswer } from "../../ui
 import { Icon, IconButton } from "../../ui/icons.js";
 import { OnDemand } from "../../ui/lazy.js";
 import { loadCalls } from "../calls/index.js";
-import { EncryptionSettings, hasOnlyKeys, KeepRecoveryCode } from "../encryption/screens.js";
+import { CopyDiagnostics, EncryptionSettings, hasOnlyKeys, KeepRecoveryCode } from "../encryption/screens.js";
 import { Approve } from "../links/screens.js";
 import { loadPreviews } from "../previews/index.js";
 import { AccountSettings, HomeScreenSteps, isIOSBrowser, PasskeySettings, SignOut } from "../sign-in/index.js";
@@ -63,6 +63,7 @@ export function Settings({ session, server, link, notifier, onOpen, onClose, onS
         <//>
         <${Section} title=${t("My data")} icon="export"><${Data} session=${session} onSignOut=${onSignOut} /><//>
         <a class="item" href="guide.html" target="_blank"><${Icon} name="info" /><span>${t("User guide")}</span></a>
+        <${CopyDiagnostics} session=${session} isItem />
         <${SignOut} chat=${chat} server=${server} onSignOut=${signOut} />
         ${isLeaving &&
           html`<${KeepRecoveryCode} session=${session} onSignOut=${onSignOut} onClose=${() => setLeaving(false)} />`}

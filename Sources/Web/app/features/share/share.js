@@ -15,6 +15,7 @@ import { Dialog } from "../../ui/dialog.js";
 import { lazy, OnDemand, onDemand } from "../../ui/lazy.js";
 import { toast } from "../../ui/overlays.js";
 import { CAPTION_MAX, FILES_MAX, Outbox, saveDraft } from "../composer/index.js";
+import { mayWrite } from "../encryption/index.js";
 import { offerImport } from "../import/index.js";
 import { sendMessage } from "../sync/index.js";
 import { sharedContent } from "./content.js";
@@ -58,7 +59,9 @@ export function Share({ session, id, onOpen, onClose }) {
   const { files, text } = shared, limit = session.account.limits.media_bytes_max;
   const caption = files.length && text.length <= CAPTION_MAX ? text : "";
   /** @param {Talk} chosen */
-  const pick = (chosen) => {
+  const pick = async (chosen) => {
+    // A text becomes a draft, and its chat asks.
+    if (files.length && !await mayWrite(session, chosen)) return;
     const { conversation_id } = chosen;
     onOpen(chosen);
     if (text !== caption) {

@@ -9,7 +9,7 @@ import { t } from "../../lib/i18n.js";
 import { bind, submitting, useAction } from "../../ui/controls.js";
 import { toast } from "../../ui/overlays.js";
 import { RecoveryCodeField } from "../../ui/recovery-code-field.js";
-import { setRecoveryCodeSeen } from "../encryption/index.js";
+import { noteRecovery } from "../encryption/index.js";
 
 const signOnOnly = () => t("Use single sign-on to sign in to this account.");
 
@@ -66,7 +66,7 @@ export function CodeSignIn({ onSignIn }) {
 
 /** Call this when a session has started. @param {Session} session @param {ConnectOptions} options */
 export async function afterSignIn(session, { recovery_code, passkey }) {
-  if (recovery_code) setRecoveryCodeSeen(session, true);
+  if (recovery_code || passkey) noteRecovery(session, recovery_code ? "code" : "passkey");
   if (passkey && await session.chat.encryption.status().catch(() => {}) === "locked") {
     const text = t(
       "You're signed in, but this passkey can't unlock your encrypted chats. Use your recovery code or another device.",

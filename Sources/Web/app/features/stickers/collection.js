@@ -9,6 +9,7 @@ import { fileOf } from "../../lib/file-links.js";
 import { t } from "../../lib/i18n.js";
 import { confirm, toast } from "../../ui/overlays.js";
 import { rightsIn } from "../../ui/rights.js";
+import { mayWrite } from "../encryption/index.js";
 import { chatWith } from "../sync/index.js";
 import { stickerFrom } from "./picture.js";
 
@@ -51,8 +52,7 @@ export async function pictureOf(message) {
 
 /** Notes are plain if they began that way, or if the account has an app without encryption. @param {Session} session */
 async function encryptNotes(session) {
-  const { encrypted, by_default } = await session.chat.encryption.conversation(notesOf(session));
-  if (encrypted || by_default) return true;
+  if (await session.chat.encryption.mode(notesOf(session)) === "encrypt") return true;
   const isAgreed = await confirm({
     title: t("Encrypt your notes?"),
     text: t("Stickers are kept in your notes. Apps without encryption won't be able to read new notes."),
@@ -77,7 +77,9 @@ export async function addSticker(session, source, wasSticker) {
   }
   // A browser without encryption has only pictures that it could not hide from the server anyway.
   const require_encryption = await session.chat.encryption.status() !== "unsupported";
-  if (require_encryption && !await encryptNotes(session)) return false;
+  if (!await (require_encryption ? encryptNotes(session) : mayWrite(session, chatWith(session, session.me)))) {
+    return false;
+  }
   await session.chat.send(notesOf(session), content, { ...asSticker(file), require_encryption });
   return true;
 }
