@@ -10,27 +10,10 @@ import { timelineOf } from "../../Sources/Web/app/state/state.js";
 import { PAGE, WINDOW } from "../../Sources/Web/app/state/timeline.js";
 import { Session } from "../../Sources/Web/app/ui/session.js";
 import { ModelServer } from "./model-server.js";
+import { Random, seeds } from "./random.js";
 import { CHAT, ME, range } from "./support.js";
 
 const STEPS = 150;
-
-class Random {
-  constructor(seed) {
-    this.state = Math.imul(seed, 0x9e3779b9) | 1;
-  }
-
-  /** Xorshift. */
-  below(limit) {
-    this.state ^= this.state << 13;
-    this.state ^= this.state >>> 17;
-    this.state ^= this.state << 5;
-    return Math.floor((this.state >>> 0) / 2 ** 32 * limit);
-  }
-
-  pick(items) {
-    return items[this.below(items.length)];
-  }
-}
 
 /** What a reader can tell apart. */
 const shown = ({ seq, message_id, text, deleted = false, reactions = [] }) =>
@@ -149,11 +132,9 @@ class Run {
   }
 }
 
-const [first, last = first] = (Deno.env.get("MARTLET_TEST_SEEDS") ?? "1-500").split("-").map(Number);
-
 // A session's timer for rendering outlasts the test.
 Deno.test("the timeline ends as the log", { sanitizeOps: false, sanitizeResources: false }, async () => {
-  for (const seed of range(first, last)) {
+  for (const seed of seeds(500)) {
     await new Run(seed).play().catch((cause) => {
       throw new Error(`Repeat with: MARTLET_TEST_SEEDS=${seed} Tests/web/run timeline-properties`, { cause });
     });

@@ -1,0 +1,89 @@
+// Which earlier messages Max may be given the keys of.
+
+import assert from "node:assert/strict";
+import {
+  HISTORY_MAX,
+  historyAllowed,
+  verdictOnHistory,
+  verdictOnMissed,
+} from "../../Sources/Web/sdk/e2ee/core/entitlement.js";
+import { combinations, pure, table } from "./table.js";
+
+const epoch = (epoch, generation = 1) => ({ generation, epoch });
+const newKeySince = (since) => ({ inUse: { key: "new", since, isChanged: true } });
+
+/** This device has been in the group since epoch 2, and saw Max admitted at seq 1,000, in epoch 4. */
+const max = ({ range, ...known } = {}) => ({
+  range: { user_id: "max", first_seq: 1, joined_seq: 1_000, delivered_seq: 0, ...range },
+  admittedAt: 1_000,
+  admittedIn: epoch(4),
+  inUse: { key: "first" },
+  firstIn: epoch(2),
+  ...known,
+});
+const MESSAGE = { seq: 1_100, sealedIn: epoch(6) };
+
+table("missed message", {
+  "it was meant for this key": [{}, {}, "give"],
+  "it is from before the admission": [{ seq: 1_000 }, { range: { joined_seq: 0 } }, "keep"],
+  "its epoch is, whatever its seq": [{ sealedIn: epoch(3) }, {}, "keep"],
+  "its epoch is the admission's": [{ sealedIn: epoch(4) }, {}, "give"],
+  "its epoch is unknown": [{ sealedIn: undefined }, {}, "keep"],
+  "its sender knew that Max was waiting": [{ sealedIn: epoch(3), waiting: ["max"] }, {}, "give"],
+  "somebody else was waiting": [{ sealedIn: epoch(3), waiting: ["eve"] }, {}, "keep"],
+  "Max does not claim to have missed it": [{}, { range: { delivered_seq: 1_100 } }, "keep"],
+  "the key has changed since": [{}, newKeySince(epoch(7)), "ask"],
+  "the key has changed in a later generation": [{}, newKeySince(epoch(1, 2)), "ask"],
+  "the key has changed while Max was waiting": [{ waiting: ["max"] }, newKeySince(epoch(7)), "ask"],
+  "it was meant for the changed key": [{}, newKeySince(epoch(6)), "give"],
+  "it is from before this device's time": [{}, { firstIn: epoch(7) }, "ask"],
+  "a direct conversation needs no admission": [{ sealedIn: epoch(3) }, { admittedIn: undefined }, "give"],
+  "there, an unknown epoch needs agreement": [{ sealedIn: undefined }, { admittedIn: undefined }, "ask"],
+}, (message, known, verdict) => assert.equal(pure(verdictOnMissed)({ ...MESSAGE, ...message }, max(known)), verdict));
+
+Deno.test("no claim of the server gets a changed key anything without agreement", () => {
+  const seqs = [0, 1, 999, 1_000, 1_100, 2 ** 40], ranges = { first_seq: seqs, joined_seq: seqs, delivered_seq: seqs };
+  for (const { seq, admittedAt, ...range } of combinations({ ...ranges, seq: seqs, admittedAt: seqs })) {
+    const member = max({ range, admittedAt, ...newKeySince(epoch(7)) });
+    assert.notEqual(verdictOnMissed({ ...MESSAGE, seq, waiting: ["max"] }, member), "give");
+    assert.notEqual(verdictOnHistory(member, 100, seq).verdict, "give");
+  }
+});
+
+const ALL = Number.MAX_SAFE_INTEGER, LATE = { admittedAt: 50_000, range: { joined_seq: 50_000 } };
+
+table("history", {
+  "all of it": [{}, ALL, Infinity, "give", [999, 1]],
+  "the last 100": [{ range: { first_seq: 900 } }, 100, Infinity, "give", [999, 900]],
+  "nothing after the admission": [{ range: { joined_seq: 5_000 } }, ALL, Infinity, "give", [1_000, 1]],
+  "an older part": [{}, ALL, 500, "give", [499, 1]],
+  "one request is limited": [LATE, ALL, Infinity, "give", [49_999, 50_000 - HISTORY_MAX]],
+  "a part beyond the setting": [{}, 100, 500, "keep"],
+  "a false date of joining": [{ range: { joined_seq: 500 } }, 100, Infinity, "keep"],
+  "the server shows none either": [{ range: { first_seq: 1_000 } }, 0, Infinity, "keep"],
+  "a changed key": [newKeySince(epoch(3)), ALL, Infinity, "ask"],
+  "a key that is newer than the admission": [{ inUse: { key: "new", since: epoch(5) } }, ALL, Infinity, "ask"],
+  "this device did not see the admission": [{ firstIn: epoch(4) }, ALL, Infinity, "ask"],
+  "only the server dates the admission": [{ admittedIn: undefined }, ALL, Infinity, "ask"],
+}, (known, allowed, before, verdict, seqs) => {
+  const result = pure(verdictOnHistory)(max(known), allowed, before);
+  assert.equal(result.verdict, verdict);
+  if (seqs) assert.deepEqual(result.seqs, seqs);
+});
+
+Deno.test("history: the server's range does not override the signed setting", () => {
+  assert.notEqual(verdictOnHistory(max(), 0, Infinity).verdict, "give");
+  // Up to 50 messages can come between joining and admission.
+  assert.ok(verdictOnHistory(max(), 100, Infinity).seqs[1] >= 1_000 - 100 - 50);
+});
+
+table("history setting", {
+  "missing": [undefined, 0],
+  "none": [{ history: "none", history_last: 5 }, 0],
+  "all": [{ history: "all" }, ALL],
+  "the last 25": [{ history: "last", history_last: 25 }, 25],
+  "no number": [{ history: "last" }, 0],
+  "a negative number": [{ history: "last", history_last: -1 }, 0],
+  "a string": [{ history: "last", history_last: "25" }, 0],
+  "infinity": [{ history: "last", history_last: Infinity }, 0],
+}, (settings, allowed) => assert.equal(historyAllowed(settings), allowed));
