@@ -18,6 +18,27 @@ ENTRY_POINTS = ("index.js", "screens.js")
 # The files that the top of app/ may hold. Everything else belongs to a layer or a feature.
 ROOT_FILES = {"app/app.js", "app/kinds.js", "app/screens.js", "app/worker.js"}
 
+E2EE = "sdk/e2ee/"
+# Like LAYERS, below E2EE. Imports of types may go in any direction.
+E2EE_PARTS = [
+    "core/",
+    "base/",
+    "legacy/records.js",
+    "identity/",
+    "groups/",
+    "files/",
+    "search/",
+    "messages/",
+    "sharing/",
+    "engine.js",
+    "legacy/",
+    "martlet-mls.js",
+    "push-reader.js",
+    "types.d.ts",
+]
+E2EE_IO = ("base/", "martlet-mls.js", "push-reader.js")
+PIN_OWNER = "identity/trust.js"
+
 COMMENT = re.compile(r"^[ \t]*//[^\n]*|/\*\*.*?\*/", re.MULTILINE | re.DOTALL)
 IMPORT = re.compile(
     r"""(?:\b(?:import|export)\s[^;"'`]*?\bfrom\s*|\bimport\s*\(\s*|^import\s*)["']([^"'\n]+)["']""", re.MULTILINE
@@ -27,6 +48,25 @@ IMPURE = re.compile(
     r"|(?<![\w.])(?:globalThis|window|document|navigator|location|history|performance|crypto|\w+Storage)\.\w"
 )
 DISPATCH = re.compile(r"\.dispatch\(")
+# A method may be called `fetch`, so its definition and its calls do not count.
+AMBIENT = re.compile(
+    r"(?:(?<![\w.#])|(?<=globalThis\.)|(?<=window\.)|(?<=self\.))"
+    r"(?:Date\b(?!\.(?:parse|UTC))|performance\.now|(?:set|clear)(?:Timeout|Interval)|AbortSignal\.timeout|Math\.random"
+    r"|fetch\b(?!\([^()]*\) \{)|WebSocket|XMLHttpRequest|indexedDB|(?:local|session)Storage|caches\.\w)"
+    r"""|["']node:"""
+)
+# The modules that wrap those.
+AMBIENT_MODULES = {"sdk/clock.js", "sdk/database.js", "sdk/file-system.js"}
+CONSTANT = r"(?:\{\s*\}|\(\{\}\)|\[\]|undefined|void 0|null|false|true|0|\"\")"
+SWALLOWED = re.compile(
+    rf"\.catch\(\s*(?:async )?\(?\w*\)? =>\s*{CONSTANT}\s*\)|\.then\([^;]*?,\s*\(\w*\) => (?:\{{\}}|undefined)\)"
+    r"|\bcatch (?:\(\w+\) )?\{\s*\}"
+)
+# Only base/ has no log. Waiting for one named promise is fine, because its owner gets the error.
+UNLOGGED = re.compile(r"\.catch\(\s*(?:async )?\((?:_\w*)?\) =>|\bcatch \{(?! /\*)|\ballSettled\((?!\[[\w.#]+\]\))")
+PIN_ACCESS = re.compile(r"""["'`]pin (?:["'`]|\$\{)|\bnextPin\b""")
+# It reads an earlier release's pins once, for the verifications in them.
+PIN_UPGRADE = ("legacy/records.js", 'vault.list("pin "')
 
 
 class Import(NamedTuple):
@@ -91,6 +131,46 @@ def impurities(files: dict[str, str], graph: dict[str, set[str]]) -> list[str]:
     return problems
 
 
+def part_of(path: str) -> int | None:
+    parts = [part for part in E2EE_PARTS if path.startswith(E2EE + part)]
+    return E2EE_PARTS.index(max(parts, key=len)) if parts else None
+
+
+def encryption_import_problem(path: str, each: Import) -> str | None:
+    own, other = part_of(path), part_of(each.target)
+    if not each.runs or own is None:
+        return None
+    if path.startswith(E2EE + "core/") and other != own:
+        return "which is outside the core"
+    if other is not None and other > own:
+        return f"which comes later in the order of {E2EE}"
+    if each.target in AMBIENT_MODULES and not path.removeprefix(E2EE).startswith(E2EE_IO):
+        return "which only base/ and the entry files may use; use the host's clock or the vault"
+    return None
+
+
+def encryption_problems(path: str, source: str) -> list[str]:
+    """The rules for the code of one file below E2EE."""
+    if part_of(path) is None:
+        return [f"{path} belongs to no folder of {E2EE}"]
+    if not path.endswith(".js"):
+        return []
+    name, code = path.removeprefix(E2EE), COMMENT.sub("", source)
+    if name == PIN_UPGRADE[0]:
+        code = code.replace(PIN_UPGRADE[1], "", 1)
+    problems = []
+    if name.startswith("core/"):
+        if found := IMPURE.search(code) or AMBIENT.search(code) or re.search(r"\bPromise\b|\.then\(", code):
+            problems.append(f"{path} must be pure, but uses {found[0]}")
+    elif not name.startswith(E2EE_IO) and (found := AMBIENT.search(code)):
+        problems.append(f"{path} uses {found[0]}; use the host's clock or requests, or the vault")
+    if found := SWALLOWED.search(code) or (None if name.startswith("base/") else UNLOGGED.search(code)):
+        problems.append(f"{path} swallows an error with `{found[0]}`; use log.failed, unlessRefused or invalid")
+    if name not in (PIN_OWNER, "core/pins.js") and (found := PIN_ACCESS.search(code)):
+        problems.append(f"{path} uses {found[0]}, but only {PIN_OWNER} may read or change pins")
+    return problems
+
+
 def check(files: dict[str, str]) -> list[str]:
     """`files` maps paths below Sources/Web to their text."""
     problems = []
@@ -102,12 +182,14 @@ def check(files: dict[str, str]) -> list[str]:
         imports = imports_of(path, source)
         graph[path] = {each.target for each in imports if each.runs}
         for each in imports:
-            if problem := import_problem(path, each, files):
+            if problem := import_problem(path, each, files) or encryption_import_problem(path, each):
                 problems.append(f"{path} imports {each.target}, {problem}")
             if (own := feature_of(path)) and (other := feature_of(each.target)) and own != other:
                 features.setdefault(own, set()).add(other)
         if path.startswith("app/") and not path.endswith("actions.js") and DISPATCH.search(source):
             problems.append(f"{path} changes the state; only a feature's actions.js may dispatch")
+        if path.startswith(E2EE):
+            problems += encryption_problems(path, source)
     return problems + cycle_in(graph) + cycle_in(features) + impurities(files, graph)
 
 
