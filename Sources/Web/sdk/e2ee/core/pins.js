@@ -3,7 +3,7 @@
 
 /** @import { EpochNumber, KeyInUse, Pin, PinEvent, Standing, Verification } from "./types.d.ts" */
 
-const FORMER_MAX = 32;
+export const FORMER_MAX = 32;
 
 /** @param {Pin | undefined} pin @param {string} key */
 const formerBefore = (pin, key) =>
@@ -57,6 +57,20 @@ export function standingOf(pin, key, inUse) {
     return inUse?.key === key && (pin.isUnconfirmed || pin.isSelf) ? "former" : "retired";
   }
   return key === pin.offered ? "held" : "unknown";
+}
+
+/**
+ * The keys that a user had before, by the word of a key that is or was pinned, or of one that such a key names. They
+ * count as retired, so that a device which never saw them can tell them from made-up ones.
+ * @param {Pin} pin
+ * @param {{ account: string, former_keys: string[] }[]} statements The user's, oldest first.
+ */
+export function retiredKeys({ key, former = [] }, statements) {
+  const known = new Set([key, ...former]);
+  for (const { account, former_keys } of statements.toReversed()) {
+    if (known.has(account)) { for (const each of former_keys) known.add(each); }
+  }
+  return [...known].filter((each) => each !== key);
 }
 
 /**

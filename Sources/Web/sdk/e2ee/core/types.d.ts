@@ -88,6 +88,8 @@ export interface Decisions {
   known_timer?: number;
   history?: number;
   known_history?: number;
+  /** The account keys that the signer had before its present one. */
+  former_keys?: string[];
 }
 
 /** A conversation's readers, invite keys, timer and history setting. */

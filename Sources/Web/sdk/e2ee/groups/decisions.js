@@ -8,6 +8,7 @@ import { encode } from "../base/encoding.js";
 import { isCertified, sign, verify } from "../base/signatures.js";
 import { compareEpochs } from "../core/epochs.js";
 import { founded, LINKS_MAX, mayDecide, TIMERS } from "../core/group-state.js";
+import { FORMER_MAX } from "../core/pins.js";
 import { isStandby } from "../identity/standby.js";
 import { USERS_MAX } from "./proofs.js";
 import { invitesOf, isInviteProven } from "./roster.js";
@@ -34,6 +35,7 @@ const DECISIONS = object({}, {
   known_history: count,
   timer,
   known_timer: timer,
+  former_keys: list(name, FORMER_MAX),
 });
 
 /** @param {string} text */
@@ -69,6 +71,16 @@ async function signedDecisions(place, { generation, epoch, proofs }) {
   /** @type {Decisions | undefined} */
   const decisions = isSigned ? conformJSON(DECISIONS, text) : undefined;
   return decisions && { signer, decisions };
+}
+
+/** What has been signed in a user's name about their former keys, oldest first. @param {Place} place @param {LoggedCommit[]} commits @param {string} user_id */
+export async function statedFormerKeys(place, commits, user_id) {
+  const own = commits.filter(({ proofs }) => proofs?.decisions?.signer.user_id === user_id);
+  const signed = await Promise.all(own.map((commit) => signedDecisions(place, commit)));
+  return signed.flatMap((each) => {
+    const former_keys = each?.decisions.former_keys;
+    return each && former_keys ? [{ account: each.signer.account_key, former_keys }] : [];
+  });
 }
 
 /**

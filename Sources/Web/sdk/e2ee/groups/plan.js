@@ -148,6 +148,9 @@ export async function plan(session, base, lookups) {
     leafKeys: leafLinks(kept, roster).map(({ key }) => key),
   });
   const remove = leaves.filter((leaf) => !keptKeys.has(encode(leaf.signatureKey))).map(({ leafIndex }) => leafIndex);
+  // Devices that join later meet these keys in the history (K9).
+  const { ownedAccountKeys } = session.parts.identity;
+  if (ownedAccountKeys.length && (decisions.all || remove.length)) decisions.former_keys = ownedAccountKeys;
   const invites = leafInvites(session, base, kept, decisions);
   return { add, remove, absent, decisions, invites, isIncomplete: later.length > 0 };
 }

@@ -1,8 +1,10 @@
 // T11 in one conversation: the account keys that it uses for its readers. A pin changes only through `adopt`, and a
 // conversation uses a key only after `review` has told the user about it.
 
-import { putInUse, standingOf } from "../core/pins.js";
+import { putInUse, retiredKeys, standingOf } from "../core/pins.js";
 import { accountsOf, lookUp } from "../identity/directory.js";
+import { statedFormerKeys } from "./decisions.js";
+import { readProofs } from "./joining.js";
 
 /** @import { Pin, Standing } from "../core/types.d.ts" */
 /** @import { Session } from "./session.js" */
@@ -13,6 +15,8 @@ export class ReaderKeys {
   #pins = new Map();
   /** The keys that the directory has been asked about in this transaction. @type {Set<string>} */
   #asked = new Set();
+  /** What each user has signed about former keys, as read in this transaction. @type {Map<string, Awaited<ReturnType<typeof statedFormerKeys>>>} */
+  #stated = new Map();
 
   /** @param {Session} session */
   constructor(session) {
@@ -22,6 +26,7 @@ export class ReaderKeys {
   forget() {
     this.#pins.clear();
     this.#asked.clear();
+    this.#stated.clear();
   }
 
   /** @param {string} user_id */
@@ -35,7 +40,7 @@ export class ReaderKeys {
     return standingOf(await this.pin(user_id), key, this.#session.inUse.get(user_id));
   }
 
-  /** Any member can certify a device under a made-up key, so an unknown one counts only if the directory lists it. @param {string} user_id @param {string} key */
+  /** Any member can certify a device under a made-up key, so an unknown one counts only if the directory lists it, or its user has retired it. @param {string} user_id @param {string} key @returns {Promise<Standing>} */
   async confirmedStanding(user_id, key) {
     const { host } = this.#session.parts, name = `${user_id} ${key}`;
     if (await this.standing(user_id, key) === "unknown" && user_id !== host.user_id && !this.#asked.has(name)) {
@@ -43,7 +48,18 @@ export class ReaderKeys {
       this.#asked.add(name);
       if (accounts.get(user_id) === key || !await this.pin(user_id)) await this.adopt(accounts);
     }
-    return this.standing(user_id, key);
+    const standing = await this.standing(user_id, key);
+    return standing === "unknown" && await this.#isRetired(user_id, key) ? "retired" : standing;
+  }
+
+  /** @param {string} user_id @param {string} key */
+  async #isRetired(user_id, key) {
+    const session = this.#session, pin = await this.pin(user_id);
+    if (!pin) return false;
+    const stated = this.#stated.get(user_id) ??
+      await statedFormerKeys(session.place(), (await readProofs(session)).commits, user_id);
+    this.#stated.set(user_id, stated);
+    return retiredKeys(pin, stated).includes(key);
   }
 
   /** Takes the directory's keys as those to encrypt to. Returns the users whose keys are held. @param {Map<string, string>} accounts @param {string[]} users */

@@ -13,6 +13,7 @@ import { archiveIfPossible, packBackup, unpackBackup } from "./parcels.js";
 import { expect, LISTING, listKeys, lookUpRecords } from "../base/responses.js";
 import { certify, deviceOf } from "../base/signatures.js";
 import { heirsAmong } from "../core/devices.js";
+import { FORMER_MAX } from "../core/pins.js";
 import { checkOf } from "./codes.js";
 import { publishStandby } from "./standby.js";
 import { bequeath, inherit } from "./succession.js";
@@ -39,6 +40,7 @@ const SUCCESSIONS_MAX = 16;
  * @property {{ secret: Bytes, revoked: string[] }[]} [offered] The secrets that other devices have handed down, up to the
  *   account's present one. They count once the user confirms the last.
  * @property {string[]} replaces The account keys that this device has replaced.
+ * @property {string[]} [owned] Those of them whose secrets it had. The others are only the server's claims.
  * @property {string} [abandons] An account key that this device may replace, but has no reason to take for the user's.
  * @property {string[]} earlier The archive keys of former secrets.
  * @property {DeviceProof} [proof] Set while the server lists the secret's key.
@@ -82,6 +84,11 @@ export class Identity {
 
   get formerAccountKeys() {
     return this.#saved.replaces;
+  }
+
+  /** The former account keys for which this device can vouch. */
+  get ownedAccountKeys() {
+    return this.#saved.owned ?? [];
   }
 
   /** A server that has standbys also has notes, so a message can wait for somebody without keys. */
@@ -281,8 +288,11 @@ export class Identity {
   /** Retires the present secret. @param {Bytes} secret @param {Partial<Saved>} more */
   async #takeSecret(secret, more = {}) {
     const isNew = await this.#accountKeyOf(secret) !== this.accountKey;
-    const retired = isNew &&
-      { earlier: await this.#earlierWith(this.#saved.secret), replaces: this.#replacesWith(this.accountKey) };
+    const retired = isNew && {
+      earlier: await this.#earlierWith(this.#saved.secret),
+      replaces: this.#replacesWith(this.accountKey),
+      owned: this.ownedAccountKeys.concat(this.accountKey ?? []).slice(-FORMER_MAX),
+    };
     await this.#save({ secret, nextSecret: undefined, succession: undefined, offered: undefined, ...retired, ...more });
   }
 
