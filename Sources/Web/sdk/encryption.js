@@ -97,7 +97,7 @@ export class Encryption {
       const { encryption, limits } = about.status === "fulfilled" ? about.value : /** @type {Json} */ ({});
       const isKnown = !!(encryption || limits);
       if (isKnown) this.#isDefault = !!encryption?.default;
-      if (encryption?.default && this.#followsServer) encrypted.rememberDefault();
+      if (encryption?.default && (this.#followsServer || choice === "required")) encrypted.rememberDefault();
       if (loaded.status === "rejected" && (isKnown || choice !== "adaptive")) throw loaded.reason;
       if (about.status === "rejected" && !about.reason.status) throw about.reason;
       // A proxy may have sent an error or a page of its own, so retry instead of treating encryption as unsupported.
