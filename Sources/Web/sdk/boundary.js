@@ -102,9 +102,20 @@ export const isEnvelope = (emoji) => /^{"generation":/.test(emoji);
 const isSharedWith = (sharedBy, { shared_by, sender_id, seq }, joinedSeq = Infinity) =>
   !!sharedBy && (shared_by ? sharedBy === shared_by : sharedBy === sender_id && seq <= joinedSeq);
 
+/** Whether a body is from before this device joined, under a key that has been replaced. @param {Opened | undefined} opened */
+const isBeforeKeyChange = (opened) => opened?.doubt === "retired_key" && !!opened.isEarlier;
+
+/**
+ * K9: puts a message before the dividing line if it, or one of its reactions or annotations, belongs there.
+ * @type {(message: Json, bodies: (Opened | undefined)[], joinedSeq?: number) => { before_key_change?: true }}
+ */
+export const keyChangeMark = ({ seq }, bodies, joinedSeq = Infinity) =>
+  seq <= joinedSeq && bodies.some(isBeforeKeyChange) ? { before_key_change: true } : {};
+
 /** A reaction or an annotation may be in doubt only as far as its message is. @type {(opened: Opened, message: Json, joinedSeq?: number) => boolean} */
-const isTrustedOn = ({ doubt, sharedBy }, message, joinedSeq) =>
-  !doubt || doubt === "retired_key" && message.unverified === doubt || isSharedWith(sharedBy, message, joinedSeq);
+const isTrustedOn = (opened, message, joinedSeq) =>
+  !opened.doubt || opened.doubt === "retired_key" && message.unverified === opened.doubt ||
+  isBeforeKeyChange(opened) && !!message.before_key_change || isSharedWith(opened.sharedBy, message, joinedSeq);
 
 /** Orders the versions of a reaction, an annotation or an edit. @param {Opened} opened @returns {Revision} */
 export const revisionOf = ({ payload, generation = 0, position }) =>
@@ -227,6 +238,8 @@ export function judgeMessage(claimed, { self, since }, evidence) {
   if (!payload || reason) return { ...refused(claimed, reason ?? "invalid"), encrypted: true };
 
   const media = (payload.files ?? []).map(({ media_id }) => media_id);
+  // The line must not stand in for another doubt about the message itself.
+  const bodies = [opened, ...doubt ? [] : (evidence.reactions ?? []).map((each) => each.opened)];
   const isReply = !differ(payload.reply_fingerprint, quoted?.fingerprint);
   return withReactions(
     present({
@@ -234,8 +247,7 @@ export function judgeMessage(claimed, { self, since }, evidence) {
       encrypted: true,
       // A restore from a backup has lost the edit.
       unverified: doubt ?? (isEdited(payload, evidence.record) ? "outdated" : undefined),
-      before_key_change:
-        doubt === "retired_key" && opened.isEarlier && claimed.seq <= (evidence.joinedSeq ?? Infinity) || undefined,
+      ...keyChangeMark(claimed, bodies, evidence.joinedSeq),
       shared_by: opened.sharedBy,
       fingerprint: fingerprintOf(claimed.conversation_id, claimed.sender_id, payload),
       message_type: payload.message_type,

@@ -74,7 +74,10 @@ export interface Message extends Omit<API.Message, "message_type" | "extras" | "
    * edit, which a restore from a backup has lost.
    */
   unverified?: "keys_changed" | "retired_key" | "not_admitted" | "shared" | "outdated";
-  /** With `retired_key`: it is from before this device joined. One line after the last such message can replace their marks. */
+  /**
+   * It is from before this device joined, and it has `retired_key`, or one of its reactions or votes is under such a key.
+   * One line after the last such message can replace their marks.
+   */
   before_key_change?: true;
   shared_by?: string;
   /** Of an encrypted message. Show a quote only if its `fingerprint` is the reply's `reply_fingerprint`. */

@@ -9,6 +9,7 @@ import {
   judgeAnnotation,
   judgeMessage,
   judgeUpdate,
+  keyChangeMark,
   payloadOf,
   revisionOf,
 } from "../../boundary.js";
@@ -151,6 +152,9 @@ export class Opener {
     });
     if (!items.length) return;
     const bodies = await this.#openAnnotations(session, items), joinedSeq = await joinedSeqFor(session, bodies);
+    for (const [at, { message }] of items.entries()) {
+      if (!message.unverified) Object.assign(message, keyChangeMark(message, [bodies[at]], joinedSeq));
+    }
     for (const [at, { message, claimed }] of items.entries()) {
       const annotation = this.#judgeAnnotation(claimed, message, bodies[at], joinedSeq), opened = bodies[at];
       if (annotation && annotation.value !== null) message.annotations.push(annotation);
