@@ -29,7 +29,9 @@ const engineForGroup = async (encryption, place) =>
 /** @param {Encryption} encryption @param {Place} place @param {string} code */
 async function inviteCode(encryption, place, code) {
   const engine = await engineForGroup(encryption, place).catch(encryption.log.failed("making a link's key"));
-  const secret = await engine?.invites.secretFor(groupOf(place), code).catch(unlessUnsupported);
+  const secret = await engine?.invites.secretFor(groupOf(place), code)
+    // The user can put this right, and would not notice that the link has no key.
+    .catch((error) => error.code === "keys_changed" ? Promise.reject(error) : unlessUnsupported(error));
   return secret ? code + KEY_MARK + secret : code;
 }
 
