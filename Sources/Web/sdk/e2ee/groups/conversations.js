@@ -17,6 +17,10 @@ import { Session } from "./session.js";
 const RENEWAL_RETRY_MS = 3_600_000;
 const STORED_MAX = 100_000;
 
+/** Whether this user has chosen something that is still to be committed. @param {Session} session */
+const hasIntents = ({ head: { admitting, removing = [], opening = [], ending = [], history } }) =>
+  [...admitting, ...removing, ...opening, ...ending].length > 0 || history !== undefined;
+
 export class Conversations {
   #parts;
   /** @type {Map<string, Session>} */
@@ -113,9 +117,11 @@ export class Conversations {
     for (const [name, state] of await vault.list("admissions ", STORED_MAX)) {
       const id = name.slice("admissions ".length);
       if (!direct.includes(id) && !user_ids.some((user) => state.members.has(user))) continue;
-      await this.transact({ id }, (session) => readLog(session)).catch(
-        host.log.failed("following", { conversation: id }),
-      );
+      await this.transact({ id }, async (session) => {
+        await readLog(session);
+        // A held key may have kept them back.
+        if (hasIntents(session)) await synchronize(session, true);
+      }).catch(host.log.failed("following", { conversation: id }));
     }
   }
 
@@ -150,13 +156,7 @@ export class Conversations {
   /** Joins the group, and commits what this user has chosen meanwhile. @param {Target} target */
   async maintain(target) {
     await this.readyIfLocked();
-    await this.transact(target, (session) => {
-      const { admitting, removing = [], opening = [], ending = [], history } = session.head;
-      return synchronize(
-        session,
-        [...admitting, ...removing, ...opening, ...ending].length > 0 || history !== undefined,
-      );
-    });
+    await this.transact(target, (session) => synchronize(session, hasIntents(session)));
   }
 
   /** The loaded conversations' states, for a report of a problem. */
