@@ -38,8 +38,10 @@ export const doubtText = (unverified) =>
     : "";
 
 /** One line in the chat stands for the marks of the messages from before a change of keys. @param {Pick<Message, "unverified" | "before_key_change">} message */
-export const doubtMark = ({ unverified, before_key_change }) =>
-  unverified === "outdated" ? t("earlier version") : unverified && !before_key_change ? t("unconfirmed") : "";
+export function doubtMark({ unverified, before_key_change }) {
+  if (!unverified || unverified === "retired_key" && before_key_change) return "";
+  return unverified === "outdated" ? t("earlier version") : t("unconfirmed");
+}
 
 /** Why the sender may not have written a message, in a word or two; empty if there is no doubt. @param {Pick<Message, "unverified" | "before_encryption" | "before_key_change">} message */
 export const markOf = (message) => message.before_encryption ? t("not encrypted") : doubtMark(message);

@@ -186,12 +186,10 @@ function Reactions({ session, message, onOpen }) {
 }
 
 /** @param {{ session: Session, message: BubbleProps["message"] }} props */
-function Failure({ session, message: { error, conversation_id, client_message_id = "" } }) {
+function Failure({ session, message: { error, client_message_id = "" } }) {
   const { chat } = session, isPlain = error?.code === "not_encrypted" || error?.code === "plaintext_not_allowed";
   const again = () =>
-    isPlain
-      ? sendPlain(session, conversation_id, client_message_id).catch(toastError)
-      : chat.retry(client_message_id).catch(() => {});
+    isPlain ? sendPlain(session, client_message_id).catch(toastError) : chat.retry(client_message_id).catch(() => {});
   return html`
     <p class="failed" role="alert">
       <span>${reason(error)}</span>

@@ -89,10 +89,12 @@ export const withConsent = (session, { conversation_id }, change) =>
     return await confirmPlaintext(session, talkOf(session.state, conversation_id)) ? change() : undefined;
   });
 
-/** Sends one refused message. The others stay, because the user may have written them for an encrypted chat. @param {Session} session @param {string} conversation_id @param {string} client_message_id */
-export async function sendPlain(session, conversation_id, client_message_id) {
+/** Sends one refused message. The others stay, because the user may have written them for an encrypted chat. @param {Session} session @param {string} client_message_id */
+export async function sendPlain(session, client_message_id) {
   const retry = () => session.chat.retry(client_message_id);
-  await allowPlaintext(session, talkOf(session.state, conversation_id));
+  const talk = [...session.state.conversations.values()]
+    .find(({ waiting }) => waiting.some((item) => item.client_message_id === client_message_id));
+  if (talk) await allowPlaintext(session, talk);
   // A message that demands encryption gives that up only after failing with `not_encrypted`.
   await retry().catch(({ code }) => code === "not_encrypted" ? retry() : undefined).catch(() => {});
 }

@@ -72,7 +72,7 @@ function DeviceList({ session, changes }) {
       </li>
     `;
   const effect = t(
-    "Signing out a device that has your encrypted chats changes your recovery code and safety numbers. The other devices keep access.",
+    "Signing out a device that has your encrypted chats changes your recovery code and safety numbers. Your other devices will ask you to confirm that.",
   );
   const exposed = t("That device had your encrypted chats. If it was lost or stolen, reset encryption in Settings.");
   return html`

@@ -33,7 +33,7 @@ export function LostPhoneOffer({ session }) {
       <div class="account-banner">
         <p>
           <button type="button" onClick=${() => setOpen(true)}>${t("Sign out a lost phone")}</button>
-          <small>${t("Until you do, whoever has it can read your chats.")}</small>
+          <small>${t("If you have lost one, whoever finds it can read your chats.")}</small>
         </p>
         <${IconButton} icon="close" label=${t("Dismiss")} onClick=${() => setRecovered(session, false)} />
       </div>
