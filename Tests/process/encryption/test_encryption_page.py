@@ -121,14 +121,13 @@ async def test_a_new_chat_is_encrypted_and_a_second_browser_needs_the_recovery_c
     await anns.say("With new keys")
     await bobs.shows("With new keys", "article")
     await bobs.shows("Your safety number with Ann has changed", ".notice")
-    await bobs.shows("safety number that you haven't accepted", "article")
+    await bobs.has(".doubt", False)
     for _ in range(2):
         await bobs.press("Escape")
     await bobs.has("dialog", False)
     await photograph(bobs, "changed")
-    await bobs.tap(".security-banner button", "Accept")
+    await bobs.tap(".security-banner button", "OK")
     await bobs.has(".security-banner", False)
-    await bobs.has(".doubt", False)
     await bobs.shows("With new keys", "article")
 
 
@@ -250,14 +249,16 @@ async def test_a_promise_of_encryption_is_never_broken_silently(stage):
     await start_chat(anns, bob)
     await anns.shows("will be end-to-end encrypted")
     await bob.call("GET", "/poll?device=script&wait_ms=0")
-    await anns.say(MARKER)
+    # They are written before the page learns that the chat cannot be encrypted.
+    await anns.run(f"""{json.dumps([MARKER, "Again " + MARKER, "Harmless"])}.forEach((text) => {{
+      const field = Object.assign(find('textbox', 'Message'), {{ value: text }});
+      field.dispatchEvent(new KeyboardEvent('keydown', {{ key: 'Enter', bubbles: true }}));
+    }})""")
     await anns.shows("Not sent", ".failed")
     await anns.shows("Uses an app without encryption: Bob", ".notice")
-    await photograph(anns, "declined")
-    await anns.say("Again " + MARKER)
-    await anns.until("both are held", "document.querySelectorAll('.failed').length === 2")
-    await anns.say("Harmless")
     await anns.until("all three are held", "document.querySelectorAll('.failed').length === 3")
+    await anns.shows("Messages in this chat are not end-to-end encrypted", ".read-only")
+    await photograph(anns, "declined")
     await anns.tap(".failed button", "Send without encryption")
     await anns.tick("Harmless", "delivered")
     await anns.say("Agreed")

@@ -125,6 +125,17 @@ class Page(Window):
             await self.run("Promise.allSettled(document.getAnimations().map((each) => each.finished)).then(() => 0)")
             await self.picture(pathlib.Path(folder, name + ".png"))
 
+    async def photograph_sizes(self, name):
+        """Like `photograph`, at a phone's size and at a computer's. The window then has its own size again."""
+        if not os.environ.get("MARTLET_TEST_PICTURES"):
+            return
+        own = await self.run("[innerWidth, innerHeight]")
+        for size, width, height in [("phone", PHONE["width"], PHONE["height"]), ("desktop", 1200, 800), ("", *own)]:
+            metrics = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 700}
+            await self.call("Emulation.setDeviceMetricsOverride", **metrics)
+            if size:
+                await self.photograph(f"{name}-{size}")
+
     async def back(self):
         await self.run("history.back()")
 
