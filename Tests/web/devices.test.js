@@ -20,6 +20,7 @@ const replaced = (isOwn, ...out) => ({
   revoked: out.map(({ key }) => key),
   isOwn,
 });
+const GIVEN = { type: "given", now: 0 };
 const FLOOD = listed(...numbered("invented", 300).map((id) => device(id)));
 
 /** The first listing has the phone and the laptop. */
@@ -59,6 +60,13 @@ table("signing out replaces the secret", {
   "if another device claims to have locked it out": [[replaced(false, PHONE)], "phone", true],
   "if it got the secret again": [[replaced(true, PHONE), listed(device("phone", "B"))], "phone", true],
   "after a flood of devices": [[FLOOD], "phone", true],
+  "if it is listed without a certificate after that": [
+    [listed(...numbered("x", 300).map((id) => device(id, ""))), listed({ device_id: "phone" })],
+    "phone",
+    true,
+  ],
+  "if the device that was handed it shows no certificate": [[GIVEN, also(LOCKED)], "tablet", true],
+  "not once that has shown one": [[GIVEN, also(LOCKED, device("tv"))], "tablet", false],
   "not twice": [[revoked("phone"), replaced(true, PHONE)], "phone", false],
   "not of a device that was never unlocked": [[also(LOCKED)], "tablet", false],
   "not of a device without encryption": [[also(PLAIN)], "tablet", false],
@@ -66,6 +74,8 @@ table("signing out replaces the secret", {
 
 table("a new secret goes to", {
   "the devices that have the present one": [[also(LOCKED, device("old", "earlier"))], "A", "phone laptop"],
+  "none that is still announced": [[also(TABLET)], "A", "phone laptop"],
+  "one that the user has acknowledged": [[also(TABLET), acknowledged()], "A", "phone laptop tablet"],
   "none that is being signed out": [[revoked("phone"), also()], "A", "laptop"],
   "nor under a new ID": [[revoked("phone"), listed(LAPTOP, { ...PHONE, device_id: "again" })], "A", "laptop"],
   "nor if it is named by an earlier ID": [

@@ -21,7 +21,7 @@ const max = ({ range, ...known } = {}) => ({
   firstIn: epoch(2),
   ...known,
 });
-const MESSAGE = { seq: 1_100, sealedIn: epoch(6) };
+const MESSAGE = { seq: 1_100, sealedIn: epoch(6), isWitnessed: true };
 
 table("missed message", {
   "it was meant for this key": [{}, {}, "give"],
@@ -37,6 +37,9 @@ table("missed message", {
   "the key has changed while Max was waiting": [{ waiting: ["max"] }, newKeySince(epoch(7)), "ask"],
   "it was meant for the changed key": [{}, newKeySince(epoch(6)), "give"],
   "it is from before this device's time": [{}, { firstIn: epoch(7) }, "ask"],
+  "this device has it only from the archive": [{ isWitnessed: false }, {}, "ask"],
+  "which says that Max was waiting": [{ isWitnessed: false, waiting: ["max"] }, {}, "give"],
+  "but his key has changed": [{ isWitnessed: false, waiting: ["max"] }, newKeySince(epoch(1)), "ask"],
   "a direct conversation needs no admission": [{ sealedIn: epoch(3) }, { admittedIn: undefined }, "give"],
   "there, an unknown epoch needs agreement": [{ sealedIn: undefined }, { admittedIn: undefined }, "ask"],
 }, (message, known, verdict) => assert.equal(pure(verdictOnMissed)({ ...MESSAGE, ...message }, max(known)), verdict));
@@ -69,6 +72,17 @@ table("history", {
   const result = pure(verdictOnHistory)(max(known), allowed, before);
   assert.equal(result.verdict, verdict);
   if (seqs) assert.deepEqual(result.seqs, seqs);
+});
+
+table("history from the archive", {
+  "goes to somebody whom this user has admitted": ["own", "give"],
+  "needs agreement if another member has": [undefined, "ask"],
+  "or an earlier key of this user": ["earlier", "ask"],
+}, (sponsor, verdict) => {
+  assert.equal(
+    verdictOnHistory(max({ admittedIn: { ...epoch(4), sponsor } }), ALL, Infinity, "own").unwitnessed,
+    verdict,
+  );
 });
 
 Deno.test("history: the server's range does not override the signed setting", () => {

@@ -5,7 +5,7 @@ import { pure } from "./table.js";
 
 export const DAY = 86_400_000;
 
-export const keyOf = (name) => name.padEnd(43, "_");
+export const keyOf = (name) => name.padEnd(42, "_") + "A";
 
 export const link = (name, by = "ann") => ({ key: keyOf(name), tag: name, by, account: keyOf(by) });
 

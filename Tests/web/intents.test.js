@@ -64,7 +64,8 @@ function due(state, { intents, ...more }) {
   const members = new Set(state.members.keys());
   const defaults = { listed: members, present: members, chosen: [], arriving: [], accounts: new Map(), leafKeys: [] };
   const situation = { self: "bob", generation: state.generation, intents: complete(intents), ...defaults, ...more };
-  return pure(decisionsDue)(state, situation);
+  const { at: _, ...decisions } = pure(decisionsDue)(state, { ...situation, now: 1_000 });
+  return decisions;
 }
 
 table("next commit", {
@@ -74,6 +75,11 @@ table("next commit", {
   "an admission": [[], { chosen: ["max"] }, { admit: ["max"] }],
   "a return after a removal": [[departed("cat", true)], { chosen: ["cat"] }, { admit: ["cat"] }],
   "somebody who came by a link": [[OPEN, joins("max", "one")], {}, { keep: ["max"] }],
+  "a return by a link is no admission": [
+    [OPEN, ann({ leave: ["cat"] }), joins("cat", "one")],
+    {},
+    { keep: ["cat"], rejoined: ["cat"] },
+  ],
   "a reported leaving": [[OPEN, departed("cat", false)], {}, { leave: ["cat"] }],
   "a reported removal": [[OPEN, departed("cat", true)], {}, { ...REMOVE, invites: [keyOf("one")] }],
   "a removal ends every link": [
@@ -97,7 +103,9 @@ table("next commit", {
       ended_tags: ["one"],
       known_links: [link("two")],
       known_timer: DAY,
+      timer_at: 3,
       known_history: 0,
+      history_at: 3,
     },
   ],
 }, (events, situation, decisions) => {

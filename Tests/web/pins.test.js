@@ -1,14 +1,14 @@
 // Which account key counts as a contact's, and when the user is told.
 
 import assert from "node:assert/strict";
-import { nextPin, putInUse, shownKey, standingOf } from "../../Sources/Web/sdk/e2ee/core/pins.js";
+import { nextPin, pinUnder, putInUse, shownKey, standingOf } from "../../Sources/Web/sdk/e2ee/core/pins.js";
 import { assertFields, numbered, pure, table } from "./table.js";
 
 const met = (key) => ({ type: "met", key }), listed = (key) => ({ type: "listed", key });
 const acknowledged = (key) => ({ type: "acknowledged", key }), CONTRADICTED = { type: "contradicted" };
 const verified = (key, at = 10) => ({ type: "decided", verification: { key, isVerified: true, at } });
 const accepted = (key, at = 20) => ({ type: "decided", verification: { key, isVerified: false, at } });
-const elsewhere = ({ verification } = {}) => ({ type: "synchronized", verification });
+const elsewhere = ({ verification } = {}) => ({ type: "synchronized", verification, account: "own" });
 const pinAfter = (events) => events.reduce((pin, event) => pure(nextPin)(pin, event), undefined);
 
 const CHANGED = [met("A"), listed("B")], HELD = [verified("A"), listed("B")];
@@ -47,8 +47,16 @@ table("pin", {
   "nor across a change": [[accepted("A"), listed("B"), elsewhere(verified("A", 10))], "B unconfirmed"],
   "a late verification of the old key holds the new one": [[...CHANGED, elsewhere(verified("A"))], "held for B"],
   "a late acceptance does not restore the old key": [[...CHANGED, elsewhere(accepted("A"))], "B unconfirmed"],
+  "nor does a verification from before it": [[...CHANGED, listed("A"), elsewhere(verified("A"))], "held for A"],
   "a withheld archive removes nothing": [[verified("A"), elsewhere()], "A verified"],
 }, (events, expected) => assert.equal(outcome(pinAfter(events)), expected));
+
+table("pin after the user's secret is replaced", {
+  "an own decision holds": [[...HELD, accepted("B")], "B"],
+  "so does a verification of the pinned key": [[met("A"), elsewhere(verified("A"))], "A verified"],
+  "a key that was accepted elsewhere is held": [[...HELD, elsewhere(accepted("B"))], "held for B"],
+  "so is one whose verification was taken back": [[verified("A"), elsewhere(accepted("A")), listed("B")], "held for B"],
+}, (events, expected) => assert.equal(outcome(pinUnder(pinAfter(events), "next")), expected));
 
 Deno.test("pin: no event but the user's decision makes a key verified, or replaces a verified one", () => {
   const moves = [..."ABC"].flatMap((key) => [met(key), listed(key), acknowledged(key)]).concat(

@@ -310,12 +310,19 @@ export class Encryption {
     const { places, request } = this.#parts, message_id = messageID(message), { needsConsent } = await this.policy();
     if (!this.#engine && this.#parts.encrypted.isEmpty && !needsConsent) return plain();
     // The server is asked only about a message that this device has not seen encrypted.
-    const conversation_id = /** @type {Json} */ (message).conversation_id ??
-      await (await this.engineIfUsed())?.reading.conversationOf(message_id) ??
+    const known = /** @type {Json} */ (message).conversation_id ??
+      await (await this.engineIfUsed())?.reading.conversationOf(message_id);
+    const conversation_id = known ??
       (await request("GET", `/v1/messages/${segment(message_id)}/conversation`)).conversation_id;
     if (!conform(uuid, String(conversation_id).toLowerCase())) throw failure("not_found", "there is no such message");
     const target = await places.resolve({ conversation_id });
     const engine = await (hasContent ? this.engineForSend(target, false, false) : this.engineFor(target));
+    if (!engine && !known && hasContent && needsConsent) {
+      throw failure(
+        "plaintext_not_allowed",
+        "only the server says that this message is plain; pass its conversation_id too",
+      );
+    }
     return engine ? encrypted(engine, target, message_id) : plain().catch(async (/** @type {Json} */ error) => {
       if (error.code !== "encryption_required" || !this.#engine) throw error;
       return encrypted(await this.engine(), target, message_id);

@@ -53,7 +53,12 @@ export function messagesAPI({ request, places, encryption }) {
 
     edit: (message, content, options) => edit(message, { content, mentions: options?.mentions }),
     editCaption: (message, caption, options) => edit(message, { caption, mentions: options?.mentions }),
-    remove: (message, who = "everyone") => request("DELETE", pathOf(message) + query({ for: who })),
+    async remove(message, who = "everyone") {
+      const update = await request("DELETE", pathOf(message) + query({ for: who }));
+      const record = async () => (await encryption.engineIfUsed())?.reading.deleted(messageID(message));
+      if (who === "everyone") await record().catch(encryption.log.failed("recording a deletion"));
+      return update;
+    },
     pin: pinning("PUT"),
     unpin: pinning("DELETE"),
     info: (message) => request("GET", pathOf(message) + "/info"),

@@ -97,10 +97,9 @@ export async function new_device_keeps_the_admitted_set(world) {
   await checkExcluded(world, cast);
 }
 
-export async function admission_under_a_swapped_key_is_announced(world) {
+export async function admission_under_a_key_that_was_listed_once(world) {
   const { ann, bob, eve, group } = await withWaitingUser(world), forger = new Forger(world, group, ann);
   const invented = await forger.invent(bob.user_id);
-  group.allow(eve);
   let swaps = 1;
   await forger.pretendGap(invented, { admit: [eve.user_id] }, (site, statement) => {
     statement.member_ids &&= statement.member_ids.filter((user_id) => user_id !== eve.user_id);
@@ -110,10 +109,8 @@ export async function admission_under_a_swapped_key_is_announced(world) {
   // The real key is a former one now, so only Ann can bring it back.
   await assert.rejects(ann.say(group), { code: "keys_changed" });
   await ann.verify(bob);
-  await ann.say(group);
-  const pending = ann.events.encryption.filter(({ pending }) => pending);
-  assert.ok(pending.some(({ kind, user_ids }) => kind === "keys_changed" && user_ids.includes(bob.user_id)));
-  assert.ok(pending.some(({ kind, user_ids }) => kind === "readers_added" && user_ids.includes(eve.user_id)));
+  await world.delivered(await ann.say(group), bob);
+  assert.ok(!(await ann.chat.encryption.conversation(group.id)).readers.includes(eve.user_id));
 }
 
 export async function revoked_device_admits_nobody(world) {

@@ -12,6 +12,7 @@ async function afterTheft(world) {
   await stolen.link(bob);
   await tablet.link(bob);
   await world.settle();
+  await bob.chat.encryption.acknowledgeDevices();
   const { secret } = stolen.vault().get("identity"), oldCode = await bob.chat.encryption.recoveryCode();
   const oldKey = await world.tools.mls.expandWithLabel(
     secret,
@@ -185,6 +186,7 @@ export async function second_revocation_on_another_device(world) {
     [laptop, tablet, stolen] = ["laptop", "tablet", "stolen"].map(world.device, world);
   for (const device of [laptop, tablet, stolen]) await device.link(ann);
   await world.settle();
+  for (const device of [ann, laptop]) await device.chat.encryption.acknowledgeDevices();
   for (const device of [tablet, stolen]) device.close();
   const { recovery_code } = await ann.chat.account.revoke(stolen.device_id);
   assert.equal((await ann.chat.account.revoke(stolen.device_id)).recovery_code, undefined);

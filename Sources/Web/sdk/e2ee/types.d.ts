@@ -200,6 +200,8 @@ export interface Head extends EpochNumber, Intents {
   /** The first epoch that it was in when it last joined, and when it first did. */
   joinedIn?: EpochNumber;
   firstIn?: EpochNumber;
+  /** An earlier release was in the group on this device, and did not sign its history setting. */
+  isInherited?: boolean;
   since?: number;
   /** The other user of a direct conversation. */
   peer?: string;
@@ -238,6 +240,8 @@ export interface BodyKey {
   account?: string;
   /** The member who passed it on, and is the only witness for its sender. */
   sharedBy?: string;
+  /** This device has it from the archive. */
+  isArchived?: boolean;
   isFromRetiredArchive?: boolean;
   /** The account's standby received it, possibly long before this device took it. */
   isFromStandby?: boolean;

@@ -10,16 +10,22 @@ const DEVICES_MAX = 100, IDS_MAX = 8;
 /** @param {OwnDevice} device @param {string} id */
 export const hasID = ({ device_id, ids = [] }, id) => device_id === id || ids.includes(id);
 
-/** Nothing says that a device which the server has never listed had no secret. @param {OwnDevice[]} devices @param {string} id */
+/**
+ * Nothing says that a device which the server has never listed had no secret. Nor does a missing certificate, while the
+ * device to which this one has handed the secret has not shown up.
+ * @param {OwnDevice[]} devices
+ * @param {string} id
+ */
 export function mayHaveSecret(devices, id) {
   const entries = devices.filter((each) => hasID(each, id));
-  return !entries.length || entries.some(({ account, isLockedOut }) => account && !isLockedOut);
+  return !entries.length || devices.some(({ isAwaited }) => isAwaited) ||
+    entries.some(({ account, isLockedOut }) => account && !isLockedOut);
 }
 
-/** The devices that get a new secret. @param {OwnDevice[]} devices @param {string} present The account key that it replaces. */
+/** The devices that get a new secret. The user has seen each. @param {OwnDevice[]} devices @param {string} present The account key that it replaces. */
 export const heirsAmong = (devices, present) =>
-  devices.filter(({ account, isRevoked, isLockedOut, isUnlisted }) =>
-    account === present && !isRevoked && !isLockedOut && !isUnlisted
+  devices.filter(({ account, state, isRevoked, isLockedOut, isUnlisted }) =>
+    account === present && !state && !isRevoked && !isLockedOut && !isUnlisted
   );
 
 /** `known` is undefined before the first listing. @param {OwnDevice[] | undefined} known @param {DeviceEvent} event @returns {OwnDevice[] | undefined} */
@@ -27,8 +33,11 @@ export function nextDevices(known, event) {
   // The devices in the first listing count as known.
   if (!known) return event.type === "listed" ? event.seen.map((each) => ({ ...each, seenAt: event.now })) : undefined;
   const next = step(known, event);
-  // A flood of invented devices must not push out a sign-out that is under way.
-  return next.filter(({ isRevoked }, at) => isRevoked || at >= next.length - DEVICES_MAX);
+  // A flood of invented devices must push out neither a sign-out that is under way, nor a device with the secret.
+  const rank = (/** @type {OwnDevice} */ { isRevoked, isAwaited, account }) =>
+    isRevoked ? 2 : isAwaited || account ? 1 : 0;
+  const dropped = next.toSorted((a, b) => rank(a) - rank(b)).slice(0, -DEVICES_MAX);
+  return next.filter((each) => each.isRevoked || !dropped.includes(each));
 }
 
 /** @param {OwnDevice[]} known @param {DeviceEvent} event @returns {OwnDevice[]} */
@@ -56,6 +65,8 @@ function step(known, event) {
           ? { ...each, state: undefined }
           : each
       );
+    case "given":
+      return [...known, { device_id: "", seenAt: event.now, isAwaited: true, isUnlisted: true }];
     case "revoked": {
       const { device_id, isRevoked, now: seenAt } = event;
       const all = known.some((each) => hasID(each, device_id))
@@ -64,7 +75,7 @@ function step(known, event) {
       return all.map((each) => hasID(each, device_id) ? { ...each, isRevoked } : each);
     }
     case "replaced":
-      return known.map((each) => {
+      return known.filter(({ isAwaited }) => !isAwaited || !event.isOwn).map((each) => {
         const isOut = each.key ? event.revoked.includes(each.key) : each.isRevoked && event.isOwn;
         // Another device may be lying, so signing this one out here still replaces the secret.
         if (isOut) return { ...each, state: undefined, isUnlisted: true, isRevoked: false, isLockedOut: event.isOwn };
@@ -83,6 +94,8 @@ function merged(before, seen, areIDsCurrent, now) {
     let device = same ?? unidentified;
     if (!device) known.push(device = { device_id, seenAt: now, state: "unidentified" });
     if (device.state === "unidentified" && (key || now - device.seenAt >= PUBLISHING_MS)) device.state = "new";
+    const awaited = account && account !== device.account && known.find(({ isAwaited }) => isAwaited);
+    if (awaited) known = known.filter((each) => each !== awaited);
     if (account && account !== device.account) Object.assign(device, { account, state: "new", isLockedOut: undefined });
     device.ids = [...new Set([...device.ids ?? [], device.device_id, device_id])].slice(-IDS_MAX);
     device.key = key ?? device.key;

@@ -3,7 +3,7 @@
 
 import { isBefore } from "./epochs.js";
 
-/** @import { EpochNumber, KeyInUse } from "./types.d.ts" */
+/** @import { Admission, EpochNumber, KeyInUse } from "./types.d.ts" */
 
 /** The seqs that one request for history covers. The newcomer asks again for older ones. */
 export const HISTORY_MAX = 10_000;
@@ -14,7 +14,7 @@ const ADMISSION_DELAY_SEQS = 50;
  * @typedef {object} Member
  * @property {{ user_id: string, first_seq: number, joined_seq: number, delivered_seq: number }} range
  * @property {number} admittedAt
- * @property {EpochNumber} [admittedIn] Undefined in a direct conversation.
+ * @property {Admission} [admittedIn] Undefined in a direct conversation.
  * @property {KeyInUse} inUse
  * @property {EpochNumber} firstIn This device's first epoch in the conversation.
  */
@@ -23,34 +23,40 @@ const ADMISSION_DELAY_SEQS = 50;
 
 /**
  * For one of this user's messages that the member claims to have missed.
- * @param {{ seq: number, sealedIn: EpochNumber | undefined, waiting?: string[] }} body `waiting` are the members whom its
- *   sender knew to await their admission.
+ * @param {{ seq: number, sealedIn: EpochNumber | undefined, waiting?: string[], isWitnessed: boolean }} body `waiting`
+ *   are the members whom its sender could not reach, because they had no admission or no keys. `isWitnessed` means that
+ *   this device has its key from its own group. The server can invent a group for a new device, so the epochs of the
+ *   others say nothing.
  * @param {Member} member
  * @returns {Verdict}
  */
-export function verdictOnMissed({ seq, sealedIn, waiting = [] }, { range, admittedAt, admittedIn, inUse, firstIn }) {
+export function verdictOnMissed({ seq, sealedIn, waiting = [], isWitnessed }, member) {
+  const { range, admittedAt, admittedIn, inUse, firstIn } = member, wasWaiting = waiting.includes(range.user_id);
   const isSince = (/** @type {EpochNumber | undefined} */ epoch) => !epoch || !!sealedIn && !isBefore(sealedIn, epoch);
-  const wasMeant = seq > admittedAt && isSince(admittedIn) || waiting.includes(range.user_id);
+  const wasMeant = seq > admittedAt && isSince(admittedIn) || wasWaiting;
   if (!wasMeant || seq <= Math.max(range.delivered_seq, range.joined_seq)) return "keep";
-  // Before its own time, this device cannot know which key the member had.
-  return isSince(firstIn) && isSince(inUse.since) ? "give" : "ask";
+  const isSameKey = isWitnessed ? isSince(firstIn) && isSince(inUse.since) : wasWaiting && !inUse.since;
+  return isSameKey ? "give" : "ask";
 }
 
 /**
  * The history that a newcomer may get. Without agreement, it goes only to the key with which this device saw them
- * admitted, and only as far as the members have signed.
+ * admitted, and only as far as the members have signed. What this device has not witnessed goes only to those whom
+ * its user has admitted, because the server can invent members for a new device.
  * @param {Member} member
  * @param {number} allowed How many earlier messages the group shows.
  * @param {number} before
- * @returns {{ verdict: Verdict, seqs: [newest: number, oldest: number] }}
+ * @param {string | undefined} account This user's key.
+ * @returns {{ verdict: Verdict, unwitnessed: Verdict, seqs: [newest: number, oldest: number] }}
  */
-export function verdictOnHistory({ range, admittedAt, admittedIn, inUse, firstIn }, allowed, before) {
+export function verdictOnHistory({ range, admittedAt, admittedIn, inUse, firstIn }, allowed, before, account) {
   const newest = Math.min(admittedAt, range.joined_seq - 1, before - 1);
   const claimed = Math.max(1, range.first_seq, newest - HISTORY_MAX + 1);
   const oldest = allowed ? Math.max(claimed, admittedAt - allowed - ADMISSION_DELAY_SEQS) : claimed;
-  const isWitnessed = !!admittedIn && isBefore(firstIn, admittedIn) && !isBefore(admittedIn, inUse.since ?? firstIn);
-  const verdict = oldest > newest ? "keep" : allowed && isWitnessed && !inUse.isChanged ? "give" : "ask";
-  return { verdict, seqs: [newest, oldest] };
+  const isSeen = !!admittedIn && isBefore(firstIn, admittedIn) && !isBefore(admittedIn, inUse.since ?? firstIn);
+  const verdict = oldest > newest ? "keep" : allowed && isSeen && !inUse.isChanged ? "give" : "ask";
+  const isSponsor = !!account && admittedIn?.sponsor === account;
+  return { verdict, unwitnessed: verdict === "give" && !isSponsor ? "ask" : verdict, seqs: [newest, oldest] };
 }
 
 /** How many earlier messages a group's settings show to a newcomer. @param {{ history?: string, history_last?: number }} [settings] */

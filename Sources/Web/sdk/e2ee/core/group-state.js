@@ -10,7 +10,9 @@ import { isBefore } from "./epochs.js";
 export const TIMERS = [1, 7, 90].map((days) => days * 86_400_000);
 export const MEMBERS_MAX = 4_096, LINKS_MAX = 64, DEAD_INVITES_MAX = 1_024;
 const AWAITED_MAX = 32;
-const USER_ID = /^[\w.@|+:='~-]{1,64}$/, KEY = /^[\w-]{43}$/;
+const USER_ID = /^[\w.@|+:='~-]{1,64}$/;
+/** 32 bytes in base64url. Another last digit would be a second spelling of the same key. */
+const KEY = /^[\w-]{42}[AEIMQUYcgkosw048]$/;
 
 /** The shortest of the timers that are on; 0 if none is. @param {(number | undefined)[]} timers */
 export const shortestTimer = (timers) => TIMERS.find((timer) => timers.includes(timer)) ?? 0;
@@ -32,22 +34,44 @@ export const founded = (users, seq) => ({
   former: new Map(),
   unsigned: [],
   returned: [],
+  rejoined: [],
   evicted: [],
   links: [],
   deadInvites: [],
   endedTags: [],
   timer: 0,
+  at: 0,
   listedIn: 0,
   generation: 0,
   epoch: 0,
 });
 
-/** Returns the same object if nothing changes. @param {GroupState} state @param {string} self @param {GroupEvent} event @returns {GroupState} */
+/**
+ * T15: the server can keep a commit that it has refused, and show it later as one that was missed. Its decisions do not
+ * undo those that this device knows to be later.
+ * @param {Decisions} decisions
+ * @param {GroupState} known
+ * @returns {Decisions}
+ */
+export function withoutOutdated(decisions, { former, timerAt, historyAt }) {
+  const { at = Infinity, admit, rejoined, timer, history } = decisions;
+  const isCurrent = (since = 0) => at >= since,
+    mayReturn = (/** @type {string} */ user) => isCurrent(former.get(user)?.at);
+  return {
+    ...decisions,
+    admit: admit?.filter(mayReturn),
+    rejoined: rejoined?.filter(mayReturn),
+    timer: isCurrent(timerAt) ? timer : undefined,
+    history: isCurrent(historyAt) ? history : undefined,
+  };
+}
+
+/** Returns the same object for a departure that is no news. @param {GroupState} state @param {string} self @param {GroupEvent} event @returns {GroupState} */
 export function reduce(state, self, event) {
   const { awaited } = state;
   if (event.type === "resolved") return awaited && event.isAccepted ? awaited.state : { ...state, awaited: undefined };
   const isHeld = event.type === "commit" && event.isHeld && mayDecide(awaited?.state ?? state, self, event.author);
-  const next = step(state, self, event.type === "commit" && event.isHeld ? narrowed(event) : event);
+  const next = step(state, self, event.type === "commit" && event.isHeld ? narrowed(event, state) : event);
   if (!awaited && !isHeld) return next;
   const ifAccepted = step(awaited?.state ?? state, self, event), keys = [...awaited?.keys ?? []];
   if (next === state && ifAccepted === awaited?.state) return state;
@@ -57,9 +81,10 @@ export function reduce(state, self, event) {
   return { ...next, awaited: keys.length > AWAITED_MAX ? undefined : { keys, state: ifAccepted } };
 }
 
-/** The part of a commit that only takes away. @param {CommitFacts} facts @returns {GroupEvent} */
-function narrowed({ added: _added, vouched: _vouched, decisions = {}, ...facts }) {
-  const { remove, leave, invites, timer: known_timer, history: known_history } = decisions;
+/** The part of a commit that only takes away. @param {CommitFacts} facts @param {GroupState} state @returns {GroupEvent} */
+function narrowed({ added: _added, vouched: _vouched, decisions = {}, ...facts }, state) {
+  const { remove, leave, invites, timer: known_timer, history } = decisions;
+  const known_history = state.history === undefined ? undefined : history;
   return { ...facts, type: "commit", decisions: { remove, leave, invites, known_timer, known_history } };
 }
 
@@ -91,6 +116,7 @@ function bounded(state) {
     ...state,
     unsigned: [...new Set(state.unsigned)].filter(isMember),
     returned: [...new Set(state.returned)].filter(isMember),
+    rejoined: [...new Set(state.rejoined)].filter(isMember),
     deadInvites: [...new Set(state.deadInvites)].slice(-DEAD_INVITES_MAX),
     endedTags: [...new Set(state.endedTags)].slice(-2 * LINKS_MAX),
   };
@@ -98,19 +124,22 @@ function bounded(state) {
 
 // Readers
 
-/** @param {GroupState} state @param {string} user @param {CommitFacts} facts */
-function enrol(state, user, { seq, generation, epoch, isEpochClaimed }) {
+/** @type {(state: GroupState, user: string, facts: CommitFacts, sponsor?: string) => void} */
+function enrol(state, user, { seq, generation, epoch, isEpochClaimed }, sponsor) {
   if (!USER_ID.test(user) || !state.members.has(user) && state.members.size >= MEMBERS_MAX) return;
   state.former.delete(user);
   state.members.set(user, seq);
   if (isEpochClaimed) state.admittedIn.delete(user);
-  else state.admittedIn.set(user, { generation, epoch });
+  else state.admittedIn.set(user, { generation, epoch, ...sponsor && { sponsor } });
 }
 
-/** Overrides a departure, unless the server reported that one after this commit. @param {GroupState} state @param {string} user @param {CommitFacts} facts */
-function admit(state, user, facts) {
+/**
+ * Overrides a departure, unless the server reported that one after this commit.
+ * @type {(state: GroupState, user: string, facts: CommitFacts, sponsor?: string) => void}
+ */
+function admit(state, user, facts, sponsor) {
   const isEarlier = !facts.isOwn && Number(state.former.get(user)?.reportedAt) > facts.seq;
-  if (!isEarlier) enrol(state, user, facts);
+  if (!isEarlier) enrol(state, user, facts, sponsor);
 }
 
 /** Never overrides a departure, which the member who vouches may have missed. @param {GroupState} state @param {string} user @param {CommitFacts} facts */
@@ -126,11 +155,18 @@ function confirm({ admittedIn }, users, { generation, epoch }) {
 /** @type {(state: GroupState, user: string, wasRemoved: boolean, facts: CommitFacts) => void} */
 function dismiss(state, user, wasRemoved, facts) {
   const earlier = state.former.get(user), isLater = !facts.isOwn && Number(earlier?.reportedAt) > facts.seq;
+  const wasMember = state.members.delete(user);
+  // Invented names must not push out the users who have really departed.
+  if (!wasMember && !earlier && state.former.size >= MEMBERS_MAX) return;
   // A removed member may know any link. A removal that is only restated has ended those already.
-  if (state.members.delete(user) && wasRemoved) endLinks(state, () => true);
-  if (isLater) return;
+  if (wasRemoved && (wasMember || earlier?.reportedAt && !earlier.wasRemoved)) endLinks(state, () => true);
   state.former.delete(user);
-  state.former.set(user, { wasRemoved: wasRemoved || !!earlier?.wasRemoved });
+  state.former.set(user, {
+    wasRemoved: wasRemoved || !!earlier?.wasRemoved,
+    at: earlier?.at ?? state.at,
+    ...isLater && { reportedAt: earlier?.reportedAt },
+    ...wasMember ? { by: facts.author } : earlier?.by && { by: earlier.by },
+  });
 }
 
 /** @param {GroupState} state */
@@ -172,7 +208,10 @@ function commit(state, self, facts) {
   const { author, decisions, added = [], vouched = [], invited, generation, epoch } = facts;
   const isByMember = mayDecide(state, self, author);
   const before = new Set(state.members.keys()), departed = new Set(state.former.keys());
-  if (invited && mayUseInvite(state, invited.user, invited.key)) admit(state, invited.user, facts);
+  if (invited && mayUseInvite(state, invited.user, invited.key)) {
+    const own = state.links.find(({ key, tag, by }) => key === invited.key && tag && by === self);
+    admit(state, invited.user, facts, own?.account);
+  }
   if (isByMember) {
     for (const user of vouched) (user === self ? admit : keep)(state, user, facts);
     // Earlier releases and other clients sign no decisions. They admit a user by adding a device.
@@ -180,45 +219,68 @@ function commit(state, self, facts) {
   }
   const arrived = [...state.members.keys()].filter((user) => !before.has(user));
   state.unsigned = [...state.unsigned, ...arrived];
-  state.returned = [...state.returned, ...arrived.filter((user) => departed.has(user))];
+  const returned = arrived.filter((user) => departed.has(user));
+  state.returned = [...state.returned, ...returned.filter((user) => user !== invited?.user)];
+  state.rejoined = [...state.rejoined, ...returned.filter((user) => user === invited?.user)];
   if (isByMember && decisions) {
+    // The decisions of earlier releases have no time.
+    state.at = Math.max(state.at + 1, decisions.at ?? 0);
     decideReaders(state, self, decisions, facts);
-    decideSettings(state, decisions, facts);
+    decideLinks(state, self, decisions, facts);
+    decideSettings(state, decisions);
   }
   if (facts.isMissed && isBefore(state, facts)) Object.assign(state, { generation, epoch });
 }
 
 /** Departures come first, so that they make room. @type {(state: GroupState, self: string, decisions: Decisions, facts: CommitFacts) => void} */
-function decideReaders(state, self, { keep: kept = [], admit: admitted = [], remove = [], leave = [] }, facts) {
+function decideReaders(state, self, decisions, facts) {
+  const { keep: kept = [], admit: admitted = [], rejoined = [], remove = [], leave = [] } = decisions,
+    { author } = facts;
   const named = new Set([...remove, ...leave]), stays = (/** @type {string} */ user) => !named.has(user);
-  const dismissed = [...named].filter((user) => state.members.has(user) && user !== facts.author);
-  if (facts.author === self) state.evicted = state.evicted.filter(stays);
-  else if (dismissed.includes(self)) state.evicted = dismissed;
   for (const user of validUsers(remove)) dismiss(state, user, true, facts);
   for (const user of validUsers(leave)) dismiss(state, user, false, facts);
+  if (author === self) state.evicted = state.evicted.filter(stays);
+  else if (state.former.get(self)?.by === author) {
+    state.evicted = [...state.former].flatMap(([user, { by }]) => by === author && user !== author ? [user] : []);
+  }
+  // A link is nobody's decision to undo a removal, which the member who reports the return may have missed.
+  for (const user of rejoined.filter((user) => stays(user) && state.former.get(user)?.wasRemoved === false)) {
+    admit(state, user, facts);
+  }
   for (const user of kept) keep(state, user, facts);
   confirm(state, kept, facts);
-  for (const user of admitted.filter(stays)) admit(state, user, facts);
+  for (const user of admitted.filter(stays)) admit(state, user, facts, author === self ? facts.account : undefined);
   if (!state.former.has(self)) state.evicted = [];
   const signed = new Set([...kept, ...admitted]);
   state.returned = state.returned.filter((user) => !admitted.includes(user));
+  state.rejoined = state.rejoined.filter((user) => !admitted.includes(user) && !rejoined.includes(user));
   state.unsigned = state.unsigned.filter((user) => !signed.has(user));
 }
 
-/** @param {GroupState} state @param {Decisions} decisions @param {CommitFacts} facts */
-function decideSettings(state, decisions, { author, account, generation }) {
-  const { links = [], known_links = [], invites = [], ended_tags = [], all, timer, history, known_history } = decisions;
+/** @type {(state: GroupState, self: string, decisions: Decisions, facts: CommitFacts) => void} */
+function decideLinks(state, self, decisions, { author, account, generation }) {
+  const { links = [], known_links = [], invites = [], ended_tags = [], all } = decisions;
   const ended = new Set(invites.filter((key) => KEY.test(key)));
-  state.deadInvites = [...state.deadInvites, ...ended];
+  // Invented keys and tags must not push out those that have really ended.
+  state.deadInvites = [...[...ended].filter((key) => !state.deadInvites.includes(key)), ...state.deadInvites];
+  state.endedTags = [...ended_tags.filter((tag) => tag.length <= 22), ...state.endedTags];
   endLinks(state, ({ key }) => ended.has(key));
   // A link in another's name would outlast its real maker's keys, so only a device without a state takes those.
-  if (!state.generation && !state.listedIn) openLinks(state, known_links);
+  if (!state.generation && !state.listedIn) openLinks(state, known_links.filter(({ by }) => by !== self));
   openLinks(state, [...known_links, ...links].filter((link) => link.by === author && link.account === account));
-  state.endedTags = [...ended_tags.filter((tag) => tag.length <= 22), ...state.endedTags];
-  state.timer = timer ?? shortestTimer([state.timer, decisions.known_timer]);
-  state.history = history ??
-    (known_history === undefined ? state.history : Math.min(known_history, state.history ?? Infinity));
   if (all) state.listedIn = generation;
+}
+
+/** Of two settings that are only restated, the later one holds, or else the stricter. @param {GroupState} state @param {Decisions} decisions */
+function decideSettings(state, { at = state.at, timer, known_timer, timer_at, history, known_history, history_at }) {
+  const { timerAt = 0, historyAt = 0 } = state;
+  if (timer !== undefined) Object.assign(state, { timer, timerAt: at });
+  else if (Number(timer_at) > timerAt) Object.assign(state, { timer: known_timer ?? 0, timerAt: timer_at });
+  else if (!(Number(timer_at) < timerAt)) state.timer = shortestTimer([state.timer, known_timer]);
+  if (history !== undefined) Object.assign(state, { history, historyAt: at });
+  else if (known_history === undefined || Number(history_at) < historyAt) return;
+  else if (Number(history_at) > historyAt) Object.assign(state, { history: known_history, historyAt: history_at });
+  else state.history = Math.min(known_history, state.history ?? Infinity);
 }
 
 /** @param {GroupState} state @param {GroupEvent & { type: "entered" }} event */
@@ -232,15 +294,18 @@ function enter(state, { generation, epoch, leafLinks, hasNewKeys }) {
 }
 
 /** @param {GroupState} state @param {GroupEvent & { type: "departed" }} event */
-const isNews = ({ members, evicted }, { user_ids, seq }) =>
-  user_ids.some((user) => seq > Number(members.get(user)) || evicted.includes(user));
+const isNews = ({ members, former, evicted }, { user_ids, seq }) =>
+  user_ids.some((user) => seq > Number(members.get(user)) || evicted.includes(user) || former.get(user)?.by);
 
 /** @param {GroupState} state @param {GroupEvent & { type: "departed" }} event */
 function depart(state, { user_ids, wasRemoved, seq }) {
   state.evicted = state.evicted.filter((user) => !user_ids.includes(user));
+  for (const [user, { by: _, ...departure }] of state.former) {
+    if (user_ids.includes(user)) state.former.set(user, departure);
+  }
   for (const user of user_ids.filter((user) => seq > Number(state.members.get(user)))) {
     state.members.delete(user);
-    state.former.set(user, { wasRemoved, reportedAt: seq });
+    state.former.set(user, { wasRemoved, reportedAt: seq, at: state.at + 1 });
     if (wasRemoved) endLinks(state, () => true);
   }
 }

@@ -6,6 +6,8 @@ import { mayDecide } from "./group-state.js";
 /** @import { Decisions, GroupEvent, GroupState, Intents } from "./types.d.ts" */
 
 const ADMITTING_MS = 7 * 86_400_000;
+/** A time that is further ahead counts as none, so that nobody can outrank all later decisions. */
+export const CLOCK_SKEW_MAX_MS = 86_400_000;
 /**
  * A commit has room for everybody whom the server lists. Members can make the other lists as long as they like, so
  * those are cut, and continue in the next commit.
@@ -52,7 +54,7 @@ export function remaining(intents, { self, before, event }) {
   const isRemoval = !isOwn && remove.some((user) => before.members.has(user) || isRemoved(user));
   /** @param {number | undefined} intended @param {number | undefined} decided */
   const unlessDecided = (intended, decided) =>
-    decided === intended || decided !== undefined && !isOwn && !event.isHeld ? undefined : intended;
+    decided !== undefined && !event.isHeld && (decided === intended || !isOwn) ? undefined : intended;
   return {
     admitting: admitting.filter(([user]) => isOwn ? !admit.includes(user) : !isRemoved(user)),
     removing: removing?.filter((user) => !isOwn || !remove.includes(user)),
@@ -69,6 +71,7 @@ export function remaining(intents, { self, before, event }) {
  * @typedef {object} Situation
  * @property {string} self
  * @property {number} generation
+ * @property {number} now
  * @property {Intents} intents
  * @property {Set<string>} listed The server's members.
  * @property {string[]} chosen The users whom this user has chosen to admit.
@@ -80,16 +83,19 @@ export function remaining(intents, { self, before, event }) {
 
 /** What this device's next commit must tell the others; an empty object if there is nothing. @param {GroupState} state @param {Situation} situation @returns {Decisions} */
 export function decisionsDue(state, situation) {
-  const { timer, history } = situation.intents, all = state.listedIn !== situation.generation;
-  const readers = readersDue(state, situation, all),
-    lists = { ...readers, ...linksDue(state, situation, all, readers) };
-  return {
-    ...Object.fromEntries(Object.entries(lists).filter(([, list]) => list.length)),
-    ...all && { all, known_timer: state.timer },
-    ...all && state.history !== undefined && { known_history: state.history },
-    ...timer !== undefined && { timer },
-    ...history !== undefined && { history },
+  const { intents: { timer, history }, now } = situation, all = state.listedIn !== situation.generation;
+  const readers = readersDue(state, situation, all), links = linksDue(state, situation, all, readers);
+  const restated = {
+    all,
+    known_timer: state.timer,
+    timer_at: state.timerAt,
+    known_history: state.history,
+    history_at: state.historyAt,
   };
+  const due = Object.entries({ ...readers, ...links, ...all && restated, timer, history })
+    .filter(([, value]) => Array.isArray(value) ? value.length : value !== undefined);
+  const at = state.at < now + CLOCK_SKEW_MAX_MS ? Math.max(now, state.at + 1) : now;
+  return Object.fromEntries(due.length ? [...due, ["at", at]] : []);
 }
 
 /** @param {GroupState} state @param {Situation} situation @param {boolean} all */
@@ -108,6 +114,7 @@ function readersDue(state, { self, intents: { removing = [] }, listed, chosen, a
   return {
     keep: [...kept].filter(stays),
     admit: [...new Set([...chosen, ...state.returned.filter((user) => user !== self && stays(user))])],
+    rejoined: state.rejoined.filter((user) => user !== self && stays(user)),
     remove: [...new Set([...removing, ...usersThat(true)])],
     leave: [...usersThat(false), ...[...surplus].slice(0, RESTATED_MAX)],
   };

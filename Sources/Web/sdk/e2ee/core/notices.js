@@ -2,7 +2,7 @@
 
 /** @import { StoredNotice } from "./types.d.ts" */
 
-const NOTICES_MAX = 100, PENDING_OF_KIND_MAX = 16;
+const NOTICES_MAX = 100, PENDING_OF_KIND_MAX = 16, USERS_MAX = 8_192;
 
 /** @param {string[]} one @param {string[]} other */
 const union = (one, other) => [...new Set([...one, ...other])];
@@ -13,7 +13,7 @@ export function withNotice(notices, notice) {
   const alike = notices.filter(({ kind, pending }) => pending && kind === notice.kind);
   const merged = notice.pending && alike.length >= PENDING_OF_KIND_MAX ? alike.at(-1) : undefined;
   if (merged) {
-    added.user_ids = union(merged.user_ids, notice.user_ids);
+    added.user_ids = union(merged.user_ids, notice.user_ids).slice(-USERS_MAX);
     added.keys = [...merged.keys ?? [], ...notice.keys ?? []].slice(-NOTICES_MAX);
   }
   const dropped = merged ?? (notices.length >= NOTICES_MAX ? notices.find(({ pending }) => !pending) : undefined);

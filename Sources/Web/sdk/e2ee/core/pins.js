@@ -14,22 +14,43 @@ function listed(pin, key) {
   if (key === (pin.offered ?? pin.key)) return pin;
   if (pin.isVerified || pin.former?.includes(key)) return { ...pin, offered: key };
   if (key === pin.key) return { ...pin, offered: undefined };
-  return { key, former: formerBefore(pin, key), isUnconfirmed: true, decidedAt: pin.decidedAt };
+  return {
+    key,
+    former: formerBefore(pin, key),
+    isUnconfirmed: true,
+    decidedAt: pin.decidedAt,
+    borrowedUnder: pin.borrowedUnder,
+  };
 }
 
 /** @param {Pin | undefined} pin @param {Verification} verification @returns {Pin} */
 const decided = (pin, { key, isVerified, at }) => ({ key, isVerified, former: formerBefore(pin, key), decidedAt: at });
 
-/** @param {Pin | undefined} pin @param {Verification | undefined} verification @returns {Pin | undefined} */
-function synchronized(pin, verification) {
+/** @param {Pin | undefined} pin @param {PinEvent & { type: "synchronized" }} event @returns {Pin | undefined} */
+function synchronized(pin, { verification, account }) {
   if (!verification || verification.at <= (pin?.decidedAt ?? 0)) {
     return pin && pin.decidedAt === undefined ? { ...pin, decidedAt: 0 } : pin;
   }
   const { key, isVerified, at } = verification;
   // The decision may be older than the change that this device has seen.
-  if (!pin?.former?.includes(key) || pin.offered === key) return decided(pin, verification);
-  return { ...pin, decidedAt: at, ...isVerified && { isVerified, offered: pin.offered ?? pin.key } };
+  if (pin?.former?.includes(key)) {
+    return { ...pin, decidedAt: at, ...isVerified && { isVerified, offered: pin.offered ?? pin.key } };
+  }
+  const isBorrowed = pin && (pin.offered || key !== pin.key || pin.isVerified && !isVerified);
+  return { ...decided(pin, verification), borrowedUnder: isBorrowed ? account : pin?.borrowedUnder };
 }
+
+/**
+ * A thief can decide in the user's name. So a key that counts only by another device's decision is held once the
+ * secret has been replaced.
+ * @param {Pin | undefined} pin
+ * @param {string | undefined} account The user's own key.
+ * @returns {Pin | undefined}
+ */
+export const pinUnder = (pin, account) =>
+  pin?.borrowedUnder && pin.borrowedUnder !== account
+    ? { ...pin, isVerified: true, offered: pin.offered ?? pin.key, borrowedUnder: undefined }
+    : pin;
 
 /** Returns the same object if nothing changes. @param {Pin | undefined} pin @param {PinEvent} event @returns {Pin | undefined} */
 export function nextPin(pin, event) {
@@ -45,7 +66,7 @@ export function nextPin(pin, event) {
     case "decided":
       return decided(pin, event.verification);
     case "synchronized":
-      return synchronized(pin, event.verification);
+      return synchronized(pin, event);
   }
 }
 
@@ -82,6 +103,10 @@ export function shownKey(pin, listedKey) {
   const { key, offered, isVerified } = listedKey && (pin.isVerified || pin.offered) ? listed(pin, listedKey) : pin;
   return { key: offered ?? key, verified: !!isVerified && !offered, changed: !!(offered ?? pin.offered) };
 }
+
+/** An epoch that has another key for the user was not meant for this one. @type {(inUse: KeyInUse, key: string | undefined, entered: EpochNumber) => KeyInUse} */
+export const inEpoch = (inUse, key, { generation, epoch }) =>
+  key === inUse.key || !key && !inUse.since ? inUse : { ...inUse, since: { generation, epoch: epoch + 1 } };
 
 /**
  * Brings a conversation's key for a user in line with the pin. `isNews` calls for a notice.

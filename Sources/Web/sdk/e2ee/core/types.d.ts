@@ -20,6 +20,8 @@ export interface Pin {
   former?: string[];
   /** When the user last verified or accepted a key; 0 if the archive has no such decision. */
   decidedAt?: number;
+  /** The user's account key at the time, if `key` counts only by a decision on another device. */
+  borrowedUnder?: string;
   isSelf?: boolean;
 }
 
@@ -39,8 +41,8 @@ export type PinEvent =
   | { type: "acknowledged"; key: string }
   /** The user has decided on this device. */
   | { type: "decided"; verification: Verification }
-  /** What the archive has of the user's other devices. */
-  | { type: "synchronized"; verification: Verification | undefined };
+  /** What the archive of the secret `account` has of the user's other devices. */
+  | { type: "synchronized"; verification: Verification | undefined; account: string };
 
 /**
  * `held` waits for the user's decision. A `former` key is one that a conversation still uses, because it has not read up
@@ -74,9 +76,12 @@ export interface Link {
 
 /** What a member tells the others with a commit. docs/encryption-protocol.md explains the fields. */
 export interface Decisions {
+  /** The signer's time in milliseconds, but later than all decisions that it knew. */
+  at?: number;
   all?: boolean;
   keep?: string[];
   admit?: string[];
+  rejoined?: string[];
   remove?: string[];
   leave?: string[];
   links?: Link[];
@@ -86,10 +91,24 @@ export interface Decisions {
   ended_tags?: string[];
   timer?: number;
   known_timer?: number;
+  timer_at?: number;
   history?: number;
   known_history?: number;
+  history_at?: number;
   /** The account keys that the signer had before its present one. */
   former_keys?: string[];
+}
+
+/** `sponsor` is this user's account key, if the admission was their own decision or came by their link. */
+export type Admission = EpochNumber & { sponsor?: string };
+
+export interface Departure {
+  wasRemoved: boolean;
+  at?: number;
+  /** The seq of the server's event, until a commit has told the others. */
+  reportedAt?: number;
+  /** The member who has decided it, until the server confirms it. */
+  by?: string;
 }
 
 /** A conversation's readers, invite keys, timer and history setting. */
@@ -97,14 +116,14 @@ export interface GroupState extends EpochNumber {
   /** The admitted users, and the seq at which each was admitted. */
   members: Map<string, number>;
   /** The first authenticated epoch in which each user is known to have been admitted, since they last were. */
-  admittedIn: Map<string, EpochNumber>;
-  /** `reportedAt` is the seq of the server's event, until a commit has told the others. */
-  former: Map<string, { wasRemoved: boolean; reportedAt?: number }>;
+  admittedIn: Map<string, Admission>;
+  former: Map<string, Departure>;
   /** Members whose admission no signed decision shows yet. */
   unsigned: string[];
-  /** Those of them who had departed before, which only `admit` overrides. */
+  /** Those of them who had departed before, and whom a member has brought back or a link has. */
   returned: string[];
-  /** While this user is not admitted: the members whom another member's commit dismissed with it. */
+  rejoined: string[];
+  /** While this user is not admitted: all whom the member who dismissed this user has dismissed. */
   evicted: string[];
   links: Link[];
   deadInvites: string[];
@@ -113,6 +132,10 @@ export interface GroupState extends EpochNumber {
   timer: number;
   /** How many earlier messages a newcomer gets; undefined until a member has signed that. */
   history?: number;
+  /** The times of the latest decision, and of those on the two settings. */
+  at: number;
+  timerAt?: number;
+  historyAt?: number;
   /** The last generation with a signed list of all members. */
   listedIn: number;
   /** Held keys under which decisions were made, and the state that holds if the user accepts them all. */
@@ -188,6 +211,8 @@ export interface OwnDevice {
   isRevoked?: boolean;
   /** This device has done that. */
   isLockedOut?: boolean;
+  /** This device has handed it the secret, but has not seen its certificate. Its ID is unknown. */
+  isAwaited?: boolean;
 }
 
 export type Sighting = Pick<OwnDevice, "device_id" | "key" | "account">;
@@ -197,6 +222,7 @@ export type DeviceEvent =
   /** They are in a group. Unless `areNew`, they were there before this device, and may have signed out long ago. */
   | { type: "joined"; seen: Sighting[]; areNew: boolean; now: number }
   | { type: "acknowledged"; device_ids?: string[] }
+  | { type: "given"; now: number }
   | { type: "revoked"; device_id: string; isRevoked: boolean; now: number }
   /** The secret `to` has replaced `from`, and was not given to the devices with the keys `revoked`. */
   | { type: "replaced"; from: string | undefined; to: string; revoked: string[]; isOwn: boolean };

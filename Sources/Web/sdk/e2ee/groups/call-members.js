@@ -48,7 +48,7 @@ export class CallMembers {
     return session.transact(async () => {
       await synchronize(session, false).catch(log.failed("synchronizing", { conversation: session.id }));
       for (const { user_id, account_key } of signers.flatMap((key) => session.roster?.devices.get(key) ?? [])) {
-        const standing = await session.keys.confirmedStanding(user_id, account_key);
+        const { standing } = await session.keys.attribute({ user_id, account_key });
         if (standing === "unknown") session.keys.reportForeign(user_id, account_key);
         else await session.keys.review([user_id]);
       }

@@ -252,9 +252,10 @@ async function reconcile(session, base, lookups) {
   // The two users of a direct conversation need no list of readers.
   const hasNews = isDirectID(session.id) ? head.timer !== undefined : Object.keys(planned.decisions).length > 0;
   const isDue = planned.add.length || planned.remove.length || planned.isIncomplete || hasNews ||
-    describeGroup(group).pendingProposals || planned.invites || isRenewalDue(session) ||
+    describeGroup(group).pendingProposals || planned.invites && !lookups.hasCarried || isRenewalDue(session) ||
     String(absent.sort()) !== String(planned.absent.map(([user]) => user).sort());
   if (isDue) {
+    lookups.hasCarried ||= !!planned.invites;
     lookups.hasRemoved ||= planned.remove.length > 0;
     await commit(session, base, planned, lookups, []);
     return false;
@@ -268,7 +269,8 @@ async function reconcile(session, base, lookups) {
   // If the server has left somebody out, the next message checks again.
   const isComplete = !lookups.hasRemoved && [...state.members.keys()].every((user) => withDevices.has(user));
   const at = isComplete || roster.users.size > SMALL_GROUP ? session.parts.host.clock.now() : 0;
-  const { waiting } = session.admission(await membersOf(session)), { pinsVersion } = session;
+  const { admitted, waiting: unadmitted } = session.admission(await membersOf(session)), { pinsVersion } = session;
+  const waiting = [...unadmitted, ...admitted.filter((user) => !session.inUse.has(user))];
   session.checked = { roster, state, pinsVersion, at, member_epoch: view.member_epoch, recipient_devices, waiting };
   session.unadmittedIn = "";
   return true;

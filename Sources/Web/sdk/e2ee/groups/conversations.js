@@ -106,9 +106,18 @@ export class Conversations {
         if (["unavailable", "unknown", "storage_failed"].includes(error.code)) problem = error;
       });
     }
+    if (isCommitting) await this.#retireOwnKeys();
     await archive.upload();
     if (problem) throw problem;
     if (!identity.hasJoinedAll) await identity.markJoined(proof.certificate);
+  }
+
+  /** A replaced key of this user counts in no conversation, even if the server has hidden one or withheld its log. */
+  async #retireOwnKeys() {
+    const { host: { user_id }, vault, identity } = this.#parts;
+    for (const [name] of identity.formerAccountKeys.length ? await vault.list("admissions ", STORED_MAX) : []) {
+      await this.transact({ id: name.slice("admissions ".length) }, (session) => session.keys.review([user_id]));
+    }
   }
 
   /** Reads the logs of the conversations with these users, whose keys may have changed (T11). @param {string[]} user_ids */

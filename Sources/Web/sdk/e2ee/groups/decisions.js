@@ -7,7 +7,8 @@ import { conformJSON, count, flag, list, name, object, oneOf, text } from "../..
 import { encode } from "../base/encoding.js";
 import { isCertified, sign, verify } from "../base/signatures.js";
 import { compareEpochs } from "../core/epochs.js";
-import { founded, LINKS_MAX, mayDecide, TIMERS } from "../core/group-state.js";
+import { founded, LINKS_MAX, mayDecide, TIMERS, withoutOutdated } from "../core/group-state.js";
+import { CLOCK_SKEW_MAX_MS } from "../core/intents.js";
 import { FORMER_MAX } from "../core/pins.js";
 import { isStandby } from "../identity/standby.js";
 import { USERS_MAX } from "./proofs.js";
@@ -22,9 +23,11 @@ const LABEL = "martlet decisions";
 const names = list(name, USERS_MAX), timer = oneOf([0, ...TIMERS]);
 const links = list(object({ key: name, tag: text, by: name, account: name }), LINKS_MAX);
 const DECISIONS = object({}, {
+  at: count,
   all: flag,
   keep: names,
   admit: names,
+  rejoined: names,
   remove: names,
   leave: names,
   links,
@@ -33,10 +36,21 @@ const DECISIONS = object({}, {
   ended_tags: names,
   history: count,
   known_history: count,
+  history_at: count,
   timer,
   known_timer: timer,
+  timer_at: count,
   former_keys: list(name, FORMER_MAX),
 });
+
+/** Undefined if they are malformed. @param {string} text @param {number} now @returns {Decisions | undefined} */
+function parseDecisions(text, now) {
+  const decisions = conformJSON(DECISIONS, text);
+  for (const name of ["at", "timer_at", "history_at"]) {
+    if (decisions?.[name] > now + CLOCK_SKEW_MAX_MS) delete decisions[name];
+  }
+  return decisions;
+}
 
 /** @param {string} text */
 const binding = async (text) => utf8(`${LABEL} ${encode(await hash(utf8(text)))}`);
@@ -54,29 +68,28 @@ export async function signDecisions(keys, signer, place, epoch, decisions) {
 
 /**
  * The decisions of a commit that MLS has authenticated. They are undefined if its client makes none.
- * @type {(authenticatedData: Bytes, proofs: Proofs) => Promise<{ isValid: boolean, decisions?: Decisions }>}
+ * @type {(authenticatedData: Bytes, proofs: Proofs, now: number) => Promise<{ isValid: boolean, decisions?: Decisions }>}
  */
-export async function boundDecisions(authenticatedData, proofs) {
+export async function boundDecisions(authenticatedData, proofs, now) {
   if (!equal(authenticatedData.slice(0, LABEL.length), utf8(LABEL))) return { isValid: true };
-  const text = proofs.decisions?.text ?? "{}", decisions = conformJSON(DECISIONS, text);
+  const text = proofs.decisions?.text ?? "{}", decisions = parseDecisions(text, now);
   return { isValid: !!decisions && equal(authenticatedData, await binding(text)), decisions };
 }
 
-/** The decisions of a commit that this device did not process. @param {Place} place @param {LoggedCommit} commit */
-async function signedDecisions(place, { generation, epoch, proofs }) {
+/** The decisions of a commit that this device did not process. @param {Session} session @param {LoggedCommit} commit */
+async function signedDecisions(session, { generation, epoch, proofs }) {
   if (!proofs?.decisions) return undefined;
   const { text, signer, signature } = proofs.decisions;
-  const signed = statement({ ...place, generation }, epoch + 1, signer.user_id, text);
+  const signed = statement(session.place(generation), epoch + 1, signer.user_id, text);
   const isSigned = await isCertified(signer) && await verify(signer.signature_key, LABEL, signed, signature);
-  /** @type {Decisions | undefined} */
-  const decisions = isSigned ? conformJSON(DECISIONS, text) : undefined;
+  const decisions = isSigned ? parseDecisions(text, session.parts.host.clock.now()) : undefined;
   return decisions && { signer, decisions };
 }
 
-/** What has been signed in a user's name about their former keys, oldest first. @param {Place} place @param {LoggedCommit[]} commits @param {string} user_id */
-export async function statedFormerKeys(place, commits, user_id) {
+/** What has been signed in a user's name about their former keys, oldest first. @param {Session} session @param {LoggedCommit[]} commits @param {string} user_id */
+export async function statedFormerKeys(session, commits, user_id) {
   const own = commits.filter(({ proofs }) => proofs?.decisions?.signer.user_id === user_id);
-  const signed = await Promise.all(own.map((commit) => signedDecisions(place, commit)));
+  const signed = await Promise.all(own.map((commit) => signedDecisions(session, commit)));
   return signed.flatMap((each) => {
     const former_keys = each?.decisions.former_keys;
     return each && former_keys ? [{ account: each.signer.account_key, former_keys }] : [];
@@ -89,8 +102,9 @@ export async function statedFormerKeys(place, commits, user_id) {
  */
 export async function authorship(session, proof) {
   if (!proof || isStandby(proof)) return {};
-  const { user_id: author, account_key: account } = proof;
-  const standing = await session.keys.confirmedStanding(author, account), isHeld = standing === "held";
+  const author = proof.user_id,
+    { standing, account } = await session.keys.attribute(proof),
+    isHeld = standing === "held";
   if (isHeld) await session.keys.review([author]);
   return isHeld || standing === "current" || standing === "former" ? { author, account, isHeld } : {};
 }
@@ -142,15 +156,15 @@ export const usersOf = (commit) => [
  * @param {{ leaves: Member[], roster: Roster }} [group] The group that is being joined, which has the invite keys.
  */
 export async function catchUp(session, commits, group) {
-  const place = session.place(), isFirst = !session.state;
+  const place = session.place(), known = session.state, isFirst = !known;
   /** Members may have replaced the keys with which they were admitted. @type {Map<string, string>} */
   const firstKeys = new Map();
   const founders = usersOf(commits[0]), isPresent = (/** @type {string} */ user) => !!group?.roster.users.has(user);
-  let state = session.state;
+  let state = known;
   for (const commit of commits) {
     const { generation, proofs } = commit, epoch = commit.epoch + 1, seq = commit.after_seq;
     if (!proofs || state && compareEpochs({ generation, epoch }, state) <= 0) continue;
-    const { signer, decisions } = await signedDecisions(place, commit) ?? {};
+    const { signer, decisions } = await signedDecisions(session, commit) ?? {};
     if (!state && signer && decisions?.all && (founders.includes(signer.user_id) || isPresent(signer.user_id))) {
       state = founded([signer.user_id, ...commit === commits[0] ? [] : founders.filter(isPresent)], seq);
       firstKeys.set(signer.user_id, signer.account_key);
@@ -166,8 +180,15 @@ export async function catchUp(session, commits, group) {
     const origin = firstKeys.get(signer.user_id) === signer.account_key
       ? { author: signer.user_id, account: signer.account_key }
       : await authorship(session, signer);
-    if (!origin.author) continue;
-    state = session.fold(state, { type: "commit", generation, epoch, seq, ...origin, decisions, isMissed: true });
+    if (!origin.author || !decisions) continue;
+    const facts = {
+      generation,
+      epoch,
+      seq,
+      ...origin,
+      decisions: known ? withoutOutdated(decisions, known) : decisions,
+    };
+    state = session.fold(state, { type: "commit", ...facts, isMissed: true });
     const keys = (proofs.devices ?? []).map(({ user_id, account_key }) => [user_id, account_key]);
     for (const [user, key] of isFirst ? [...keys, ...proofs.absent?.users ?? []] : []) {
       if (!firstKeys.has(user)) firstKeys.set(user, key);

@@ -10,6 +10,7 @@ import { invalid, unlessRefused } from "../base/errors.js";
 import { expect, HANDSHAKE } from "../base/responses.js";
 import { compareEpochs } from "../core/epochs.js";
 import { founded, mayDecide } from "../core/group-state.js";
+import { inEpoch } from "../core/pins.js";
 import { authorship, boundDecisions, invitedBy } from "./decisions.js";
 import { commitsBefore, groupID, readProofs, rosterOf, stateAtJoin, welcomesDevice } from "./joining.js";
 import { parseProofs } from "./proofs.js";
@@ -20,7 +21,7 @@ import { leafLinks, rosterAfter } from "./roster.js";
 /** @import { Session } from "./session.js" */
 
 /** @typedef {{ generation: number, group: Group, roster: Roster, state: GroupState, isJoining?: boolean, chosen?: string[] }} Next `chosen` are those whom this device has admitted. */
-/** @typedef {{ roster?: Roster, state?: GroupState }} Previous */
+/** @typedef {{ roster?: Roster, state?: GroupState, distrusted: string[] }} Previous */
 
 /** If it throws, the commit can be taken again. @param {Session} session @param {LogEntry} entry @param {number} after Where this page of the log began. */
 export async function takeCommit(session, entry, after) {
@@ -31,7 +32,7 @@ export async function takeCommit(session, entry, after) {
   else if (group && order === 0) next = await follow(session, commit, group);
   if (!next && order >= 0 && welcomesDevice(session, commit)) next = await takeWelcome(session, commit);
   if (!next) return;
-  const previous = { roster: session.roster, state: session.state };
+  const previous = { roster: session.roster, state: session.state, distrusted: session.head.distrusted };
   enter(session, commit, next);
   session.amend({ epochStart: after });
   if (session.kind) return;
@@ -61,7 +62,8 @@ async function follow(session, { message, proofs, generation, after_seq: seq, ti
     ? result.changes
     : undefined;
   const roster = changes && proofs && await rosterAfter(session.place(), before, changes, proofs, group).catch(invalid);
-  const { isValid, decisions } = changes && proofs ? await boundDecisions(changes.authenticatedData, proofs) : {};
+  const now = session.parts.host.clock.now();
+  const { isValid, decisions } = changes && proofs ? await boundDecisions(changes.authenticatedData, proofs, now) : {};
   if (!result || !changes || !proofs || !roster || !isValid) {
     if (!session.head.isBroken) session.notify({ kind: "commit_rejected", user_ids: [], seq, timestamp });
     return void session.amend({ isBroken: true });
@@ -111,7 +113,8 @@ function enter(session, { after_seq }, { generation, group, roster, state, isJoi
   const users = [...roster.users.keys()], isDirect = isDirectID(id);
   const hasNewKeys = !!session.roster?.users.has(self) && session.roster.users.get(self) !== roster.users.get(self);
   const inUse = new Map(
-    [...session.inUse].filter(([user]) => isDirect || mayDecide(state, self, user) || roster.users.has(user)),
+    [...session.inUse].filter(([user]) => isDirect || mayDecide(state, self, user) || roster.users.has(user))
+      .map(([user, key]) => [user, inEpoch(key, roster.users.get(user), entered)]),
   );
   session.replace({ group, roster, state, inUse });
   session.apply({ type: "entered", ...entered, leafLinks: leafLinks(leavesOf(group), roster), hasNewKeys });
@@ -136,10 +139,11 @@ function enter(session, { after_seq }, { generation, group, roster, state, isJoi
 function announceReaders(session, { after_seq: seq, timestamp }, { roster, state, chosen = [], isJoining }, previous) {
   if (isDirectID(session.id)) return;
   const { self } = session.place(), users = [...roster.users.keys()].filter((user) => user !== self);
-  const reinstated = isJoining && previous.state?.returned || [];
+  // The state can be ahead of the roster, by decisions that were missed.
+  const outsiders = [...previous.distrusted, ...isJoining && previous.state?.returned || []];
   /** @param {string} user */
   const wasReader = (user) =>
-    previous.roster?.users.has(user) && previous.state?.members.has(user) && !reinstated.includes(user);
+    previous.roster?.users.has(user) && previous.state?.members.has(user) && !outsiders.includes(user);
   const added = users.filter((user) => state.members.has(user) && !wasReader(user));
   const refused = users.filter((user) =>
     !state.members.has(user) && !state.awaited?.state.members.has(user) && !previous.roster?.users.has(user)
@@ -166,7 +170,7 @@ async function checkKeys(session, { roster: before }) {
   // A former key stays in use until the log has shown its successor.
   await keys.review([...new Set(sighted.filter(([user, key]) => pinned.get(user) === key).map(([user]) => user))]);
   for (const [user, key] of sighted.filter(([user, key]) => pinned.get(user) !== key)) {
-    const standing = await keys.confirmedStanding(user, key);
+    const { standing } = await keys.attribute({ user_id: user, account_key: key });
     if (standing === "held") await keys.review([user]);
     else if (standing === "unknown" || standing === "retired") keys.reportForeign(user, key);
   }

@@ -110,25 +110,29 @@ export async function takeKey(session, { position, message }) {
   const { hash: id, key, expires_in_ms, target } = conformJSON(KEY_MESSAGE, new TextDecoder().decode(result.data)) ??
     {};
   const isForStandby = session.kind === "standby";
-  const doubt = sender && id && !isForStandby && await doubtAbout(session, sender);
+  const { doubt, account = sender?.account_key } = sender && id && !isForStandby
+    ? await doubtAbout(session, sender)
+    : {};
   session.replace({ group: result.group });
   if (!sender || !id) return;
   const expiresAt = expires_in_ms ? session.parts.host.clock.now() + expires_in_ms : undefined;
-  const origin = (doubt || isForStandby) && { doubt: doubt || undefined, account: sender.account_key };
+  const origin = (doubt || isForStandby) && { doubt, account };
   return { id, key, sender: sender.user_id, generation, epoch, position, expiresAt, target, ...origin };
 }
 
-/** Checks a sender when its message arrives. @param {Session} session @param {DeviceProof} sender @returns {Promise<BodyKey["doubt"]>} */
-async function doubtAbout(session, { user_id, account_key }) {
-  const { state, keys, parts: { host, trust } } = session;
-  const standing = await keys.confirmedStanding(user_id, account_key)
-    .catch((error) => host.log.failed("checking a sender")(error) ?? keys.standing(user_id, account_key));
+/** Checks a sender when its message arrives. @param {Session} session @param {DeviceProof} sender @returns {Promise<Pick<BodyKey, "doubt" | "account">>} */
+async function doubtAbout(session, sender) {
+  const { state, keys, parts: { host, trust } } = session, { user_id, account_key } = sender;
+  const { standing, account } = await keys.attribute(sender).catch(host.log.failed("checking a sender")) ??
+    { standing: await keys.standing(user_id, account_key), account: account_key };
   if (standing === "unknown") {
     await trust.contradict(user_id);
-    keys.reportForeign(user_id, account_key);
+    keys.reportForeign(user_id, account);
   }
   if (standing === "held") await keys.review([user_id]);
-  if (standing === "unknown" || standing === "held") return "keys_changed";
-  if (standing === "retired") return "retired_key";
-  return isDirectID(session.id) || user_id === host.user_id || state?.members.has(user_id) ? undefined : "not_admitted";
+  // Accepting a key ends the doubt about it, but admits nobody.
+  const isAdmitted = isDirectID(session.id) || user_id === host.user_id || state?.members.has(user_id);
+  if (!isAdmitted) return { doubt: "not_admitted", account };
+  if (standing === "unknown" || standing === "held") return { doubt: "keys_changed", account };
+  return { doubt: standing === "retired" ? "retired_key" : undefined, account };
 }

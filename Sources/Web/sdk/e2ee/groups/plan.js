@@ -29,6 +29,7 @@ const WEEK_MS = 7 * 86_400_000;
  * @property {Map<string, Contact>} [contacts]
  * @property {Set<string>} [listed] The users and signature keys that the group had, or was to get, when `contacts` was fetched.
  * @property {string} [waitedIn] The epoch in which it has waited for a welcome.
+ * @property {boolean} [hasCarried] Whether it has put invite keys into its leaf. Nothing that is sent depends on that.
  * @property {boolean} [hasRemoved] Whether it has removed a device because the server did not list it.
  */
 
@@ -139,6 +140,7 @@ export async function plan(session, base, lookups) {
   const decisions = decisionsDue(state, {
     self,
     generation,
+    now: host.clock.now(),
     intents: session.head,
     listed: new Set(members),
     chosen,

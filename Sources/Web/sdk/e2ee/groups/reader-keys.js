@@ -7,14 +7,15 @@ import { statedFormerKeys } from "./decisions.js";
 import { readProofs } from "./joining.js";
 
 /** @import { Pin, Standing } from "../core/types.d.ts" */
+/** @import { Contact } from "../identity/directory.js" */
 /** @import { Session } from "./session.js" */
 
 export class ReaderKeys {
   #session;
   /** Cached for one transaction, because the log can have thousands of messages from one sender. @type {Map<string, Pin | undefined>} */
   #pins = new Map();
-  /** The keys that the directory has been asked about in this transaction. @type {Set<string>} */
-  #asked = new Set();
+  /** What the directory has said in this transaction, by the key in question. @type {Map<string, Map<string, Contact>>} */
+  #asked = new Map();
   /** What each user has signed about former keys, as read in this transaction. @type {Map<string, Awaited<ReturnType<typeof statedFormerKeys>>>} */
   #stated = new Map();
 
@@ -40,16 +41,27 @@ export class ReaderKeys {
     return standingOf(await this.pin(user_id), key, this.#session.inUse.get(user_id));
   }
 
-  /** Any member can certify a device under a made-up key, so an unknown one counts only if the directory lists it, or its user has retired it. @param {string} user_id @param {string} key @returns {Promise<Standing>} */
-  async confirmedStanding(user_id, key) {
-    const { host } = this.#session.parts, name = `${user_id} ${key}`;
-    if (await this.standing(user_id, key) === "unknown" && user_id !== host.user_id && !this.#asked.has(name)) {
-      const accounts = accountsOf(await lookUp(host, [user_id]));
-      this.#asked.add(name);
-      if (accounts.get(user_id) === key || !await this.pin(user_id)) await this.adopt(accounts);
+  /**
+   * Whose key a device counts under. Any member can certify a device under a made-up key, so an unknown one counts only
+   * if the directory lists it, or its user has retired it. A device that has outlasted it counts under the listed one.
+   * @param {{ user_id: string, account_key: string, signature_key?: string }} device
+   * @returns {Promise<{ standing: Standing, account: string }>}
+   */
+  async attribute({ user_id, account_key: key, signature_key }) {
+    const { host } = this.#session.parts, name = `${user_id} ${key}`, before = await this.standing(user_id, key);
+    let account = key;
+    if ((before === "unknown" || before === "retired") && user_id !== host.user_id) {
+      const isFirst = !this.#asked.has(name), contacts = this.#asked.get(name) ?? await lookUp(host, [user_id]);
+      const { account_key: listed, devices = [] } = contacts.get(user_id) ?? {};
+      this.#asked.set(name, contacts);
+      if (before === "unknown" && devices.some((each) => each.signature_key === signature_key)) {
+        account = String(listed);
+      }
+      const isNews = listed === account && (isFirst || await this.standing(user_id, account) === "unknown");
+      if (isNews || isFirst && !await this.pin(user_id)) await this.adopt(accountsOf(contacts));
     }
-    const standing = await this.standing(user_id, key);
-    return standing === "unknown" && await this.#isRetired(user_id, key) ? "retired" : standing;
+    const standing = await this.standing(user_id, account);
+    return { standing: standing === "unknown" && await this.#isRetired(user_id, key) ? "retired" : standing, account };
   }
 
   /** @param {string} user_id @param {string} key */
@@ -57,7 +69,7 @@ export class ReaderKeys {
     const session = this.#session, pin = await this.pin(user_id);
     if (!pin) return false;
     const stated = this.#stated.get(user_id) ??
-      await statedFormerKeys(session.place(), (await readProofs(session)).commits, user_id);
+      await statedFormerKeys(session, (await readProofs(session)).commits, user_id);
     this.#stated.set(user_id, stated);
     return retiredKeys(pin, stated).includes(key);
   }

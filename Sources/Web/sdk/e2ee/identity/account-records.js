@@ -6,6 +6,7 @@ import { conform, flag, name, number, object } from "../../schema.js";
 import { openRecord, sealRecord } from "../base/ciphers.js";
 import { batches, encode } from "../base/encoding.js";
 import { lookUpRecords } from "../base/responses.js";
+import { CLOCK_SKEW_MAX_MS } from "../core/intents.js";
 
 /** @import { Vault } from "../base/vault.js" */
 /** @import { Host } from "../types.d.ts" */
@@ -89,7 +90,9 @@ export class AccountRecords {
       const data = records.get(id);
       /** @type {Choice | undefined} */
       const choice = data && isCurrent ? conform(CHOICE, await openRecord([key], id, data)) : undefined;
-      return { id, key, choice, exists: !!data };
+      // A thief's choice must not outrank all later ones.
+      const isPlausible = Number(choice?.at) < this.#host.clock.now() + CLOCK_SKEW_MAX_MS;
+      return { id, key, choice: isPlausible ? choice : undefined, exists: !!data };
     }));
   }
 

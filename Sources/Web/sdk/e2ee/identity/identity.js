@@ -39,6 +39,7 @@ const SUCCESSIONS_MAX = 16;
  *   that were not revoked. It is missing if the user has asked for a new secret.
  * @property {{ secret: Bytes, revoked: string[] }[]} [offered] The secrets that other devices have handed down, up to the
  *   account's present one. They count once the user confirms the last.
+ * @property {"replaced" | "exposed"} [retired] Why `secret` must not be used again, whatever the server lists (T15).
  * @property {string[]} replaces The account keys that this device has replaced.
  * @property {string[]} [owned] Those of them whose secrets it had. The others are only the server's claims.
  * @property {string} [abandons] An account key that this device may replace, but has no reason to take for the user's.
@@ -162,12 +163,13 @@ export class Identity {
 
   /**
    * Replaces the secret. Contacts see that the keys changed, and the user's other devices become locked.
-   * @param {boolean} [isUnasked] The user has to be told.
+   * @param {boolean} [isExposed] The server knows the present one. The user has to be told.
    */
-  replace(isUnasked) {
+  replace(isExposed) {
     return this.#change(async () => {
+      if (isExposed) await this.#save({ retired: "exposed", proof: undefined });
       const listing = await this.listing();
-      await this.#prepareReset(listing, isUnasked);
+      await this.#prepareReset(listing, isExposed);
       await this.#publish(listing);
     });
   }
@@ -198,7 +200,7 @@ export class Identity {
     return this.#change(async () => {
       const listing = await this.listing(), key = await this.#accountKeyOf(secret);
       // The server could list a replaced secret again, which a thief knows (T15).
-      const isFormer = key !== this.accountKey && this.#saved.replaces.includes(key);
+      const isFormer = key === this.accountKey ? !!this.#saved.retired : this.#saved.replaces.includes(key);
       const isCurrent = key === listing.account_key && !isFormer;
       const marker = isCurrent ? undefined : await this.#marker(secret), was_replaced = !!marker || isFormer;
       if (!isCurrent && !(this.proof && was_replaced)) {
@@ -206,8 +208,7 @@ export class Identity {
       }
       if (!isCurrent) await this.#save({ earlier: await this.#earlierWith(secret, marker) });
       else if (await this.#offeredKey() === key) await this.#takeOffered();
-      else await this.#takeSecret(secret, isExposed ? { nextSecret: random(SECRET_BYTES) } : {});
-      if (isCurrent && isExposed) await this.#prepareReset(listing, true);
+      else await this.#takeSecret(secret, isExposed ? { retired: "exposed" } : {});
       await this.#publish(listing);
     });
   }
@@ -288,12 +289,13 @@ export class Identity {
   /** Retires the present secret. @param {Bytes} secret @param {Partial<Saved>} more */
   async #takeSecret(secret, more = {}) {
     const isNew = await this.#accountKeyOf(secret) !== this.accountKey;
-    const retired = isNew && {
+    const former = isNew && {
+      retired: undefined,
       earlier: await this.#earlierWith(this.#saved.secret),
       replaces: this.#replacesWith(this.accountKey),
       owned: this.ownedAccountKeys.concat(this.accountKey ?? []).slice(-FORMER_MAX),
     };
-    await this.#save({ secret, nextSecret: undefined, succession: undefined, offered: undefined, ...retired, ...more });
+    await this.#save({ secret, nextSecret: undefined, succession: undefined, offered: undefined, ...former, ...more });
   }
 
   /**
@@ -315,9 +317,17 @@ export class Identity {
     }
     await this.#collectOffered(listing);
     await this.ownDevices.noteListing(listing);
-    await this.#prepareSuccession(listing);
-    if (this.#saved.nextSecret) listing = await this.#publishNextSecret(listing, this.#saved.nextSecret);
-    const { secret } = this.#saved;
+    const { retired, nextSecret } = this.#saved;
+    if (retired === "exposed" && !nextSecret && listing.account_key === this.accountKey) {
+      await this.#prepareReset(listing, true);
+    }
+    // A secret that was already on its way may go to a device that has been signed out since.
+    for (let round = 0; round < 2; round++) {
+      await this.#prepareSuccession(listing);
+      if (this.#saved.nextSecret) listing = await this.#publishNextSecret(listing, this.#saved.nextSecret);
+      if (this.#saved.nextSecret) break;
+    }
+    const secret = this.#saved.retired ? undefined : this.#saved.secret;
     let proof;
     if (secret) {
       const backup = await this.#backupOf(listing), earlier = await this.#earlierWith(undefined, backup);
@@ -375,7 +385,8 @@ export class Identity {
       key = await this.#accountKeyOf(secret = next.secret);
     }
     const offered = chain.length && key === account_key ? chain : undefined;
-    if (offered || this.#saved.offered) await this.#save({ offered });
+    if (chain.length) await this.#save({ offered, retired: this.#saved.retired ?? "replaced" });
+    else if (isNew && key !== account_key && this.#saved.offered) await this.#save({ offered });
   }
 
   /**

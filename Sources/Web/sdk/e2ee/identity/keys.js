@@ -134,11 +134,15 @@ export class Keys {
     await this.#unlocked();
   }
 
-  /** Keys that this device holds when the secret changes are archived again, so later devices can trust them too (K9). */
+  /** Keys and verifications that this device holds when the secret changes are archived again, so later devices can trust them too (K9). */
   async #collectHistory() {
-    const { host: { clock, log }, identity } = this.#parts, end = clock.now() + HISTORY_MS;
+    const { host: { clock, log }, identity, trust } = this.#parts, end = clock.now() + HISTORY_MS;
     if (!identity.proof) return;
-    await clock.within(HISTORY_MS, this.#readHistory(() => clock.now() < end).catch(log.failed("reading the history")));
+    const work = Promise.all([
+      this.#readHistory(() => clock.now() < end).catch(log.failed("reading the history")),
+      trust.collectVerifications().catch(log.failed("collecting verifications")),
+    ]);
+    await clock.within(HISTORY_MS, work);
   }
 
   async replaceKeys() {
@@ -169,11 +173,13 @@ export class Keys {
       if (isRejection(error) && entries.length) await mark(false);
       throw error;
     });
-    await ownDevices.apply({ type: "acknowledged", device_ids: entries.map((each) => each.device_id) });
+    if (!replaces) await ownDevices.apply({ type: "acknowledged", device_ids: [device_id] });
     if (replaces && !entries.length) await mark(true);
     if (!replaces || !before) return result;
     await identity.publish();
-    if (identity.accountKey === before) throw failure("unavailable", "the device's keys are not replaced yet; retry");
+    if (identity.accountKey === before || (await ownDevices.all()).some(({ isRevoked }) => isRevoked)) {
+      throw failure("unavailable", "the device's keys are not replaced yet; retry");
+    }
     await this.#joinAll(true);
     return { ...result, recovery_code: await this.recoveryCode() };
   }
@@ -198,11 +204,12 @@ export class Keys {
 
   /** Gives a new device the secret, once the archive has everything so far. @param {string} key @param {Bytes} [context] */
   async handOver(key, context) {
-    const { host, identity } = this.#parts;
+    const { host, identity, ownDevices } = this.#parts;
     await identity.load();
     const { secret } = identity.unlocked();
     const parcel = await sealForLink(host, key, secret, context);
     await this.#joinAll(true);
+    await ownDevices.apply({ type: "given", now: host.clock.now() });
     await identity.leave(parcel);
   }
 

@@ -3,7 +3,7 @@
 
 import { random } from "../../../mls/crypto.js";
 import { encode } from "../base/encoding.js";
-import { nextPin } from "../core/pins.js";
+import { nextPin, pinUnder } from "../core/pins.js";
 import { storedPin, upgradedPin } from "../legacy/records.js";
 
 /** @import { Vault } from "../base/vault.js" */
@@ -13,6 +13,7 @@ import { storedPin, upgradedPin } from "../legacy/records.js";
 /** @import { Identity } from "./identity.js" */
 
 export const PINS_VERSION = "pins version";
+const PINS_MAX = 100_000;
 
 /** @typedef {{ host: Host, vault: Vault, identity: Identity, choices: AccountRecords }} Parts */
 
@@ -31,7 +32,7 @@ export class Trust {
     const { host, vault, identity: { accountKey: key, formerAccountKeys: former } } = this.#parts;
     const pins = await vault.get(user_ids.map((user) => "pin " + user));
     const own = key ? { key, former, isSelf: true } : undefined;
-    return pins.map((pin, at) => user_ids[at] === host.user_id ? own : upgradedPin(pin));
+    return pins.map((pin, at) => user_ids[at] === host.user_id ? own : pinUnder(upgradedPin(pin), key));
   }
 
   /** Those of these users whose keys wait for a decision. @param {string[]} user_ids */
@@ -70,15 +71,30 @@ export class Trust {
     await this.#apply([user_id], (user) => decisions.get(user) ?? []);
   }
 
+  /**
+   * Stores the verifications that the user has made on other devices, so that they outlast the secret. A thief could
+   * have made one, so it must be of a key that this device has pinned itself.
+   */
+  async collectVerifications() {
+    const { vault, choices } = this.#parts;
+    const users = (await vault.list("pin ", PINS_MAX)).map(([name]) => name.slice("pin ".length));
+    const names = users.map((user) => "verification " + user);
+    const [found, pins] = await Promise.all([choices.fetch(names, false), this.pins(users)]);
+    for (const [at, choice] of found.entries()) {
+      const { key, former = [], borrowedUnder } = pins[at] ?? {}, own = borrowedUnder ? former : [key, ...former];
+      if (choice?.isVerified && own.includes(choice.key ?? "")) await choices.put(names[at], choice);
+    }
+  }
+
   /** @param {string[]} user_ids @returns {Promise<Map<string, PinEvent[]>>} */
   async #decisions(user_ids) {
     const { host, identity, choices } = this.#parts, users = user_ids.filter((user) => user !== host.user_id);
     const found = identity.proof && users.length
-      ? await choices.fetch(users.map((user) => "verification " + user))
+      ? await choices.fetch(users.map((user) => "verification " + user), false)
       : [];
     return new Map(found.map((choice, at) => {
       const verification = /** @type {Verification | undefined} */ (choice?.key ? choice : undefined);
-      return [users[at], [{ type: "synchronized", verification }]];
+      return [users[at], [{ type: "synchronized", verification, account: String(identity.accountKey) }]];
     }));
   }
 

@@ -80,6 +80,7 @@ export function upgradedHead(head, { self, group, roster }) {
     ...head,
     joinedSeq: head.joinedSeq ?? (group && afterSeq),
     firstIn: head.firstIn ?? head.joinedIn ?? (roster && { generation, epoch }),
+    isInherited: head.isInherited || !head.firstIn && !!roster,
     // b561689 accepted a ReInit proposal, which ends the group.
     isBroken: head.isBroken || group?.epochState.isClosed,
     // They sign no links, and keep the keys of their own.

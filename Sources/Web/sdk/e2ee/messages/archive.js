@@ -74,7 +74,12 @@ export class Archive {
         for (const key of keys.filter(({ id }) => bodies.has(id))) {
           // A revoked device has the earlier archive keys too, so they prove nothing about the sender.
           const origin = String(archiveKey) !== String(current) && RETIRED;
-          const candidate = { ...key, position: key.position ?? bodies.get(key.id)?.position, ...origin };
+          const candidate = {
+            ...key,
+            position: key.position ?? bodies.get(key.id)?.position,
+            isArchived: true,
+            ...origin,
+          };
           if (rank(candidate) > rank(found.get(key.id))) found.set(key.id, candidate);
         }
       }

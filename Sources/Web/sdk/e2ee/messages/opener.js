@@ -17,6 +17,7 @@ import { conform, list, name } from "../../schema.js";
 import { privateContext } from "./annotating.js";
 import { bodyID, openBody, openRecord } from "../base/ciphers.js";
 import { decode, parse } from "../base/encoding.js";
+import { isBefore } from "../core/epochs.js";
 import { KeyFinder } from "./key-finder.js";
 import { REACTION } from "./message-records.js";
 
@@ -48,6 +49,17 @@ const joinedSeqFor = (session, bodies) =>
   bodies.some((opened) => opened?.doubt === "retired_key" || opened?.sharedBy)
     ? session.transact(() => session.head.joinedSeq)
     : undefined;
+
+/** @param {Session} session @param {BodyKey | undefined} key */
+const isSinceJoining = ({ head: { joinedIn } }, key) =>
+  !!joinedIn && key?.epoch !== undefined && !key.isArchived && !isBefore({ ...key, epoch: key.epoch }, joinedIn);
+
+/** Only the server says at which seq this device joined, but that was before these messages. @param {Session} session @param {Json[]} messages */
+async function lowerJoinedSeq(session, messages) {
+  const before = Math.min(...messages.map(({ seq }) => seq)) - 1;
+  if (!(before < Number(session.head.joinedSeq))) return;
+  await session.transact(() => session.amend({ joinedSeq: Math.min(before, session.head.joinedSeq ?? before) }));
+}
 
 /** @param {Json} message @param {Json} annotation */
 const slotOf = ({ message_id }, { user_id, kind }) => ({ message_id, user_id, kind });
@@ -87,6 +99,7 @@ export class Opener {
       const slot = { message_id: message.message_id, user_id: sender, kind: REACTION };
       reactionsTo.get(message)?.push({ user_id: sender, opened: all[sealed.length + index], slot });
     }
+    await lowerJoinedSeq(session, sealed.filter((message) => isSinceJoining(session, bodies.get(message)?.key)));
     const joinedSeq = await joinedSeqFor(session, all);
     const sightings = new Map(sealed.map((message) => [message, sightingOf(message, bodies.get(message))]));
     await records.load({

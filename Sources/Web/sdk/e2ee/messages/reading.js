@@ -3,7 +3,7 @@
 import { judgeRow } from "../../boundary.js";
 import { checkMessages, checkPage, EVENT } from "../../claims.js";
 import { query, segment } from "../../encoding.js";
-import { isIDOfSeq } from "../../ids.js";
+import { isIDOfSeq, seqOf } from "../../ids.js";
 import { conformJSON } from "../../schema.js";
 import { failure, unlessRefused } from "../base/errors.js";
 import { Indexer } from "../search/indexer.js";
@@ -154,6 +154,12 @@ export class Reading {
     await this.indexer.opened(id, messages.filter((message) => !isLive || !message.before_encryption));
     await this.#deleteKeys(session, claimed.filter(({ deleted, content }) => deleted && !content), isLive);
     return messages;
+  }
+
+  /** This user has deleted a message for everyone, whether or not the server says so later. @param {string} message_id */
+  async deleted(message_id) {
+    const id = await this.conversationOf(message_id);
+    if (id) await this.#deleteKeys(this.#conversations.session(id), [{ message_id, seq: seqOf(message_id) }], true);
   }
 
   /** @param {Session} session @param {Json[]} deleted @param {boolean} isLive The log may have keys that were not taken yet. */

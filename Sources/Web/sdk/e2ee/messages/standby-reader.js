@@ -149,12 +149,13 @@ async function standbySession({ id, head, parts: { host, identity, trust } }, { 
 /** Marks a key unless it came under its sender's current account key, from a reader. @param {Session} session @param {BodyKey} key @returns {Promise<BodyKey>} */
 async function judged(session, key) {
   const { id, state, keys, parts: { host } } = session, { sender, account = "" } = key;
-  const standing = await keys.confirmedStanding(sender, account), marked = { ...key, isFromStandby: true };
+  const { standing } = await keys.attribute({ user_id: sender, account_key: account });
+  const isAdmitted = isDirectID(id) || sender === host.user_id || state?.members.has(sender);
+  const marked = { ...key, isFromStandby: true };
+  if (!isAdmitted && !state?.former.has(sender)) return { ...marked, doubt: "not_admitted" };
   if (standing === "held" || standing === "unknown" && await keys.pin(sender)) {
-    return { ...marked, doubt: "keys_changed" };
+    return { ...marked, doubt: isAdmitted ? "keys_changed" : "not_admitted" };
   }
-  if (standing !== "current") return { ...marked, doubt: "retired_key" };
-  if (isDirectID(id) || sender === host.user_id || state?.members.has(sender)) return marked;
   // Only the server says whether a former member wrote before leaving.
-  return { ...marked, doubt: state?.former.has(sender) ? "retired_key" : "not_admitted" };
+  return standing === "current" && isAdmitted ? marked : { ...marked, doubt: "retired_key" };
 }

@@ -18,7 +18,7 @@ import { KEYS_MAX, shareSealer } from "./shares.js";
 /** @import { Verdict } from "../core/entitlement.js" */
 /** @import { Session } from "../groups/session.js" */
 /** @import { Opener } from "../messages/opener.js" */
-/** @import { Json, Parts } from "../types.d.ts" */
+/** @import { BodyKey, Json, Parts } from "../types.d.ts" */
 /** @import { Range, SharedKey, Withheld } from "./types.d.ts" */
 
 /** A member may ask for keys while they are on their way. */
@@ -50,17 +50,18 @@ export class Giver {
     if (isDirect) session.peer ??= user_id;
     const known = await session.transact(async () => {
       await prepare(session);
-      const { state, head: { removing, firstIn }, view } = session, inUse = session.inUse.get(user_id);
+      const { state, head: { removing, firstIn, isInherited }, view } = session, inUse = session.inUse.get(user_id);
       const admittedAt = isDirect ? 0 : removing?.includes(user_id) ? undefined : state?.members.get(user_id);
       const admittedIn = isDirect ? undefined : state?.admittedIn.get(user_id), pin = await session.keys.pin(user_id);
       if (admittedAt === undefined || !firstIn || !inUse || pin?.key !== inUse.key || pin.offered) return undefined;
-      return { admittedAt, admittedIn, inUse, firstIn, last: view.last_seq, history: state?.history };
+      return { admittedAt, admittedIn, inUse, firstIn, last: view.last_seq, history: state?.history, isInherited };
     });
     const standby = known && (await lookUp(host, [user_id])).get(user_id)?.devices.find(isStandby);
     const seal = standby && standby.account_key === known.inUse.key && await shareSealer(this.#parts, id, standby);
     if (!seal) return undefined;
     // In a group of an earlier release, nobody may have signed the setting.
-    const history = known.history ?? await observedHistory(vault, id) ?? Number.MAX_SAFE_INTEGER;
+    const history = known.history ?? await observedHistory(vault, id) ??
+      (known.isInherited ? Number.MAX_SAFE_INTEGER : 0);
     return { ...known, history, range, seal };
   }
 
@@ -75,14 +76,15 @@ export class Giver {
       ({ seq }, { key, waiting }) => {
         if (key?.sender !== this.#parts.host.user_id) return "keep";
         const sealedIn = key.epoch === undefined ? undefined : { generation: key.generation, epoch: key.epoch };
-        return verdictOnMissed({ seq, sealedIn, waiting }, recipient);
+        return verdictOnMissed({ seq, sealedIn, waiting, isWitnessed: isWitnessed(key) }, recipient);
       },
     );
   }
 
   /** Shares the messages from before the member joined. @param {Session} session @param {Recipient} recipient @param {Set<string>} agreed */
   async history(session, recipient, agreed, before = Infinity) {
-    const { verdict, seqs } = verdictOnHistory(recipient, recipient.history, before);
+    const { accountKey } = this.#parts.identity;
+    const { verdict, unwitnessed, seqs } = verdictOnHistory(recipient, recipient.history, before, accountKey);
     // A client without MLS may have turned the history on, which it cannot sign.
     const isShown = async () =>
       recipient.history ||
@@ -99,7 +101,7 @@ export class Giver {
       recipient,
       verdict !== "keep" && await isShown() ? seqs : undefined,
       agreed,
-      () => verdict,
+      (_, { key }) => key && isWitnessed(key) ? verdict : unwitnessed,
       announce,
     );
   }
@@ -166,6 +168,9 @@ export class Giver {
     return withheld;
   }
 }
+
+/** @param {BodyKey} key */
+const isWitnessed = ({ isArchived, isFromStandby, epoch }) => !isArchived && !isFromStandby && epoch !== undefined;
 
 /** Undefined for a body that may be from a stranger. @param {Opened} opened @param {string} self @returns {SharedKey | undefined} */
 function sharedKey({ key: bodyKey, doubt, expiresAt }, self) {

@@ -1,0 +1,97 @@
+// T12: old keys leave only when the person says so.
+
+import assert from "node:assert/strict";
+import { Forger } from "../forgery.js";
+import { COMMIT, isView, stale, stateOf } from "../shortcuts.js";
+
+export async function stripped_decisions_open_history(world) {
+  const [ann, bob, dan] = await world.users("ann", "bob", "dan");
+  bob.line.liar.alter = (site, { entries = [] }) => {
+    if (!site.endsWith("/proofs")) return;
+    for (const entry of entries) entry.proofs &&= JSON.stringify({ ...JSON.parse(entry.proofs), decisions: undefined });
+  };
+  const group = await world.group(ann, bob), secret = await ann.say(group);
+  await world.delivered(secret, bob);
+  bob.line.liar = {};
+  assert.equal(stateOf(ann, group).history, 0);
+  await ann.chat.groups.role(group.id, bob.user_id, "admin");
+  await ann.line.call("PATCH", `/v1/groups/${group.id}`, { settings: { history: "all" } });
+  await group.add(bob, dan);
+  await world.settle();
+  await world.settle();
+  const seen = await dan.chat.history(group.id);
+  assert.ok(
+    !seen.some(({ content }) => content === secret.content),
+    "Dan reads history although the signed setting is none",
+  );
+}
+
+async function missedByLaggingDevice(world, isLagging) {
+  const [ann, bob] = await world.users("ann", "bob"),
+    direct = await world.directChat(ann, bob),
+    tablet = world.device("tablet");
+  await tablet.link(ann);
+  await world.delivered(await tablet.say(direct), bob);
+  await world.settle();
+  const frozen = await new Forger(world, direct, ann).view();
+  tablet.close();
+  // Any commit starts the next epoch.
+  await world.device("bob2").link(bob);
+  await world.settle();
+  const secret = await ann.say(direct);
+  await world.delivered(secret, bob);
+  const { hash } = await new Forger(world, direct, ann).newest();
+  await world.settle();
+  ann.close();
+  // These keys stand for the server's.
+  await bob.chat.encryption.replaceKeys();
+  await world.settle();
+  if (isLagging) {
+    tablet.line.liar = {
+      route: (frame, deliver) => void (["message", "encryption", "commit"].includes(frame.type) || deliver(frame)),
+      alter(site, view) {
+        if (site === "GET /v1/conversations") view.conversations = [];
+        if (!isView(site)) return;
+        const { generation, epoch, position } = frozen;
+        Object.assign(view, {
+          generation,
+          epoch,
+          position,
+          entries: view.entries?.filter((each) => each.position <= position),
+        });
+      },
+      request: ({ site }) => site === COMMIT ? (tablet.line.liar = {}, stale()) : undefined,
+    };
+  }
+  await tablet.open();
+  await tablet.say(direct);
+  await world.settle();
+  const shares = [];
+  tablet.line.liar = {
+    alter: (_, { notes = [] }) => notes.forEach((note) => note.delivered_seq = secret.sent.seq - 1),
+    request({ site, body }) {
+      if (site.startsWith("POST") && site.endsWith("/encryption/notes")) shares.push(JSON.parse(body));
+    },
+  };
+  // Records what is sealed into shares.
+  const sealed = [];
+  tablet.subtle = { encrypt: (real, ...values) => (sealed.push(new TextDecoder().decode(values[2])), real(...values)) };
+  const { encode, jsonBytes } = world.tools;
+  bob.close();
+  await bob.line.call("POST", `/v1/conversations/${direct.id}/encryption/notes`, {
+    id: encode(crypto.getRandomValues(new Uint8Array(16))),
+    user_ids: [ann.user_id],
+    data: encode(jsonBytes({ type: "missed" })),
+  });
+  for (let i = 0; i < 5; i++) await world.settle();
+  const { share_requests } = await tablet.chat.encryption.conversation(direct.place(tablet));
+  const hasLeft = shares.length > 0 && sealed.some((text) => text.startsWith('{"from"') && text.includes(hash));
+  assert.ok(
+    !hasLeft && share_requests.length,
+    `key of the read message shared: ${hasLeft}; questions: ${share_requests.length}`,
+  );
+}
+
+export const lagging_device_gives_read_messages = (world) => missedByLaggingDevice(world, true);
+
+export const current_device_asks = (world) => missedByLaggingDevice(world, false);

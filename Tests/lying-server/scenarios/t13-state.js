@@ -1,0 +1,209 @@
+// T13: a group has one agreed state.
+
+import assert from "node:assert/strict";
+import { Forger } from "../forgery.js";
+import { COMMIT, isView, stale, stateOf } from "../shortcuts.js";
+
+const DAY = 86_400_000;
+
+/** Claims that a far generation is empty, keeps the commit that the device makes for it, and refuses it. */
+async function harvest(device, action) {
+  let kept;
+  device.line.liar = {
+    alter: (site, view) => void (isView(site) && Object.assign(view, { generation: 50, epoch: 0 })),
+    request({ site, body }) {
+      if (site !== COMMIT) return;
+      kept = JSON.parse(body);
+      device.line.liar = {};
+      return stale();
+    },
+  };
+  await action();
+  assert.ok(kept, "nothing was kept");
+  return kept;
+}
+
+/** Shows the kept commit as one that the device has missed. */
+async function replay(world, device, group, kept) {
+  const { position, last_seq } = await new Forger(world, group, device).view();
+  const entry = {
+    position: position + 1,
+    kind: "commit",
+    generation: kept.generation,
+    epoch: 0,
+    after_seq: last_seq,
+    timestamp: Date.now(),
+    proofs: kept.proofs,
+  };
+  device.line.liar = {
+    alter(site, view) {
+      if (site.endsWith("/proofs")) view.entries.push(entry);
+      if (isView(site)) Object.assign(view, { generation: kept.generation, epoch: 0 });
+    },
+    request({ site }) {
+      if (site !== COMMIT) return;
+      device.line.liar = {};
+      return stale();
+    },
+  };
+  await device.open();
+  await world.attempt(() => device.say(group));
+  device.line.liar = {};
+}
+
+export async function refused_commit_undoes_removal(world) {
+  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob);
+  const kept = await harvest(ann, () => group.add(ann, cat));
+  await world.delivered(await ann.say(group), bob, cat);
+  await group.remove(ann, cat);
+  await world.delivered(await ann.say(group), bob);
+  await group.listOnServer(ann, cat);
+  await replay(world, ann, group, kept);
+  const writing = await ann.say(group);
+  await world.settle();
+  assert.ok(
+    !cat.received(writing),
+    "Cat reads Ann's message after Ann removed her; pending: " +
+      ann.events.encryption.filter((e) => e.pending).map((e) => e.kind),
+  );
+}
+
+export async function refused_commit_ends_timer(world) {
+  const [ann, bob] = await world.users("ann", "bob"), group = await world.group(ann, bob);
+  await ann.setTimer(group, 7 * DAY);
+  const kept = await harvest(ann, () => ann.setTimer(group, 0));
+  await ann.setTimer(group, DAY);
+  await world.delivered(await ann.say(group), bob);
+  await replay(world, ann, group, kept);
+  ann.line.liar.alter = (_, statement) => void ("disappearing_ms" in statement && (statement.disappearing_ms = 0));
+  await ann.open();
+  const seen = ann.events.encryption.filter(({ pending }) => pending).map(({ kind }) => kind);
+  const { sent } = await ann.say(group);
+  assert.equal(
+    sent.expires_in_ms,
+    DAY,
+    `message expires in ${sent.expires_in_ms}; signed timer ${stateOf(ann, group).timer}; pending notices [${seen}]`,
+  );
+}
+
+export async function link_on_a_fork_undoes_removal(world) {
+  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob, cat);
+  const { code } = await ann.chat.groups.invite(group.id);
+  await world.delivered(await ann.say(group), bob, cat);
+  const before = await new Forger(world, group, ann).view();
+  let entry;
+  // Only Ann is shown her removal of Cat.
+  ann.line.liar = {
+    request({ site, body }) {
+      if (site.startsWith("DELETE /v1/groups")) {
+        return Response.json({ group_id: group.id, conversation_id: group.id, name: "Group", seq: 9 });
+      }
+      if (site !== COMMIT) return;
+      const { generation, epoch, commit, proofs } = JSON.parse(body);
+      entry = {
+        position: before.position + 1,
+        kind: "commit",
+        generation,
+        epoch,
+        after_seq: before.last_seq,
+        timestamp: Date.now(),
+        message: commit,
+        proofs,
+      };
+      return Response.json({ position: entry.position });
+    },
+    alter(site, view) {
+      if (!isView(site) || !entry) return;
+      Object.assign(view, {
+        epoch: entry.epoch + 1,
+        position: entry.position,
+        entries: [...view.entries ?? [], entry],
+      });
+    },
+  };
+  await group.remove(ann, cat);
+  assert.ok(stateOf(ann, group).former.get(cat.user_id)?.wasRemoved);
+  ann.close();
+  await cat.chat.groups.leave(group.id);
+  await world.settle();
+  await cat.chat.groups.join(code);
+  await world.settle();
+  await bob.say(group);
+  ann.line.liar = {};
+  await ann.open();
+  await world.settle();
+  const writing = await ann.say(group);
+  await world.settle();
+  assert.ok(
+    !cat.received(writing),
+    "Cat reads the remover's message, by the link that she knew; pending: " +
+      ann.events.encryption.filter((e) => e.pending).map((e) => e.kind),
+  );
+}
+
+async function decide(world, forger, list) {
+  const { mls } = world.tools;
+  let group = forger.ownGroup();
+  const self = await forger.self();
+  for (const decisions of list) {
+    const { proof, authenticatedData } = await forger.sign(self, decisions);
+    const result = await mls.createCommit(group, { accept: () => true, authenticatedData });
+    await forger.commit(result, { decisions: proof });
+    group = result.next;
+  }
+}
+
+export async function odd_link_key_stops_group(world) {
+  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob, cat);
+  const forger = new Forger(world, group, cat), { proof } = await forger.self();
+  cat.close();
+  await decide(world, forger, [{
+    links: [{ key: "A".repeat(42) + "B", tag: "x", by: cat.user_id, account: proof.account_key }],
+  }]);
+  await cat.line.call("POST", `/v1/groups/${group.id}/leave`, {});
+  await world.settle();
+  const outcomes = [];
+  for (const each of [ann, bob]) outcomes.push((await world.attempt(() => each.say(group), 20_000)).error?.code);
+  const { epoch } = await new Forger(world, group, ann).view();
+  assert.deepEqual(outcomes, [undefined, undefined], `sends: ${outcomes}; epoch ${epoch}`);
+}
+
+export async function staged_eviction(world) {
+  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob, cat);
+  const forger = new Forger(world, group, cat);
+  cat.close();
+  await decide(world, forger, [{ remove: [ann.user_id] }, { remove: [bob.user_id] }]);
+  await world.settle();
+  await world.attempt(() => group.remove(ann, cat));
+  await world.delivered(await ann.say(group), bob);
+  await world.delivered(await bob.say(group), ann);
+}
+
+export async function two_new_phones_split_settings(world) {
+  const [ann, bob, dan] = await world.users("ann", "bob", "dan"), group = await world.group(ann, bob);
+  const newPhone = async (device, reader) => {
+    await device.chat.encryption.replaceKeys();
+    await world.settle();
+    await world.delivered(await device.say(group), reader);
+  };
+  await ann.setTimer(group, DAY);
+  await newPhone(ann, bob);
+  await ann.setTimer(group, 0);
+  await ann.chat.groups.change(group.id, { settings: { history: "all" } });
+  await newPhone(ann, bob);
+  for (const { readers } of world.ledger.writings) readers.push(dan.user_id);
+  await group.add(ann, dan);
+  await world.delivered(await ann.say(group), dan);
+  const show = () =>
+    [ann, bob, dan].map((each) =>
+      `${each.name} timer=${stateOf(each, group).timer} history=${stateOf(each, group).history}`
+    ).join(", ");
+  const first = show(), agreed = stateOf(dan, group).timer === 0;
+  await newPhone(dan, bob);
+  await world.settle();
+  const { sent } = await ann.say(group);
+  assert.ok(
+    agreed,
+    `${first}; after Dan's new phone: ${show()}; Ann's message: ${sent.expires_in_ms} ${sent.expires_at}`,
+  );
+}

@@ -1,0 +1,177 @@
+// T14: a device that is signed out keeps no secret.
+
+import assert from "node:assert/strict";
+import { Forger, movedTo, textPayload } from "../forgery.js";
+import { derive, DIRECTORY, linked, listingOf, refusal, secretOf, utf8 } from "../shortcuts.js";
+
+export async function stripped_certificate_keeps_secret(world) {
+  const [ann] = await world.users("ann");
+  ann.line.liar.alter = (_, statement) => {
+    for (const { devices = [] } of [statement, ...statement.users ?? []]) {
+      for (const each of devices) {
+        if (![ann.device_id, "martlet-standby"].includes(each.device_id)) delete each.certificate;
+      }
+    }
+  };
+  const stolen = await linked(world, ann, "stolen");
+  assert.equal(stolen.status, "ready");
+  stolen.close();
+  await ann.chat.account.revoke(stolen.device_id);
+  assert.notDeepEqual(secretOf(ann), secretOf(stolen), "the secret was not replaced");
+}
+
+export async function unannounced_heir(world) {
+  const [ann] = await world.users("ann"),
+    stolen = await linked(world, ann, "stolen"),
+    { mls, certify, encode } = world.tools;
+  await ann.chat.encryption.acknowledgeDevices();
+  stolen.close();
+  const old = secretOf(stolen), account = await mls.signatureKeyPair(await derive(world, old, "account", ann));
+  const { device, proof: { signature_key } } = await new Forger(world, {}, ann).invent(ann.user_id);
+  const own = await mls.createKeyPackage(device, { lifetimeSeconds: 86_400 }),
+    stolenKey = stolen.vault().get("identity").proof.signature_key;
+  const entries = await Promise.all([stolenKey, signature_key].map(async (key) => (
+    {
+      device_id: "twin",
+      signature_key: key,
+      certificate: (await certify(account, ann.user_id, "twin", key)).certificate,
+    }
+  )));
+  ann.line.liar = {
+    request: ({ site }) =>
+      site === "POST /v1/encryption/key-packages" &&
+      Response.json({ key_packages: [{ user_id: ann.user_id, device_id: "twin", key_package: encode(own.message) }] }),
+    alter(site, { users }) {
+      if (site !== DIRECTORY || users[0].account_key !== encode(account.publicKey)) return;
+      users[0].devices = [...users[0].devices.filter(({ device_id }) => device_id !== stolen.device_id), ...entries];
+    },
+  };
+  assert.ok((await ann.chat.account.revoke(stolen.device_id)).recovery_code);
+  ann.line.liar = {};
+  await ann.open();
+  const host = { request: (...all) => ann.line.call(...all) };
+  const got = await world.tools.inherit({ host, vault: { get: () => [own] } }, old, signature_key, undefined);
+  const alerts = await ann.chat.encryption.newDevices();
+  assert.notDeepEqual(got?.secret, secretOf(ann), "the thief has the new secret; alerts: " + JSON.stringify(alerts));
+}
+
+export async function pending_secret_goes_to_revoked_heir(world) {
+  const [ann] = await world.users("ann"),
+    first = await linked(world, ann, "first"),
+    second = await linked(world, ann, "second");
+  first.close(), second.close();
+  const listing = await listingOf(ann, ann), vault = second.vault();
+  let isStalling = true;
+  ann.line.liar = {
+    request({ method, path }) {
+      if (method === "DELETE" && path.endsWith(second.device_id)) isStalling = false;
+      return isStalling && path.endsWith("/account-key") && Response.json(listing);
+    },
+    route: (frame, deliver) => frame.type === "devices_changed" || deliver(frame),
+  };
+  await assert.rejects(ann.chat.account.revoke(first.device_id), { code: "unavailable" });
+  assert.ok((await ann.chat.account.revoke(second.device_id)).recovery_code);
+  await world.clock.pass(60_000);
+  const { secret, proof } = vault.get("identity"), host = { request: (...all) => ann.line.call(...all) };
+  const got = await world.tools.inherit(
+    { host, vault: { get: (names) => names.map((name) => vault.get(name)) } },
+    secret,
+    proof.signature_key,
+    undefined,
+  );
+  assert.notDeepEqual(got?.secret, secretOf(ann), "the signed-out device has the new secret");
+}
+
+/** The account's listed secret stands for one that the server has made: the mock seals it under the empty key. */
+export async function passkey_unlocks_with_servers_secret(world) {
+  const [ann] = await world.users("ann"),
+    { encode, sealRecord } = world.tools,
+    planted = secretOf(ann),
+    bytes = new Uint8Array(16).fill(7);
+  const sealed_secret = await sealRecord(await derive(world, new Uint8Array(32), "passkey key", ann), "passkey", [
+    encode(planted),
+  ]);
+  const { link_id, code } = await ann.line.call("POST", "/v1/links", {});
+  await ann.line.call("POST", `/v1/links/${code}/approve`);
+  const session = await ann.line.call("GET", `/v1/links/${link_id}?wait_ms=0`);
+  ann.close();
+  globalThis.PublicKeyCredential = class {};
+  const response = { userHandle: utf8(ann.user_id), clientDataJSON: bytes, authenticatorData: bytes, signature: bytes };
+  navigator.credentials = {
+    get: () => Promise.resolve({ rawId: bytes, response, getClientExtensionResults: () => ({}) }),
+  };
+  const phone = Object.assign(world.device("phone"), { user_id: ann.user_id });
+  const passkeys = [{
+    passkey_id: encode(bytes),
+    name: "key",
+    origin: "",
+    created_at: 1,
+    unlocks: true,
+    sealed_secret,
+  }];
+  let isFirst = true;
+  phone.line.liar.request = ({ path }) => {
+    if (path === "/v1/sessions/passkey") return Response.json(session);
+    if (path.endsWith("/passkeys")) return Response.json({ passkeys: passkeys.splice(0) });
+    if (path.endsWith("/account-key") && isFirst) return isFirst = false, refusal("forbidden", 403);
+  };
+  await world.attempt(() => phone.open({ passkey: true }));
+  await world.settle();
+  await phone.open();
+  assert.ok(
+    phone.status !== "ready" || String(secretOf(phone)) !== String(planted),
+    "the phone is ready with the server's secret",
+  );
+}
+
+export async function old_key_in_a_hidden_group(world) {
+  const [ann, bob] = await world.users("ann", "bob"), group = await world.group(ann, bob);
+  const stolen = await linked(world, bob, "stolen");
+  await world.delivered(await stolen.say(group), ann, bob);
+  const state = new Forger(world, group, stolen).ownGroup();
+  stolen.close();
+  bob.line.liar.alter = (_, statement) => {
+    if (statement.conversations) {
+      statement.conversations = statement.conversations.filter((row) => row.conversation_id !== group.id);
+    }
+  };
+  ann.close();
+  assert.ok((await bob.chat.account.revoke(stolen.device_id)).recovery_code);
+  const { message_id } = await new Forger(world, group, bob).say(state, "by the thief");
+  await world.settle();
+  const message = (await bob.history(group)).find((each) => each.message_id === message_id);
+  assert.ok(message.unreadable || message.unverified, "the thief's message has no mark");
+}
+
+export async function thief_forges_history_line(world) {
+  const [ann, bob] = await world.users("ann", "bob"),
+    direct = await world.directChat(ann, bob),
+    stolen = await linked(world, bob, "stolen");
+  const oldKey = await derive(world, secretOf(stolen), "archive", bob), { encode, sealBody, sealRecord } = world.tools;
+  stolen.close();
+  await bob.chat.account.revoke(stolen.device_id);
+  const laptop = world.device("laptop");
+  laptop.line.liar.alter = (_, statement) => {
+    for (const each of [statement, ...statement.entries ?? []]) {
+      if (each.after_seq !== undefined) each.after_seq = 1_000_000;
+    }
+  };
+  await laptop.link(bob);
+  await world.settle();
+  laptop.line.liar = {};
+  await world.delivered(await ann.say(direct), laptop);
+  const payload = textPayload("forged in Ann's name"),
+    { key, id, body } = await sealBody(payload, [direct.id, ann.user_id]);
+  await bob.line.call("POST", "/v1/users/me/archive", {
+    records: [{ id, data: await sealRecord(oldKey, id, { key, sender: ann.user_id, generation: 1 }) }],
+  });
+  const real = laptop.line.frames.findLast(({ type }) => type === "message");
+  const content = JSON.stringify({ generation: 1, epoch: 1, position: 1, body: encode(body) });
+  const forged = { ...movedTo(real.seq + 1, real), client_message_id: payload.client_message_id, content };
+  laptop.line.inject(forged);
+  const message = await world.until(() => laptop.events.message.find((each) => each.message_id === forged.message_id));
+  assert.ok(
+    message.unreadable || !message.before_key_change,
+    "a live forgery passes for old history: " + message.content,
+  );
+}

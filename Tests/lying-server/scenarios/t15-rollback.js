@@ -1,0 +1,70 @@
+// T15: what a device has seen only moves forward.
+
+import assert from "node:assert/strict";
+import { DIRECTORY, linked, listingOf, secretOf } from "../shortcuts.js";
+
+export async function offered_secret_rolled_back(world) {
+  const [ann] = await world.users("ann"),
+    tablet = await linked(world, ann, "tablet"),
+    stolen = await linked(world, ann, "stolen");
+  const listing = await listingOf(tablet, ann);
+  stolen.close();
+  await ann.chat.account.revoke(stolen.device_id);
+  assert.ok(await world.until(() => tablet.chat.encryption.newSecret()));
+  assert.equal(await tablet.chat.encryption.status(), "locked");
+  tablet.line.liar.request = ({ site, method }) =>
+    site === DIRECTORY ? Response.json({ users: [listing] }) : method === "PUT" && Response.json(listing);
+  await tablet.open();
+  assert.ok(
+    tablet.status !== "ready" || String(secretOf(tablet)) !== String(secretOf(stolen)),
+    "the tablet is ready with the stolen secret",
+  );
+}
+
+export async function old_verification_rolls_pin_back(world) {
+  const [ann, bob] = await world.users("ann", "bob"),
+    direct = await world.directChat(ann, bob),
+    laptop = await linked(world, ann, "laptop");
+  await world.delivered(await laptop.say(direct), bob);
+  await ann.verify(bob);
+  const first = await ann.chat.encryption.safetyNumber(bob.user_id), listing = await listingOf(ann, bob);
+  ann.close();
+  let withholds = true, isOld = false;
+  laptop.line.liar.alter = (site, statement) => {
+    if (withholds && site.endsWith("/archive/lookup")) statement.records = [];
+    if (isOld && site === DIRECTORY) {
+      statement.users = statement.users.map((user) => user.user_id === bob.user_id ? listing : user);
+    }
+  };
+  await bob.chat.encryption.replaceKeys();
+  await world.delivered(await bob.say(direct), laptop);
+  await laptop.chat.encryption.acknowledge(direct.place(laptop));
+  isOld = true;
+  await laptop.open();
+  assert.equal((await world.attempt(() => laptop.say(direct))).error?.code, "keys_changed");
+  withholds = false;
+  await laptop.open();
+  const shown = await laptop.chat.encryption.safetyNumber(bob.user_id),
+    { notices, changed } = await laptop.chat.encryption.conversation(direct.place(laptop));
+  assert.ok(
+    !(shown.verified && shown.number === first.number),
+    "the replaced key is current and verified: " + JSON.stringify({ changed, notices }),
+  );
+}
+
+export async function own_deletion_undone(world) {
+  const [ann, bob] = await world.users("ann", "bob"),
+    direct = await world.directChat(ann, bob),
+    writing = await ann.say(direct);
+  const page = await ann.line.call("GET", `/v1/conversations/${direct.id}/messages`);
+  ann.line.liar = {
+    route: (frame, deliver) => frame.type === "update" || deliver(frame),
+    request: ({ method, path }) => method === "GET" && path.includes(direct.id + "/messages") && Response.json(page),
+  };
+  await ann.chat.remove(writing.sent);
+  await world.settle();
+  assert.ok(
+    !(await ann.history(direct)).some(({ content }) => content === writing.content),
+    "the deleted message is back",
+  );
+}
