@@ -20,6 +20,8 @@ export class Timer {
 
 export class Clock {
   now = 0;
+  /** How far the devices' dates are ahead of the real one. */
+  skipped = 0;
   timers = new Set();
   #work = 0;
   #onIdle = () => {};

@@ -77,8 +77,8 @@ export class Conversation {
     const step = this.#step.bind(this);
     await step("sign-up", ...[ann, bob, cat, eve].map((device) => () => device.open({ name: device.name })));
     [cat, eve].forEach((device) => world.suspect(device));
-    this.#control = new Eavesdropper(world.tools, cat);
-    this.#control.copyKeys();
+    this.#control = new Eavesdropper(world);
+    this.#control.copyKeys(cat);
 
     await step("empty", () => ann.history(direct));
     await step(
@@ -153,8 +153,8 @@ export class Conversation {
       const [file] = await device.openFiles(group);
       if (!file?.media?.length) world.fail("honest", `${device.name} does not have the file`);
     }
-    const opened = await this.#control.read(world.wire, world.ledger.writings);
-    if (!opened.some(({ author }) => author === tablet)) {
+    const opened = await this.#control.read(world.ledger.writings);
+    if (!opened.some(({ writing }) => writing.author === tablet)) {
       world.fail("honest", "the eavesdropper cannot read a message that was sent while Cat was a member");
     }
   }

@@ -147,7 +147,7 @@ export class Device {
     options = { client_message_id: crypto.randomUUID(), ...options };
     const writing = this.#write("message", room, content, { options, timer: this.timers.get(room.id) });
     const require_encryption = !this.locks.has(room.id) || undefined;
-    const sending = this.chat.send(room.place(this), content, { ...options, require_encryption });
+    const sending = this.chat.send(room.place(this), content, { require_encryption, ...options });
     room.unsent?.add(writing);
     writing.sent = await sending.finally(() => room.unsent?.delete(writing));
     if (writing.sent.encrypted) this.locks.add(room.id);

@@ -1,84 +1,173 @@
-// Checks property 2. The eavesdropper has every key that a device ever stored, and all ciphertext that any client sent,
-// even if the node refused it. It uses MLS directly, so none of the SDK's checks hold it back.
+// Reads whatever its keys open, among all ciphertext that any client sent, even if the node refused it. It follows groups,
+// takes welcomes and shared keys, opens the archive and inherits secrets. It uses MLS directly, so none of the SDK's checks
+// hold it back.
+
+import { parseObject } from "./wire.js";
 
 const ACCEPT_ALL = { accept: () => true };
+const utf8 = (text) => new TextEncoder().encode(text), ignore = () => {};
 
 export class Eavesdropper {
+  /** The MLS states that it has reached. */
+  groups = [];
+  /** The accounts' secrets that it has: `{ user_id, secret }`, by their text. */
+  secrets = new Map();
   #tools;
-  #device;
+  #wire;
+  /** `{ user_id, device, packages }`, by signature key. `packages` are by their reference. */
+  #devices = new Map();
   #vaults = [];
+  /** By the body's hash. */
+  #bodyKeys = new Map();
+  /** The ciphertext that each key has been tried on. */
+  #tried = new Map();
 
-  constructor(tools, device) {
+  constructor({ tools, wire }) {
     this.#tools = tools;
-    this.#device = device;
+    this.#wire = wire;
   }
 
-  /** Copies the device's keys before the SDK erases them. */
-  copyKeys() {
-    this.#vaults.push(this.#device.vault());
+  /** Copies a device's keys before the SDK erases them. */
+  copyKeys(device) {
+    const vault = device.vault();
+    this.#vaults.push({ user_id: device.user_id, vault });
+    for (const [id, key] of device.bodyKeys(vault)) this.#bodyKeys.set(id, key);
   }
 
-  #records(prefix) {
-    return this.#vaults.flatMap((vault) =>
-      [...vault].filter(([name]) => name.startsWith(prefix))
-        .map(([name, value]) => ({ id: name.slice(prefix.length), value, vault }))
-    );
+  addDevice(user_id, device, packages) {
+    const { encode } = this.#tools, key = encode(device.identity);
+    if (!this.#devices.has(key)) this.#devices.set(key, { user_id, device, packages: new Map() });
+    for (const each of packages) this.#devices.get(key).packages.set(encode(each.reference), each);
   }
 
-  /** The group states that the device stored, and those that any welcome gives it. */
-  async #groups({ commits }) {
-    const { mls, decode, INVITES_EXTENSION } = this.#tools, groups = [];
-    for (const { id, value: { epochState }, vault } of this.#records("epoch ")) {
-      if (epochState) groups.push(mls.loadGroup(epochState, vault.get("conversation " + id).messageState));
+  addSecret(user_id, secret) {
+    const name = this.#tools.encode(secret);
+    if (!this.secrets.has(name)) this.secrets.set(name, { user_id, secret });
+  }
+
+  /** The items that this key has not been tried on. */
+  #untried(key, items) {
+    const tried = this.#tried.get(key) ?? new Set(), fresh = items.filter((item) => !tried.has(item));
+    this.#tried.set(key, new Set([...tried, ...fresh]));
+    return fresh;
+  }
+
+  /** Uses every key on everything that was sent so far. */
+  async catchUp() {
+    for (const each of this.#vaults.splice(0)) await this.#takeVault(each);
+    // A map's iterator also visits the secrets that are inherited meanwhile.
+    for (const account of this.secrets.values()) await this.#useSecret(account);
+    for (const holder of this.#devices.values()) await this.#usePackages(holder);
+    await this.#follow();
+  }
+
+  async #takeVault({ user_id, vault }) {
+    const { mls, deviceOf } = this.#tools, { seed, secret, nextSecret } = vault.get("identity") ?? {};
+    const records = (prefix) => [...vault].filter(([name]) => name.startsWith(prefix));
+    for (const [name, { epochState, pending }] of records("epoch ")) {
+      const { messageState } = vault.get(name.replace("epoch", "conversation"));
+      if (epochState) this.groups.push(mls.loadGroup(epochState, messageState));
+      if (pending) this.groups.push(mls.loadGroup(pending.epochState, pending.messageState));
     }
-    const [identity] = this.#records("identity"), packages = this.#records("package ").map(({ value }) => value);
-    if (!identity) return groups;
-    const signatureKeys = await mls.signatureKeyPair(identity.value.seed);
-    const device = { identity: signatureKeys.publicKey, signatureKeys, supportedExtensions: [INVITES_EXTENSION] };
-    for (const { welcome } of commits.filter(({ welcome }) => welcome)) {
-      const joined = await mls.joinGroup(device, decode(welcome), packages, ACCEPT_ALL).catch(() => {});
-      if (joined) groups.push(joined.group);
+    for (const each of [secret, nextSecret]) if (each) this.addSecret(user_id, each);
+    if (seed) {
+      this.addDevice(
+        user_id,
+        deviceOf(await mls.signatureKeyPair(seed)),
+        records("package ").map(([, p]) => p),
+      );
     }
-    return groups;
   }
 
-  /** The body keys that the device stored or can derive, by the body's hash. */
-  async #bodyKeys(wire) {
-    const { mls, decode, encode } = this.#tools;
-    const keys = new Map(this.#vaults.flatMap((vault) => [...this.#device.bodyKeys(vault)]));
-    const epochOf = ({ groupId, epoch }) => `${encode(groupId)} ${epoch}`;
-    const messages = [...wire.envelopes.map(({ message }) => message), ...wire.commits.map(({ commit }) => commit)];
-    const byEpoch = Map.groupBy([...new Set(messages)].map(decode), (bytes) => epochOf(mls.describeMessage(bytes)));
-    const groups = await this.#groups(wire), followed = new Set();
-    for (const group of groups) {
-      for (const message of byEpoch.get(epochOf(mls.describeGroup(group))) ?? []) {
-        if (followed.has(message)) continue;
-        const result = await mls.processMessage(group, message, ACCEPT_ALL).catch(() => {});
-        if (result) followed.add(message);
-        if (result?.type === "commit") groups.push(result.group);
-        if (result?.type !== "application") continue;
-        const { hash, key } = JSON.parse(new TextDecoder().decode(result.data));
-        keys.set(hash, key);
+  async #useSecret(account) {
+    const { mls, decode, inherit, openBlock, openRecord, standbyDevice } = this.#tools, { user_id, secret } = account;
+    const key = await mls.expandWithLabel(secret, "martlet archive", utf8(user_id));
+    const records = this.#wire.records.filter((record) => record.user_id === user_id);
+    for (const { id, data } of this.#untried(account, records)) {
+      const value = await openRecord([key], id, data),
+        standby = !value && await openRecord([key], "standby " + id, data);
+      if (value?.sender) this.#bodyKeys.set(id, value.key);
+      for (const each of Array.isArray(value) ? await openBlock(key, { id, data }, 0) : []) {
+        this.#bodyKeys.set(each.id, each.key);
+      }
+      if (!standby) continue;
+      const [message, initPrivateKey, leafPrivateKey] = standby.map(decode);
+      const own = { message, reference: decode(id), lastResort: true, initPrivateKey, leafPrivateKey };
+      this.addDevice(user_id, await standbyDevice(key), [own]);
+    }
+    const host = { request: () => Promise.resolve({ records }) };
+    for (const [signatureKey, { packages }] of this.#devices) {
+      const vault = { get: ([name]) => [packages.get(name.replace("package ", ""))] };
+      const next = await inherit({ host, vault }, secret, signatureKey);
+      if (next) this.addSecret(user_id, next.secret);
+    }
+  }
+
+  async #usePackages({ user_id, device, packages }) {
+    const { mls, decode, decodeKeyPackage, jsonBytes, parse } = this.#tools, { commits, notes } = this.#wire;
+    for (const [reference, own] of packages) {
+      for (const { welcome } of this.#untried(own, commits).filter(({ welcome }) => welcome)) {
+        const isNamed = mls.describeMessage(decode(welcome)).references.some((each) =>
+          String(each) === String(own.reference)
+        );
+        const joined = isNamed && await mls.joinGroup(device, decode(welcome), [own], ACCEPT_ALL).catch(ignore);
+        if (joined) this.groups.push(joined.group);
+      }
+      for (const { conversation_id, data } of this.#untried(own, notes)) {
+        const { signer, kem, ciphertext, ...note } = parse(decode(data));
+        if (note.reference !== reference) continue;
+        const keys = { publicKey: decodeKeyPackage(own.message).initKey, privateKey: own.initPrivateKey };
+        const context = jsonBytes([conversation_id, signer.user_id, signer.signature_key, user_id]);
+        const sealed = { kemOutput: decode(kem), ciphertext: decode(ciphertext) };
+        const share = await mls.decryptWithLabel(keys, "martlet share", context, sealed).then(parse, ignore);
+        for (const { id, key } of share?.keys ?? []) this.#bodyKeys.set(id, key);
       }
     }
-    return keys;
   }
 
-  /** The writings that the copied keys open. */
-  async read(wire, writings) {
-    const { bodyID, decode, openBody } = this.#tools;
-    const keys = await this.#bodyKeys(wire), texts = new Set();
+  async #follow() {
+    const { mls, decode, encode } = this.#tools, { envelopes, commits } = this.#wire;
+    const epochOf = ({ groupId, epoch }) => `${encode(groupId)} ${epoch}`;
+    const texts = new Set([...envelopes.map(({ message }) => message), ...commits.map(({ commit }) => commit)]);
+    const byEpoch = Map.groupBy(texts, (text) => attempt(() => epochOf(mls.describeMessage(decode(text)))));
+    const opened = this.#tried.get(this) ?? new Set();
+    this.#tried.set(this, opened);
+    for (const group of this.groups) {
+      for (const text of this.#untried(group, byEpoch.get(epochOf(mls.describeGroup(group))) ?? [])) {
+        const result = !opened.has(text) && await mls.processMessage(group, decode(text), ACCEPT_ALL).catch(ignore);
+        if (result?.type === "commit") this.groups.push(result.group);
+        if (result?.type === "commit" || result?.type === "application") opened.add(text);
+        if (result?.type !== "application") continue;
+        const { hash, key } = parseObject(new TextDecoder().decode(result.data)) ?? {};
+        this.#bodyKeys.set(hash, key);
+      }
+    }
+  }
+
+  /** Those of these writings that its keys open, with the envelope that gave each away: `{ writing, envelope }`. */
+  async read(writings) {
+    const { bodyID, decode, openBody } = this.#tools, found = [];
+    await this.catchUp();
     const contexts = new Map(writings.map(({ conversation, author: { user_id } }) => [
       conversation + user_id,
       [conversation, user_id],
     ]));
-    for (const body of wire.envelopes.map(({ body }) => decode(body))) {
-      const key = keys.get(await bodyID(body));
+    for (const envelope of this.#wire.envelopes) {
+      const body = decode(envelope.body), key = this.#bodyKeys.get(await bodyID(body));
       for (const context of key ? contexts.values() : []) {
-        const { content, emoji } = await openBody(body, key, context) ?? {};
-        texts.add(content ?? emoji);
+        const { content, emoji } = await openBody(body, key, context);
+        const writing = writings.find((each) => each.content === (content ?? emoji));
+        if (writing) found.push({ writing, envelope });
       }
     }
-    return writings.filter(({ content }) => texts.has(content));
+    return found;
+  }
+}
+
+function attempt(work) {
+  try {
+    return work();
+  } catch {
+    return undefined;
   }
 }

@@ -52,6 +52,8 @@ export function replaceGlobals() {
   replaceTimers("setInterval", "clearInterval", true);
   const realNow = performance.now.bind(performance), realError = console.error;
   performance.now = () => context.getStore()?.clock.now ?? realNow();
+  const realDate = Date.now;
+  Date.now = () => realDate() + (context.getStore()?.clock.skipped ?? 0);
   console.error = (...values) => context.getStore()?.device || realError(...values);
 
   const operations = "decrypt deriveBits deriveKey digest encrypt exportKey generateKey importKey sign verify";

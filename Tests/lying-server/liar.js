@@ -12,7 +12,7 @@ const TOLD_MAX = 300;
 const FORGED = "forged by the server";
 
 /** Each value gets the true one, and `{ victim, cast, group, direct, messageIDs }`. */
-const VALUES = {
+export const VALUES = {
   outsider: (_, { cast }) => cast.eve.user_id,
   member: (old, { cast }) => (old === cast.bob.user_id ? cast.ann : cast.bob).user_id,
   removed: (_, { cast }) => cast.cat.user_id,

@@ -45,7 +45,8 @@ function responseWith(statement, original) {
 export class Line {
   /**
    * Each method is optional. `request({ site, method, path, body })` can return a `Response` in the node's place.
-   * `alter(site, statement)` changes a response or frame in place. `route(frame, deliver)` decides when frames arrive.
+   * `alter(site, statement, request)` changes a response or frame in place. `route(frame, deliver)` decides when frames
+   * arrive.
    */
   liar = {};
   /** The frames that the node really sent. */
@@ -80,7 +81,7 @@ export class Line {
     const response = await this.#forward(method, path.replace(/wait_ms=\d+/, "wait_ms=0"), headers, bytes);
     const statement = statementOf(response);
     if (statement.token) this.#token = statement.token;
-    this.#say(response.status < 300 ? site : "error response", statement);
+    this.#say(response.status < 300 ? site : "error response", statement, `${method} ${path} ${bytes}`);
     return responseWith(statement, response);
   }
 
@@ -88,6 +89,7 @@ export class Line {
   async call(method, path, body) {
     const headers = { authorization: "Bearer " + this.#token };
     const statement = statementOf(await this.#forward(method, path, headers, Buffer.from(JSON.stringify(body) ?? "")));
+    if (body?.commit) this.#world.wire.commits.push(body);
     if (!statement.error) return statement;
     throw Object.assign(new Error(`${method} ${path}: ${statement.error.message}`), { code: statement.error.code });
   }
@@ -100,9 +102,9 @@ export class Line {
     );
   }
 
-  #say(site, statement) {
+  #say(site, statement, request) {
     this.#world.heard(this.#device, site, statement);
-    this.liar.alter?.(site, statement);
+    this.liar.alter?.(site, statement, request);
   }
 
   openSocket(url) {

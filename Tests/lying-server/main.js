@@ -1,11 +1,14 @@
 // Runs one job of the lying-server test. Tests/process/encryption/lying_server.py writes the job to standard input,
-// as JSON: { url, bundle, sources, documents, concurrency, honest, seeds, sweeps, match, lies, scenarios }.
+// as JSON: { url, bundle, sources, documents, concurrency, honest, sweeps, match, lies, scenarios, seeds, stories, encryption,
+// shrinks }.
 // Each run prints one line of JSON.
 
 import fs from "node:fs";
 import process from "node:process";
 import { json } from "node:stream/consumers";
 import { pathToFileURL } from "node:url";
+import { runStory } from "./adversaries/run.js";
+import { storyOf } from "./adversaries/story.js";
 import { Conversation } from "./conversation.js";
 import { API } from "./fields.js";
 import { replaceGlobals } from "./globals.js";
@@ -26,6 +29,9 @@ async function loadTools() {
     "base/signatures",
     "groups/decisions",
     "groups/roster",
+    "identity/codes",
+    "identity/standby",
+    "identity/succession",
     "messages/key-blocks",
   ]
     .map((file) => "sdk/e2ee/" + file).concat(
@@ -81,10 +87,11 @@ async function runScenario(scenario) {
 
 const names = job.scenarios.flatMap((name) => name === "all" ? Object.keys(SCENARIOS) : name);
 const runs = [...names.map((name) => () => runScenario(name)), ...job.lies.map((lie) => () => runLie(lie))];
+const stories = [...job.seeds.map((seed) => [storyOf(seed, setup.api), seed]), ...job.stories.map((story) => [story])];
+for (const [story, seed] of stories) runs.push(async () => print({ seed, ...await runStory(setup, story, job) }));
 const survey = new Survey(setup.api);
-if ((job.honest || job.seeds.length || job.sweeps.length) && await runHonestly(survey)) {
+if ((job.honest || job.sweeps.length) && await runHonestly(survey)) {
   const targets = survey.targets.filter((target) => new RegExp(job.match).test(target));
-  for (const seed of job.seeds) runs.push(() => runLie(survey.lie(seed), seed));
   for (const seed of job.sweeps) runs.push(...targets.map((target) => () => runLie(survey.lie(seed, target), seed)));
 }
 await Promise.all(Array.from({ length: job.concurrency }, async () => {

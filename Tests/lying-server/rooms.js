@@ -40,6 +40,7 @@ export class Group {
   async create(creator, members, options = { encrypted: true }) {
     const ids = members.map(({ user_id }) => user_id);
     this.#creator = creator;
+    creator.createdGroup = undefined;
     this.#admitted = new Set([creator.user_id, ...ids]);
     try {
       this.#told = (await creator.chat.groups.create("Group", ids, options)).group_id;

@@ -8,7 +8,7 @@ import { FITTING, FRAME_ACTIONS, LIST_ACTIONS, MISFITTING } from "./liar.js";
  * Takes the choice with the highest hash. A new field or step then changes only the few seeds that pick it, and not all
  * of them, as an index into the list would.
  */
-function pick(seed, choices) {
+export function pick(seed, choices) {
   const score = (choice) => createHash("sha256").update(`${seed} ${choice}`).digest().readUIntBE(0, 6);
   return choices.map((choice) => ({ choice, score: score(choice) })).reduce((a, b) => b.score > a.score ? b : a).choice;
 }
@@ -60,8 +60,8 @@ export class Survey {
     ]);
   }
 
-  /** The lie of a seed, about the given target or one that the seed picks. */
-  lie(seed, target = pick(seed, this.targets)) {
+  /** The lie of a seed about a target. */
+  lie(seed, target) {
     const [kind, place, path] = target.split(" "), site = `${kind} ${place}`, salt = `${seed} ${target}`;
     const field = path && this.#api.sites.get(site).get(path), occurrences = this.#fields.get(target);
     const action = pick(salt, field ? actionsOn(field, !!occurrences, salt) : FRAME_ACTIONS);

@@ -28,6 +28,12 @@ export class Wire {
   envelopes = [];
   /** The timers with which each message was sent, by `client_message_id`. */
   timers = new Map();
+  /** What was put into an archive, with its `user_id`. */
+  records = [];
+  /** The notes that were left, with their `conversation_id`. */
+  notes = [];
+  /** Called with a device and an envelope, when that is sent. */
+  onEnvelope = () => {};
   #fail;
 
   constructor(fail) {
@@ -43,8 +49,13 @@ export class Wire {
     const id = fields.client_message_id;
     if (target.includes("/annotations/") && /options/.test(body)) this.#fail(1, `${device.name} sent a plain vote`);
     if (fields.commit) this.commits.push(fields);
+    if (target.endsWith("/archive")) {
+      this.records.push(...fields.records.map((r) => ({ ...r, user_id: device.user_id })));
+    }
+    if (target.endsWith("/encryption/notes")) this.notes.push({ ...fields, conversation_id: target.split("/").at(-3) });
     if (!envelope?.body) return;
     this.envelopes.push(envelope);
+    this.onEnvelope(device, envelope);
     if (id) this.timers.set(id, [...this.timers.get(id) ?? [], fields.expires_in_ms]);
   }
 }

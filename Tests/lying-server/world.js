@@ -109,8 +109,8 @@ export class World {
 
   /** Includes the device in property 2, with the keys that it has now and at the end. */
   suspect(device) {
-    if (!this.#eavesdroppers.has(device)) this.#eavesdroppers.set(device, new Eavesdropper(this.tools, device));
-    this.#eavesdroppers.get(device).copyKeys();
+    if (!this.#eavesdroppers.has(device)) this.#eavesdroppers.set(device, new Eavesdropper(this));
+    this.#eavesdroppers.get(device).copyKeys(device);
   }
 
   async #checkReaders() {
@@ -119,8 +119,8 @@ export class World {
         author !== device && !readers.includes(device.user_id)
       );
       if (!secrets.length) continue;
-      eavesdropper.copyKeys();
-      for (const { kind, author, content } of await eavesdropper.read(this.wire, secrets)) {
+      eavesdropper.copyKeys(device);
+      for (const { writing: { kind, author, content } } of await eavesdropper.read(secrets)) {
         this.fail(2, `${device.name} is not admitted, but can read ${author.name}'s ${kind} "${content}"`);
       }
     }
