@@ -1,16 +1,10 @@
 // Compares what the clients show with the model.
 
+import { Failure } from "./failure.js";
 import { importProblem } from "./imported.js";
-import { devices, devicesOf, isInUse, isWorking, messagesIn, ownerOf } from "./model.js";
-import { expectedView, hasVotesInDoubt, mustCount, mustShowStar, whoMustAccept } from "./promises.js";
-
-export class Failure extends Error {
-  /** Shrinking keeps to one `kind`. */
-  constructor(kind, message) {
-    super(message);
-    this.kind = kind;
-  }
-}
+import { devices, isInUse, isWorking, messagesIn, ownerOf } from "./model.js";
+import { expectedView, mustCount, mustShowStar } from "./promises.js";
+import { hasVerified, mayDoubt, mayEverHold, mustKnowVerified } from "./trust.js";
 
 /** A history has at most this many messages, including those of the system. */
 const PAGE = 100;
@@ -41,8 +35,31 @@ function missingAnnotations({ model, users }, device, message, { poll, starred }
     uncounted.push(name);
   }
   if (poll.unreadable < uncounted.length) throw new Failure("vote", `${where} hides votes of ${uncounted} in ${id}`);
-  const due = uncounted.filter((name) => mustCount(model, message, name, device));
+  const due = uncounted.filter((name) => mustCount(model, message, name, votes[name], device));
   return [...missing, ...due.map((name) => `${name}'s vote in ${id}`)];
+}
+
+/** The reactions that a readable message still lacks. Throws if it shows one that was not given. */
+function missingReactions({ model, users }, device, message, { reactions = [] }) {
+  // A former member's may be of any time.
+  if (!model.chats[message.chat].members[device.owner]) return [];
+  return Object.keys(model.people).filter((name) => {
+    const given = message.reactions[name], shown = reactions.find(({ user_ids }) => user_ids.includes(users[name]));
+    if (shown && shown.emoji !== given?.emoji) {
+      throw new Failure("reaction", `${device.id} shows ${shown.emoji} as ${name}'s reaction to ${message.id}`);
+    }
+    return !shown && given?.emoji && mustCount(model, message, name, given, device);
+  }).map((name) => `${name}'s reaction to ${message.id}`);
+}
+
+/** The doubt that ends when the reader accepts the author's keys. Throws if a message has one without a reason. */
+function passingDoubts({ model }, device, message, { unverified, before_key_change }) {
+  if (!unverified || before_key_change || ownerOf(model, device.id).isReleased) return [];
+  if (!mayDoubt(model, device, message, unverified)) {
+    throw new Failure("doubt", `${device.id} in ${message.chat} marks ${message.id} as ${unverified}`);
+  }
+  const isPassing = unverified === "keys_changed" && !mayDoubt(model, device, message, "lasting");
+  return isPassing ? [`${message.id} without a warning`] : [];
 }
 
 /** What is still wrong with a history. Throws what waiting cannot put right. */
@@ -65,21 +82,11 @@ function compare(life, device, chat, history) {
       throw new Failure("encryption", `${where} shows ${id} as ${encrypted ? "encrypted" : "plaintext"}`);
     }
     life.seen.add(`${device.owner} ${id}`);
-    const lacking = missingAnnotations(life, device, model.messages[id], shown[at]);
+    const lacking = [missingAnnotations, missingReactions, passingDoubts]
+      .flatMap((check) => check(life, device, model.messages[id], shown[at]));
     if (readable === "must") missing.push(...lacking);
   }
   return missing.length > 0 && `${where} cannot read ${missing.join(", ")}`;
-}
-
-/** Dismisses the banner that says that a member's keys have changed. */
-async function acceptKeys(life, chat, name) {
-  const { model } = life, reader = hasVotesInDoubt(model, chat, name) ? [name] : [];
-  for (const person of [...whoMustAccept(model, chat, name), ...reader]) {
-    if (model.people[person].isReleased) continue;
-    for (const { id } of devicesOf(model, person).filter(isWorking)) {
-      await life.devices[id].use((client) => client.encryption.acknowledge(life.place(id, chat)));
-    }
-  }
 }
 
 /** Waits until a device shows a chat as the model does, and returns that history, oldest first. */
@@ -90,7 +97,7 @@ export async function waitForView(life, id, chat) {
       .catch(({ code, message }) => Promise.reject(new Failure("history " + code, `${id} in ${chat}: ${message}`)));
     history = page.toReversed();
     const device = life.model.devices[id], complaint = compare(life, device, chat, history);
-    if (complaint) await acceptKeys(life, chat, device.owner);
+    if (complaint) await life.questions.answer(chat);
     return complaint;
   });
   const problem = await importProblem(life, id, history);
@@ -131,8 +138,7 @@ export async function checkTicks(life, device, history) {
     if (!model.chats[chat].members[model.devices[device].owner]) continue;
     const { members } = await life.devices[device].use((client) => client.info(own));
     for (const { user_id, delivered_at, read_at } of members) {
-      const name = Object.keys(life.users).find((each) => life.users[each] === user_id);
-      check(name, read_at ? "read" : delivered_at ? "delivered" : "sent", "info");
+      check(life.nameOf(user_id), read_at ? "read" : delivered_at ? "delivered" : "sent", "info");
     }
   }
 }
@@ -145,6 +151,37 @@ function missedEvents(life, { id, owner, signedInAt }) {
   return missed.length > 0 && `${id} has had no event for ${missed.map((message) => message.id)}`;
 }
 
+/** Opens a chat as the page does, and checks what it says about the members' keys. */
+export async function checkBanners(life, device, chat) {
+  const { model } = life, { name, isReleased } = ownerOf(model, device.id), where = `${device.id} in ${chat}`;
+  if (isReleased || !isWorking(device) || !model.chats[chat].members[name]) return;
+  const { notices, held_by = [] } = await life.questions.open(device.id, chat);
+  for (const holder of held_by.map((user_id) => life.nameOf(user_id))) {
+    if (!mayEverHold(model, holder, name)) throw new Failure("held_by", `${where} says that ${holder} holds its keys`);
+  }
+  for (const contact of model.wasRestored ? [] : Object.keys(model.people)) {
+    const { length } = notices.filter(({ kind, user_ids }) =>
+      kind === "keys_changed" && user_ids.includes(life.users[contact])
+    );
+    if (length > life.changesOfKeys(contact)) {
+      throw new Failure("notice", `${where} has ${length} notices about the keys of ${contact}`);
+    }
+  }
+}
+
+/** A verification is on all of the account's devices. */
+async function checkVerifications(life, device) {
+  const { model } = life, { name, isReleased } = ownerOf(model, device.id);
+  if (isReleased || !isWorking(device)) return;
+  for (const contact of Object.keys(model.people).filter((each) => hasVerified(model, name, each))) {
+    const { verified, changed } = await life.devices[device.id]
+      .use((client) => client.encryption.safetyNumber(life.users[contact]));
+    if (!verified && !changed && mustKnowVerified(model, name, contact)) {
+      throw new Failure("verification", `${device.id} does not know that ${name} has verified ${contact}`);
+    }
+  }
+}
+
 /** Checks every chat on every device that is in use. */
 export async function checkEverything(life) {
   const { model } = life;
@@ -153,7 +190,9 @@ export async function checkEverything(life) {
       for (const chat in model.chats) {
         if (!messagesIn(model, chat).some(({ copies }) => copies[device.owner])) continue;
         await checkTicks(life, device.id, await waitForView(life, device.id, chat));
+        await checkBanners(life, device, chat);
       }
+      await checkVerifications(life, device);
       await life.until("event", () => missedEvents(life, device));
     }),
   );

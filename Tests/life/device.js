@@ -15,6 +15,10 @@ export class Device {
   device_id;
   /** The `message_id`s that have had a `message` event. */
   announced = new Set();
+  /** The conversations in which the person has something to look at, by the kind of `encryption` event. */
+  alerts = { keys_changed: new Set(), share_requests: new Set() };
+  /** The chats that the person has opened since the app was started. `connect` can raise events that nobody hears. */
+  opened = new Set();
   #life;
   #store;
   #run;
@@ -26,7 +30,7 @@ export class Device {
     this.#store = `${life.folder}/${id}`;
   }
 
-  /** Starts the app, with the page's options. Without `options`, it resumes the stored session. */
+  /** Starts the app. Without `options`, it resumes the stored session. */
   async start(options) {
     await this.#launch(options);
     await this.online();
@@ -38,13 +42,16 @@ export class Device {
     const life = this.#life, { connect } = life.sdkOf(this.owner);
     return this.#repeating(async () => {
       this.stop();
+      this.opened.clear();
       const run = this.#run = new Run({
         address: life.addressOf(this.owner),
         disk: this.disk,
+        authenticator: () => life.authenticators[this.owner],
         onCrash: (error) => life.fail("crash", `${this.id} has an uncaught error: ${error?.stack ?? error}`),
         onRequest: (...request) => life.trace?.request(this.id, ...request),
       });
-      const all = { url: life.urls, store: this.#store, encryption: "default", ...options };
+      const encryption = life.model.people[this.owner].isReleased ? "default" : "required";
+      const all = { url: life.urls, store: this.#store, encryption, ...options };
       // Nothing can arrive between `connect` and the first listener.
       this.#client = await run.enter(() => connect(all).then((client) => this.#listen(client)));
     });
@@ -61,6 +68,7 @@ export class Device {
       (seqs[message.conversation_id] ??= []).push(message.seq);
       this.announced.add(message.message_id);
     });
+    client.on("encryption", ({ kind, conversation_id }) => void this.alerts[kind]?.add(conversation_id));
     this.#life.trace?.listen(this.id, client);
     return client;
   }
@@ -109,6 +117,13 @@ export class Device {
     const { conversation_id, seq: last_seq } = history.at(-1);
     const seq = lastReadable({ messages: history, isFresh: true }, { last_seq, encrypted: true });
     this.#run.enter(() => this.#client.read({ conversation_id, seq }));
+  }
+
+  get isSendingSound() {
+    return this.#run.peerConnections.some(({ connectionState, transceivers }) =>
+      connectionState === "connected" &&
+      transceivers.some(({ sender: { track } }) => track?.kind === "audio" && track.enabled)
+    );
   }
 
   disconnect() {

@@ -10,10 +10,24 @@
 
 import * as accounts from "./events/accounts.js";
 import * as annotations from "./events/annotations.js";
+import * as calls from "./events/calls.js";
 import * as cluster from "./events/cluster.js";
+import * as contacts from "./events/contacts.js";
 import * as devices from "./events/devices.js";
 import * as groups from "./events/groups.js";
 import * as imports from "./events/imports.js";
 import * as messages from "./events/messages.js";
+import * as phones from "./events/phones.js";
 
-export const EVENTS = { ...messages, ...annotations, ...imports, ...groups, ...devices, ...accounts, ...cluster };
+export const EVENTS = {
+  ...messages,
+  ...annotations,
+  ...calls,
+  ...imports,
+  ...groups,
+  ...devices,
+  ...accounts,
+  ...phones,
+  ...contacts,
+  ...cluster,
+};

@@ -4,10 +4,12 @@ import { randomInt, randomUUID } from "node:crypto";
 import fs from "node:fs";
 import os from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
-import { checkEverything, Failure } from "./checks.js";
+import { checkEverything } from "./checks.js";
 import { Device } from "./device.js";
 import { EVENTS } from "./events.js";
+import { Failure } from "./failure.js";
 import { hasKeys, newDeviceID, newModel, people } from "./model.js";
+import { Questions } from "./questions.js";
 import { apply, closingStep, format, isPossible } from "./story.js";
 import { realFetch } from "./surroundings.js";
 
@@ -25,6 +27,8 @@ export class Life {
   groups = {};
   sent = {};
   invites = {};
+  authenticators = {};
+  questions = new Questions(this);
   /** "NAME MESSAGE" for each message that a person has been shown. */
   seen = new Set();
   /** The steps that have begun. */
@@ -88,6 +92,7 @@ export class Life {
     try {
       await (event.isOperation ? work() : event.mayMeetKill ? inTime() : this.operator.withoutKills(inTime));
       apply(model, step);
+      await this.#inTime(this.questions.settle());
     } catch (error) {
       if (error instanceof Failure) throw new Failure(error.kind, `in "${format([step])}": ${error.message}`);
       if (!event.refusals?.(model, ...words).includes(error.code)) {
@@ -146,6 +151,18 @@ export class Life {
     return { user_id: this.users[chat.split("+").find((name) => name !== this.devices[device].owner)] };
   }
 
+  /** The model's name of a user. */
+  nameOf(user_id) {
+    return Object.keys(this.users).find((name) => this.users[name] === user_id);
+  }
+
+  /** The model's name of a conversation; undefined if the model does not have it. */
+  chatOf(conversation_id) {
+    const { chats, messages } = this.model;
+    return Object.keys(chats).find((chat) => this.groups[chat] === conversation_id) ??
+      Object.values(messages).find(({ id }) => this.sent[id].conversation_id === conversation_id)?.chat;
+  }
+
   /** The options with which a person signs in. */
   password(name) {
     return { user_id: this.users[name], password: PASSWORD };
@@ -153,11 +170,18 @@ export class Life {
 
   /** The person writes down the recovery code that the device shows now. */
   async saveCode(device) {
-    this.#codes[`${device.owner} ${this.model.step}`] = await device.use((client) => client.encryption.recoveryCode());
+    const code = await device.use((client) => client.encryption.recoveryCode());
+    return this.#codes[`${device.owner} ${this.model.step}`] = code;
   }
 
   code(name) {
     return this.#codes[`${name} ${this.model.people[name].secret}`];
+  }
+
+  /** How often a person's keys have been replaced. */
+  changesOfKeys(name) {
+    const codes = Object.entries(this.#codes).filter(([key]) => key.startsWith(name + " ")).map(([, code]) => code);
+    return Math.max(0, new Set(codes).size - 1);
   }
 
   /** A request without the SDK, to a node that is up. */

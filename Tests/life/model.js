@@ -10,10 +10,13 @@ const NAMES = ["ann", "bob", "cat", "dan", "old"];
 
 export function newModel() {
   const model = { step: 0, people: {}, devices: {}, chats: {}, messages: {}, backup: undefined, wasRestored: false };
+  // The step in which a person last verified a contact, by pair. Devices remember that after a restore.
+  model.verified = {};
   for (const name of NAMES) {
     // `secret` is the step in which the device `maker` made the account's secret. `reset` is the last step that did so
     // without the earlier secret.
     model.people[name] = { name, isReleased: name === "old", isSuspended: false, secret: undefined, reset: 0 };
+    model.people[name].passkey = undefined;
     if (name === "dan") continue;
     model.people[name].secret = 0;
     addDevice(model, name, true);
@@ -26,7 +29,7 @@ export const newDeviceID = (model, name) => name + model.step;
 
 export function addDevice(model, owner, isUnlocked) {
   const id = newDeviceID(model, owner);
-  const since = { signedInAt: model.step, unlockedAt: isUnlocked ? model.step : undefined };
+  const since = { addedAt: model.step, signedInAt: model.step, unlockedAt: isUnlocked ? model.step : undefined };
   return model.devices[id] = { id, owner, state: "online", isUnlocked, isDiskFull: false, ...since };
 }
 

@@ -29,7 +29,18 @@ export function write(model, chat, device) {
   for (const name in chat.members) {
     copies[name] = { text: id, isAddressed: name !== author, ...keyFor(model, chat, name, device) };
   }
-  model.messages[id] = { id, step: model.step, chat: chat.id, author, device: device.id, text: id, copies };
+  model.messages[id] = {
+    id,
+    step: model.step,
+    chat: chat.id,
+    author,
+    device: device.id,
+    text: id,
+    copies,
+    reactions: {},
+  };
+  // The secrets under which it was written and edited.
+  model.messages[id].secrets = [model.people[author].secret];
   chat.isRestarting = false;
   if (model.people[author].isReleased || chat.members[author].unsignedAt) return;
   // A current client signs the admissions that it has seen before it writes.
@@ -39,32 +50,28 @@ export function write(model, chat, device) {
 /** Former members keep the text that they had. */
 export function rewrite(model, message, device) {
   const chat = model.chats[message.chat], text = message.text = `${message.id} edited in ${model.step}`;
+  message.secrets.push(model.people[message.author].secret);
   for (const [name, copy] of Object.entries(message.copies)) {
     if (chat.members[name]) Object.assign(copy, { text }, keyFor(model, chat, name, device));
   }
 }
 
-/** `readers` are the members whose accounts get the vote's key at once. */
-export function castVote(model, message, device, options) {
+/** The origin of a vote or a reaction. `readers` are the members whose accounts get its key at once. */
+export function originOf(model, message, device) {
   const chat = model.chats[message.chat];
   const readers = Object.keys(chat.members).filter((name) => keyFor(model, chat, name, device).key === "held");
-  message.votes[device.owner] = { options, step: model.step, readers };
+  return { step: model.step, readers };
 }
 
-/** Whether a person's keys of a step are still the current ones, and nothing has undone what they protect. */
-const hasSameKeys = (model, name, step) => !model.wasRestored && model.people[name].secret < step;
-
-/** Whether a device that must read a poll must also count a person's vote. Otherwise it may call it unreadable. */
-export function mustCount(model, message, voter, { owner }) {
-  const { step, readers } = message.votes[voter], { isEncrypted, members, mayRestart } = model.chats[message.chat];
-  const isUnchanged = (name) => members[name]?.since < step && hasSameKeys(model, name, step);
-  return !isEncrypted || readers.includes(owner) && !mayRestart && isUnchanged(owner) && isUnchanged(voter);
+/** Whether a device that must read a message must also count a person's vote or reaction. */
+export function mustCount(model, message, author, { step, readers }, device) {
+  const { isEncrypted, members } = model.chats[message.chat], reader = ownerOf(model, device.id);
+  if (!isEncrypted) return true;
+  // The released client has no standby, and its later devices get only what an earlier one has archived.
+  if (reader.isReleased && (!(device.unlockedAt < step) || !isWorking(device))) return false;
+  const isRolledBack = [author, reader.name].some((name) => model.people[name].wasRolledBack);
+  return readers.includes(reader.name) && members[reader.name]?.since < step && reader.reset < step && !isRolledBack;
 }
-
-/** Whether a person has to accept a voter's changed keys before the vote counts. */
-export const hasVotesInDoubt = (model, chat, name) =>
-  messagesIn(model, chat).flatMap(({ votes = {} }) => Object.keys(votes))
-    .some((voter) => voter !== name && model.people[voter].hasChangedKeys);
 
 /** Whether a device that must read a message must also show its user's star. Only a reset loses the key. */
 export function mustShowStar(model, message, { owner }) {
@@ -105,19 +112,6 @@ export function cancelDebts(model, chat, name) {
   for (const [owner, copy] of messagesIn(model, chat.id).flatMap(({ copies }) => Object.entries(copies))) {
     if (copy.key === "owed" && [owner, copy.giver].includes(name)) copy.key = "lost";
   }
-}
-
-/**
- * The members who must accept a person's changed keys before they give what they owe in a chat. Only the device that
- * has sent a message is sure to know that the person has missed it, and so to share it without asking.
- */
-export function whoMustAccept(model, chat, name) {
-  const givers = messagesIn(model, chat).flatMap(({ step, device, copies: { [name]: copy } }) => {
-    if (copy?.key !== "owed" || !model.people[name].hasChangedKeys) return [];
-    const sender = model.devices[device], isMissed = step > model.chats[chat].members[name].since;
-    return isMissed && isWorking(sender) && !(sender.wipedAt > step) ? [] : [copy.giver];
-  });
-  return [...new Set(givers)];
 }
 
 /** Call this after each step: whatever is online may have received everything. */

@@ -4,6 +4,7 @@ import { generator } from "../mls/support.js";
 import { EVENTS } from "./events.js";
 import { devices, hasKeys, isAtHand, newModel, noteLateDevices, people } from "./model.js";
 import { passTime } from "./promises.js";
+import { noteKeysMet } from "./trust.js";
 
 const STEPS = 50;
 /** A restore holds up all lives on the cluster, so only one seed in this many has one. */
@@ -26,6 +27,7 @@ export function apply(model, { number, event, words }) {
   model.step = number;
   EVENTS[event].apply(model, ...words);
   noteLateDevices(model);
+  noteKeysMet(model);
   passTime(model);
 }
 

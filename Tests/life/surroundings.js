@@ -1,9 +1,10 @@
-// Gives each running client its own network and disk, although all of them share one process.
+// Gives each running client its own network, disk, passkeys and WebRTC, although all of them share one process.
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import process from "node:process";
+import { fakeBrowser } from "../web/call-browser.js";
 
 const context = new AsyncLocalStorage();
 const RealWebSocket = WebSocket;
@@ -56,13 +57,14 @@ class Socket {
 export class Run {
   network = Promise.resolve();
   sockets = new Set();
+  peerConnections = [];
   isConnected = true;
   hasEnded = false;
   #plugIn;
 
   /** The nodes limit sign-ins by `address`. `onCrash` gets the errors that would end a real program. */
-  constructor({ address, disk, onCrash, onRequest }) {
-    Object.assign(this, { address, disk, onCrash, onRequest });
+  constructor({ address, disk, authenticator, onCrash, onRequest }) {
+    Object.assign(this, { address, disk, authenticator, onCrash, onRequest });
   }
 
   /** Calls `work`, and everything that it starts, as this client. */
@@ -102,7 +104,36 @@ export class Run {
   }
 }
 
+/** Takes only the media of the fake browser, because the nodes need the real clock. */
+function addWebRTC() {
+  const browser = fakeBrowser(), { MediaStream, RTCPeerConnection } = globalThis, { mediaDevices } = navigator;
+  browser.restore();
+  navigator.mediaDevices = mediaDevices;
+  globalThis.MediaStream = MediaStream;
+  globalThis.RTCPeerConnection = class extends RTCPeerConnection {
+    #run = context.getStore();
+
+    constructor(configuration) {
+      super(configuration);
+      this.#run.peerConnections.push(this);
+    }
+
+    enter(state) {
+      this.#run.enter(() => super.enter(state));
+    }
+  };
+}
+
+function addPasskeys() {
+  const dialog = (kind) => ({ publicKey }) =>
+    Promise.resolve().then(() => context.getStore().authenticator()[kind](publicKey));
+  globalThis.PublicKeyCredential = class {};
+  navigator.credentials = { create: dialog("create"), get: dialog("get") };
+}
+
 export function replaceGlobals() {
+  addWebRTC();
+  addPasskeys();
   globalThis.fetch = (url, options) => context.getStore().fetch(url, options);
   globalThis.WebSocket = function (url) {
     return new Socket(context.getStore(), url);

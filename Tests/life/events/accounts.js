@@ -1,5 +1,6 @@
 // How people get devices and keys, and how they lose them.
 
+import { Failure } from "../failure.js";
 import {
   addDevice,
   devices,
@@ -124,9 +125,12 @@ export const revoke = {
     ),
   async perform(life, id, other) {
     const device = life.devices[id], revoked = life.devices[other];
+    const { name, isReleased } = ownerOf(life.model, other), before = life.code(name);
     await device.use((client) => client.account.revoke(revoked.device_id));
     await revoked.signedOut();
-    await life.saveCode(device);
+    if (await life.saveCode(device) === before && !isReleased && life.model.devices[other].isUnlocked) {
+      throw new Failure("secret", `${other} is signed out, but still has the account's secret`);
+    }
   },
   apply(model, id, other) {
     const person = ownerOf(model, id);

@@ -1,17 +1,23 @@
-// Votes and stars. `poll` in messages.js sends the polls.
+// Votes, reactions and stars. `poll` in messages.js sends the polls.
 
-import { Failure, waitForView } from "../checks.js";
+import { waitForView } from "../checks.js";
+import { Failure } from "../failure.js";
 import { isAdmitted, ownerOf, workingDevices } from "../model.js";
-import { castVote, isPromised } from "../promises.js";
+import { isPromised, originOf } from "../promises.js";
 import { send } from "./messages.js";
 
-/** `[device, message]` for each message that a current client of a member must be able to read. */
-const readable = (model) =>
-  workingDevices(model).filter(({ id }) => !ownerOf(model, id).isReleased).flatMap((device) =>
+/** `[device, message]` for each message that a member's device must be able to read. */
+const readableByAny = (model) =>
+  workingDevices(model).flatMap((device) =>
     Object.values(model.messages)
       .filter((message) => isAdmitted(model.chats[message.chat], device.owner) && isPromised(model, message, device))
       .map((message) => [device.id, message.id])
   );
+
+/** The released client has neither votes nor stars. */
+const readable = (model) => readableByAny(model).filter(([device]) => !ownerOf(model, device).isReleased);
+
+const EMOJI = { up: "👍", heart: "❤️", none: null };
 
 const indexesOf = (choice) => choice === "none" ? [] : [...choice].map(Number);
 
@@ -23,11 +29,39 @@ export const vote = {
       .flatMap((words) => ["0", "1", "02", "none"].map((choice) => [...words, choice])),
   refusals: (model, device, id) => send.refusals(model, device, model.messages[id].chat),
   async perform(life, device, id, choice) {
-    const { conversation_id, message_id } = life.sent[id];
-    await waitForView(life, device, life.model.messages[id].chat);
-    await life.devices[device].use((client) => client.vote({ conversation_id, message_id }, indexesOf(choice)));
+    const { conversation_id, message_id } = life.sent[id], { chat } = life.model.messages[id];
+    await waitForView(life, device, chat);
+    await life.questions.write(
+      device,
+      chat,
+      (client) => client.vote({ conversation_id, message_id }, indexesOf(choice)),
+    );
   },
-  apply: (model, device, id, choice) => castVote(model, model.messages[id], model.devices[device], indexesOf(choice)),
+  apply(model, device, id, choice) {
+    const message = model.messages[id], voter = model.devices[device];
+    message.votes[voter.owner] = { options: indexesOf(choice), ...originOf(model, message, voter) };
+  },
+};
+
+/** Sets a reaction, or takes it back. */
+export const react = {
+  weight: 7,
+  mayMeetKill: true,
+  choices: (model) =>
+    readableByAny(model).flatMap(([device, id]) => {
+      const present = model.messages[id].reactions[model.devices[device].owner]?.emoji ?? null;
+      return Object.keys(EMOJI).filter((choice) => EMOJI[choice] !== present).map((choice) => [device, id, choice]);
+    }),
+  refusals: vote.refusals,
+  async perform(life, device, id, choice) {
+    const { chat } = life.model.messages[id], work = (client) => client.react(life.sent[id], EMOJI[choice]);
+    await waitForView(life, device, chat);
+    await (EMOJI[choice] ? life.questions.write(device, chat, work) : life.devices[device].use(work));
+  },
+  apply(model, device, id, choice) {
+    const message = model.messages[id], author = model.devices[device];
+    message.reactions[author.owner] = { emoji: EMOJI[choice], ...originOf(model, message, author) };
+  },
 };
 
 /** Stars a message, or removes its star. */
@@ -38,7 +72,7 @@ export const star = {
   async perform(life, device, id) {
     const { chat, stars } = life.model.messages[id], isWanted = !stars?.[life.model.devices[device].owner];
     await waitForView(life, device, chat);
-    await life.devices[device].use((client) => client.star(life.sent[id], isWanted));
+    await life.questions.act(device, chat, (client) => client.star(life.sent[id], isWanted));
     await life.until("star", async () => {
       const list = await life.devices[device].use((client) => client.starred({ limit: 100 }));
       const isListed = list.some(({ message_id }) => message_id === life.sent[id].message_id);

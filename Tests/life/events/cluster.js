@@ -69,6 +69,8 @@ function restorePerson(model, person) {
   const { name } = person, earlier = model.backup.people[name];
   const publisher = hasNewSecret(model, person) && publisherOf(model, person);
   for (const device of devicesOf(model, name)) restoreDevice(model, device);
+  const wasRolledBack = hasNewSecret(model, person);
+  Object.assign(person, { wasRolledBack, passkey: earlier.passkey });
   if (!publisher) {
     return void Object.assign(person, earlier, {
       hasChangedKeys: person.hasChangedKeys || hasNewSecret(model, person),

@@ -1,5 +1,6 @@
 // Any member may add and invite. `admins` has the owner first; once both have gone, the model knows of no admin.
 
+import { Failure } from "../failure.js";
 import { canEncryptFor, groups, hasKeys, isAdmitted, isWorking, ownerOf, people, workingDevices } from "../model.js";
 import { cancelDebts, welcome } from "../promises.js";
 
@@ -45,7 +46,7 @@ function admissionBy({ invite, mayRestart }, model) {
 }
 
 const admit = (life, device, chat, name) =>
-  life.devices[device].use((client) => client.encryption.admit(life.place(device, chat), [life.users[name]]));
+  life.questions.act(device, chat, (client) => client.encryption.admit(life.place(device, chat), [life.users[name]]));
 
 /** The released client tells nobody that it admits a user who is still in the MLS group. */
 function admitted(model, device, id, name) {
@@ -64,13 +65,14 @@ export const create = {
       );
     }),
   async perform(life, id, members, history, door) {
-    const user_ids = members.split(",").map((name) => life.users[name]), device = life.devices[id];
+    const user_ids = members.split(",").map((name) => life.users[name]);
+    const chat = "g" + life.model.step, act = (work) => life.questions.act(id, chat, work);
     const settings = { history, approve_joins: door === "approval", add_members: "all" };
     const options = { settings, request_id: crypto.randomUUID() };
-    const { group_id } = await device.use((client) => client.groups.create("Group", user_ids, options));
-    life.groups["g" + life.model.step] = group_id;
-    await device.use((client) => client.encrypt({ group_id }));
-    await device.use((client) => client.groups.role({ group_id }, user_ids[0], "admin"));
+    const { group_id } = await act((client) => client.groups.create("Group", user_ids, options));
+    life.groups[chat] = group_id;
+    await act((client) => client.encrypt({ group_id }));
+    await act((client) => client.groups.role({ group_id }, user_ids[0], "admin"));
   },
   apply(model, device, members, history, door) {
     const id = "g" + model.step, founders = [model.devices[device].owner, ...members.split(",")];
@@ -98,7 +100,13 @@ export const add = {
       (chat.admins.includes(actor) || !chat.needsApproval && !chat.removed.includes(name)))
   ),
   perform: (life, device, chat, name) =>
-    life.devices[device].use((client) => client.groups.add(life.place(device, chat), [life.users[name]])),
+    life.questions.changeMembers(
+      device,
+      chat,
+      name,
+      true,
+      (client) => client.groups.add(life.place(device, chat), [life.users[name]]),
+    ),
   apply: admitted,
 };
 
@@ -106,13 +114,28 @@ export const invite = {
   weight: 4,
   choices: byMembers((model, chat) => chat.invite && admissionBy(chat, model) === "yes" ? [] : [[]]),
   async perform(life, device, chat) {
-    const { code } = await life.devices[device].use((client) => client.groups.invite(life.place(device, chat)));
+    const { code } = await life.questions.act(device, chat, (client) => client.groups.invite(life.place(device, chat)));
+    if (!code.includes("#key=")) throw new Failure("link", `the link that ${device} has made has no key`);
     life.invites[life.model.step] = code;
   },
   apply(model, device, chat) {
     model.chats[chat].invite = { step: model.step, device, secret: ownerOf(model, device).secret, admission: "yes" };
   },
 };
+
+/** Whether an admin's list shows the group's link as ended; undefined if no list can say that. */
+async function isListedAsEnded(life, chat) {
+  const { model } = life, [code] = life.invites[chat.invite.step].split("#");
+  const admin = workingDevices(model).find(({ id, owner }) =>
+    chat.admins.includes(owner) && isAdmitted(chat, owner) && !ownerOf(model, id).isReleased
+  );
+  // The released client does not tell the members which code a key is for.
+  if (!admin || ownerOf(model, chat.invite.device).isReleased) return undefined;
+  const { invites } = await life.devices[admin.id].use((client) =>
+    client.groups.invites(life.place(admin.id, chat.id))
+  );
+  return !!invites.find((invite) => invite.code === code).ended;
+}
 
 export const join = {
   weight: 12,
@@ -126,8 +149,10 @@ export const join = {
     ),
   async perform(life, id, group, link) {
     const chat = life.model.chats[group], code = life.invites[chat.invite.step], device = life.devices[id];
+    const isPromised = admissionBy(chat, life.model) === "yes", hasEnded = await isListedAsEnded(life, chat);
+    if (isPromised && hasEnded) throw new Failure("link", `the link of ${group} is listed as ended`);
     await device.use((client) => client.groups.join(link === "key" ? code : code.split("#")[0]));
-    if (link !== "key" || chat.needsApproval || !chat.mayRestart || admissionBy(chat, life.model) !== "yes") return;
+    if (link !== "key" || chat.needsApproval || !isPromised && hasEnded !== false) return;
     await life.until("admission", async () => {
       const { waiting } = await device.use((client) => client.encryption.conversation(life.place(id, group)));
       return waiting.includes(life.users[device.owner]) && `${id} is still waiting for admission`;
@@ -154,7 +179,13 @@ export const approve = {
   async perform(life, device, chat, name) {
     const { group_id } = life.place(device, chat), user_id = life.users[name];
     if (!ownerOf(life.model, device).isReleased) {
-      return life.devices[device].use((client) => client.groups.approve({ group_id }, user_id));
+      return life.questions.changeMembers(
+        device,
+        chat,
+        name,
+        true,
+        (client) => client.groups.approve({ group_id }, user_id),
+      );
     }
     // The released client has no method for this, and a second gate.
     const path = `/v1/groups/${group_id}/requests/${user_id}/approve`;
@@ -179,7 +210,13 @@ export const remove = {
     names(model, (name) => admins.includes(actor) && members[name] && name !== actor && name !== admins[0])
   ),
   perform: (life, device, chat, name) =>
-    life.devices[device].use((client) => client.groups.remove(life.place(device, chat), life.users[name])),
+    life.questions.changeMembers(
+      device,
+      chat,
+      name,
+      false,
+      (client) => client.groups.remove(life.place(device, chat), life.users[name]),
+    ),
   apply(model, device, id, name) {
     const chat = model.chats[id];
     depart(model, chat, name);

@@ -9,10 +9,11 @@ export const importChat = {
   choices: (model) =>
     create.choices(model).filter(([device, , history]) => history === "all" && !ownerOf(model, device).isReleased),
   async perform(life, device, ...words) {
-    const id = "m" + life.model.step, use = (work) => life.devices[device].use(work);
+    const id = "m" + life.model.step, chat = "g" + life.model.step;
+    const use = (work) => life.questions.act(device, chat, work);
     const { content, options } = carrierOf(id, await use((client) => uploadImport(client, id)));
     await create.perform(life, device, ...words);
-    life.sent[id] = await use((client) => client.send(life.place(device, "g" + life.model.step), content, options));
+    life.sent[id] = await use((client) => client.send(life.place(device, chat), content, options));
   },
   apply(model, device, ...words) {
     create.apply(model, device, ...words);

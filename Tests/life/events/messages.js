@@ -1,4 +1,4 @@
-import { checkTicks, waitForView } from "../checks.js";
+import { checkBanners, checkTicks, waitForView } from "../checks.js";
 import {
   canEncryptFor,
   devices,
@@ -47,8 +47,10 @@ function written(model, device, id) {
 
 async function sendText(life, device, chat, more) {
   const id = "m" + life.model.step, place = life.place(device, chat);
-  life.sent[id] = await life.devices[device].use((client) =>
-    client.send(place, id, { client_message_id: id, ...more })
+  life.sent[id] = await life.questions.write(
+    device,
+    chat,
+    (client) => client.send(place, id, { client_message_id: id, ...more }),
   );
 }
 
@@ -81,7 +83,11 @@ export const sendAndReconnect = {
     devices(model).filter(({ state, isUnlocked, isDiskFull }) => state === "offline" && isUnlocked && !isDiskFull)
       .flatMap((device) => writable(model, device).map((id) => [device.id, id]))
       .filter(([device, chat]) => !refusals(model, device, chat).includes("encryption_unavailable")),
-  perform: (life, device, chat) => Promise.all([sendText(life, device, chat), life.devices[device].reconnect()]),
+  perform: (life, device, chat) =>
+    Promise.all([
+      sendText(life, device, chat),
+      life.devices[device].reconnect().then(() => life.questions.confirmSecret(device)),
+    ]),
   apply(model, device, chat) {
     model.devices[device].state = "online";
     written(model, device, chat);
@@ -100,10 +106,24 @@ export const edit = {
     ),
   refusals: (model, device, id) => refusals(model, device, model.messages[id].chat),
   async perform(life, device, id) {
-    await waitForView(life, device, life.model.messages[id].chat);
-    await life.devices[device].use((client) => client.edit(life.sent[id], `${id} edited in ${life.model.step}`));
+    const { chat } = life.model.messages[id];
+    await waitForView(life, device, chat);
+    await life.questions.write(
+      device,
+      chat,
+      (client) => client.edit(life.sent[id], `${id} edited in ${life.model.step}`),
+    );
   },
   apply: (model, device, id) => rewrite(model, model.messages[id], model.devices[device]),
+};
+
+/** The person dismisses a chat's notices. Nothing may depend on that. */
+export const dismiss = {
+  weight: 2,
+  choices: (model) =>
+    read.choices(model).filter(([id, chat]) => model.chats[chat].isEncrypted && !ownerOf(model, id).isReleased),
+  perform: (life, id, chat) => life.devices[id].use((client) => client.encryption.acknowledge(life.place(id, chat))),
+  apply() {},
 };
 
 /** The person opens a chat, reads it, and looks at the ticks. */
@@ -118,6 +138,7 @@ export const read = {
   async perform(life, device, chat) {
     const history = await waitForView(life, device, chat);
     await checkTicks(life, device, history);
+    await checkBanners(life, life.model.devices[device], chat);
     life.devices[device].markRead(history);
   },
   apply: (model, device, chat) => markRead(model, model.devices[device], chat),

@@ -1,0 +1,75 @@
+// When a person may or must be asked, and how a message may be marked. Nothing here does I/O.
+
+import { devicesOf, isAdmitted, workingDevices } from "./model.js";
+
+export const pairOf = (name, contact) => `${name} ${contact}`;
+
+export const hasVerified = (model, name, contact) => pairOf(name, contact) in model.verified;
+
+/** Whether nothing has happened since a step that loses what an account has stored. */
+export const remembers = (model, name, step) => !model.wasRestored && model.people[name].reset < step;
+
+/** Whether all of a person's devices must know that the person has verified a contact. */
+export const mustKnowVerified = (model, name, contact) => remembers(model, name, model.verified[pairOf(name, contact)]);
+
+/** Keys that a restore has brought back look like a thief's, so they are held for everybody. */
+export const mayEverHold = (model, name, contact) =>
+  hasVerified(model, name, contact) || !!model.people[contact].wasRolledBack;
+
+/** The other people to whom a message in this chat is encrypted. */
+export function readersBesides(model, id, name) {
+  const chat = model.chats[id];
+  if (chat && !chat.isEncrypted) return [];
+  return (chat ? Object.keys(chat.members).filter((each) => isAdmitted(chat, each)) : id.split("+"))
+    .filter((each) => each !== name);
+}
+
+/** Call this after each step. A device meets the present keys of everybody with whom it has an encrypted chat. */
+export function noteKeysMet(model) {
+  for (const device of workingDevices(model)) {
+    const chats = Object.values(model.chats).filter((chat) => isAdmitted(chat, device.owner));
+    for (const name of chats.flatMap(({ id }) => readersBesides(model, id, device.owner))) {
+      (device.keysMet ??= {})[`${name} ${model.people[name].secret}`] = true;
+    }
+  }
+}
+
+/** Whether a device was away for all the time in which a message's author had the keys that it came with. */
+const hasMissedKeysOf = (model, device, { author, secrets }) =>
+  device.addedAt < model.people[author].secret &&
+  secrets.some((secret) => secret !== model.people[author].secret && !device.keysMet?.[`${author} ${secret}`]);
+
+export const hasMissedKeys = (model, device, contact) =>
+  Object.values(model.messages).some((message) =>
+    message.author === contact && message.copies[device.owner] && hasMissedKeysOf(model, device, message)
+  );
+
+/**
+ * Whether a device may ask its user before it gives a member some of the `unseen` messages. Unless the member has lost
+ * the secret, they must be messages that were never encrypted to the member, and somebody has changed devices since.
+ */
+export function mayAskToShare(model, device, name, kind, unseen) {
+  const person = model.people[name];
+  if (person.reset > 0 || person.wasRolledBack) return true;
+  return unseen.some(({ chat, step, author, copies: { [name]: copy } }) => {
+    const { members } = model.chats[chat];
+    if (!copy || !copy.giver && !["lost", "denied"].includes(copy.key)) return false;
+    // Before its own time, a device cannot know which keys the member had.
+    const isLaterThan = (earlier) => Math.max(device.unlockedAt, members[device.owner]?.since) >= earlier;
+    if (kind === "missed") return author === device.owner && (isLaterThan(step) || person.hasChangedKeys);
+    return !copy.isAddressed && (isLaterThan(members[name]?.since) || !!person.hasChangedKeys);
+  });
+}
+
+/** Whether a device may show this doubt about who wrote a message. A dividing line is not a doubt. */
+export function mayDoubt(model, { owner }, message, doubt) {
+  const { author, chat, step, copies } = message, copy = copies[owner], { members } = model.chats[chat];
+  if (copy.key === "lost" || !remembers(model, owner, step)) return true;
+  // Nobody can vouch for keys whose secret is lost.
+  if (model.people[author].reset > step) return true;
+  // The archive passes a device's doubt on.
+  if (devicesOf(model, owner).some((each) => hasMissedKeysOf(model, each, message))) return true;
+  if (doubt === "keys_changed") return mayEverHold(model, owner, author);
+  if (doubt === "shared") return !!copy.giver;
+  return !(members[author]?.since < step && members[owner]?.since < step) || !!members[author].mayBeDistrusted;
+}
