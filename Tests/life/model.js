@@ -3,6 +3,7 @@
 // A device's `state` is one of:
 //   online, offline (it runs without a network), closed (the app is not running),
 //   expired (it has its keys, but no session), lost (gone, but still listed), removed.
+// Its `secret` is the last of its account that it has confirmed.
 // A member's `admission` is "yes", "no", or "unsure" where the manual promises neither.
 
 /** Dan has an account, but has never signed in. Old uses the martlet.js of the release b561689. */
@@ -63,6 +64,7 @@ export function knowsOf(chat, device, name) {
 export function noteLateDevices(model) {
   for (const device of devices(model)) {
     device.unlockedAt = device.isUnlocked ? device.unlockedAt ?? model.step : undefined;
+    if (isWorking(device)) device.secret = ownerOf(model, device.id).secret;
     if (!device.isUnlocked || ownerOf(model, device.id).isReleased) continue;
     for (const chat of groups(model).filter(({ members }) => members[device.owner])) {
       for (const [name, member] of Object.entries(chat.members)) {

@@ -23,6 +23,8 @@ export class Questions {
   #consents = {};
   /** The recovery code that each device was last seen to have. */
   #codes = {};
+  /** The members to whom a person has agreed to give a chat's messages. Other devices may ask that too. */
+  #agreed = new Set();
   #queue = Promise.resolve();
 
   constructor(life) {
@@ -125,6 +127,22 @@ export class Questions {
     });
   }
 
+  /** A device that has just got the secret is announced on the others, where the person says that it is theirs. */
+  async #acknowledgeNewDevice() {
+    const life = this.#life, { model } = life, working = this.#currentDevices();
+    const added = working.find(({ id, unlockedAt, mayBeUnlocked }) =>
+      unlockedAt === model.step && !mayBeUnlocked && ownerOf(model, id).secret < model.step
+    );
+    for (const { id } of working.filter((each) => each.owner === added?.owner && each !== added)) {
+      await life.until("device", async () => {
+        const announced = await life.devices[id].use((client) => client.encryption.newDevices());
+        return !announced.some(({ device_id, has_keys }) => has_keys && device_id === life.devices[added.id].device_id) &&
+          `${id} does not announce ${added.id}`;
+      });
+      await life.devices[id].use((client) => client.encryption.acknowledgeDevices());
+    }
+  }
+
   // Contacts' keys
 
   /** Whether a person has verified a contact, and has yet to accept the present keys. */
@@ -179,9 +197,11 @@ export class Questions {
     for (const { id: request, user_id, kind } of state.share_requests ?? []) {
       const name = life.nameOf(user_id);
       const unseen = messagesIn(life.model, chat).filter((message) => !life.seen.has(`${name} ${message.id}`));
-      if (!mayAskToShare(life.model, life.model.devices[id], name, kind, unseen)) {
+      const topic = [device.owner, chat, name, kind].join(" ");
+      if (!this.#agreed.has(topic) && !mayAskToShare(life.model, life.model.devices[id], name, kind, unseen)) {
         throw new Failure("question", `${id} asks whether to give ${name} the ${kind} messages of ${chat}`);
       }
+      this.#agreed.add(topic);
       // A request that has changed is announced again.
       await device.use((client) => client.encryption.answerShareRequest(place, request, true))
         .catch((error) => error.code === "gone" || Promise.reject(error));
@@ -216,6 +236,7 @@ export class Questions {
   /** Call this after each step. Held keys stay until they are in somebody's way. */
   async settle() {
     for (const { id } of this.#currentDevices()) await this.confirmSecret(id);
+    await this.#acknowledgeNewDevice();
     await this.#inTurn(() => this.#followAlerts("share_requests"));
   }
 

@@ -126,6 +126,8 @@ export const revoke = {
   async perform(life, id, other) {
     const device = life.devices[id], revoked = life.devices[other];
     const { name, isReleased } = ownerOf(life.model, other), before = life.code(name);
+    // Only the devices that the person has acknowledged get the new secret.
+    if (!isReleased) await device.use(({ encryption }) => encryption.status().then(() => encryption.acknowledgeDevices()));
     await device.use((client) => client.account.revoke(revoked.device_id));
     await revoked.signedOut();
     if (await life.saveCode(device) === before && !isReleased && life.model.devices[other].isUnlocked) {
@@ -136,8 +138,12 @@ export const revoke = {
     const person = ownerOf(model, id);
     model.devices[other].state = "removed";
     if (person.isReleased) return;
+    // Only a device that has seen the last replacement knows which of those that have missed it were to get the secret.
+    const wasThere = (model.devices[id].unlockedAt ?? model.step) <= person.secret;
+    for (const device of devicesOf(model, person.name).filter((each) => each.id !== id && each.isUnlocked)) {
+      if (device.isUnlisted || device.secret !== person.secret && !wasThere) mayMissSecret(device);
+    }
     Object.assign(person, { secret: model.step, maker: id, hasChangedKeys: true });
-    devicesOf(model, person.name).filter(({ isUnlisted }) => isUnlisted).forEach(mayMissSecret);
   },
 };
 
