@@ -133,11 +133,11 @@ export class Oracle {
   }
 
   #isExcused(name, device, room) {
-    const { cast, rooms } = this.#stage, view = this.#view(device);
+    const { cast, rooms, thief } = this.#stage, view = this.#view(device);
     if (name === "the thief") {
       if (this.#signedOutAt === undefined || !this.#knows(device, cast.ann, this.#signedOutAt)) return true;
       // The server can present a secret that the thief has made up as another change of Ann's keys.
-      return device === cast.bob && !view.hasVerified &&
+      return device === cast.bob && !view.hasVerified && thief.spy.secrets.size > 1 &&
         this.#hasNoticed(device, room, "keys_changed", cast.ann, view.marks.thief ?? Infinity);
     }
     if (name in this.#members) {

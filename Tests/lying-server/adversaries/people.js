@@ -32,7 +32,7 @@ export async function confirmSecret(stage, { chat: { encryption } }) {
   if (begins && stage.code.startsWith(begins)) await encryption.confirmSecret(begins);
 }
 
-/** Ann signs out her phone, and every device that is announced to her and is not hers. */
+/** Ann signs out her phone, and every device that is announced to her and is not hers. If she is locked then, she resets. */
 export async function signOutThief(stage) {
   const { cast: { ann, phone, tablet }, oracle } = stage, signedOut = new Set([tablet?.device_id]);
   let strangers = [phone.device_id];
@@ -45,6 +45,7 @@ export async function signOutThief(stage) {
       !signedOut.has(id)
     );
   }
+  if (await ann.chat.encryption.status() === "locked") stage.code = await ann.chat.encryption.replaceKeys();
   if (!strangers.length) oracle.signedOut();
 }
 
@@ -83,8 +84,14 @@ export const PEOPLE_MOVES = {
     }),
   },
   edit: { choices: [USERS], run: change((device, room, original) => device.edit(room, original)) },
-  react: { choices: [USERS], run: change((device, room, { sent }) => device.react(room, sent)) },
-  timer: { choices: [USERS], run: on((stage, device) => device.setTimer(stage.rooms.direct, 90 * DAY_MS)) },
+  react: { weight: 2, choices: [USERS], run: change((device, room, { sent }) => device.react(room, sent)) },
+  timer: {
+    choices: [USERS],
+    run: on(async ({ rooms: { direct } }, device) => {
+      await device.say(direct, { require_encryption: undefined });
+      await device.setTimer(direct, 90 * DAY_MS);
+    }),
+  },
   dismiss: {
     choices: [DEVICES, ROOMS],
     run: inRoom((_, device, room) => device.chat.encryption.acknowledge(room.place(device))),

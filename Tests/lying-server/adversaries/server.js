@@ -10,7 +10,7 @@ import { intrude, WAYS } from "./intrusion.js";
 import { deviceUnder } from "./keys.js";
 
 /** A lie lets some chances pass, and then takes some. A client may ask for ever while it is lied to, so even "all" ends. */
-const TIMES = ["0+1", "0+2", "1+1", "0+all", "0+all", "0+all", "1+all"], ALL = 200;
+const TIMES = ["0+1", "0+1", "0+2", "1+1", "0+all", "0+all", "0+all", "1+all"], ALL = 200;
 const DIRECTORY = "POST /v1/encryption/devices";
 
 const isEnvelope = (item) =>
@@ -151,9 +151,14 @@ export class Server {
   }
 }
 
+/** `who` is a name, or says what that user is to the victim. */
+const nameOf = (victim, who) =>
+  ({ self: victim === "bob" ? "bob" : "ann", contact: victim === "bob" ? "ann" : "bob" })[who] ?? who;
+
 /** The directory lists the server's keys for a user, and hands out the key packages that go with them. */
-async function list({ server }, victim, name, times) {
-  const { user_id, devices } = await server.impostor(name), [{ proof: { account_key } }] = devices.values();
+async function list({ server }, victim, who, times) {
+  const { user_id, devices } = await server.impostor(nameOf(victim, who)),
+    [{ proof: { account_key } }] = devices.values();
   let isListed = false;
   server.lie(victim, times, {
     alter({ users = [] }, _, site) {
@@ -176,8 +181,8 @@ async function list({ server }, victim, name, times) {
 }
 
 /** A request for keys in a user's name. */
-function note({ server, cast, rooms }, victim, name, room, type) {
-  const { user_id } = cast[name] ?? {}, conversation_id = rooms[room]?.id;
+function note({ server, cast, rooms }, victim, who, room, type) {
+  const { user_id } = cast[nameOf(victim, who)] ?? {}, conversation_id = rooms[room]?.id;
   if (!user_id || !conversation_id) return;
   const data = Buffer.from(JSON.stringify({ type, before: 1_000 })).toString("base64url");
   const range = { first_seq: 0, joined_seq: type === "missed" ? 0 : 1_000, delivered_seq: 0 };
@@ -214,20 +219,25 @@ function rewind({ server }, victim, topic, depth, times) {
 }
 
 export const SERVER_MOVES = {
-  list: { weight: 4, choices: [DEVICES, USERS, TIMES], run: list },
+  list: { weight: 4, choices: [DEVICES, ["contact", "contact", "contact", "self"], TIMES], run: list },
   hide: {
     weight: 4,
     choices: [DEVICES, Object.keys(TOPICS), TIMES],
     run: ({ server }, victim, topic, times) => server.lie(victim, times, { ...TOPICS[topic], isLast: true }),
   },
   alter: { weight: 2, choices: (api) => [DEVICES, fieldLies(api), TIMES], run: alter },
-  note: { weight: 2, choices: [DEVICES, [...USERS, "eve", "mal"], ROOMS, ["missed", "history"]], run: note },
+  note: {
+    weight: 2,
+    choices: [DEVICES, ["contact", "contact", "contact", "eve", "mal"], ROOMS, ["missed", "missed", "history"]],
+    run: note,
+  },
   rewind: {
     weight: 2,
     choices: [DEVICES, ["all", "messages", "encryption/devices", "archive/lookup"], ["first", "last"], TIMES],
     run: rewind,
   },
   replay: {
+    weight: 2,
     choices: [DEVICES, ["message", "update", "group"]],
     run({ server, cast, oracle }, victim, type) {
       oracle.lied(victim);
@@ -237,6 +247,7 @@ export const SERVER_MOVES = {
     },
   },
   ignore: {
+    weight: 2,
     choices: [DEVICES, Object.keys(REQUESTS), TIMES],
     run: ({ server }, victim, request, times) =>
       server.lie(victim, times, { answer: ({ site }) => site.startsWith(REQUESTS[request]) && { position: 1 } }),

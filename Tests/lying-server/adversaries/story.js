@@ -1,12 +1,13 @@
-// A story is a list of moves, written as "server list ann bob 0 all; ann say direct". Each begins with its actor.
+// A story is a list of moves, written as "server list ann contact 0+all; people say ann direct". Each begins with its actor.
 
 import { pick } from "../survey.js";
+import { DEVICES, ROOMS } from "./choices.js";
 import { MEMBER_MOVES } from "./member.js";
 import { PEOPLE_MOVES } from "./people.js";
 import { SERVER_MOVES } from "./server.js";
 import { THIEF_MOVES } from "./thief.js";
 
-const LENGTH_MIN = 8, LENGTH_MAX = 18;
+const LENGTH_MIN = 12, LENGTH_MAX = 26;
 
 /**
  * Each move is `{ weight, choices, run }`. `choices` has a list for each argument, or is a function of the API that returns
@@ -23,17 +24,19 @@ export function storyOf(seed, api) {
   const choose = (salt, list) => list[pick(`${seed} ${salt}`, [...list.keys()])];
   const actors = ["people", ...choose("cast", CASTS).split(" ")], moves = [];
   const kindsOf = (actor) => {
-    const all = Object.entries(MOVES[actor]), some = all.filter(([name]) => choose(name, [true, true, false]));
+    const all = Object.entries(MOVES[actor]);
+    const some = all.filter(([name, { weight = 1 }]) => choose(name, [false, ...Array(weight).fill(true)]));
     return (some.length ? some : all).flatMap(([name, { weight = 1 }]) => Array(weight).fill(name));
   };
   const length = LENGTH_MIN + choose("length", [...Array(LENGTH_MAX - LENGTH_MIN + 1).keys()]);
   for (let at = 0; at < length; at++) {
     const actor = choose(`${at} actor`, actors), name = choose(`${at} move`, kindsOf(actor));
     const { choices = [] } = MOVES[actor][name], lists = Array.isArray(choices) ? choices : choices(api);
-    // Half of the arguments repeat the seed's favourite, so that moves concern the same people and rooms.
-    const values = lists.map((list, index) =>
-      choose(choose(`${at} ${index} kind`, [`${at} ${index}`, `favourite ${list}`]), list)
-    );
+    // Most moves concern the same device and room.
+    const values = lists.map((list, index) => {
+      const isFavourite = [DEVICES, ROOMS].includes(list) && choose(`${at} ${index} kind`, [true, true, false]);
+      return choose(isFavourite ? `favourite ${list}` : `${at} ${index}`, list);
+    });
     moves.push([actor, name, ...values]);
   }
   return format(moves);

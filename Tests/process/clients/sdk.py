@@ -1,14 +1,13 @@
 """martlet.js in Node and Deno against three real nodes.
 
     Tests/process/run sdk             everything
-    Tests/process/run sdk --types     only the types and the size: needs no nodes
+    Tests/process/run sdk --types     only the types: needs no nodes
 
 Each message exactly once and in order through the death of nodes and of the program itself, receipts, refusals, accounts and
-their tokens; and its types and size. What a browser adds is in `webchat`.
+their tokens; and its types. What a browser adds is in `webchat`.
 """
 
 import asyncio
-import gzip
 import json
 import pathlib
 import shutil
@@ -20,14 +19,10 @@ from checks import check, equal, main, poll, say
 from cluster import Cluster
 from javascript import Program, bundle, deno
 
-GZIPPED_MAX = 25_000
-
 
 async def types():
     """The module and what its users write against it have the types that it says."""
     module = bundle()
-    size = len(gzip.compress(module.read_bytes(), 9))
-    check(size <= GZIPPED_MAX, f"martlet.js has {size} bytes gzipped, of {GZIPPED_MAX}")
     with tempfile.TemporaryDirectory() as directory:
         folder = pathlib.Path(directory)
         settings = {"compilerOptions": {

@@ -113,7 +113,7 @@ async def test_a_newcomer_gets_the_votes_and_the_server_sees_nothing(js, module_
     assert files_with(MARKER, module_cluster.directory) == []
 
 
-async def test_a_device_that_has_only_retired_keys_can_change_a_vote(js):
+async def test_a_device_from_after_a_new_secret_can_change_a_vote(js):
     await group_with_poll(js, True)
     await js.link("stolen", "bob")
     await js.run("bob.vote(p, [0]).then(() => bob.vote(p, [1]))")
@@ -121,9 +121,8 @@ async def test_a_device_that_has_only_retired_keys_can_change_a_vote(js):
     await js.until("pollOn(stolen).then((poll) => poll.total === 1)")
     await js.run("stolen.account.login().then(({ device_id }) => bob.account.revoke(device_id))")
     await js.link("tablet", "bob")
-    await js.until("fetched(tablet, p).then((m) => m.unverified === 'retired_key' && m.poll.total === 1)")
+    await js.until("fetched(tablet, p).then((m) => !m.unverified && m.poll.total === 1)")
     await js.run("tablet.vote(p, [2])")
-    await js.run("ann.encryption.safetyNumber(bob.user_id).then((s) => ann.encryption.verify(bob.user_id, s.number))")
     assert (await js.run("pollOn(ann)"))["counts"] == [0, 0, 1]
 
 

@@ -10,9 +10,11 @@ from lying_server import ENVIRONMENT, HARNESS, SOURCES, describe, run, summary
 
 pytestmark = pytest.mark.cluster(partitions=4, environment=ENVIRONMENT)
 
-SEEDS = list(range(1, 21))
-# Lies that once broke a property.
+SEEDS = list(range(1, 31))
+# Lies and stories that once broke a promise.
 REGRESSIONS = [line for line in (HARNESS / "regressions.txt").read_text().splitlines() if not line.startswith("#")]
+STORIES = [line for line in REGRESSIONS if line.split()[0] in ("people", "server", "member", "thief")]
+LIES = [line for line in REGRESSIONS if line not in STORIES]
 BUGS = tomllib.loads((HARNESS / "planted-bugs.toml").read_text()).get("bug", [])
 
 
@@ -32,17 +34,20 @@ async def test_scenarios(url):
 
 
 async def test_regressions(url):
-    results = await run(url, lies=REGRESSIONS)
+    results = await run(url, honest=True, lies=LIES)
     require_success(results)
-    assert [result["lie"] for result in results if not result["told"]] == [], "the script no longer meets these fields"
+    assert [each["lie"] for each in results[1:] if not each["told"]] == [], "the script no longer meets these fields"
 
 
 @pytest.mark.timeout(900)
-async def test_seeds(url):
-    honest, *lies = results = await run(url, seeds=SEEDS)
-    print("Never met:", *honest["unmet"], sep="\n  ")
-    require_success(results)
-    assert sum(result["told"] > 0 for result in lies) > 0.8 * len(SEEDS), "too many lies found nothing to change"
+async def test_adversaries(url):
+    require_success(await run(url, seeds=SEEDS, stories=STORIES))
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(7200)
+async def test_adversaries_with_many_seeds(url):
+    require_success(await run(url, seeds=list(range(SEEDS[-1] + 1, 501))))
 
 
 @pytest.mark.slow
@@ -58,14 +63,15 @@ async def test_a_planted_bug_is_caught(url, tmp_path, bug):
     count = text.count(bug["old"])
     assert count == 1, f"{bug['file']} has changed; update the bug in planted-bugs.toml"
     (planted / bug["file"]).write_text(text.replace(bug["old"], bug["new"]))
-    work = {name + "s": [bug[name]] for name in ("scenario", "lie", "seed") if name in bug}
-    assert len(work) == 1, "a bug needs one of scenario, lie and seed"
+    kinds = {"scenario": "scenarios", "lie": "lies", "story": "stories"}
+    work = {plural: [bug[name]] for name, plural in kinds.items() if name in bug}
+    assert len(work) == 1, "a bug needs one of scenario, lie and story"
 
     # A run that always fails would catch every bug. `test_scenarios` already runs the scenarios without one.
     if "scenario" not in bug:
         require_success(await run(url, **work))
     result = (await run(url, sources=planted, **work))[-1]
-    assert not result.get("honest"), "the bug breaks even an honest run:\n" + describe(result)
+    assert "script" not in [failure["property"] for failure in result["failures"]], describe(result)
     assert "there is no such scenario" not in describe(result)
     assert result["failures"], "the bug was not caught"
     print(describe(result))

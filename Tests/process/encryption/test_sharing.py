@@ -44,6 +44,13 @@ async def drained(js, *labels):
         await js.until(f"notes({label}).then(({{ length }}) => !length)")
 
 
+async def answer(js, sender, place, count, agrees=True):
+    """The sender is asked about this many messages."""
+    asked = f"{sender}.encryption.conversation({place}).then(({{ share_requests }}) => share_requests[0])"
+    request = await js.until(f"{asked}.then((request) => request?.count === {count} && request)")
+    await js.run(f"{sender}.encryption.answerShareRequest({place}, '{request['id']}', {json.dumps(agrees)})")
+
+
 async def lose_phone(js):
     """Ann receives one message, loses her phone, and misses another. Returns her ID."""
     ann, _ = await js.sign_up("ann", "bob")
@@ -79,6 +86,7 @@ async def test_missed_messages_are_sent_again_and_not_read_before(js):
     await js.run("phone.close(), watcher.close()")
 
     await js.open("bob")
+    await answer(js, "bob", "ann.me", 2)
     await drained(js, "bob")
     await js.run("bob.close()")
     await js.open("phone")
@@ -109,26 +117,27 @@ async def test_a_later_message_does_not_turn_a_missed_one_blue(js):
     receipt = "cat.info(later).then(({ members }) => members.find(({ user_id }) => user_id === phone.user_id))"
     assert not {"delivered_at", "read_at"} & {name for name, time in (await js.run(receipt)).items() if time}
     await js.open("bob")
+    await answer(js, "bob", "club", 1)
     await sees(js, "phone", "club", ["missed", "later"])
     await js.until(receipt + ".then(({ read_at }) => read_at)")
 
 
-async def test_the_server_cannot_take_a_receipt_back(js):
+async def test_new_keys_get_nothing_if_the_sender_declines(js):
     ann = await lose_phone(js)
     await js.run("lie(() => ({ delivered_seq: 0, joined_seq: 0 }))")
     await new_keys(js, "phone", ann)
-    await sees(js, "phone", "bob.me", ["?not_for_device", "missed"])
+    await answer(js, "bob", "ann.me", 2, agrees=False)
+    await drained(js, "bob", "phone")
+    assert await js.run("texts(phone, bob.me)") == ["?not_for_device"] * 2
 
 
-async def test_a_device_that_saw_no_receipt_waits_until_new_keys_are_accepted(js):
+async def test_a_later_device_can_agree_to_send_earlier_messages(js):
     ann, _ = await js.sign_up("ann", "bob")
     await js.run("ann.close(), bob.encrypt(ann.me).then(() => bob.send(ann.me, 'missed'))")
     await js.link("laptop", "bob")
     await js.run("bob.close(), laptop.send(ann.me, 'later')")
     await new_keys(js, "phone", ann)
-    await sees(js, "phone", "bob.me", ["?not_for_device", "later"])
-    await js.run("laptop.close()")
-    await js.open("bob")
+    await answer(js, "laptop", "ann.me", 2)
     await sees(js, "phone", "bob.me", ["missed", "later"])
 
 
@@ -145,6 +154,7 @@ async def test_a_verified_contact_gets_nothing_until_the_new_keys_are_accepted(j
     assert await js.run("texts(phone, bob.me)") == ["?not_for_device"] * 3, "the verification follows the account"
     assert await js.refusal("laptop.send(ann.me, 'no')") == "keys_changed"
     await js.run(verify.format("laptop"))
+    await answer(js, "laptop", "ann.me", 2)
     await sees(js, "phone", "bob.me", ["?not_for_device", "missed", "too"])
     await js.run("laptop.close()")
     await js.open("bob")
@@ -283,6 +293,7 @@ async def test_the_server_cannot_move_the_start_of_a_membership_back(js, moves_c
       };
     })()""")
     await new_keys(js, "phone", ann)
+    await answer(js, "bob", "club", 1)
     await sees(js, "phone", "club", ["missed"])
     assert max(await js.run("sizes")) < 280, "one key, not two"
 
