@@ -125,6 +125,7 @@ async def test_a_server_cannot_take_its_default_back(stage):
         await page.has(".side .search")
         await page.run(f"location.hash = '@{bot.id}'")
         await page.shows(QUESTION, ".read-only")
+    await anns.shows("Uses an app without encryption", ".notice")
     await anns.click("New chat")
     await anns.click("New group")
     await anns.has('[role=switch][aria-label="End-to-end encryption"]:checked')

@@ -248,14 +248,15 @@ async def test_a_promise_of_encryption_is_never_broken_silently(stage):
     anns = await ann.open()
     await start_chat(anns, bob)
     await anns.shows("will be end-to-end encrypted")
-    await bob.call("GET", "/poll?device=script&wait_ms=0")
-    # They are written before the page learns that the chat cannot be encrypted.
-    await anns.run(f"""{json.dumps([MARKER, "Again " + MARKER, "Harmless"])}.forEach((text) => {{
-      const field = Object.assign(find('textbox', 'Message'), {{ value: text }});
-      field.dispatchEvent(new KeyboardEvent('keydown', {{ key: 'Enter', bubbles: true }}));
-    }})""")
+    # Bob's script starts the chat in plaintext, and Ann writes before her page can find that out.
+    await anns.call("Network.setBlockedURLs", urls=["*/encryption*"])
+    await bob.send(ann, "From a script")
+    for text in (MARKER, "Again " + MARKER, "Harmless"):
+        await anns.say(text)
+        await anns.tick(text, "waiting")
+    await anns.call("Network.setBlockedURLs", urls=[])
     await anns.shows("Not sent", ".failed")
-    await anns.shows("Uses an app without encryption: Bob", ".notice")
+    await anns.shows("This chat is not end-to-end encrypted", ".notice")
     await anns.until("all three are held", "document.querySelectorAll('.failed').length === 3")
     await anns.shows("Messages in this chat are not end-to-end encrypted", ".read-only")
     await photograph(anns, "declined")

@@ -82,8 +82,12 @@ async def test_an_unencrypted_group_is_explained_and_a_new_device_shows_its_send
     await anns.click("Create group")
     await anns.shows("This chat is not end-to-end encrypted", ".notice")
     await bobs.chat("Alerts")
+    await bobs.click("Send without encryption")
     await bobs.say("Disk full")
     await anns.shows("Disk full", "article")
+    await anns.fill("Message", "Turning the switch off was my consent")
+    await anns.click("Send")
+    await bobs.shows("was my consent", "article")
     [row] = (await ann.call("GET", "/conversations"))["conversations"]
     await ann.call("POST", f"/groups/{row['conversation_id']}/hooks", {"name": "Monitor"})
     await bobs.say("Disk fine")
