@@ -180,6 +180,11 @@ export async function catchUp(session, commits, group) {
     const origin = firstKeys.get(signer.user_id) === signer.account_key
       ? { author: signer.user_id, account: signer.account_key }
       : await authorship(session, signer);
+    // The same holds for a return under a key that has been replaced since. A later list of readers names them again.
+    if (isFirst && !origin.author) {
+      const user_ids = [...decisions?.admit ?? [], ...decisions?.rejoined ?? []];
+      state = session.fold(state, { type: "readded", user_ids });
+    }
     if (!origin.author || !decisions) continue;
     const facts = {
       generation,
