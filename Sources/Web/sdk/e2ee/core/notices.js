@@ -11,7 +11,10 @@ const union = (one, other) => [...new Set([...one, ...other])];
 export function withNotice(notices, notice) {
   const added = { ...notice, id: (notices.at(-1)?.id ?? 0) + 1 };
   const alike = notices.filter(({ kind, pending }) => pending && kind === notice.kind);
-  const merged = notice.pending && alike.length >= PENDING_OF_KIND_MAX ? alike.at(-1) : undefined;
+  // A device that has been away can meet several keys of one user at once.
+  const twin = alike.find(({ seq, user_ids }) => seq === notice.seq && String(user_ids) === String(notice.user_ids));
+  const overflow = alike.length >= PENDING_OF_KIND_MAX ? alike.at(-1) : undefined;
+  const merged = notice.pending ? twin ?? overflow : undefined;
   if (merged) {
     added.user_ids = union(merged.user_ids, notice.user_ids).slice(-USERS_MAX);
     added.keys = [...merged.keys ?? [], ...notice.keys ?? []].slice(-NOTICES_MAX);
