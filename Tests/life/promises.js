@@ -8,6 +8,7 @@
 //   denied  the person must not read it
 
 import { devicesOf, hasKeys, isAdmitted, isSignedIn, isWorking, knowsOf, messagesIn, ownerOf } from "./model.js";
+import { hasMissedKeysOf } from "./trust.js";
 
 const copiesOf = (model, name) => Object.values(model.messages).filter(({ copies }) => copies[name]);
 
@@ -60,15 +61,17 @@ export function rewrite(model, message, device) {
 export function originOf(model, message, device) {
   const chat = model.chats[message.chat];
   const readers = Object.keys(chat.members).filter((name) => keyFor(model, chat, name, device).key === "held");
-  return { step: model.step, readers };
+  return { step: model.step, readers, secrets: [ownerOf(model, device.id).secret] };
 }
 
 /** Whether a device that must read a message must also count a person's vote or reaction. */
-export function mustCount(model, message, author, { step, readers }, device) {
+export function mustCount(model, message, author, { step, readers, secrets }, device) {
   const { isEncrypted, members } = model.chats[message.chat], reader = ownerOf(model, device.id);
   if (!isEncrypted) return true;
   // The released client has no standby, and its later devices get only what an earlier one has archived.
   if (reader.isReleased && (!(device.unlockedAt < step) || !isWorking(device))) return false;
+  // What came under a key that a device has never met is in doubt there, and the archive passes that on.
+  if (devicesOf(model, reader.name).some((each) => hasMissedKeysOf(model, each, { author, secrets }))) return false;
   const isRolledBack = [author, reader.name].some((name) => model.people[name].wasRolledBack);
   return readers.includes(reader.name) && members[reader.name]?.since < step && reader.reset < step && !isRolledBack;
 }

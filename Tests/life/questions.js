@@ -136,7 +136,9 @@ export class Questions {
     for (const { id } of working.filter((each) => each.owner === added?.owner && each !== added)) {
       await life.until("device", async () => {
         const announced = await life.devices[id].use((client) => client.encryption.newDevices());
-        return !announced.some(({ device_id, has_keys }) => has_keys && device_id === life.devices[added.id].device_id) &&
+        return !announced.some(({ device_id, has_keys }) =>
+          has_keys && device_id === life.devices[added.id].device_id
+        ) &&
           `${id} does not announce ${added.id}`;
       });
       await life.devices[id].use((client) => client.encryption.acknowledgeDevices());

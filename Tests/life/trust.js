@@ -10,7 +10,20 @@ export const hasVerified = (model, name, contact) => pairOf(name, contact) in mo
 export const remembers = (model, name, step) => !model.wasRestored && model.people[name].reset < step;
 
 /** Whether all of a person's devices must know that the person has verified a contact. */
-export const mustKnowVerified = (model, name, contact) => remembers(model, name, model.verified[pairOf(name, contact)]);
+export function mustKnowVerified(model, name, contact) {
+  const step = model.verified[pairOf(name, contact)];
+  return remembers(model, name, step) && !(model.people[name].mayForget?.[contact] > step);
+}
+
+/** The archive cannot be listed, so a device that replaces the secret carries over only the contacts that it has met. */
+export function noteUnmetContacts(model, device) {
+  const met = Object.keys(device.keysMet ?? {}).map((key) => key.split(" ")[0]);
+  const current = Object.values(model.chats).filter((chat) => isAdmitted(chat, device.owner))
+    .flatMap(({ id }) => readersBesides(model, id, device.owner));
+  for (const contact of Object.keys(model.people).filter((name) => ![...met, ...current].includes(name))) {
+    (model.people[device.owner].mayForget ??= {})[contact] = model.step;
+  }
+}
 
 /** Keys that a restore has brought back look like a thief's, so they are held for everybody. */
 export const mayEverHold = (model, name, contact) =>
@@ -35,7 +48,7 @@ export function noteKeysMet(model) {
 }
 
 /** Whether a device was away for all the time in which a message's author had the keys that it came with. */
-const hasMissedKeysOf = (model, device, { author, secrets }) =>
+export const hasMissedKeysOf = (model, device, { author, secrets }) =>
   device.addedAt < model.people[author].secret &&
   secrets.some((secret) => secret !== model.people[author].secret && !device.keysMet?.[`${author} ${secret}`]);
 
@@ -57,7 +70,9 @@ export function mayAskToShare(model, device, name, kind, unseen) {
     // Before its own time, a device cannot know which keys the member had.
     const isLaterThan = (earlier) => Math.max(device.unlockedAt, members[device.owner]?.since) >= earlier;
     if (kind === "missed") return author === device.owner && (isLaterThan(step) || person.hasChangedKeys);
-    return !copy.isAddressed && (isLaterThan(members[name]?.since) || !!person.hasChangedKeys);
+    // Only the server says that a group of the released client shows its history.
+    return !copy.isAddressed &&
+      (!model.chats[chat].isHistorySigned || isLaterThan(members[name]?.since) || !!person.hasChangedKeys);
   });
 }
 

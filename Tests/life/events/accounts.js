@@ -17,6 +17,7 @@ import {
   workingDevices,
 } from "../model.js";
 import { archive, forgetKeys } from "../promises.js";
+import { noteUnmetContacts } from "../trust.js";
 
 /** With more, the device limit could end a session. */
 const DEVICES_MAX = 5;
@@ -127,7 +128,9 @@ export const revoke = {
     const device = life.devices[id], revoked = life.devices[other];
     const { name, isReleased } = ownerOf(life.model, other), before = life.code(name);
     // Only the devices that the person has acknowledged get the new secret.
-    if (!isReleased) await device.use(({ encryption }) => encryption.status().then(() => encryption.acknowledgeDevices()));
+    if (!isReleased) {
+      await device.use(({ encryption }) => encryption.status().then(() => encryption.acknowledgeDevices()));
+    }
     await device.use((client) => client.account.revoke(revoked.device_id));
     await revoked.signedOut();
     if (await life.saveCode(device) === before && !isReleased && life.model.devices[other].isUnlocked) {
@@ -143,6 +146,7 @@ export const revoke = {
     for (const device of devicesOf(model, person.name).filter((each) => each.id !== id && each.isUnlocked)) {
       if (device.isUnlisted || device.secret !== person.secret && !wasThere) mayMissSecret(device);
     }
+    noteUnmetContacts(model, model.devices[id]);
     Object.assign(person, { secret: model.step, maker: id, hasChangedKeys: true });
   },
 };

@@ -27,6 +27,14 @@ function restoreMessages(model, backup) {
       Object.assign(copy, { mayBeDelivered, mayBeOpened, wasLookedAt, mayBeSkipped });
     }
   }
+  // A device that has seen a later vote or reaction does not take the earlier one for current (T15).
+  for (const message of Object.values(backup.messages)) {
+    for (const kind of ["votes", "reactions"]) {
+      for (const [name, given] of Object.entries(message[kind] ?? {})) {
+        if (model.messages[message.id][kind][name].step > given.step) given.readers = [];
+      }
+    }
+  }
   model.messages = backup.messages;
 }
 

@@ -81,6 +81,7 @@ export const create = {
       isGroup: true,
       isEncrypted: true,
       showsHistory: history === "all",
+      isHistorySigned: !ownerOf(model, device).isReleased,
       needsApproval: door === "approval",
       members: {},
       admins: founders.slice(0, 2),
