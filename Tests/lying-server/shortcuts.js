@@ -22,3 +22,19 @@ export async function linked(world, owner, name) {
   await owner.chat.encryption.acknowledgeDevices();
   return device;
 }
+
+/** A `request` that lists an earlier entry of the directory as the account's present one. */
+export const listingAgain = (listing) => ({ site, path }) =>
+  site === DIRECTORY ? Response.json({ users: [listing] }) : path.endsWith("/account-key") && Response.json(listing);
+
+/** Posts a member's commit for each of these decisions, and resolves to the member's next state. */
+export async function decide({ tools: { mls } }, forger, ...list) {
+  let group = forger.ownGroup();
+  for (const decisions of list) {
+    const { proof, authenticatedData } = await forger.sign(await forger.self(), decisions);
+    const result = await mls.createCommit(group, { accept: () => true, authenticatedData });
+    await forger.commit(result, { decisions: proof });
+    group = result.next;
+  }
+  return group;
+}

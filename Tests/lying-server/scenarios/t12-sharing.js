@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Forger } from "../forgery.js";
-import { COMMIT, isView, stale, stateOf } from "../shortcuts.js";
+import { COMMIT, decide, isView, linked, listingOf, stale, stateOf } from "../shortcuts.js";
 
 export async function stripped_decisions_open_history(world) {
   const [ann, bob, dan] = await world.users("ann", "bob", "dan");
@@ -95,3 +95,39 @@ async function missedByLaggingDevice(world, isLagging) {
 export const lagging_device_gives_read_messages = (world) => missedByLaggingDevice(world, true);
 
 export const current_device_asks = (world) => missedByLaggingDevice(world, false);
+
+/** Bob stands for a member whom the server has invented for the laptop, which has the history only from the archive. */
+async function historyFromNewDevice(world, isReturn) {
+  const [ann, bob, eve] = await world.users("ann", "bob", "eve"), group = await world.group(ann, bob);
+  const { mls, decode } = world.tools;
+  await ann.chat.groups.change(group.id, { settings: { history: "all" } });
+  const secret = await ann.say(group), laptop = await linked(world, ann, "laptop");
+  const witnessed = await laptop.say(group);
+  witnessed.readers.push(eve.user_id);
+  await world.delivered(witnessed, bob);
+  await world.settle();
+  for (const device of [ann, bob, eve]) device.close();
+  group.allow(eve);
+  await group.listOnServer(ann, eve);
+  const forger = new Forger(world, group, bob);
+  const state = await decide(world, forger, isReturn ? { leave: [eve.user_id] } : {});
+  const { account_key, devices: listed } = await listingOf(bob, eve), { user_id } = eve;
+  const devices = listed.map(({ device_id, signature_key, certificate }) => (
+    { user_id, device_id, signature_key, account_key, certificate }
+  ));
+  const { key_packages } = await bob.line.call("POST", "/v1/encryption/key-packages", {
+    devices: devices.map(({ device_id }) => ({ user_id, device_id })),
+  });
+  const add = key_packages.map(({ key_package }) => decode(key_package));
+  await forger.commit(await mls.createCommit(state, { accept: () => true, add }), { devices });
+  await laptop.say(group);
+  await eve.open();
+  const reads = async () => (await eve.chat.history(group.id)).some(({ content }) => content === secret.content);
+  const questions = async () => (await laptop.chat.encryption.conversation(group.id)).share_requests.length;
+  await world.until(async () => await reads() || await questions());
+  assert.deepEqual({ reads: await reads(), questions: await questions() }, { reads: false, questions: 1 });
+}
+
+export const staged_return_opens_archived_history = (world) => historyFromNewDevice(world, true);
+
+export const archived_history_needs_agreement = (world) => historyFromNewDevice(world, false);

@@ -2,49 +2,39 @@
 
 import assert from "node:assert/strict";
 import { Forger } from "../forgery.js";
-import { COMMIT, isView, stale, stateOf } from "../shortcuts.js";
+import { COMMIT, decide, isView, linked, refusal, stale, stateOf } from "../shortcuts.js";
 
-const DAY = 86_400_000;
+const HOUR = 3_600_000, DAY = 24 * HOUR;
 
 /** Claims that a far generation is empty, keeps the commit that the device makes for it, and refuses it. */
-async function harvest(device, action) {
+async function harvest(device, action, answer = stale) {
   let kept;
   device.line.liar = {
-    alter: (site, view) => void (isView(site) && Object.assign(view, { generation: 50, epoch: 0 })),
+    alter: (site, view) => void (!kept && isView(site) && Object.assign(view, { generation: 50, epoch: 0 })),
     request({ site, body }) {
       if (site !== COMMIT) return;
-      kept = JSON.parse(body);
-      device.line.liar = {};
-      return stale();
+      kept ??= JSON.parse(body);
+      if (answer === stale) device.line.liar = {};
+      return answer();
     },
   };
   await action();
+  device.line.liar = {};
   assert.ok(kept, "nothing was kept");
   return kept;
 }
 
 /** Shows the kept commit as one that the device has missed. */
-async function replay(world, device, group, kept) {
-  const { position, last_seq } = await new Forger(world, group, device).view();
-  const entry = {
-    position: position + 1,
-    kind: "commit",
-    generation: kept.generation,
-    epoch: 0,
-    after_seq: last_seq,
-    timestamp: Date.now(),
-    proofs: kept.proofs,
-  };
+async function replay(world, device, group, { generation, proofs }) {
+  const { position, last_seq: after_seq } = await new Forger(world, group, device).view();
+  const timestamp = Date.now();
+  const entry = { position: position + 1, kind: "commit", generation, epoch: 0, after_seq, timestamp, proofs };
   device.line.liar = {
     alter(site, view) {
       if (site.endsWith("/proofs")) view.entries.push(entry);
-      if (isView(site)) Object.assign(view, { generation: kept.generation, epoch: 0 });
+      if (isView(site)) Object.assign(view, { generation, epoch: 0 });
     },
-    request({ site }) {
-      if (site !== COMMIT) return;
-      device.line.liar = {};
-      return stale();
-    },
+    request: ({ site }) => site === COMMIT ? (device.line.liar = {}, stale()) : undefined,
   };
   await device.open();
   await world.attempt(() => device.say(group));
@@ -141,25 +131,13 @@ export async function link_on_a_fork_undoes_removal(world) {
   );
 }
 
-async function decide(world, forger, list) {
-  const { mls } = world.tools;
-  let group = forger.ownGroup();
-  const self = await forger.self();
-  for (const decisions of list) {
-    const { proof, authenticatedData } = await forger.sign(self, decisions);
-    const result = await mls.createCommit(group, { accept: () => true, authenticatedData });
-    await forger.commit(result, { decisions: proof });
-    group = result.next;
-  }
-}
-
 export async function odd_link_key_stops_group(world) {
   const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob, cat);
   const forger = new Forger(world, group, cat), { proof } = await forger.self();
   cat.close();
-  await decide(world, forger, [{
+  await decide(world, forger, {
     links: [{ key: "A".repeat(42) + "B", tag: "x", by: cat.user_id, account: proof.account_key }],
-  }]);
+  });
   await cat.line.call("POST", `/v1/groups/${group.id}/leave`, {});
   await world.settle();
   const outcomes = [];
@@ -172,7 +150,7 @@ export async function staged_eviction(world) {
   const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob, cat);
   const forger = new Forger(world, group, cat);
   cat.close();
-  await decide(world, forger, [{ remove: [ann.user_id] }, { remove: [bob.user_id] }]);
+  await decide(world, forger, { remove: [ann.user_id] }, { remove: [bob.user_id] });
   await world.settle();
   await world.attempt(() => group.remove(ann, cat));
   await world.delivered(await ann.say(group), bob);
@@ -207,3 +185,53 @@ export async function two_new_phones_split_settings(world) {
     `${first}; after Dan's new phone: ${show()}; Ann's message: ${sent.expires_in_ms} ${sent.expires_at}`,
   );
 }
+
+export async function refused_commit_undoes_second_removal(world) {
+  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob, cat);
+  await group.remove(ann, cat);
+  await world.settle();
+  const kept = await harvest(ann, () => group.add(ann, cat), () => refusal("forbidden", 403));
+  await world.settle();
+  await group.remove(ann, cat);
+  await world.delivered(await ann.say(group), bob);
+  await group.listOnServer(ann, cat);
+  await replay(world, ann, group, kept);
+  const writing = await ann.say(group);
+  await world.settle();
+  assert.ok(!cat.received(writing), "Cat reads Ann's message after Ann removed her again");
+}
+
+export async function postdated_restatement_ends_timer(world) {
+  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob, cat);
+  cat.close();
+  await decide(world, new Forger(world, group, cat), { known_timer: 0, timer_at: Date.now() + 23 * HOUR });
+  await world.delivered(await ann.say(group), bob);
+  await ann.open();
+  const kept = await harvest(ann, () => ann.say(group));
+  await group.remove(ann, cat);
+  await ann.setTimer(group, DAY);
+  await world.delivered(await ann.say(group), bob);
+  await replay(world, ann, group, kept);
+  ann.line.liar.alter = (_, statement) => void ("disappearing_ms" in statement && (statement.disappearing_ms = 0));
+  await ann.open();
+  assert.equal((await ann.say(group)).sent.expires_in_ms, DAY, `the signed timer is ${stateOf(ann, group).timer}`);
+}
+
+async function admissionUnderHeldKeys(world, isReplacedAgain) {
+  const [ann, bob, dan] = await world.users("ann", "bob", "dan"), group = await world.group(bob, ann);
+  const old = [await linked(world, bob, "phone"), await linked(world, bob, "tablet")];
+  await ann.verify(bob);
+  for (const device of old) device.close();
+  await bob.chat.account.revoke(old[0].device_id);
+  await group.add(bob, dan);
+  await world.delivered(await bob.say(group), dan);
+  await world.settle();
+  if (isReplacedAgain) await bob.chat.account.revoke(old[1].device_id);
+  await world.delivered(await bob.say(group), dan);
+  await world.settle();
+  await ann.verify(bob);
+  await world.settle();
+  await world.delivered(await ann.say(group), bob, dan);
+}
+
+export const two_sign_outs_lose_an_admission = (world) => admissionUnderHeldKeys(world, true);

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Forger, movedTo, textPayload } from "../forgery.js";
-import { derive, DIRECTORY, linked, listingOf, refusal, secretOf, utf8 } from "../shortcuts.js";
+import { derive, DIRECTORY, linked, listingAgain, listingOf, refusal, secretOf, utf8 } from "../shortcuts.js";
 
 export async function stripped_certificate_keeps_secret(world) {
   const [ann] = await world.users("ann");
@@ -174,4 +174,71 @@ export async function thief_forges_history_line(world) {
     message.unreadable || !message.before_key_change,
     "a live forgery passes for old history: " + message.content,
   );
+}
+
+export async function locked_device_bequeaths_to_thief(world) {
+  const [ann] = await world.users("ann"), stolen = await linked(world, ann, "stolen");
+  const other = await linked(world, ann, "other"), tablet = await linked(world, ann, "tablet");
+  const listing = await listingOf(tablet, ann), vault = stolen.vault();
+  const packages = await ann.line.call("POST", "/v1/encryption/key-packages", {
+    devices: [{ user_id: ann.user_id, device_id: stolen.device_id }],
+  });
+  for (const device of [stolen, other, tablet]) device.close();
+  await ann.chat.account.revoke(stolen.device_id);
+  ann.close();
+  tablet.line.liar.alter = (_, statement) => {
+    for (const each of [statement, ...statement.users ?? []]) {
+      if (each.account_key && each.devices) each.devices = listing.devices;
+    }
+  };
+  await tablet.open();
+  assert.ok(await tablet.chat.encryption.newSecret());
+  let account_key = listing.account_key;
+  tablet.line.liar = {
+    request({ site, path, body }) {
+      if (site === "POST /v1/encryption/key-packages") return Response.json(packages);
+      if (path.endsWith("/account-key")) ({ account_key } = JSON.parse(body));
+      return listingAgain({ ...listing, account_key })({ site, path });
+    },
+  };
+  await world.attempt(() => tablet.chat.account.revoke(other.device_id));
+  const { secret, proof } = vault.get("identity"), host = { request: (...all) => ann.line.call(...all) };
+  const parts = { host, vault: { get: (names) => names.map((name) => vault.get(name)) } };
+  const got = await world.tools.inherit(parts, secret, proof.signature_key, undefined);
+  assert.notDeepEqual(got?.secret, secretOf(tablet), "the signed-out device has the tablet's new secret");
+}
+
+/** Throws if the device shows a message from the thief without a mark or a notice. `poster` stands for the server. */
+async function assertThiefIsMarked(world, group, device, state, poster) {
+  const { message_id } = await new Forger(world, group, poster).say(state, "by the thief");
+  const message = await world.until(() => device.events.message.find((each) => each.message_id === message_id));
+  const { notices } = device.vault().get("conversation " + group.id).head;
+  assert.ok(
+    message.unreadable || message.unverified || notices.some(({ kind }) => kind === "keys_changed"),
+    `"${message.content}" has neither a mark nor a notice`,
+  );
+}
+
+export async function old_key_when_the_list_fails(world) {
+  const [ann, bob] = await world.users("ann", "bob"), group = await world.group(ann, bob);
+  const poster = await linked(world, bob, "poster"), stolen = await linked(world, bob, "stolen");
+  poster.close();
+  await world.delivered(await stolen.say(group), ann, bob);
+  const state = new Forger(world, group, stolen).ownGroup();
+  stolen.close(), ann.close();
+  bob.line.liar.request = ({ site }) => site === "GET /v1/conversations" && refusal("forbidden", 403);
+  assert.ok((await bob.chat.account.revoke(stolen.device_id)).recovery_code);
+  await assertThiefIsMarked(world, group, bob, state, poster);
+}
+
+export async function sign_out_announces_known_devices(world) {
+  const [ann] = await world.users("ann"), old = await linked(world, ann, "old");
+  const tablet = await linked(world, ann, "tablet");
+  old.close(), tablet.close();
+  await ann.chat.account.revoke(old.device_id);
+  await tablet.open();
+  await world.settle();
+  await tablet.chat.encryption.confirmSecret((await tablet.chat.encryption.newSecret()).begins);
+  await world.settle();
+  assert.deepEqual([await ann.chat.encryption.newDevices(), await tablet.chat.encryption.newDevices()], [[], []]);
 }

@@ -1,7 +1,7 @@
 // T15: what a device has seen only moves forward.
 
 import assert from "node:assert/strict";
-import { DIRECTORY, linked, listingOf, secretOf } from "../shortcuts.js";
+import { DIRECTORY, linked, listingAgain, listingOf, refusal, secretOf } from "../shortcuts.js";
 
 export async function offered_secret_rolled_back(world) {
   const [ann] = await world.users("ann"),
@@ -67,4 +67,31 @@ export async function own_deletion_undone(world) {
     !(await ann.history(direct)).some(({ content }) => content === writing.content),
     "the deleted message is back",
   );
+}
+
+export async function refused_reset_forgets_replaced_secret(world) {
+  const [ann] = await world.users("ann"), stolen = await linked(world, ann, "stolen");
+  const listing = await listingOf(ann, ann), oldCode = await ann.chat.encryption.recoveryCode();
+  stolen.close();
+  await ann.chat.account.revoke(stolen.device_id);
+  await world.settle();
+  ann.line.liar.request = (request) =>
+    request.path.endsWith("/account-key") ? refusal("forbidden", 403) : listingAgain(listing)(request);
+  await assert.rejects(ann.chat.encryption.replaceKeys());
+  ann.line.liar.request = listingAgain(listing);
+  await ann.open();
+  // A passkey's old copy takes the same path.
+  await world.attempt(() => ann.chat.encryption.restore(oldCode));
+  const status = await ann.chat.encryption.status();
+  assert.ok(String(secretOf(ann)) !== String(secretOf(stolen)), `Ann is ${status} with the stolen secret`);
+}
+
+export async function reset_rolled_back(world) {
+  const [ann] = await world.users("ann"), tablet = await linked(world, ann, "tablet");
+  const listing = await listingOf(tablet, ann), stolen = secretOf(ann);
+  await ann.chat.encryption.replaceKeys();
+  assert.ok(await world.until(async () => await tablet.chat.encryption.status() === "locked"));
+  tablet.line.liar.request = listingAgain(listing);
+  await tablet.open();
+  assert.ok(tablet.status !== "ready" || String(secretOf(tablet)) !== String(stolen), "ready with the old secret");
 }

@@ -55,7 +55,7 @@ export const founded = (users, seq) => ({
  */
 export function withoutOutdated(decisions, { former, timerAt, historyAt }) {
   const { at = Infinity, admit, rejoined, timer, history } = decisions;
-  const isCurrent = (since = 0) => at >= since,
+  const isCurrent = (since = 0) => at > since,
     mayReturn = (/** @type {string} */ user) => isCurrent(former.get(user)?.at);
   return {
     ...decisions,
@@ -68,6 +68,10 @@ export function withoutOutdated(decisions, { former, timerAt, historyAt }) {
 
 /** Returns the same object for a departure that is no news. @param {GroupState} state @param {string} self @param {GroupEvent} event @returns {GroupState} */
 export function reduce(state, self, event) {
+  // A further key supersedes the one that was held. It restates what its user has decided.
+  const isSuperseded = event.type === "commit" && event.isHeld &&
+    state.awaited?.keys.some(([user, key]) => user === event.author && key !== event.account);
+  if (isSuperseded) state = { ...state, awaited: undefined };
   const { awaited } = state;
   if (event.type === "resolved") return awaited && event.isAccepted ? awaited.state : { ...state, awaited: undefined };
   const isHeld = event.type === "commit" && event.isHeld && mayDecide(awaited?.state ?? state, self, event.author);
@@ -163,7 +167,7 @@ function dismiss(state, user, wasRemoved, facts) {
   state.former.delete(user);
   state.former.set(user, {
     wasRemoved: wasRemoved || !!earlier?.wasRemoved,
-    at: earlier?.at ?? state.at,
+    at: state.at,
     ...isLater && { reportedAt: earlier?.reportedAt },
     ...wasMember ? { by: facts.author } : earlier?.by && { by: earlier.by },
   });
@@ -224,7 +228,8 @@ function commit(state, self, facts) {
   state.rejoined = [...state.rejoined, ...returned.filter((user) => user === invited?.user)];
   if (isByMember && decisions) {
     // The decisions of earlier releases have no time.
-    state.at = Math.max(state.at + 1, decisions.at ?? 0);
+    const { at = 0, timer_at = 0, history_at = 0 } = decisions;
+    state.at = Math.max(state.at + 1, at, timer_at, history_at);
     decideReaders(state, self, decisions, facts);
     decideLinks(state, self, decisions, facts);
     decideSettings(state, decisions);
@@ -249,7 +254,9 @@ function decideReaders(state, self, decisions, facts) {
   }
   for (const user of kept) keep(state, user, facts);
   confirm(state, kept, facts);
-  for (const user of admitted.filter(stays)) admit(state, user, facts, author === self ? facts.account : undefined);
+  for (const user of admitted.filter(stays)) {
+    admit(state, user, facts, author === self && !decisions.returned?.includes(user) ? facts.account : undefined);
+  }
   if (!state.former.has(self)) state.evicted = [];
   const signed = new Set([...kept, ...admitted]);
   state.returned = state.returned.filter((user) => !admitted.includes(user));
@@ -305,7 +312,7 @@ function depart(state, { user_ids, wasRemoved, seq }) {
   }
   for (const user of user_ids.filter((user) => seq > Number(state.members.get(user)))) {
     state.members.delete(user);
-    state.former.set(user, { wasRemoved, reportedAt: seq, at: state.at + 1 });
+    state.former.set(user, { wasRemoved, reportedAt: seq, at: state.at });
     if (wasRemoved) endLinks(state, () => true);
   }
 }

@@ -111,9 +111,11 @@ function readersDue(state, { self, intents: { removing = [] }, listed, chosen, a
   const stays = (/** @type {string} */ user) =>
     state.members.has(user) && !removing.includes(user) && !surplus.has(user);
   const kept = new Set(all ? state.members.keys() : [...state.unsigned.filter((user) => user !== self), ...arriving]);
+  const returned = state.returned.filter((user) => user !== self && stays(user) && !chosen.includes(user));
   return {
     keep: [...kept].filter(stays),
-    admit: [...new Set([...chosen, ...state.returned.filter((user) => user !== self && stays(user))])],
+    admit: [...chosen, ...returned],
+    returned,
     rejoined: state.rejoined.filter((user) => user !== self && stays(user)),
     remove: [...new Set([...removing, ...usersThat(true)])],
     leave: [...usersThat(false), ...[...surplus].slice(0, RESTATED_MAX)],

@@ -81,6 +81,8 @@ export interface Decisions {
   all?: boolean;
   keep?: string[];
   admit?: string[];
+  /** Those of `admit` whom the signer only saw another member bring back. */
+  returned?: string[];
   rejoined?: string[];
   remove?: string[];
   leave?: string[];

@@ -100,13 +100,16 @@ export class Conversations {
     const { host, identity, archive } = this.#parts, { proof } = identity;
     if (!proof) return;
     let problem;
-    for (const row of (await this.rows()).filter(({ encrypted }) => encrypted)) {
-      await this.transact(this.target(row), (session) => synchronize(session, isCommitting)).catch((error) => {
-        host.log.failed("joining", { conversation: row.conversation_id })(error);
-        if (["unavailable", "unknown", "storage_failed"].includes(error.code)) problem = error;
-      });
+    try {
+      for (const row of (await this.rows()).filter(({ encrypted }) => encrypted)) {
+        await this.transact(this.target(row), (session) => synchronize(session, isCommitting)).catch((error) => {
+          host.log.failed("joining", { conversation: row.conversation_id })(error);
+          if (["unavailable", "unknown", "storage_failed"].includes(error.code)) problem = error;
+        });
+      }
+    } finally {
+      if (isCommitting) await this.#retireOwnKeys();
     }
-    if (isCommitting) await this.#retireOwnKeys();
     await archive.upload();
     if (problem) throw problem;
     if (!identity.hasJoinedAll) await identity.markJoined(proof.certificate);

@@ -27,6 +27,7 @@ const DECISIONS = object({}, {
   all: flag,
   keep: names,
   admit: names,
+  returned: names,
   rejoined: names,
   remove: names,
   leave: names,

@@ -74,6 +74,8 @@ export async function takeLive(session, envelope, seq, id) {
   const { head, ownSeqs } = session;
   const own = [...ownSeqs].filter((each) => each - 1 > head.afterSeq && each < seq);
   const isNext = envelope.position === Number(head.position) + own.length + 1;
+  // Nothing is left in the log that could be from before a change of keys.
+  if (isNext) await session.keys.reviewAll();
   if (!isNext || !await takeFromEnvelope(session, envelope, id)) return false;
   session.amend({ position: envelope.position, afterSeq: seq - 1 });
   for (const each of ownSeqs) if (each < seq) ownSeqs.delete(each);

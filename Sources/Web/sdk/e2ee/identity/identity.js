@@ -9,7 +9,7 @@ import { decode, encode, listOf } from "../base/encoding.js";
 import { failure, isRejection } from "../base/errors.js";
 import { publishDevice } from "./key-packages.js";
 import { OwnDevices } from "./own-devices.js";
-import { archiveIfPossible, packBackup, unpackBackup } from "./parcels.js";
+import { archiveIfPossible, findParcel, packBackup, unpackBackup } from "./parcels.js";
 import { expect, LISTING, listKeys, lookUpRecords } from "../base/responses.js";
 import { certify, deviceOf } from "../base/signatures.js";
 import { heirsAmong } from "../core/devices.js";
@@ -43,6 +43,7 @@ const SUCCESSIONS_MAX = 16;
  * @property {string[]} replaces The account keys that this device has replaced.
  * @property {string[]} [owned] Those of them whose secrets it had. The others are only the server's claims.
  * @property {string} [abandons] An account key that this device may replace, but has no reason to take for the user's.
+ * @property {string} [replacing] The listed key that `nextSecret` is to replace.
  * @property {string[]} earlier The archive keys of former secrets.
  * @property {DeviceProof} [proof] Set while the server lists the secret's key.
  * @property {boolean} [isResumed] The device has signed in again, and does not know yet whether its secret is current.
@@ -178,8 +179,7 @@ export class Identity {
   async #prepareReset(listing, isUnasked) {
     const revoked = (await this.ownDevices.all()).filter(({ isRevoked }) => isRevoked).map(({ key = "" }) => key);
     const succession = isUnasked || revoked.length ? { parcels: [], revoked, isReset: true } : undefined;
-    const replaces = this.#replacesWith(this.accountKey, listing.account_key);
-    await this.#save({ nextSecret: random(SECRET_BYTES), succession, replaces });
+    await this.#save({ nextSecret: random(SECRET_BYTES), succession, replacing: listing.account_key });
   }
 
   /** Gives a device that never had the secret a new one. */
@@ -316,7 +316,7 @@ export class Identity {
       await this.#save({ nextSecret: random(SECRET_BYTES) });
     }
     await this.#collectOffered(listing);
-    await this.ownDevices.noteListing(listing);
+    await this.ownDevices.noteListing(listing, await this.#offeredKey());
     const { retired, nextSecret } = this.#saved;
     if (retired === "exposed" && !nextSecret && listing.account_key === this.accountKey) {
       await this.#prepareReset(listing, true);
@@ -386,7 +386,17 @@ export class Identity {
     }
     const offered = chain.length && key === account_key ? chain : undefined;
     if (chain.length) await this.#save({ offered, retired: this.#saved.retired ?? "replaced" });
-    else if (isNew && key !== account_key && this.#saved.offered) await this.#save({ offered });
+    else if (isNew && secret && key !== account_key) {
+      const { id, data } = await this.#farewell(secret);
+      const isReplaced = !this.#saved.retired && await findParcel(this.#host, id, backup) === data;
+      if (isReplaced || this.#saved.offered) await this.#save({ offered, retired: this.#saved.retired ?? "replaced" });
+    }
+  }
+
+  /** Tells the devices that have a secret that it was replaced. The server cannot make it up. @param {Bytes} secret */
+  async #farewell(secret) {
+    const [id, data] = await Promise.all(["replaced id", "replaced"].map((purpose) => this.derive(secret, purpose)));
+    return { id: encode(id), data: encode(data) };
   }
 
   /**
@@ -398,23 +408,25 @@ export class Identity {
     const { secret: old, nextSecret, offered = [] } = this.#saved, present = listing.account_key;
     const devices = await this.ownDevices.all(), revoked = devices.filter(({ isRevoked }) => isRevoked);
     if (!old || nextSecret || !revoked.length) return;
-    const heirs = present && present === this.accountKey ? heirsAmong(devices, present) : [],
-      next = random(SECRET_BYTES);
+    const isReset = present !== this.accountKey || !!this.#saved.retired;
+    const heirs = present && !isReset ? heirsAmong(devices, present) : [], next = random(SECRET_BYTES);
     const parcels = await bequeath(this.#host, { old, next }, heirs, revoked);
-    const succession = { parcels, revoked: revoked.map(({ key = "" }) => key), isReset: present !== this.accountKey };
+    const succession = { parcels, revoked: revoked.map(({ key = "" }) => key), isReset };
     const archiveKeys = await Promise.all(offered.map(({ secret }) => this.derive(secret, "archive")));
     const earlier = await this.#earlierWith(undefined, archiveKeys.map(encode));
-    await this.#save({ nextSecret: next, succession, earlier, replaces: this.#replacesWith(this.accountKey, present) });
+    await this.#save({ nextSecret: next, succession, earlier, replacing: present });
   }
 
   /** Returns the new listing. A secret that seems not to have been taken is kept, in case that is untrue. @param {Listing} listing @param {Bytes} secret */
   async #publishNextSecret(listing, secret) {
-    const { succession } = this.#saved;
-    const earlier = await this.#earlierWith(this.#saved.secret, await this.#backupOf(listing));
+    const { succession, replacing, secret: old } = this.#saved;
+    const earlier = await this.#earlierWith(old, await this.#backupOf(listing));
+    const parcels = [...succession?.parcels ?? [], ...old ? [await this.#farewell(old)] : []];
     try {
-      listing = await this.#publishAccount(listing, secret, earlier, succession?.parcels);
+      listing = await this.#publishAccount(listing, secret, earlier, parcels, [this.accountKey, replacing]);
     } catch (error) {
-      const replaces = this.#saved.replaces.filter((key) => key !== this.accountKey && key !== listing.account_key);
+      // Earlier releases note their present key as replaced before they try.
+      const replaces = this.#saved.replaces.filter((key) => key !== this.accountKey);
       if (isRejection(error)) await this.#save({ nextSecret: undefined, succession: undefined, replaces });
       throw error;
     }
@@ -423,7 +435,7 @@ export class Identity {
     if (succession) {
       await this.ownDevices.apply({ type: "replaced", from, to, revoked: succession.revoked, isOwn: true });
     }
-    await this.#takeSecret(secret, { proof: undefined });
+    await this.#takeSecret(secret, { proof: undefined, replaces: this.#replacesWith(this.accountKey, replacing) });
     if (succession) this.#host.emit({ kind: "recovery_code_changed" });
     return listing;
   }
@@ -434,11 +446,11 @@ export class Identity {
     return listOf(sealed && await openRecord(await this.archiveKeys(), "backup", sealed));
   }
 
-  /** Returns the new listing. Leaves another device's key alone. @param {Listing} listing @param {Bytes} secret @param {string[]} earlier @param {Parcel[]} parcels */
-  async #publishAccount(listing, secret, earlier, parcels = []) {
+  /** Returns the new listing. Leaves another device's key alone. @param {Listing} listing @param {Bytes} secret @param {string[]} earlier @param {Parcel[]} parcels @param {(string | undefined)[]} replacing */
+  async #publishAccount(listing, secret, earlier, parcels = [], replacing = []) {
     const account_key = await this.#accountKeyOf(secret), present = listing.account_key;
     const replaces = present === account_key ? undefined : present;
-    if (replaces && ![...this.#saved.replaces, this.#saved.abandons].includes(replaces)) return listing;
+    if (replaces && ![...this.#saved.replaces, this.#saved.abandons, ...replacing].includes(replaces)) return listing;
     const archiveKey = await this.derive(secret, "archive");
     const data = await sealRecord(archiveKey, "marker", earlier.slice(-MARKER_KEYS_MAX));
     const marker = { id: encode(await this.derive(secret, "marker")), data };

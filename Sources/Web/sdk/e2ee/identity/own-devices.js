@@ -57,20 +57,24 @@ export class OwnDevices {
   }
 
   /** Whether the account's current key certifies a device of the directory. @param {Listing} listing @param {Listing["devices"][0]} device */
-  async #hasKeys({ user_id, account_key }, { device_id, signature_key, certificate }) {
-    const current = this.#identity.proof?.account_key;
+  async #hasKeys(
+    { user_id, account_key },
+    { device_id, signature_key, certificate },
+    current = this.#identity.proof?.account_key,
+  ) {
     return (!current || current === account_key) &&
       await isCertified({ user_id, device_id, signature_key, account_key, certificate });
   }
 
-  /** Takes the directory's entry for this user. @param {Listing} listing */
-  async noteListing(listing) {
+  /** Takes the directory's entry for this user. @param {Listing} listing @param {string} [offered] A device that moves to this key is no new one. */
+  async noteListing(listing, offered) {
+    const account = offered && listing.account_key === offered ? this.#identity.accountKey : listing.account_key;
     /** @type {Sighting[]} */
     const seen = [];
     for (const device of listing.devices) {
       const { device_id, signature_key: key } = device;
       if (device_id === this.#host.device_id || key === this.#identity.key || isStandby(device)) continue;
-      seen.push({ device_id, key, account: await this.#hasKeys(listing, device) ? listing.account_key : undefined });
+      seen.push({ device_id, key, account: await this.#hasKeys(listing, device, offered) ? account : undefined });
     }
     await this.apply({ type: "listed", seen, now: this.#host.clock.now() });
   }
