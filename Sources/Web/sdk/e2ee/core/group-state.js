@@ -101,7 +101,7 @@ function step(state, self, event) {
   if (event.type === "entered") enter(next, event);
   if (event.type === "departed") depart(next, event);
   if (event.type === "restored") rewind(next, event.seq);
-  if (event.type === "readded") { for (const user of event.user_ids) next.former.delete(user); }
+  if (event.type === "readded") readd(next, event);
   if (event.type === "abandoned") {
     next.former.delete(self);
     next.members = new Map([[self, event.seq]]);
@@ -314,6 +314,14 @@ function depart(state, { user_ids, wasRemoved, seq }) {
     state.members.delete(user);
     state.former.set(user, { wasRemoved, reportedAt: seq, at: state.at });
     if (wasRemoved) endLinks(state, () => true);
+  }
+}
+
+/** Admits nobody, but outdates these users' earlier departures. @param {GroupState} state @param {GroupEvent & { type: "readded" }} event */
+function readd({ members, former }, { user_ids, seq = 0 }) {
+  for (const user of user_ids) {
+    former.delete(user);
+    if (seq > Number(members.get(user))) members.set(user, seq);
   }
 }
 

@@ -177,7 +177,7 @@ export type GroupEvent =
   /** The user has accepted all awaited keys, or one of them is no longer offered. */
   | { type: "resolved"; isAccepted: boolean }
   /** A client that signs no decisions may have added these again. */
-  | { type: "readded"; user_ids: string[] }
+  | { type: "readded"; user_ids: string[]; seq?: number }
   /** Nobody who could admit this user is left. */
   | { type: "abandoned"; seq: number };
 

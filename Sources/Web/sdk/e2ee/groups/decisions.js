@@ -184,7 +184,7 @@ export async function catchUp(session, commits, group) {
     // The same holds for a return under a key that has been replaced since. A later list of readers names them again.
     if (isFirst && !origin.author) {
       const user_ids = [...decisions?.admit ?? [], ...decisions?.rejoined ?? []];
-      state = session.fold(state, { type: "readded", user_ids });
+      state = session.fold(state, { type: "readded", user_ids, seq });
     }
     if (!origin.author || !decisions) continue;
     const facts = {
