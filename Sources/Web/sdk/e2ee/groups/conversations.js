@@ -128,7 +128,8 @@ export class Conversations {
     const { host, vault } = this.#parts, direct = user_ids.map((user) => directConversation(host.user_id, user));
     for (const [name, state] of await vault.list("admissions ", STORED_MAX)) {
       const id = name.slice("admissions ".length);
-      if (!direct.includes(id) && !user_ids.some((user) => state.members.has(user))) continue;
+      const admitting = new Set(this.#sessions.get(id)?.head.admitting.map(([user]) => user));
+      if (!direct.includes(id) && !user_ids.some((user) => state.members.has(user) || admitting.has(user))) continue;
       await this.transact({ id }, async (session) => {
         await readLog(session);
         // A held key may have kept them back.
