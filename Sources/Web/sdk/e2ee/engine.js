@@ -31,7 +31,7 @@ import { Sharing } from "./sharing/sharing.js";
 /** @import { Policy } from "./groups/activation.js" */
 /** @import { Host, Json, Parts, Target } from "./types.d.ts" */
 
-const PURGE_MS = 60_000;
+const PURGE_MS = 60_000, RETRY_MS_MAX = 600_000;
 
 export class Engine {
   /** @type {Parts} */
@@ -155,9 +155,15 @@ export class Engine {
   }
 
   /** Another device of the user has signed in, or has published keys. */
-  devicesChanged() {
+  devicesChanged(retryMs = PUBLISHING_MS) {
     this.#conversations.recheck();
-    this.#checkDevices().catch(this.#parts.host.log.failed("checking the devices"));
+    const { clock, log } = this.#parts.host;
+    this.#checkDevices().catch((error) => {
+      log.failed("checking the devices")(error);
+      // Otherwise a new device would go unannounced until the next connection.
+      this.#cancelDeviceCheck();
+      this.#cancelDeviceCheck = clock.after(retryMs, () => this.devicesChanged(Math.min(2 * retryMs, RETRY_MS_MAX)));
+    });
   }
 
   async #checkDevices() {
