@@ -12,7 +12,7 @@ async function play(setup, moves, { encryption }) {
   const setbacks = [];
   const failures = await new World(setup).play(async (world) => {
     const stage = new Stage(world, encryption);
-    await stage.setUp(moves.map(([actor]) => actor));
+    await stage.setUp(moves.flat());
     const make = async ([actor, name, ...values]) => {
       const { run } = MOVES[actor][name];
       world.step = [actor, name, ...values].join(" ");

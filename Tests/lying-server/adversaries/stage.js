@@ -44,13 +44,14 @@ export class Stage {
     return this.open(device, options);
   }
 
-  async setUp(actors) {
+  /** Mal and the phone exist only if the story's words need them. */
+  async setUp(words) {
     const { world, cast, rooms } = this;
-    const names = ["ann", "bob", "eve", ...actors.includes("member") ? ["mal"] : []];
+    const names = ["ann", "bob", "eve", ...words.includes("member") ? ["mal"] : []];
     await Promise.all(names.map((name) => this.install(name, { name })));
     const { ann, bob, eve } = cast;
     this.code = await ann.chat.encryption.recoveryCode();
-    if (actors.includes("thief")) await this.install("phone", { recovery_code: this.code });
+    if (words.includes("thief") || words.includes("sign-out")) await this.install("phone", { recovery_code: this.code });
     rooms.group = new Group();
     rooms.direct = new DirectChat(world.sdk, () => [ann, bob]);
     await rooms.group.create(ann, [bob, eve]);

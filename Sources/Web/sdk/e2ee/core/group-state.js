@@ -213,7 +213,7 @@ function commit(state, self, facts) {
   const isByMember = mayDecide(state, self, author);
   const before = new Set(state.members.keys()), departed = new Set(state.former.keys());
   if (invited && mayUseInvite(state, invited.user, invited.key)) {
-    const own = state.links.find(({ key, tag, by }) => key === invited.key && tag && by === self);
+    const own = state.links.find(({ key, isOwn }) => key === invited.key && isOwn);
     admit(state, invited.user, facts, own?.account);
   }
   if (isByMember) {
@@ -273,8 +273,9 @@ function decideLinks(state, self, decisions, { author, account, generation }) {
   state.endedTags = [...ended_tags.filter((tag) => tag.length <= 22), ...state.endedTags];
   endLinks(state, ({ key }) => ended.has(key));
   // A link in another's name would outlast its real maker's keys, so only a device without a state takes those.
-  if (!state.generation && !state.listedIn) openLinks(state, known_links.filter(({ by }) => by !== self));
-  openLinks(state, [...known_links, ...links].filter((link) => link.by === author && link.account === account));
+  if (!state.generation && !state.listedIn) openLinks(state, known_links);
+  const signed = [...known_links, ...links].filter((link) => link.by === author && link.account === account);
+  openLinks(state, author === self ? signed.map((link) => ({ ...link, isOwn: true })) : signed);
   if (all) state.listedIn = generation;
 }
 

@@ -100,7 +100,9 @@ export function decisionsDue(state, situation) {
 
 /** @param {GroupState} state @param {Situation} situation @param {boolean} all */
 function readersDue(state, { self, intents: { removing = [] }, listed, chosen, arriving, present }, all) {
-  const former = [...state.former].filter(([user]) => user !== self && !chosen.includes(user));
+  // Those who were thrown out together with this user may return with this user.
+  const spared = new Set([self, ...chosen, ...state.evicted]);
+  const former = [...state.former].filter(([user]) => !spared.has(user));
   const news = former.filter(([user, { reportedAt }]) => reportedAt || present.has(user));
   const told = [...new Map([...all ? former.slice(-RESTATED_MAX) : [], ...news])].slice(-RESTATED_MAX);
   const usersThat = (/** @type {boolean} */ wereRemoved) =>
@@ -135,7 +137,7 @@ function linksDue(state, { self, intents, accounts, leafKeys }, all, { remove })
   return {
     invites: [...new Set([...restated, ...isRemoval ? leafKeys.slice(0, RESTATED_MAX) : [], ...ending, ...ended])],
     links: opening.filter((link) => link.by === self && isLive(link)),
-    known_links: all ? state.links.filter(isLive) : [],
+    known_links: all ? state.links.filter(isLive).map(({ isOwn: _, ...link }) => link) : [],
     ended_tags: all ? state.endedTags : [],
   };
 }

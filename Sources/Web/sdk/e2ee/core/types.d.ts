@@ -72,6 +72,8 @@ export interface Link {
   by: string;
   /** The account key of its maker. The link's secret follows from that account's. */
   account: string;
+  /** This user has signed it. Another member could only claim that. */
+  isOwn?: boolean;
 }
 
 /** What a member tells the others with a commit. docs/encryption-protocol.md explains the fields. */
