@@ -329,9 +329,10 @@ async def test_groups_in_the_console(admin, console, browser):
     await console.done()
     assert await admin.members(await admin.group_named("board " + MARKUP)) == {rita["user_id"]: "owner"}
 
-    page = await Page.open(browser, olga["link"])
+    page = await open_page(admin, browser, olga)
     await page.chat("Board " + MARKUP)
     await page.shows("An administrator created the group")
+    await page.click("Send without encryption")
     await page.say("plain")
     await page.tick("plain", "sent")
     assert await texts(admin, group, await admin.arrive(paul)) == ["plain"], "it is not encrypted by default"
@@ -448,6 +449,7 @@ async def test_an_open_chat_drops_what_retention_deletes(admin, browser):
     group = await admin.group_named("Brief")
     page = await open_page(admin, browser, row)
     await page.chat("Brief")
+    await page.click("Send without encryption")
     await page.say("fleeting")
     await page.tick("fleeting", "sent")
 
