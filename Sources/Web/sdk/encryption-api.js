@@ -60,7 +60,10 @@ export function encryptionAPI(encryption, places) {
 
     async conversation(place, { check = false } = {}) {
       const opened = await engine(), target = await places.resolve(place);
-      return opened.describe(target, await encryption.policy(target), check);
+      const policy = await encryption.policy(target);
+      // The user may have allowed plaintext here.
+      const startsNew = policy.startsNew && !(policy.needsConsent && await encryption.mode(target, false) === "plain");
+      return opened.describe(target, { ...policy, startsNew }, check);
     },
     acknowledge: async (place, ids) => (await engine()).description.acknowledge(await places.resolve(place), ids),
     async admit(place, user_ids) {

@@ -111,7 +111,9 @@ export class Outbox {
     const promise = this.#results.get(id)?.promise ?? this.#result(id);
     const { item, key } = entry;
     if (item.status === "failed") {
-      if (item.error?.code === "not_encrypted") item.require_encryption = undefined;
+      if (["not_encrypted", "plaintext_not_allowed"].includes(String(item.error?.code))) {
+        item.require_encryption = undefined;
+      }
       Object.assign(item, { error: undefined, status: "waiting" });
       if (item.files) item.media = undefined;
       this.#publish(item, key);

@@ -91,10 +91,9 @@ export const withConsent = (session, { conversation_id }, change) =>
 
 /** Sends one refused message. The others stay, because the user may have written them for an encrypted chat. @param {Session} session @param {string} client_message_id */
 export async function sendPlain(session, client_message_id) {
-  const retry = () => session.chat.retry(client_message_id);
   const talk = [...session.state.conversations.values()]
     .find(({ waiting }) => waiting.some((item) => item.client_message_id === client_message_id));
   if (talk) await allowPlaintext(session, talk);
-  // A message that demands encryption gives that up only after failing with `not_encrypted`.
-  await retry().catch(({ code }) => code === "not_encrypted" ? retry() : undefined).catch(() => {});
+  // The bubble shows a failure.
+  await session.chat.retry(client_message_id).catch(() => {});
 }
