@@ -182,8 +182,10 @@ export async function catchUp(session, commits, group) {
       ? { author: signer.user_id, account: signer.account_key }
       : await authorship(session, signer);
     // The same holds for a return under a key that has been replaced since. A later list of readers names them again.
-    if (isFirst && !origin.author) {
-      const user_ids = [...decisions?.admit ?? [], ...decisions?.rejoined ?? []];
+    // A removal that this device knows of stands. The server could have withheld any other departure anyway.
+    if (!origin.author) {
+      const user_ids = [...decisions?.admit ?? [], ...decisions?.rejoined ?? []]
+        .filter((user) => isFirst || !state?.former.get(user)?.wasRemoved);
       state = session.fold(state, { type: "readded", user_ids, seq });
     }
     if (!origin.author || !decisions) continue;
