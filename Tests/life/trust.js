@@ -82,6 +82,7 @@ export function mayDoubt(model, { owner }, message, doubt) {
   if (copy.key === "lost" || !remembers(model, owner, step)) return true;
   // Nobody can vouch for keys whose secret is lost.
   if (model.people[author].reset > step) return true;
+  if (doubt === "not_admitted" && model.people[members[author]?.admittedBy]?.reset > step) return true;
   // The archive passes a device's doubt on.
   if (devicesOf(model, owner).some((each) => hasMissedKeysOf(model, each, message))) return true;
   if (doubt === "keys_changed") return mayEverHold(model, owner, author);

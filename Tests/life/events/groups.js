@@ -18,7 +18,7 @@ const subsets = ([first, ...rest]) => first ? subsets(rest).flatMap((others) => 
 function enter(model, chat, name, admission, giver) {
   const isKeyless = !hasKeys(model.people[name]);
   chat.mayRestart ||= isKeyless;
-  chat.members[name] = { since: model.step, ...chat.members[name], admission };
+  chat.members[name] = { since: model.step, ...chat.members[name], admission, admittedBy: giver };
   // The released client does not trust a user who first appears in a new generation.
   chat.members[name].mayBeDistrusted ||= isKeyless || chat.isRestarting;
   // It signs no admissions either, and whom it has admitted signs none that a later device could check.
