@@ -97,6 +97,12 @@ export async function statedFormerKeys(session, commits, user_id) {
   });
 }
 
+/** The tags of all links that the log has, whoever has signed them. @param {Session} session @param {LoggedCommit[]} commits */
+export async function loggedTags(session, commits) {
+  const signed = await Promise.all(commits.map((commit) => signedDecisions(session, commit)));
+  return signed.flatMap((each) => each?.decisions.links?.map(({ tag }) => tag) ?? []);
+}
+
 /**
  * Whose decisions a device's are. Anyone can certify a device under a made-up account key.
  * @type {(session: Session, proof: DeviceProof | undefined) => Promise<Pick<CommitFacts, "author" | "account" | "isHeld">>}

@@ -5,6 +5,8 @@ import { hash } from "../../../mls/crypto.js";
 import { encode } from "../base/encoding.js";
 import { LINKS_MAX } from "../core/group-state.js";
 import { inviteKeys, prepare, synchronize } from "./commits.js";
+import { loggedTags } from "./decisions.js";
+import { readProofs } from "./joining.js";
 
 /** @import { Json, Parts, Target } from "../types.d.ts" */
 /** @import { Conversations } from "./conversations.js" */
@@ -86,7 +88,10 @@ export class Invites {
       const live = links.filter(({ account }, at) => (pins[at]?.key ?? account) === account);
       const has = (/** @type {{ tag: string }[]} */ list, /** @type {string} */ tag) =>
         list.some((each) => each.tag === tag);
-      return tags.map((tag) => (endedTags.includes(tag) || has(links, tag)) && !has(live, tag));
+      const isKnown = (/** @type {string} */ tag) => endedTags.includes(tag) || has(links, tag);
+      // The state lacks a link that was made under a key which this device has never met.
+      const logged = tags.every(isKnown) ? [] : await loggedTags(session, (await readProofs(session)).commits);
+      return tags.map((tag) => (isKnown(tag) || logged.includes(tag)) && !has(live, tag));
     });
   }
 }
