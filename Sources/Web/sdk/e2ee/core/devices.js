@@ -19,7 +19,7 @@ export const hasID = ({ device_id, ids = [] }, id) => device_id === id || ids.in
 export function mayHaveSecret(devices, id) {
   const entries = devices.filter((each) => hasID(each, id));
   return !entries.length || devices.some(({ isAwaited }) => isAwaited) ||
-    entries.some(({ account, isLockedOut }) => account && !isLockedOut);
+    entries.some(({ account, isEarlier, isLockedOut }) => (account || isEarlier) && !isLockedOut);
 }
 
 /** The devices that get a new secret. The user has seen each. @param {OwnDevice[]} devices @param {string} present The account key that it replaces. */
@@ -28,10 +28,13 @@ export const heirsAmong = (devices, present) =>
     account === present && !state && !isRevoked && !isLockedOut && !isUnlisted
   );
 
+/** One that was there before this device may have been handed the secret, and not have used it yet. @param {Sighting} device @param {number} seenAt */
+const firstSeen = (device, seenAt) => ({ ...device, seenAt, ...device.key && !device.account && { isEarlier: true } });
+
 /** `known` is undefined before the first listing. @param {OwnDevice[] | undefined} known @param {DeviceEvent} event @returns {OwnDevice[] | undefined} */
 export function nextDevices(known, event) {
   // The devices in the first listing count as known.
-  if (!known) return event.type === "listed" ? event.seen.map((each) => ({ ...each, seenAt: event.now })) : undefined;
+  if (!known) return event.type === "listed" ? event.seen.map((each) => firstSeen(each, event.now)) : undefined;
   const next = step(known, event);
   // A flood of invented devices must push out neither a sign-out that is under way, nor a device with the secret.
   const rank = (/** @type {OwnDevice} */ { isRevoked, isAwaited, account }) =>

@@ -215,6 +215,8 @@ export interface OwnDevice {
   isRevoked?: boolean;
   /** This device has done that. */
   isLockedOut?: boolean;
+  /** It was in the first listing, without a current certificate. */
+  isEarlier?: boolean;
   /** This device has handed it the secret, but has not seen its certificate. Its ID is unknown. */
   isAwaited?: boolean;
 }
