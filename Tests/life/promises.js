@@ -72,6 +72,8 @@ export function mustCount(model, message, author, { step, readers, secrets }, de
   if (reader.isReleased && (!(device.unlockedAt < step) || !isWorking(device))) return false;
   // What came under a key that a device has never met is in doubt there, and the archive passes that on.
   if (devicesOf(model, reader.name).some((each) => hasMissedKeysOf(model, each, { author, secrets }))) return false;
+  // Nobody can vouch for keys whose secret is lost, nor for an admission under them.
+  if ([author, members[author]?.admittedBy].some((name) => model.people[name]?.reset > step)) return false;
   const isRolledBack = [author, reader.name].some((name) => model.people[name].wasRolledBack);
   return readers.includes(reader.name) && members[reader.name]?.since < step && reader.reset < step && !isRolledBack;
 }
