@@ -51,7 +51,9 @@ export class Stage {
     await Promise.all(names.map((name) => this.install(name, { name })));
     const { ann, bob, eve } = cast;
     this.code = await ann.chat.encryption.recoveryCode();
-    if (words.includes("thief") || words.includes("sign-out")) await this.install("phone", { recovery_code: this.code });
+    if (words.includes("thief") || words.includes("sign-out")) {
+      await this.install("phone", { recovery_code: this.code });
+    }
     rooms.group = new Group();
     rooms.direct = new DirectChat(world.sdk, () => [ann, bob]);
     await rooms.group.create(ann, [bob, eve]);

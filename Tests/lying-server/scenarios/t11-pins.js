@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Forger } from "../forgery.js";
-import { derive, DIRECTORY, linked, secretOf } from "../shortcuts.js";
+import { derive, DIRECTORY, isView, linked, secretOf } from "../shortcuts.js";
 
 export async function thiefs_verification_outlasts_secret(world) {
   const [ann, bob] = await world.users("ann", "bob"),
@@ -108,4 +108,48 @@ export async function thief_admits_while_new_keys_are_held(world) {
     !eve.received(writing),
     "Eve reads; pending: " + bob.events.encryption.filter((e) => e.pending).map((e) => e.kind),
   );
+}
+
+/** The server is honest, and takes 100 ms for a page of the log. */
+export async function messages_before_a_new_phone_have_no_mark(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob), groups = [];
+  for (let i = 0; i < 4; i++) groups.push(await world.group(bob, ann));
+  ann.close();
+  const writings = [];
+  for (const group of groups) writings.push(await bob.say(group));
+  await bob.chat.encryption.replaceKeys();
+  for (const room of [direct, ...groups]) writings.push(await bob.say(room));
+  ann.line.liar.request = async ({ site }) => void (isView(site) && await world.clock.pass(100));
+  await ann.open();
+  for (const writing of writings) await world.delivered(writing, ann);
+}
+
+/** The server is honest. Ann's frames are a second late, and she writes to Bob meanwhile. */
+export async function late_message_before_a_new_phone_has_no_mark(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob), groups = [];
+  for (let i = 0; i < 4; i++) groups.push(await world.group(bob, ann));
+  const late = [], writings = [];
+  ann.line.liar = {
+    route: (frame, deliver) => frame.type === "message" ? late.push(() => deliver(frame)) : deliver(frame),
+    request: async ({ site }) => void (isView(site) && await world.clock.pass(100)),
+  };
+  for (const group of groups) writings.push(await bob.say(group));
+  await bob.chat.encryption.replaceKeys();
+  await world.settle();
+  await ann.chat.encryption.conversation(direct.place(ann));
+  for (const deliver of late.splice(0)) deliver();
+  for (const writing of writings) await world.delivered(writing, ann);
+}
+
+export async function own_messages_before_a_sign_out_have_no_mark(world) {
+  const [ann, bob] = await world.users("ann", "bob"), tablet = await linked(world, ann, "tablet");
+  const old = await linked(world, ann, "old"), rooms = [await world.directChat(ann, bob), await world.group(ann, bob)];
+  for (const room of rooms) await world.delivered(await ann.say(room), tablet);
+  tablet.close(), old.close();
+  const writings = [];
+  for (const room of rooms) for (let i = 0; i < 3; i++) writings.push(await ann.say(room));
+  await ann.chat.account.revoke(old.device_id);
+  await tablet.open();
+  await tablet.chat.encryption.confirmSecret((await tablet.chat.encryption.newSecret()).begins);
+  for (const writing of writings) await world.delivered(writing, tablet);
 }

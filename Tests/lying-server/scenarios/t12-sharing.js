@@ -131,3 +131,25 @@ async function historyFromNewDevice(world, isReturn) {
 export const staged_return_opens_archived_history = (world) => historyFromNewDevice(world, true);
 
 export const archived_history_needs_agreement = (world) => historyFromNewDevice(world, false);
+
+/** A member shows Ann's new laptop a link in her name. The laptop restates it, and her phone takes that for her own. */
+export async function restated_link_passes_for_own(world) {
+  const [ann, cat] = await world.users("ann", "cat"), group = await world.group(cat, ann);
+  const forger = new Forger(world, group, cat), { account_key: account } = await listingOf(cat, ann);
+  const link = { key: "A".repeat(43), tag: "x", by: ann.user_id, account };
+  const { proof: signer, device } = await forger.self();
+  const decisions = { all: true, keep: [ann.user_id, cat.user_id], known_links: [link] };
+  const place = { id: group.id, generation: 1 };
+  const { proof } = await world.tools.signDecisions(device.signatureKeys, signer, place, 1, decisions);
+  const laptop = world.device("laptop");
+  laptop.line.liar.alter = (site, { entries: [first] = [] }) => {
+    if (site.endsWith("/proofs") && first?.generation === 1 && first.epoch === 0) {
+      first.proofs = JSON.stringify({ ...JSON.parse(first.proofs), decisions: proof });
+    }
+  };
+  await laptop.link(ann);
+  await world.delivered(await laptop.say(group), cat);
+  await forger.commitGarbage();
+  await world.delivered(await laptop.say(group), ann);
+  assert.ok(!stateOf(ann, group).links.find(({ key }) => key === link.key)?.isOwn, "the phone takes the link as Ann's");
+}

@@ -153,6 +153,9 @@ export async function staged_eviction(world) {
   await decide(world, forger, { remove: [ann.user_id] }, { remove: [bob.user_id] });
   await world.settle();
   await world.attempt(() => group.remove(ann, cat));
+  await world.settle();
+  await ann.chat.encryption.admit(group.id, bob.user_id);
+  await bob.chat.encryption.admit(group.id, ann.user_id);
   await world.delivered(await ann.say(group), bob);
   await world.delivered(await bob.say(group), ann);
 }
@@ -235,3 +238,56 @@ async function admissionUnderHeldKeys(world, isReplacedAgain) {
 }
 
 export const two_sign_outs_lose_an_admission = (world) => admissionUnderHeldKeys(world, true);
+
+/** An `alter` that turns the server's lines about removals into harmless ones. */
+function hideRemovals(_, statement) {
+  for (const each of [statement, ...statement.messages ?? []]) {
+    if (each.event === "removed") each.event = "added";
+    if (each.message_type === "system") each.content = each.content.replace('"removed"', '"added"');
+  }
+}
+
+/** Nobody but the server lies. Direct requests stand for its claims that Bob, and later Ann, have gone. */
+export async function claimed_departures_undo_removal(world) {
+  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob, cat);
+  cat.close();
+  bob.line.liar.alter = hideRemovals;
+  await group.remove(ann, cat);
+  await world.delivered(await ann.say(group), bob);
+  assert.ok(stateOf(bob, group).former.get(cat.user_id).wasRemoved);
+  await ann.line.call("DELETE", `/v1/groups/${group.id}/members/${bob.user_id}`);
+  await world.settle();
+  await group.listOnServer(ann, bob);
+  await ann.say(group);
+  await world.settle();
+  await group.listOnServer(ann, cat);
+  ann.close();
+  await ann.line.call("POST", `/v1/groups/${group.id}/leave`, {});
+  await world.settle();
+  const { value: writing } = await world.attempt(() => bob.say(group));
+  await cat.open();
+  const reads = writing && (await cat.chat.history(group.id)).some(({ content }) => content === writing.content);
+  assert.ok(!reads, "Cat reads Bob, who saw her removal");
+}
+
+export async function two_sign_outs_lose_a_return(world) {
+  const [ann, bob, dan] = await world.users("ann", "bob", "dan"), group = await world.group(bob, ann, dan);
+  const old = [await linked(world, bob, "phone"), await linked(world, bob, "tablet")];
+  await ann.verify(bob);
+  await group.remove(bob, dan);
+  await world.delivered(await bob.say(group), ann);
+  for (const device of old) device.close();
+  await bob.chat.account.revoke(old[0].device_id);
+  await group.add(bob, dan);
+  await world.delivered(await bob.say(group), dan);
+  await world.settle();
+  await bob.chat.account.revoke(old[1].device_id);
+  await world.delivered(await bob.say(group), dan);
+  await world.settle();
+  await ann.verify(bob);
+  await world.settle();
+  const first = await ann.say(group);
+  await world.delivered(first, bob);
+  assert.ok(stateOf(bob, group).members.has(dan.user_id), "Ann's device has removed Dan for everybody");
+  await world.delivered(first, dan);
+}

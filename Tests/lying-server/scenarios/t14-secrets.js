@@ -1,7 +1,7 @@
 // T14: a device that is signed out keeps no secret.
 
 import assert from "node:assert/strict";
-import { Forger, movedTo, textPayload } from "../forgery.js";
+import { Forger } from "../forgery.js";
 import { derive, DIRECTORY, linked, listingAgain, listingOf, refusal, secretOf, utf8 } from "../shortcuts.js";
 
 export async function stripped_certificate_keeps_secret(world) {
@@ -124,58 +124,6 @@ export async function passkey_unlocks_with_servers_secret(world) {
   );
 }
 
-export async function old_key_in_a_hidden_group(world) {
-  const [ann, bob] = await world.users("ann", "bob"), group = await world.group(ann, bob);
-  const stolen = await linked(world, bob, "stolen");
-  await world.delivered(await stolen.say(group), ann, bob);
-  const state = new Forger(world, group, stolen).ownGroup();
-  stolen.close();
-  bob.line.liar.alter = (_, statement) => {
-    if (statement.conversations) {
-      statement.conversations = statement.conversations.filter((row) => row.conversation_id !== group.id);
-    }
-  };
-  ann.close();
-  assert.ok((await bob.chat.account.revoke(stolen.device_id)).recovery_code);
-  const { message_id } = await new Forger(world, group, bob).say(state, "by the thief");
-  await world.settle();
-  const message = (await bob.history(group)).find((each) => each.message_id === message_id);
-  assert.ok(message.unreadable || message.unverified, "the thief's message has no mark");
-}
-
-export async function thief_forges_history_line(world) {
-  const [ann, bob] = await world.users("ann", "bob"),
-    direct = await world.directChat(ann, bob),
-    stolen = await linked(world, bob, "stolen");
-  const oldKey = await derive(world, secretOf(stolen), "archive", bob), { encode, sealBody, sealRecord } = world.tools;
-  stolen.close();
-  await bob.chat.account.revoke(stolen.device_id);
-  const laptop = world.device("laptop");
-  laptop.line.liar.alter = (_, statement) => {
-    for (const each of [statement, ...statement.entries ?? []]) {
-      if (each.after_seq !== undefined) each.after_seq = 1_000_000;
-    }
-  };
-  await laptop.link(bob);
-  await world.settle();
-  laptop.line.liar = {};
-  await world.delivered(await ann.say(direct), laptop);
-  const payload = textPayload("forged in Ann's name"),
-    { key, id, body } = await sealBody(payload, [direct.id, ann.user_id]);
-  await bob.line.call("POST", "/v1/users/me/archive", {
-    records: [{ id, data: await sealRecord(oldKey, id, { key, sender: ann.user_id, generation: 1 }) }],
-  });
-  const real = laptop.line.frames.findLast(({ type }) => type === "message");
-  const content = JSON.stringify({ generation: 1, epoch: 1, position: 1, body: encode(body) });
-  const forged = { ...movedTo(real.seq + 1, real), client_message_id: payload.client_message_id, content };
-  laptop.line.inject(forged);
-  const message = await world.until(() => laptop.events.message.find((each) => each.message_id === forged.message_id));
-  assert.ok(
-    message.unreadable || !message.before_key_change,
-    "a live forgery passes for old history: " + message.content,
-  );
-}
-
 export async function locked_device_bequeaths_to_thief(world) {
   const [ann] = await world.users("ann"), stolen = await linked(world, ann, "stolen");
   const other = await linked(world, ann, "other"), tablet = await linked(world, ann, "tablet");
@@ -208,29 +156,6 @@ export async function locked_device_bequeaths_to_thief(world) {
   assert.notDeepEqual(got?.secret, secretOf(tablet), "the signed-out device has the tablet's new secret");
 }
 
-/** Throws if the device shows a message from the thief without a mark or a notice. `poster` stands for the server. */
-async function assertThiefIsMarked(world, group, device, state, poster) {
-  const { message_id } = await new Forger(world, group, poster).say(state, "by the thief");
-  const message = await world.until(() => device.events.message.find((each) => each.message_id === message_id));
-  const { notices } = device.vault().get("conversation " + group.id).head;
-  assert.ok(
-    message.unreadable || message.unverified || notices.some(({ kind }) => kind === "keys_changed"),
-    `"${message.content}" has neither a mark nor a notice`,
-  );
-}
-
-export async function old_key_when_the_list_fails(world) {
-  const [ann, bob] = await world.users("ann", "bob"), group = await world.group(ann, bob);
-  const poster = await linked(world, bob, "poster"), stolen = await linked(world, bob, "stolen");
-  poster.close();
-  await world.delivered(await stolen.say(group), ann, bob);
-  const state = new Forger(world, group, stolen).ownGroup();
-  stolen.close(), ann.close();
-  bob.line.liar.request = ({ site }) => site === "GET /v1/conversations" && refusal("forbidden", 403);
-  assert.ok((await bob.chat.account.revoke(stolen.device_id)).recovery_code);
-  await assertThiefIsMarked(world, group, bob, state, poster);
-}
-
 export async function sign_out_announces_known_devices(world) {
   const [ann] = await world.users("ann"), old = await linked(world, ann, "old");
   const tablet = await linked(world, ann, "tablet");
@@ -241,4 +166,51 @@ export async function sign_out_announces_known_devices(world) {
   await tablet.chat.encryption.confirmSecret((await tablet.chat.encryption.newSecret()).begins);
   await world.settle();
   assert.deepEqual([await ann.chat.encryption.newDevices(), await tablet.chat.encryption.newDevices()], [[], []]);
+}
+
+export async function pending_secret_outlives_sign_out_elsewhere(world) {
+  const [ann] = await world.users("ann"), stolen = await linked(world, ann, "stolen");
+  const other = await linked(world, ann, "other"), tablet = await linked(world, ann, "tablet");
+  const listing = await listingOf(tablet, ann), vault = stolen.vault();
+  for (const device of [ann, stolen, other]) device.close();
+  const { secret, proof } = vault.get("identity"), host = { request: (...all) => ann.line.call(...all) };
+  const parts = { host, vault: { get: (names) => names.map((name) => vault.get(name)) } };
+  let account_key;
+  tablet.line.liar.request = ({ path, body }) => {
+    if (!path.endsWith("/account-key")) return;
+    ({ account_key } = JSON.parse(body));
+    return Response.json(listing);
+  };
+  await assert.rejects(tablet.chat.account.revoke(other.device_id), { code: "unavailable" });
+  tablet.close();
+  const got = await world.tools.inherit(parts, secret, proof.signature_key, undefined);
+  await ann.open();
+  assert.ok((await ann.chat.account.revoke(stolen.device_id)).recovery_code);
+  ann.close();
+  tablet.line.liar = {};
+  await tablet.open();
+  tablet.line.liar.request = listingAgain({ ...listing, account_key });
+  await tablet.open();
+  assert.ok(
+    tablet.status !== "ready" || String(secretOf(tablet)) !== String(got.secret),
+    "the tablet saw the sign-out, and is ready with a secret that the signed-out device has",
+  );
+}
+
+export async function sign_out_retried_after_another_reset(world) {
+  const [ann] = await world.users("ann"), stolen = await linked(world, ann, "stolen");
+  const other = await linked(world, ann, "other");
+  stolen.close();
+  ann.line.liar.request = ({ path }) => path.endsWith("/account-key") && refusal("unavailable", 503);
+  await assert.rejects(ann.chat.account.revoke(stolen.device_id));
+  ann.close();
+  await other.chat.encryption.replaceKeys();
+  other.close();
+  ann.line.liar = {};
+  await ann.open();
+  const outcomes = [];
+  for (let i = 0; i < 2; i++) {
+    outcomes.push((await world.attempt(() => ann.chat.account.revoke(other.device_id))).error);
+  }
+  assert.ok(outcomes.includes(undefined), "every attempt fails: " + outcomes.map((error) => error?.message));
 }

@@ -68,10 +68,7 @@ export function withoutOutdated(decisions, { former, timerAt, historyAt }) {
 
 /** Returns the same object for a departure that is no news. @param {GroupState} state @param {string} self @param {GroupEvent} event @returns {GroupState} */
 export function reduce(state, self, event) {
-  // A further key supersedes the one that was held. It restates what its user has decided.
-  const isSuperseded = event.type === "commit" && event.isHeld &&
-    state.awaited?.keys.some(([user, key]) => user === event.author && key !== event.account);
-  if (isSuperseded) state = { ...state, awaited: undefined };
+  if (event.type === "commit" && event.isHeld) state = superseding(state, event);
   const { awaited } = state;
   if (event.type === "resolved") return awaited && event.isAccepted ? awaited.state : { ...state, awaited: undefined };
   const isHeld = event.type === "commit" && event.isHeld && mayDecide(awaited?.state ?? state, self, event.author);
@@ -83,6 +80,20 @@ export function reduce(state, self, event) {
     keys.push([String(event.author), String(event.account)]);
   }
   return { ...next, awaited: keys.length > AWAITED_MAX ? undefined : { keys, state: ifAccepted } };
+}
+
+/**
+ * A user's further key takes over what is awaited under their earlier one, if it names that as its own. Otherwise that
+ * is dropped.
+ * @param {GroupState} state
+ * @param {CommitFacts} facts
+ * @returns {GroupState}
+ */
+function superseding(state, { author, account, decisions }) {
+  const { awaited } = state, earlier = awaited?.keys.find(([user, key]) => user === author && key !== account);
+  if (!awaited || !earlier) return state;
+  const keys = awaited.keys.filter((each) => each !== earlier);
+  return { ...state, awaited: decisions?.former_keys?.includes(earlier[1]) ? { ...awaited, keys } : undefined };
 }
 
 /** The part of a commit that only takes away. @param {CommitFacts} facts @param {GroupState} state @returns {GroupEvent} */
@@ -169,7 +180,6 @@ function dismiss(state, user, wasRemoved, facts) {
     wasRemoved: wasRemoved || !!earlier?.wasRemoved,
     at: state.at,
     ...isLater && { reportedAt: earlier?.reportedAt },
-    ...wasMember ? { by: facts.author } : earlier?.by && { by: earlier.by },
   });
 }
 
@@ -242,12 +252,12 @@ function decideReaders(state, self, decisions, facts) {
   const { keep: kept = [], admit: admitted = [], rejoined = [], remove = [], leave = [] } = decisions,
     { author } = facts;
   const named = new Set([...remove, ...leave]), stays = (/** @type {string} */ user) => !named.has(user);
+  // Members whom an earlier commit has dismissed may have been removed for good reason.
+  const dismissed = [...named].filter((user) => state.members.has(user) && user !== author);
+  if (author === self) state.evicted = state.evicted.filter(stays);
+  else if (dismissed.includes(self)) state.evicted = dismissed;
   for (const user of validUsers(remove)) dismiss(state, user, true, facts);
   for (const user of validUsers(leave)) dismiss(state, user, false, facts);
-  if (author === self) state.evicted = state.evicted.filter(stays);
-  else if (state.former.get(self)?.by === author) {
-    state.evicted = [...state.former].flatMap(([user, { by }]) => by === author && user !== author ? [user] : []);
-  }
   // A link is nobody's decision to undo a removal, which the member who reports the return may have missed.
   for (const user of rejoined.filter((user) => stays(user) && state.former.get(user)?.wasRemoved === false)) {
     admit(state, user, facts);
@@ -275,7 +285,7 @@ function decideLinks(state, self, decisions, { author, account, generation }) {
   // A link in another's name would outlast its real maker's keys, so only a device without a state takes those.
   if (!state.generation && !state.listedIn) openLinks(state, known_links);
   const signed = [...known_links, ...links].filter((link) => link.by === author && link.account === account);
-  openLinks(state, author === self ? signed.map((link) => ({ ...link, isOwn: true })) : signed);
+  openLinks(state, signed.map((link) => author === self && links.includes(link) ? { ...link, isOwn: true } : link));
   if (all) state.listedIn = generation;
 }
 
@@ -302,15 +312,12 @@ function enter(state, { generation, epoch, leafLinks, hasNewKeys }) {
 }
 
 /** @param {GroupState} state @param {GroupEvent & { type: "departed" }} event */
-const isNews = ({ members, former, evicted }, { user_ids, seq }) =>
-  user_ids.some((user) => seq > Number(members.get(user)) || evicted.includes(user) || former.get(user)?.by);
+const isNews = ({ members, evicted }, { user_ids, seq }) =>
+  user_ids.some((user) => seq > Number(members.get(user)) || evicted.includes(user));
 
 /** @param {GroupState} state @param {GroupEvent & { type: "departed" }} event */
 function depart(state, { user_ids, wasRemoved, seq }) {
   state.evicted = state.evicted.filter((user) => !user_ids.includes(user));
-  for (const [user, { by: _, ...departure }] of state.former) {
-    if (user_ids.includes(user)) state.former.set(user, departure);
-  }
   for (const user of user_ids.filter((user) => seq > Number(state.members.get(user)))) {
     state.members.delete(user);
     state.former.set(user, { wasRemoved, reportedAt: seq, at: state.at });

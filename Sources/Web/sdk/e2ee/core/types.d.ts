@@ -72,7 +72,7 @@ export interface Link {
   by: string;
   /** The account key of its maker. The link's secret follows from that account's. */
   account: string;
-  /** This user has signed it. Another member could only claim that. */
+  /** This user has opened it. A restatement could pass on the claim of another member. */
   isOwn?: boolean;
 }
 
@@ -111,8 +111,6 @@ export interface Departure {
   at?: number;
   /** The seq of the server's event, until a commit has told the others. */
   reportedAt?: number;
-  /** The member who has decided it, until the server confirms it. */
-  by?: string;
 }
 
 /** A conversation's readers, invite keys, timer and history setting. */
@@ -127,7 +125,7 @@ export interface GroupState extends EpochNumber {
   /** Those of them who had departed before, and whom a member has brought back or a link has. */
   returned: string[];
   rejoined: string[];
-  /** While this user is not admitted: all whom the member who dismissed this user has dismissed. */
+  /** While this user is not admitted: the members whom another member's commit dismissed with it. */
   evicted: string[];
   links: Link[];
   deadInvites: string[];

@@ -74,8 +74,6 @@ export async function takeLive(session, envelope, seq, id) {
   const { head, ownSeqs } = session;
   const own = [...ownSeqs].filter((each) => each - 1 > head.afterSeq && each < seq);
   const isNext = envelope.position === Number(head.position) + own.length + 1;
-  // Nothing is left in the log that could be from before a change of keys.
-  if (isNext) await session.keys.reviewAll();
   if (!isNext || !await takeFromEnvelope(session, envelope, id)) return false;
   session.amend({ position: envelope.position, afterSeq: seq - 1 });
   for (const each of ownSeqs) if (each < seq) ownSeqs.delete(each);
@@ -132,6 +130,7 @@ async function doubtAbout(session, sender) {
     keys.reportForeign(user_id, account);
   }
   if (standing === "held") await keys.review([user_id]);
+  if (standing === "former") await keys.announce(user_id);
   // Accepting a key ends the doubt about it, but admits nobody.
   const isAdmitted = isDirectID(session.id) || user_id === host.user_id || state?.members.has(user_id);
   if (!isAdmitted) return { doubt: "not_admitted", account };

@@ -94,6 +94,8 @@ export class ReaderKeys {
       inUse.set(user, result.inUse);
       const isTold = last?.keys?.some(([, each]) => each === key) && (last.pending || !isPending);
       if (result.isNews && !isTold) news.push({ user, key, isPending });
+      // It was announced early, and belongs below the messages under the former key.
+      else if (result.isNews && last) session.moveToEnd(last);
     }
     if (users.some((user) => inUse.get(user) !== session.inUse.get(user))) session.replace({ inUse });
     if (news.length) {
@@ -111,6 +113,13 @@ export class ReaderKeys {
     if (!roster || head.pinsVersion === pinsVersion && isOwnCurrent) return;
     await this.review([...new Set([host.user_id, ...inUse.keys(), ...roster.users.keys()])]);
     session.amend({ pinsVersion });
+  }
+
+  /** A former key has been taken as still in use. The server may never let the log reach its successor. @param {string} user_id */
+  async announce(user_id) {
+    const { key = "", isUnconfirmed = false } = await this.pin(user_id) ?? {};
+    if (this.#lastNoticeOf(user_id)?.keys?.some(([, each]) => each === key)) return;
+    this.#session.notify({ kind: "keys_changed", user_ids: [user_id], keys: [[user_id, key]] }, isUnconfirmed);
   }
 
   /** Tells the user, once, that something has come under a key that is not its user's. @param {string} user_id @param {string} key */

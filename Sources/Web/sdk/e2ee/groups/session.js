@@ -276,6 +276,12 @@ export class Session {
     if (state !== this.state) this.replace({ state });
   }
 
+  /** @param {StoredNotice} notice */
+  moveToEnd(notice) {
+    const seq = Math.max(notice.seq, this.view?.last_seq ?? this.#head.afterSeq);
+    this.amend({ notices: this.#head.notices.map((each) => each === notice ? { ...each, seq } : each) });
+  }
+
   /** Records something that the user must be shown. @param {Omit<StoredNotice, "seq" | "timestamp"> & Partial<StoredNotice>} notice */
   notify(notice, isPending = true) {
     const { clock, log } = this.parts.host,

@@ -317,6 +317,7 @@ export class Identity {
     }
     await this.#collectOffered(listing);
     await this.ownDevices.noteListing(listing, await this.#offeredKey());
+    await this.#dropOvertaken(listing);
     const { retired, nextSecret } = this.#saved;
     if (retired === "exposed" && !nextSecret && listing.account_key === this.accountKey) {
       await this.#prepareReset(listing, true);
@@ -397,6 +398,15 @@ export class Identity {
   async #farewell(secret) {
     const [id, data] = await Promise.all(["replaced id", "replaced"].map((purpose) => this.derive(secret, purpose)));
     return { id: encode(id), data: encode(data) };
+  }
+
+  /** A secret that is still on its way may be known to a device that another one has signed out since. @param {Listing} listing */
+  async #dropOvertaken({ account_key }) {
+    const { nextSecret, succession, replacing } = this.#saved;
+    if (!nextSecret || !succession) return;
+    const key = await this.#accountKeyOf(nextSecret);
+    if ([key, replacing, this.accountKey, undefined].includes(account_key)) return;
+    await this.#save({ nextSecret: undefined, succession: undefined, replaces: this.#replacesWith(key) });
   }
 
   /**

@@ -15,7 +15,7 @@ const KEPT_MS = 30_000, PRECEDENCE_MS = 5_000;
 
 /** @param {Session} session @param {number} end A position in the epoch that the device is in. */
 async function readTail(session, end) {
-  const copy = await session.copy(), start = end - TAIL;
+  const copy = await session.copy(), start = end - TAIL, { notices } = copy.head;
   /** @type {Map<string, BodyKey>} */
   const keys = new Map();
   /** @param {number} after */
@@ -29,7 +29,8 @@ async function readTail(session, end) {
     for (const entry of entries) {
       if (entry.kind === "commit") return keys;
       const key = await takeKey(copy, entry);
-      // A doubt comes with a notice, which only the stored state can keep.
+      // Only the stored state can keep a notice, which a doubt comes with too.
+      if (copy.head.notices !== notices) return keys;
       if (key && !key.doubt && !keys.has(key.id)) keys.set(key.id, key);
     }
     after += entries.length;
