@@ -54,6 +54,7 @@ export async function checkRecovery(stage) {
       }
     }
   } catch (error) {
-    world.fail("liveness", error.message);
+    const logs = await Promise.all([ann, bob].map(({ chat }) => chat?.encryption.diagnostics?.()));
+    world.fail("liveness", [error.message, ...logs].join("\n"));
   }
 }

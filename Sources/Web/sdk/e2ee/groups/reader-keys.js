@@ -54,7 +54,7 @@ export class ReaderKeys {
       const isFirst = !this.#asked.has(name), contacts = this.#asked.get(name) ?? await lookUp(host, [user_id]);
       const { account_key: listed, devices = [] } = contacts.get(user_id) ?? {};
       this.#asked.set(name, contacts);
-      if (before === "unknown" && devices.some((each) => each.signature_key === signature_key)) {
+      if (devices.some((each) => each.signature_key === signature_key)) {
         account = String(listed);
       }
       const isNews = listed === account && (isFirst || await this.standing(user_id, account) === "unknown");
