@@ -12,12 +12,12 @@ import { Acknowledgements } from "./acknowledgements.js";
 import { annotationsAPI } from "./annotations-api.js";
 import { withAnnotations } from "./annotations.js";
 import { callsOf } from "./calls-loader.js";
-import { checkFrame } from "./claims.js";
+import { checkFrame, checkMessages } from "./claims.js";
 import { briefly } from "./clock.js";
 import { conversationsAPI } from "./conversations-api.js";
 import { canResume, Credentials, signIn } from "./credentials.js";
 import { Emitter } from "./emitter.js";
-import { segment } from "./encoding.js";
+import { query, segment } from "./encoding.js";
 import { EncryptedConversations } from "./encrypted-conversations.js";
 import { encryptingAccount, encryptingGroups, encryptionAPI, passkeysAPI } from "./encryption-api.js";
 import { Encryption } from "./encryption.js";
@@ -88,7 +88,10 @@ export class Chat {
     const transport = this.#transport = this.#makeTransport();
     const people = this.#people = new People(this, request, emitter);
     const places = this.#places = new Places(this, request, encrypted);
-    const receipts = new Receipts(this, emitter, (id) => this.#methods.info(id));
+    const receipts = new Receipts(this, emitter, (id) => this.#methods.info(id), async (id, around) => {
+      const page = await request("GET", `/v1/conversations/${segment(id)}/messages${query({ around })}`);
+      return checkMessages(page.messages);
+    });
     const mayAcknowledge = () => this.state === "online" && !restores.isCatchingUp;
     const acknowledgements = this.#acknowledgements = new Acknowledgements(
       transport,

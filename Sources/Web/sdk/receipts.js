@@ -12,13 +12,20 @@ export class Receipts {
   #self;
   #emitter;
   #info;
+  #around;
   /** @type {Map<string, { delivered: number, read: number }>} */
   #watermarks = new Map();
   /** The group messages whose status is about to be requested. @type {Set<string>} */
   #checking = new Set();
 
-  /** @param {Self} self @param {Emitter} emitter @param {(message_id: string) => Promise<Info>} info */
-  constructor(self, emitter, info) {
+  /**
+   * @param {Self} self
+   * @param {Emitter} emitter
+   * @param {(message_id: string) => Promise<Info>} info
+   * @param {(conversation_id: string, message_id: string) => Promise<Json[]>} around The server's messages near one.
+   */
+  constructor(self, emitter, info, around) {
+    this.#around = around;
     this.#self = self;
     this.#emitter = emitter;
     this.#info = info;
@@ -83,7 +90,14 @@ export class Receipts {
     await sleep(100);
     this.#checking.delete(message_id);
     const info = await this.#info(message_id).catch(() => {});
-    if (info && info.status !== "sent") this.#advance(conversation_id, seq, info.status);
+    if (!info || info.status === "sent") return;
+    const self = this.#self.user_id;
+    if (![info.members].flat().some((member) => member?.user_id === self)) {
+      return this.#advance(conversation_id, seq, info.status);
+    }
+    // The status of another member's message leaves that member out.
+    const messages = await this.#around(conversation_id, message_id).catch(() => []);
+    await this.discover(conversation_id, messages.map((each) => ({ ...each, mine: each.sender_id === self })));
   }
 
   /** @param {string} conversation_id @param {number} seq @param {"delivered" | "read"} status @param {Json} [frame] */
