@@ -38,3 +38,9 @@ export async function decide({ tools: { mls } }, forger, ...list) {
   }
   return group;
 }
+
+/** Whether a device that was closed can read a writing. */
+export async function reads(device, group, writing) {
+  await device.open();
+  return !!writing && (await device.chat.history(group.id)).some(({ content }) => content === writing.content);
+}

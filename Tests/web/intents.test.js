@@ -85,7 +85,7 @@ table("next commit", {
   "a removal ends every link": [
     [OPEN],
     { intents: { ...REMOVING, ...OPENING }, leafKeys: [keyOf("leaf")] },
-    { ...REMOVE, invites: ["leaf", "one", "own"].map(keyOf) },
+    { ...REMOVE, ousted: ["cat"], invites: ["leaf", "one", "own"].map(keyOf) },
   ],
   "a new link": [[], { intents: OPENING }, { links: [OWN] }],
   "a link that has ended": [[ann({ invites: [OWN.key] })], { intents: OPENING }, {}],

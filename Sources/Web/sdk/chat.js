@@ -133,6 +133,14 @@ export class Chat {
   /** @param {T.ConnectOptions} options @returns {Promise<T.Chat>} */
   static async connect(options) {
     if (!globalThis.WebSocket) throw failure("unsupported", "WebSocket is not available: use Node 22 or later");
+    // A mistyped value must not mean plaintext.
+    if (
+      typeof options.encryption === "string" && !["", "required", "adaptive", "default"].includes(options.encryption)
+    ) {
+      throw failure("invalid_request", 'encryption must be "required", "adaptive", "default" or false', {
+        field: "encryption",
+      });
+    }
     const nodes = new Nodes(await resolveAddress(options.url));
     const { store, scope, ...host } = await openStore(options, nodes.configured);
     const knownNodes = await store.get("nodes");

@@ -103,7 +103,9 @@ export class Encryption {
       // A proxy may have sent an error or a page of its own, so retry instead of treating encryption as unsupported.
       if (!isKnown || loaded.status === "rejected") throw failure("unavailable", "the server's response was invalid");
       // Publishing keys would end the window in which an upgrade can be rolled back.
-      if (!encryption && !isForced) throw failure("encryption_not_ready", "the cluster's upgrade is not complete");
+      if (!encryption && !isForced && encrypted.isEmpty) {
+        throw failure("encryption_not_ready", "the cluster's upgrade is not complete");
+      }
       if (!loaded.value.EncryptionEngine) {
         throw failure("encryption_unsupported", "martlet-mls.js is older than martlet.js; update it", {
           is_broken: true,
@@ -111,6 +113,11 @@ export class Encryption {
       }
       const engine = await loaded.value.EncryptionEngine.open({
         ...host,
+        emit: (/** @type {Json} */ event) => {
+          // Another device's consent ends with the secret.
+          if (event.kind === "status") this.#plain.clear();
+          host.emit(event);
+        },
         user_id: self.user_id,
         device_id: this.#device,
         limits,
@@ -166,7 +173,10 @@ export class Encryption {
   /** The engine if the conversation is encrypted, for work that sends no content. @param {Target} target */
   async engineFor(target) {
     if (!this.isEncrypted(target.id)) await this.#opening;
-    if (!this.isEncrypted(target.id) && !this.#plain.has(target.id)) await this.#engine?.activation.isEncrypted(target);
+    const activation = this.#plain.has(target.id) ? undefined : this.#engine?.activation;
+    // The account may know better than the server.
+    if (!this.isEncrypted(target.id) && this.#policy(target).needsConsent) await activation?.recall(target);
+    if (!this.isEncrypted(target.id)) await activation?.isEncrypted(target);
     return this.isEncrypted(target.id) ? this.engine() : undefined;
   }
 

@@ -21,8 +21,6 @@ export async function findMessages({ request, people, places, encryption, incomi
     const page = await askServer(request, path, asked);
     return { ...checkPage(page), messages: incoming.hits(page.messages) };
   };
-  // The account may know better than the server whether the conversation is encrypted.
-  if (scope.conversation_id) await encryption.mode({ id: scope.conversation_id }, false);
   const engine = scope.conversation_id
     ? await encryption.engineFor({ id: scope.conversation_id })
     : await encryption.optionalEngine();

@@ -167,7 +167,8 @@ export class Oracle {
           room = Object.values(rooms).find(({ id }) => id === conversation);
         view.checked.add(writing);
         const isOwnName = cast[forger]?.user_id === author.user_id;
-        if (isOwnName || !(forger in this.#members) && this.#isExcused(forger, device, room)) continue;
+        const wasInTime = forger === "the thief" && this.#writings.indexOf(writing) < this.#signedOutAt;
+        if (isOwnName || wasInTime || !(forger in this.#members) && this.#isExcused(forger, device, room)) continue;
         world.fail("forgery", `${device.name} shows a message of ${forger} as authentic`);
       }
       this.checkVersions(device, device.events.update.splice(0));

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { DirectChat } from "../rooms.js";
+import { linked } from "../shortcuts.js";
 
 export async function edit_by_id_goes_plain(world) {
   const [ann, bob, bot] = await world.users("ann", "bob", "bot"),
@@ -20,4 +21,24 @@ export async function edit_by_id_goes_plain(world) {
   };
   await world.attempt(() => tablet.chat.edit(sent.message_id, "a secret"));
   assert.equal(leak, undefined);
+}
+
+export async function thiefs_consent_outlasts_sign_out(world) {
+  const [ann, bot] = await world.users("ann", "bot"), stolen = await linked(world, ann, "stolen");
+  const plain = new DirectChat(world.sdk, () => [ann, bot]);
+  await bot.sayInPlaintext(plain, "hello");
+  await ann.open({ encryption: "required" });
+  await assert.rejects(ann.sayInPlaintext(plain, "refused"), { code: "plaintext_not_allowed" });
+  await stolen.chat.allowPlaintext(plain.place(ann));
+  await world.settle();
+  stolen.close();
+  await ann.open({ encryption: "required" });
+  await ann.sayInPlaintext(plain, "by the thief's consent");
+  assert.ok((await ann.chat.account.revoke(stolen.device_id)).recovery_code);
+  await world.clock.pass(120_000);
+  await assert.rejects(ann.sayInPlaintext(plain, "after the sign-out"), { code: "plaintext_not_allowed" });
+}
+
+export async function mistyped_option_is_refused(world) {
+  await assert.rejects(world.device("ann").open({ name: "ann", encryption: "require" }), { code: "invalid_request" });
 }

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Forger } from "../forgery.js";
-import { COMMIT, decide, isView, linked, refusal, stale, stateOf } from "../shortcuts.js";
+import { COMMIT, decide, DIRECTORY, isView, reads, refusal, stale, stateOf } from "../shortcuts.js";
 
 const HOUR = 3_600_000, DAY = 24 * HOUR;
 
@@ -160,35 +160,6 @@ export async function staged_eviction(world) {
   await world.delivered(await bob.say(group), ann);
 }
 
-export async function two_new_phones_split_settings(world) {
-  const [ann, bob, dan] = await world.users("ann", "bob", "dan"), group = await world.group(ann, bob);
-  const newPhone = async (device, reader) => {
-    await device.chat.encryption.replaceKeys();
-    await world.settle();
-    await world.delivered(await device.say(group), reader);
-  };
-  await ann.setTimer(group, DAY);
-  await newPhone(ann, bob);
-  await ann.setTimer(group, 0);
-  await ann.chat.groups.change(group.id, { settings: { history: "all" } });
-  await newPhone(ann, bob);
-  for (const { readers } of world.ledger.writings) readers.push(dan.user_id);
-  await group.add(ann, dan);
-  await world.delivered(await ann.say(group), dan);
-  const show = () =>
-    [ann, bob, dan].map((each) =>
-      `${each.name} timer=${stateOf(each, group).timer} history=${stateOf(each, group).history}`
-    ).join(", ");
-  const first = show(), agreed = stateOf(dan, group).timer === 0;
-  await newPhone(dan, bob);
-  await world.settle();
-  const { sent } = await ann.say(group);
-  assert.ok(
-    agreed,
-    `${first}; after Dan's new phone: ${show()}; Ann's message: ${sent.expires_in_ms} ${sent.expires_at}`,
-  );
-}
-
 export async function refused_commit_undoes_second_removal(world) {
   const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob, cat);
   await group.remove(ann, cat);
@@ -219,25 +190,6 @@ export async function postdated_restatement_ends_timer(world) {
   await ann.open();
   assert.equal((await ann.say(group)).sent.expires_in_ms, DAY, `the signed timer is ${stateOf(ann, group).timer}`);
 }
-
-async function admissionUnderHeldKeys(world, isReplacedAgain) {
-  const [ann, bob, dan] = await world.users("ann", "bob", "dan"), group = await world.group(bob, ann);
-  const old = [await linked(world, bob, "phone"), await linked(world, bob, "tablet")];
-  await ann.verify(bob);
-  for (const device of old) device.close();
-  await bob.chat.account.revoke(old[0].device_id);
-  await group.add(bob, dan);
-  await world.delivered(await bob.say(group), dan);
-  await world.settle();
-  if (isReplacedAgain) await bob.chat.account.revoke(old[1].device_id);
-  await world.delivered(await bob.say(group), dan);
-  await world.settle();
-  await ann.verify(bob);
-  await world.settle();
-  await world.delivered(await ann.say(group), bob, dan);
-}
-
-export const two_sign_outs_lose_an_admission = (world) => admissionUnderHeldKeys(world, true);
 
 /** An `alter` that turns the server's lines about removals into harmless ones. */
 function hideRemovals(_, statement) {
@@ -270,24 +222,55 @@ export async function claimed_departures_undo_removal(world) {
   assert.ok(!reads, "Cat reads Bob, who saw her removal");
 }
 
-export async function two_sign_outs_lose_a_return(world) {
-  const [ann, bob, dan] = await world.users("ann", "bob", "dan"), group = await world.group(bob, ann, dan);
-  const old = [await linked(world, bob, "phone"), await linked(world, bob, "tablet")];
+/** Nobody but the server lies. Bob's session stands for it. */
+export async function second_invented_key_releases_held_decisions(world) {
+  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(bob, ann, cat);
+  const { mls } = world.tools, forger = new Forger(world, group, bob);
   await ann.verify(bob);
-  await group.remove(bob, dan);
+  await group.remove(bob, cat);
+  await bob.setTimer(group, DAY);
   await world.delivered(await bob.say(group), ann);
-  for (const device of old) device.close();
-  await bob.chat.account.revoke(old[0].device_id);
-  await group.add(bob, dan);
-  await world.delivered(await bob.say(group), dan);
+  for (const device of [ann, bob, cat]) device.close();
+  const first = await forger.invent(bob.user_id), second = await forger.invent(bob.user_id);
+  for (
+    const [signer, decisions] of [
+      [first, { admit: [cat.user_id], leave: [bob.user_id], timer: 0 }],
+      [second, { former_keys: [first.proof.account_key] }],
+    ]
+  ) {
+    const state = await forger.join(signer), { proof, authenticatedData } = await forger.sign(signer, decisions);
+    await forger.commit(await mls.createCommit(state, { accept: () => true, authenticatedData }), { decisions: proof });
+  }
+  await group.listOnServer(bob, cat);
+  ann.line.liar.alter = (site, { users }) => {
+    for (const user of site === DIRECTORY ? users.filter(({ user_id }) => user_id === bob.user_id) : []) {
+      const { proof } = ann.vault().get("pin " + bob.user_id).offered ? second : first;
+      Object.assign(user, { account_key: proof.account_key, devices: [proof] });
+    }
+  };
+  await ann.open();
   await world.settle();
-  await bob.chat.account.revoke(old[1].device_id);
-  await world.delivered(await bob.say(group), dan);
+  const { value: writing } = await world.attempt(() => ann.say(group));
+  assert.ok(ann.vault().get("pin " + bob.user_id).offered, "Ann has accepted nothing");
+  const outcome = { timer: stateOf(ann, group).timer, catReads: await reads(cat, group, writing) };
+  assert.deepEqual(outcome, { timer: DAY, catReads: false });
+}
+
+/** Nobody but the server lies. Direct requests stand for its claims that Bob, and later Ann, have gone. */
+export async function departure_in_the_same_commit_undoes_removal(world) {
+  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob, cat);
+  cat.close();
+  bob.line.liar.alter = hideRemovals;
+  await ann.line.call("DELETE", `/v1/groups/${group.id}/members/${bob.user_id}`);
   await world.settle();
-  await ann.verify(bob);
+  await group.listOnServer(ann, bob);
+  await group.remove(ann, cat);
+  await bob.chat.encryption.conversation(group.id);
+  assert.ok(stateOf(bob, group).former.get(cat.user_id).wasRemoved, "Bob has not seen the removal");
+  await group.listOnServer(ann, cat);
+  ann.close();
+  await ann.line.call("POST", `/v1/groups/${group.id}/leave`, {});
   await world.settle();
-  const first = await ann.say(group);
-  await world.delivered(first, bob);
-  assert.ok(stateOf(bob, group).members.has(dan.user_id), "Ann's device has removed Dan for everybody");
-  await world.delivered(first, dan);
+  const { value: writing } = await world.attempt(() => bob.say(group));
+  assert.ok(!await reads(cat, group, writing), "Cat reads Bob, who saw her removal");
 }

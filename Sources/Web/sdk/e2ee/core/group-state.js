@@ -92,7 +92,8 @@ export function reduce(state, self, event) {
 function superseding(state, { author, account, decisions }) {
   const { awaited } = state, earlier = awaited?.keys.find(([user, key]) => user === author && key !== account);
   if (!awaited || !earlier) return state;
-  const keys = awaited.keys.filter((each) => each !== earlier);
+  /** @type {[string, string][]} */
+  const keys = awaited.keys.map((each) => each === earlier ? [earlier[0], String(account)] : each);
   return { ...state, awaited: decisions?.former_keys?.includes(earlier[1]) ? { ...awaited, keys } : undefined };
 }
 
@@ -155,6 +156,13 @@ function enrol(state, user, { seq, generation, epoch, isEpochClaimed }, sponsor)
 function admit(state, user, facts, sponsor) {
   const isEarlier = !facts.isOwn && Number(state.former.get(user)?.reportedAt) > facts.seq;
   if (!isEarlier) enrol(state, user, facts, sponsor);
+}
+
+/** @type {(state: GroupState, user: string, returnedAt: number, facts: CommitFacts, sponsor?: string) => void} */
+function readmit(state, user, returnedAt, facts, sponsor) {
+  admit(state, user, facts, sponsor);
+  const admission = state.admittedIn.get(user);
+  if (admission) state.admittedIn.set(user, { ...admission, returnedAt });
 }
 
 /** Never overrides a departure, which the member who vouches may have missed. @param {GroupState} state @param {string} user @param {CommitFacts} facts */
@@ -252,20 +260,28 @@ function decideReaders(state, self, decisions, facts) {
   const { keep: kept = [], admit: admitted = [], rejoined = [], remove = [], leave = [] } = decisions,
     { author } = facts;
   const named = new Set([...remove, ...leave]), stays = (/** @type {string} */ user) => !named.has(user);
-  // Members whom an earlier commit has dismissed may have been removed for good reason.
+  // A removal that its author has chosen, or one from an earlier commit, may be an honest one.
   const dismissed = [...named].filter((user) => state.members.has(user) && user !== author);
   if (author === self) state.evicted = state.evicted.filter(stays);
-  else if (dismissed.includes(self)) state.evicted = dismissed;
+  else if (dismissed.includes(self)) {
+    state.evicted = dismissed.filter((user) => user === self || !decisions.ousted?.includes(user));
+  }
   for (const user of validUsers(remove)) dismiss(state, user, true, facts);
   for (const user of validUsers(leave)) dismiss(state, user, false, facts);
   // A link is nobody's decision to undo a removal, which the member who reports the return may have missed.
   for (const user of rejoined.filter((user) => stays(user) && state.former.get(user)?.wasRemoved === false)) {
     admit(state, user, facts);
   }
+  // This device may have been unable to check the decision that a return rests on.
+  for (const { user, at } of decisions.returns ?? []) {
+    if (stays(user) && at > Number(state.former.get(user)?.at)) readmit(state, user, at, facts);
+  }
   for (const user of kept) keep(state, user, facts);
   confirm(state, kept, facts);
   for (const user of admitted.filter(stays)) {
-    admit(state, user, facts, author === self && !decisions.returned?.includes(user) ? facts.account : undefined);
+    const sponsor = author === self && !decisions.returned?.includes(user) ? facts.account : undefined;
+    if (state.former.has(user)) readmit(state, user, state.at, facts, sponsor);
+    else admit(state, user, facts, sponsor);
   }
   if (!state.former.has(self)) state.evicted = [];
   const signed = new Set([...kept, ...admitted]);

@@ -119,7 +119,10 @@ function readersDue(state, { self, intents: { removing = [] }, listed, chosen, a
     admit: [...chosen, ...returned],
     returned,
     rejoined: state.rejoined.filter((user) => user !== self && stays(user)),
+    returns: [...all ? state.admittedIn : []]
+      .flatMap(([user, { returnedAt: at }]) => at && stays(user) ? [{ user, at }] : []).slice(-RESTATED_MAX),
     remove: [...new Set([...removing, ...usersThat(true)])],
+    ousted: removing,
     leave: [...usersThat(false), ...[...surplus].slice(0, RESTATED_MAX)],
   };
 }

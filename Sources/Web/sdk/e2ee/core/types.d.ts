@@ -86,7 +86,11 @@ export interface Decisions {
   /** Those of `admit` whom the signer only saw another member bring back. */
   returned?: string[];
   rejoined?: string[];
+  /** The members whom a decision has brought back, and when. */
+  returns?: { user: string; at: number }[];
   remove?: string[];
+  /** Those of `remove` whom the signer has chosen to remove. The others are the server's claims, or restated. */
+  ousted?: string[];
   leave?: string[];
   links?: Link[];
   known_links?: Link[];
@@ -104,7 +108,7 @@ export interface Decisions {
 }
 
 /** `sponsor` is this user's account key, if the admission was their own decision or came by their link. */
-export type Admission = EpochNumber & { sponsor?: string };
+export type Admission = EpochNumber & { sponsor?: string; returnedAt?: number };
 
 export interface Departure {
   wasRemoved: boolean;

@@ -29,7 +29,9 @@ const DECISIONS = object({}, {
   admit: names,
   returned: names,
   rejoined: names,
+  returns: list(object({ user: name, at: count }), USERS_MAX),
   remove: names,
+  ousted: names,
   leave: names,
   links,
   known_links: links,
@@ -49,6 +51,9 @@ function parseDecisions(text, now) {
   const decisions = conformJSON(DECISIONS, text);
   for (const name of ["at", "timer_at", "history_at"]) {
     if (decisions?.[name] > now + CLOCK_SKEW_MAX_MS) delete decisions[name];
+  }
+  if (decisions?.returns) {
+    decisions.returns = decisions.returns.filter((/** @type {{ at: number }} */ { at }) => at <= decisions.at);
   }
   return decisions;
 }
@@ -121,7 +126,7 @@ export async function resolveAwaited(session) {
   const { state: before } = session, { self } = session.place();
   if (!before?.awaited) return;
   const standings = await Promise.all(before.awaited.keys.map(([user, key]) => session.keys.standing(user, key)));
-  const isAccepted = !standings.includes("unknown");
+  const isAccepted = standings.length > 0 && !standings.includes("unknown");
   if (isAccepted && standings.includes("held")) return;
   session.apply({ type: "resolved", isAccepted });
   const user_ids = [...session.state?.members.keys() ?? []].filter((user) =>

@@ -46,8 +46,10 @@ async function readFrom(session, withMembers, readUpTo) {
     const keys = [];
     try {
       for (const entry of view.entries) {
-        if (entry.kind === "commit") await takeCommit(session, entry, after);
-        else {
+        if (entry.kind === "commit") {
+          session.commitSeq = entry.after_seq;
+          await takeCommit(session, entry, after).finally(() => session.commitSeq = undefined);
+        } else {
           const key = await takeKey(session, entry);
           if (key) keys.push(key);
           if (key || entry.position > readUpTo) await keyring.index(session, entry.after_seq + 1, key);

@@ -62,6 +62,8 @@ export class Session {
   removals = new Set();
   /** The timer that the server last told the user about. @type {number | undefined} */
   shownTimer;
+  /** The seq after which the commit stands that is being taken. @type {number | undefined} */
+  commitSeq;
   /** When this device last tried to renew its keys without sending. */
   renewalTriedAt = 0;
 
@@ -276,16 +278,21 @@ export class Session {
     if (state !== this.state) this.replace({ state });
   }
 
+  /** Where a new notice stands. */
+  get #seq() {
+    return this.commitSeq ?? this.view?.last_seq ?? this.#head.afterSeq;
+  }
+
   /** @param {StoredNotice} notice */
   moveToEnd(notice) {
-    const seq = Math.max(notice.seq, this.view?.last_seq ?? this.#head.afterSeq);
+    const seq = Math.max(notice.seq, this.#seq);
     this.amend({ notices: this.#head.notices.map((each) => each === notice ? { ...each, seq } : each) });
   }
 
   /** Records something that the user must be shown. @param {Omit<StoredNotice, "seq" | "timestamp"> & Partial<StoredNotice>} notice */
   notify(notice, isPending = true) {
     const { clock, log } = this.parts.host,
-      when = { seq: this.view?.last_seq ?? this.#head.afterSeq, timestamp: clock.now() };
+      when = { seq: this.#seq, timestamp: clock.now() };
     this.amend({ notices: withNotice(this.#head.notices, { ...when, ...notice, pending: isPending || undefined }) });
     this.#unannounced.push(...this.#head.notices.slice(-1));
     if (!this.kind) log.note("notice", { conversation: this.id, kind: notice.kind, epoch: this.#head.epoch });

@@ -157,9 +157,9 @@ export class Identity {
     return this.#change(() => Promise.resolve());
   }
 
-  /** Brings the server's directory in line with this device, also after the cluster was restored from a backup. */
-  publish() {
-    return this.#change(async () => this.#publish(await this.listing()));
+  /** Brings the server's directory in line with this device, also after the cluster was restored from a backup. @param {boolean} [isSigningOut] The user is signing a device out just now. */
+  publish(isSigningOut) {
+    return this.#change(async () => this.#publish(await this.listing(), isSigningOut));
   }
 
   /**
@@ -310,8 +310,8 @@ export class Identity {
     return earlier && listOf(earlier);
   }
 
-  /** @param {Listing} listing */
-  async #publish(listing) {
+  /** @param {Listing} listing @param {boolean} [isSigningOut] */
+  async #publish(listing, isSigningOut) {
     if (!listing.account_key && !this.#saved.secret && !this.#saved.nextSecret) {
       await this.#save({ nextSecret: random(SECRET_BYTES) });
     }
@@ -324,7 +324,7 @@ export class Identity {
     }
     // A secret that was already on its way may go to a device that has been signed out since.
     for (let round = 0; round < 2; round++) {
-      await this.#prepareSuccession(listing);
+      await this.#prepareSuccession(listing, isSigningOut);
       if (this.#saved.nextSecret) listing = await this.#publishNextSecret(listing, this.#saved.nextSecret);
       if (this.#saved.nextSecret) break;
     }
@@ -412,13 +412,16 @@ export class Identity {
   /**
    * Makes a new secret if the user has signed out a device that had one. If the account has another secret than this
    * device, a thief may have made that, and may have certified any device, so none is given the new one.
+   * That locks all others, so it does not happen in the background (K8).
    * @param {Listing} listing
+   * @param {boolean} [isSigningOut]
    */
-  async #prepareSuccession(listing) {
+  async #prepareSuccession(listing, isSigningOut) {
     const { secret: old, nextSecret, offered = [] } = this.#saved, present = listing.account_key;
     const devices = await this.ownDevices.all(), revoked = devices.filter(({ isRevoked }) => isRevoked);
     if (!old || nextSecret || !revoked.length) return;
     const isReset = present !== this.accountKey || !!this.#saved.retired;
+    if (isReset && !isSigningOut) return;
     const heirs = present && !isReset ? heirsAmong(devices, present) : [], next = random(SECRET_BYTES);
     const parcels = await bequeath(this.#host, { old, next }, heirs, revoked);
     const succession = { parcels, revoked: revoked.map(({ key = "" }) => key), isReset };
@@ -432,7 +435,10 @@ export class Identity {
     const { succession, replacing, secret: old } = this.#saved;
     const earlier = await this.#earlierWith(old, await this.#backupOf(listing));
     const parcels = [...succession?.parcels ?? [], ...old ? [await this.#farewell(old)] : []];
+    const ids = succession?.parcels.map(({ id }) => id) ?? [];
     try {
+      // The archive keeps the first record with an ID, which may be from another device's failed attempt.
+      if (ids.length) await this.#host.request("POST", "/v1/users/me/archive/delete", { ids });
       listing = await this.#publishAccount(listing, secret, earlier, parcels, [this.accountKey, replacing]);
     } catch (error) {
       // Earlier releases note their present key as replaced before they try.

@@ -176,7 +176,7 @@ export class Keys {
     if (!replaces) await ownDevices.apply({ type: "acknowledged", device_ids: [device_id] });
     if (replaces && !entries.length) await mark(true);
     if (!replaces || !before) return result;
-    await identity.publish();
+    await identity.publish(true);
     if (identity.accountKey === before || (await ownDevices.all()).some(({ isRevoked }) => isRevoked)) {
       throw failure("unavailable", "the device's keys are not replaced yet; retry");
     }

@@ -1,0 +1,174 @@
+// K9: with an honest server, changes of keys and failed sign-outs leave groups and accounts as they should be.
+
+import assert from "node:assert/strict";
+import { linked, refusal, secretOf, stateOf } from "../shortcuts.js";
+
+const DAY = 86_400_000;
+
+export async function two_sign_outs_lose_an_admission(world) {
+  const [ann, bob, dan] = await world.users("ann", "bob", "dan"), group = await world.group(bob, ann);
+  const old = [await linked(world, bob, "phone"), await linked(world, bob, "tablet")];
+  await ann.verify(bob);
+  for (const device of old) device.close();
+  await bob.chat.account.revoke(old[0].device_id);
+  await group.add(bob, dan);
+  await world.delivered(await bob.say(group), dan);
+  await world.settle();
+  await bob.chat.account.revoke(old[1].device_id);
+  await world.delivered(await bob.say(group), dan);
+  await world.settle();
+  await ann.verify(bob);
+  await world.settle();
+  await world.delivered(await ann.say(group), bob, dan);
+}
+
+export async function two_sign_outs_lose_a_return(world) {
+  const [ann, bob, dan] = await world.users("ann", "bob", "dan"), group = await world.group(bob, ann, dan);
+  const old = [await linked(world, bob, "phone"), await linked(world, bob, "tablet")];
+  await ann.verify(bob);
+  await group.remove(bob, dan);
+  await world.delivered(await bob.say(group), ann);
+  for (const device of old) device.close();
+  await bob.chat.account.revoke(old[0].device_id);
+  await group.add(bob, dan);
+  await world.delivered(await bob.say(group), dan);
+  await world.settle();
+  await bob.chat.account.revoke(old[1].device_id);
+  await world.delivered(await bob.say(group), dan);
+  await world.settle();
+  await ann.verify(bob);
+  await world.settle();
+  const first = await ann.say(group);
+  await world.delivered(first, bob);
+  assert.ok(stateOf(bob, group).members.has(dan.user_id), "Ann's device has removed Dan for everybody");
+  await world.delivered(first, dan);
+}
+
+export async function two_new_phones_split_settings(world) {
+  const [ann, bob, dan] = await world.users("ann", "bob", "dan"), group = await world.group(ann, bob);
+  const newPhone = async (device, reader) => {
+    await device.chat.encryption.replaceKeys();
+    await world.settle();
+    await world.delivered(await device.say(group), reader);
+  };
+  await ann.setTimer(group, DAY);
+  await newPhone(ann, bob);
+  await ann.setTimer(group, 0);
+  await ann.chat.groups.change(group.id, { settings: { history: "all" } });
+  await newPhone(ann, bob);
+  for (const { readers } of world.ledger.writings) readers.push(dan.user_id);
+  await group.add(ann, dan);
+  await world.delivered(await ann.say(group), dan);
+  const show = () =>
+    [ann, bob, dan].map((each) =>
+      `${each.name} timer=${stateOf(each, group).timer} history=${stateOf(each, group).history}`
+    ).join(", ");
+  const first = show(), agreed = stateOf(dan, group).timer === 0;
+  await newPhone(dan, bob);
+  await world.settle();
+  const { sent } = await ann.say(group);
+  assert.ok(
+    agreed,
+    `${first}; after Dan's new phone: ${show()}; Ann's message: ${sent.expires_in_ms} ${sent.expires_at}`,
+  );
+}
+
+/** The server is honest. Ann is away while Bob changes his phone twice. */
+export async function return_under_a_key_that_was_never_met(world) {
+  const [ann, bob, dan] = await world.users("ann", "bob", "dan"), group = await world.group(bob, ann, dan);
+  await group.remove(bob, dan);
+  await world.delivered(await bob.say(group), ann);
+  ann.close();
+  const second = await linked(world, bob, "second");
+  bob.close();
+  await second.chat.account.revoke(bob.device_id);
+  await group.add(second, dan);
+  await world.delivered(await second.say(group), dan);
+  const third = await linked(world, second, "third");
+  second.close();
+  await third.chat.account.revoke(second.device_id);
+  await world.delivered(await third.say(group), dan);
+  await ann.open();
+  await world.settle();
+  const writing = await ann.say(group);
+  await world.delivered(writing, third);
+  assert.ok(stateOf(third, group).members.has(dan.user_id), "Ann's device has removed Dan for everybody");
+  await world.delivered(writing, dan);
+}
+
+/** The server is honest. Ann opens the group after Bob's second change of keys, before his device has come to it. */
+export async function held_return_is_lost_before_the_next_key_signs(world) {
+  const [ann, bob, dan] = await world.users("ann", "bob", "dan"), group = await world.group(bob, ann, dan);
+  const direct = await world.directChat(bob, ann);
+  const old = [await linked(world, bob, "phone"), await linked(world, bob, "tablet")];
+  await ann.verify(bob);
+  await group.remove(bob, dan);
+  await world.delivered(await bob.say(group), ann);
+  for (const device of old) device.close();
+  await bob.chat.account.revoke(old[0].device_id);
+  await group.add(bob, dan);
+  await world.delivered(await bob.say(group), dan);
+  await world.settle();
+  bob.line.liar.request = ({ path }) => path.includes(group.id) && refusal("unavailable", 503);
+  await world.attempt(() => bob.chat.account.revoke(old[1].device_id));
+  await ann.chat.encryption.conversation(direct.place(ann));
+  await ann.chat.encryption.conversation(group.id);
+  bob.line.liar = {};
+  await world.delivered(await bob.say(group), dan);
+  await world.settle();
+  await ann.verify(bob);
+  await world.settle();
+  const writing = await ann.say(group);
+  await world.delivered(writing, bob);
+  assert.ok(stateOf(bob, group).members.has(dan.user_id), "Ann's device has removed Dan for everybody");
+  await world.delivered(writing, dan);
+}
+
+/** The server is honest, but fails once. */
+export async function sign_out_repeated_elsewhere_resets_the_account(world) {
+  const [ann] = await world.users("ann"), old = await linked(world, ann, "old");
+  const laptop = await linked(world, ann, "laptop");
+  old.close();
+  laptop.line.liar.request = ({ method }) => method === "DELETE" && refusal("unavailable", 503);
+  await world.attempt(() => laptop.chat.account.revoke(old.device_id));
+  laptop.close();
+  const { recovery_code } = await ann.chat.account.revoke(old.device_id), secret = secretOf(ann);
+  assert.ok(recovery_code);
+  laptop.line.liar = {};
+  await laptop.open();
+  await world.settle();
+  await ann.open();
+  assert.deepEqual([ann.status, secretOf(ann)], ["ready", secret], "the phone is locked, and its new code is void");
+}
+
+/** The server is honest, but fails once. The archive keeps the first parcel that the tablet is left. */
+export async function failed_sign_out_blocks_the_next_offer(world) {
+  const [ann] = await world.users("ann"), old = await linked(world, ann, "old");
+  const tablet = await linked(world, ann, "tablet"), laptop = await linked(world, ann, "laptop");
+  old.close(), tablet.close(), ann.close();
+  laptop.line.liar.request = ({ path }) => path.endsWith("/account-key") && refusal("unavailable", 503);
+  await assert.rejects(laptop.chat.account.revoke(old.device_id));
+  laptop.close();
+  await ann.open();
+  assert.ok((await ann.chat.account.revoke(old.device_id)).recovery_code);
+  await tablet.open();
+  await world.settle();
+  assert.ok(await tablet.chat.encryption.newSecret(), "the tablet is offered nothing, and is " + tablet.status);
+}
+
+/** The server is honest, but fails once. */
+export async function overtaken_secret_resets_the_account(world) {
+  const [ann] = await world.users("ann"), old = await linked(world, ann, "old");
+  const laptop = await linked(world, ann, "laptop");
+  old.close();
+  laptop.line.liar.request = ({ path }) => path.endsWith("/account-key") && refusal("unavailable", 503);
+  await assert.rejects(laptop.chat.account.revoke(old.device_id));
+  laptop.close();
+  await ann.chat.encryption.replaceKeys();
+  const secret = secretOf(ann);
+  laptop.line.liar = {};
+  await laptop.open();
+  await world.settle();
+  await ann.open();
+  assert.deepEqual([ann.status, secretOf(ann)], ["ready", secret], "the phone is locked, and its new code is void");
+}
