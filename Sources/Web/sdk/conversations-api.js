@@ -6,7 +6,7 @@
 import { checkPage, checkRow } from "./claims.js";
 import { sleep } from "./clock.js";
 import { query } from "./encoding.js";
-import { canRetry } from "./errors.js";
+import { unlessWithoutMLS } from "./encryption.js";
 import { looksLikeUUID } from "./ids.js";
 import { findMessages } from "./search.js";
 
@@ -65,9 +65,8 @@ export function conversationsAPI(parts) {
     async set(place, settings) {
       const change = () => request("PATCH", places.path(place) + "/settings", settings);
       const { disappearing_ms } = settings, target = places.target(places.recipient(place));
-      // A client without MLS can only ask the server.
       const engine = disappearing_ms !== undefined &&
-        await encryption.engineFor(target).catch((error) => canRetry(error) && Promise.reject(error));
+        await encryption.engineFor(target).catch(unlessWithoutMLS);
       return rowOf(place, await (engine ? engine.settings.setTimer(target, disappearing_ms ?? 0, change) : change()));
     },
 

@@ -6,7 +6,7 @@ export const KEY_PREFIX = "encrypted ";
 /** The start of a conversation's encryption, while only the fact is known. */
 export const UNKNOWN_START = Number.MAX_SAFE_INTEGER;
 
-const WAS_DEFAULT = "default encryption";
+const WAS_DEFAULT = "default encryption", HAS_KEYS = "has keys";
 
 /**
  * The conversations that this device has ever seen encrypted, and those in which its user allows plaintext. The server can
@@ -15,6 +15,8 @@ const WAS_DEFAULT = "default encryption";
 export class EncryptedConversations {
   /** Whether this device or its account has ever seen the server encrypt by default. */
   wasDefault = false;
+  /** Whether this device has ever made keys. The server cannot claim to have no encryption then. */
+  hasKeys = false;
 
   #store;
   /** `since` is the seq from which there is no plaintext. @type {Map<string, { id: string, since: number, at?: number }>} */
@@ -28,6 +30,11 @@ export class EncryptedConversations {
   async load() {
     for (const entry of await this.#store.all(KEY_PREFIX)) this.#known.set(entry.id, entry);
     this.wasDefault ||= !!await this.#store.get(WAS_DEFAULT);
+    this.hasKeys ||= !!await this.#store.get(HAS_KEYS);
+  }
+
+  rememberKeys() {
+    if (!this.hasKeys) this.#store.set(HAS_KEYS, this.hasKeys = true);
   }
 
   /** Returns whether that is news. */

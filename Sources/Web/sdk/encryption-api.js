@@ -8,15 +8,12 @@
 
 import { briefly } from "./clock.js";
 import { historyAllowed } from "./e2ee/core/entitlement.js";
-import { KEY_MARK } from "./encryption.js";
+import { KEY_MARK, unlessWithoutMLS } from "./encryption.js";
 import { canRetry, failure } from "./errors.js";
 import { createdGroup, placeID, randomID } from "./ids.js";
 
 /** @param {Place} place */
 const groupOf = (place) => ({ id: placeID(place).toLowerCase() });
-
-/** For `catch`: a client without MLS can only ask the server. @param {Json} error */
-const unlessUnsupported = (error) => canRetry(error) ? Promise.reject(error) : undefined;
 
 /** The engine, if this client encrypts new groups. @param {Encryption} encryption */
 const engineForNew = async (encryption) =>
@@ -24,14 +21,14 @@ const engineForNew = async (encryption) =>
 
 /** A group that is still new may be encrypted later. @param {Encryption} encryption @param {Place} place */
 const engineForGroup = async (encryption, place) =>
-  await encryption.engineFor(groupOf(place)).catch(unlessUnsupported) ?? engineForNew(encryption);
+  await encryption.engineFor(groupOf(place)).catch(unlessWithoutMLS) ?? engineForNew(encryption);
 
 /** @param {Encryption} encryption @param {Place} place @param {string} code */
 async function inviteCode(encryption, place, code) {
   const engine = await engineForGroup(encryption, place).catch(encryption.log.failed("making a link's key"));
   const secret = await engine?.invites.secretFor(groupOf(place), code)
     // The user can put this right, and would not notice that the link has no key.
-    .catch((error) => error.code === "keys_changed" ? Promise.reject(error) : unlessUnsupported(error));
+    .catch((error) => error.code === "keys_changed" || canRetry(error) ? Promise.reject(error) : undefined);
   return secret ? code + KEY_MARK + secret : code;
 }
 
@@ -150,12 +147,12 @@ export const encryptingGroups = (groups, { self, encryption, places }) => ({
   },
   approve: async (place, user_id) => {
     const target = groupOf(place), request = () => groups.approve(place, user_id);
-    const engine = await encryption.engineFor(target).catch(unlessUnsupported);
+    const engine = await encryption.engineFor(target).catch(unlessWithoutMLS);
     return engine ? engine.members.admitWith(target, [user_id], request) : request();
   },
   remove: async (place, user_id) => {
     const target = groupOf(place), request = () => groups.remove(place, user_id);
-    const engine = await encryption.engineFor(target).catch(unlessUnsupported);
+    const engine = await encryption.engineFor(target).catch(unlessWithoutMLS);
     if (engine && user_id !== self.user_id) return engine.members.remove(target, user_id, request);
     await (await engineForNew(encryption))?.members.amendFounders(target, [], [user_id]);
     return request();
@@ -217,7 +214,7 @@ export const encryptingAccount = (account, { encryption, incoming }) => ({
   },
   revoke: async (device_id) => {
     const request = () => account.revoke(device_id);
-    return (await encryption.optionalEngine())?.keys.revoke(device_id, request) ?? request();
+    return (await encryption.engine().catch(unlessWithoutMLS))?.keys.revoke(device_id, request) ?? request();
   },
   export: async () => incoming.exported(await account.export()),
 });

@@ -22,6 +22,10 @@ const REOPEN_AFTER_MS_MAX = 600_000;
 /** Separates a link's code from the key in its fragment, which the server must not see. */
 export const KEY_MARK = "#key=";
 
+/** For `catch`: only a client without MLS may leave a decision to the server. @param {Json} error */
+export const unlessWithoutMLS = (error) =>
+  ["encryption_unsupported", "encryption_not_ready"].includes(error.code) ? undefined : Promise.reject(error);
+
 /** @type {Awaited<ReturnType<typeof importBundle>> | undefined} */
 let bundle;
 
@@ -74,7 +78,7 @@ export class Encryption {
 
   /** Resolves when the device's keys are published, or cannot be. @param {string} device_id */
   async connected(device_id) {
-    this.#plain.clear();
+    this.#plain = new Set();
     const isFirst = !this.#device;
     this.#device = device_id;
     if (isFirst) this.#onWelcome();
@@ -94,7 +98,7 @@ export class Encryption {
         choice === "required" ||
         this.#followsServer && nodes.configured.some((node) => url.startsWith(node + "/martlet-mls.js"));
       const [loaded, about] = await Promise.allSettled([loadBundle(isExpected), request("GET", "/v1/server")]);
-      const { encryption, limits } = about.status === "fulfilled" ? about.value : /** @type {Json} */ ({});
+      const { encryption, limits } = /** @type {Json} */ (about.status === "fulfilled" && about.value || {});
       const isKnown = !!(encryption || limits);
       if (isKnown) this.#isDefault = !!encryption?.default;
       if (encryption?.default && (this.#followsServer || choice === "required")) encrypted.rememberDefault();
@@ -103,7 +107,7 @@ export class Encryption {
       // A proxy may have sent an error or a page of its own, so retry instead of treating encryption as unsupported.
       if (!isKnown || loaded.status === "rejected") throw failure("unavailable", "the server's response was invalid");
       // Publishing keys would end the window in which an upgrade can be rolled back.
-      if (!encryption && !isForced && encrypted.isEmpty) {
+      if (!encryption && !isForced && encrypted.isEmpty && !encrypted.hasKeys) {
         throw failure("encryption_not_ready", "the cluster's upgrade is not complete");
       }
       if (!loaded.value.EncryptionEngine) {
@@ -115,7 +119,7 @@ export class Encryption {
         ...host,
         emit: (/** @type {Json} */ event) => {
           // Another device's consent ends with the secret.
-          if (event.kind === "status") this.#plain.clear();
+          if (event.kind === "status") this.#plain = new Set();
           host.emit(event);
         },
         user_id: self.user_id,
@@ -130,6 +134,7 @@ export class Encryption {
         log: this.log,
       });
       if (this.isClosed) await engine.close(false);
+      else encrypted.rememberKeys();
       this.#engine = engine;
     } catch (error) {
       this.log.failed("loading")(this.#problem = error);
@@ -231,7 +236,9 @@ export class Encryption {
    */
   async engineForSend(target, isRequired, mayStart = true) {
     if (isRequired) this.#plain.delete(target.id);
-    const mode = await this.mode(target, mayStart);
+    const plain = this.#plain, mode = await this.mode(target, mayStart);
+    // The secret may have been replaced while the server held a response back.
+    if (mode === "plain" && plain !== this.#plain) return this.engineForSend(target, isRequired, mayStart);
     if (mode === "ask") {
       throw failure("plaintext_not_allowed", "the conversation is not encrypted, and the user has not allowed that");
     }

@@ -172,3 +172,22 @@ export async function overtaken_secret_resets_the_account(world) {
   await ann.open();
   assert.deepEqual([ann.status, secretOf(ann)], ["ready", secret], "the phone is locked, and its new code is void");
 }
+
+/** The server is honest, but fails once. */
+export async function unlocking_after_a_failed_sign_out_locks_the_others(world) {
+  const [ann] = await world.users("ann"), old = await linked(world, ann, "old");
+  const laptop = await linked(world, ann, "laptop");
+  old.close();
+  laptop.line.liar.request = ({ method }) => method === "DELETE" && refusal("unavailable", 503);
+  await assert.rejects(laptop.chat.account.revoke(old.device_id));
+  laptop.close();
+  await ann.chat.account.revoke(old.device_id);
+  const code = await ann.chat.encryption.replaceKeys(), secret = secretOf(ann);
+  laptop.line.liar = {};
+  await laptop.open();
+  await laptop.chat.encryption.restore(code);
+  await world.settle();
+  await ann.open();
+  const outcome = [ann.status, await ann.chat.encryption.newSecret(), String(secretOf(laptop)) === String(secret)];
+  assert.deepEqual(outcome, ["ready", undefined, true], "status, offer, whether the code holds: " + outcome);
+}

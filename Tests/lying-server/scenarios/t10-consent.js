@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { DirectChat } from "../rooms.js";
-import { linked } from "../shortcuts.js";
+import { isView, linked } from "../shortcuts.js";
 
 export async function edit_by_id_goes_plain(world) {
   const [ann, bob, bot] = await world.users("ann", "bob", "bot"),
@@ -41,4 +41,23 @@ export async function thiefs_consent_outlasts_sign_out(world) {
 
 export async function mistyped_option_is_refused(world) {
   await assert.rejects(world.device("ann").open({ name: "ann", encryption: "require" }), { code: "invalid_request" });
+}
+
+export async function delayed_answer_keeps_a_thiefs_consent(world) {
+  const [ann, bot] = await world.users("ann", "bot"), stolen = await linked(world, ann, "stolen");
+  const plain = new DirectChat(world.sdk, () => [ann, bot]), { promise: signedOut, resolve } = Promise.withResolvers();
+  await bot.sayInPlaintext(plain, "hello");
+  await stolen.chat.allowPlaintext(plain.place(ann));
+  await world.settle();
+  stolen.close();
+  await ann.open({ encryption: "required" });
+  ann.line.liar.request = ({ site }) => isView(site) && signedOut;
+  const sending = world.attempt(() => ann.sayInPlaintext(plain, "before the sign-out"));
+  await world.settle();
+  ann.line.liar = {};
+  assert.ok((await ann.chat.account.revoke(stolen.device_id)).recovery_code);
+  resolve();
+  await sending;
+  await world.clock.pass(120_000);
+  await assert.rejects(ann.sayInPlaintext(plain, "after the sign-out"), { code: "plaintext_not_allowed" });
 }

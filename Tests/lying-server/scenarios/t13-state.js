@@ -274,3 +274,25 @@ export async function departure_in_the_same_commit_undoes_removal(world) {
   const { value: writing } = await world.attempt(() => bob.say(group));
   assert.ok(!await reads(cat, group, writing), "Cat reads Bob, who saw her removal");
 }
+
+/** Nobody but the server lies. Direct requests stand for its claims that Bob, and later Ann, have gone. */
+export async function departure_undoes_removal_under_a_held_key(world) {
+  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob, cat);
+  await bob.verify(ann);
+  await ann.chat.encryption.replaceKeys();
+  await world.delivered(await ann.say(group), cat);
+  cat.close();
+  bob.line.liar.alter = hideRemovals;
+  await ann.line.call("DELETE", `/v1/groups/${group.id}/members/${bob.user_id}`);
+  await world.settle();
+  await group.listOnServer(ann, bob);
+  await group.remove(ann, cat);
+  await bob.chat.encryption.conversation(group.id);
+  assert.ok(stateOf(bob, group).former.get(cat.user_id).wasRemoved, "Bob has not seen the removal");
+  await group.listOnServer(ann, cat);
+  ann.close();
+  await ann.line.call("POST", `/v1/groups/${group.id}/leave`, {});
+  await world.settle();
+  const { value: writing } = await world.attempt(() => bob.say(group));
+  assert.ok(!await reads(cat, group, writing), "Cat reads Bob, who saw her removal");
+}

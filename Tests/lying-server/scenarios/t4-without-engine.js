@@ -1,7 +1,7 @@
 // T4: decisions bind even if the server claims that it has no encryption.
 
 import assert from "node:assert/strict";
-import { reads } from "../shortcuts.js";
+import { linked, reads, secretOf } from "../shortcuts.js";
 
 const DAY = 86_400_000;
 
@@ -46,4 +46,47 @@ export async function timer_while_the_server_denies_encryption(world) {
   const writing = await ann.say(group);
   await world.delivered(writing, bob);
   assert.equal(bob.received(writing).expires_in_ms, DAY);
+}
+
+export async function removal_after_a_null_description(world) {
+  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob, cat);
+  cat.close();
+  ann.line.liar.request = ({ site, method }) =>
+    site === "GET /v1/server" ? Response.json(null) : method === "DELETE" && Response.json({});
+  const { error } = await world.attempt(async () => {
+    await ann.open();
+    await ann.chat.groups.remove(group.id, cat.user_id);
+  });
+  if (error) return;
+  ann.line.liar = {};
+  await ann.open();
+  assert.ok(!await reads(cat, group, await ann.say(group)), "Cat reads Ann, who has removed her without an error");
+}
+
+export async function sign_out_while_the_server_denies_encryption(world) {
+  const [ann] = await world.users("ann"), stolen = await linked(world, ann, "stolen");
+  stolen.close();
+  ann.line.liar.alter = (site, statement) => void (site === "GET /v1/server" && delete statement.encryption);
+  await ann.open({ encryption: "required" });
+  const { error } = await world.attempt(() => ann.chat.account.revoke(stolen.device_id));
+  ann.line.liar = {};
+  await ann.open();
+  await world.settle();
+  assert.ok(error || String(secretOf(ann)) !== String(secretOf(stolen)), "the thief has the account's secret");
+}
+
+export async function sign_out_after_a_null_description(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  const stolen = await linked(world, ann, "stolen");
+  await world.delivered(await bob.say(direct), stolen);
+  stolen.close();
+  ann.line.liar.request = ({ site }) => site === "GET /v1/server" && Response.json(null);
+  const { error } = await world.attempt(async () => {
+    await ann.open({ encryption: "required" });
+    await ann.chat.account.revoke(stolen.device_id);
+  });
+  ann.line.liar = {};
+  await ann.open();
+  await world.settle();
+  assert.ok(error || String(secretOf(ann)) !== String(secretOf(stolen)), "the thief has the account's secret");
 }

@@ -99,9 +99,9 @@ function superseding(state, { author, account, decisions }) {
 
 /** The part of a commit that only takes away. @param {CommitFacts} facts @param {GroupState} state @returns {GroupEvent} */
 function narrowed({ added: _added, vouched: _vouched, decisions = {}, ...facts }, state) {
-  const { remove, leave, invites, timer: known_timer, history } = decisions;
+  const { remove, ousted, leave, invites, timer: known_timer, history } = decisions;
   const known_history = state.history === undefined ? undefined : history;
-  return { ...facts, type: "commit", decisions: { remove, leave, invites, known_timer, known_history } };
+  return { ...facts, type: "commit", decisions: { remove, ousted, leave, invites, known_timer, known_history } };
 }
 
 /** The functions below modify only this copy. @param {GroupState} state @param {string} self @param {GroupEvent} event @returns {GroupState} */

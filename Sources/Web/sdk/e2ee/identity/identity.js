@@ -202,6 +202,8 @@ export class Identity {
       // The server could list a replaced secret again, which a thief knows (T15).
       const isFormer = key === this.accountKey ? !!this.#saved.retired : this.#saved.replaces.includes(key);
       const isCurrent = key === listing.account_key && !isFormer;
+      // The user has the new secret from a device of their own, so a sign-out that failed here must not replace it.
+      if (isCurrent && this.accountKey && key !== this.accountKey) await this.ownDevices.forgetSignOuts();
       const marker = isCurrent ? undefined : await this.#marker(secret), was_replaced = !!marker || isFormer;
       if (!isCurrent && !(this.proof && was_replaced)) {
         throw failure("wrong_recovery_code", "this is not the account's current recovery code", { was_replaced });

@@ -93,6 +93,12 @@ export class OwnDevices {
     if (seen.length) await this.apply({ type: "joined", seen, areNew, now: this.#host.clock.now() });
   }
 
+  async forgetSignOuts() {
+    for (const { device_id } of (await this.all()).filter(({ isRevoked }) => isRevoked)) {
+      await this.apply({ type: "revoked", device_id, isRevoked: false, now: this.#host.clock.now() });
+    }
+  }
+
   async unacknowledged() {
     return (await this.all()).filter(({ state }) => state === "new")
       .map(({ device_id, account, seenAt }) => ({ device_id, has_keys: !!account, timestamp: seenAt }));
