@@ -25,7 +25,10 @@ export interface Note extends Range {
   id: string;
   conversation_id: string;
   timestamp: number;
-  content?: { type: "missed" } | { type: "released" } | { type: "held"; key: string } | { type: "history"; before: number } | SealedShare;
+  content?: { type: "missed" } | { type: "released" } | { type: "held"; key: string } | {
+    type: "history";
+    before: number;
+  } | SealedShare;
 }
 
 export interface SharedKey {
