@@ -8,6 +8,7 @@ export const refusal = (code, status) => Response.json({ error: { code, message:
 export const stale = () => refusal("stale_epoch", 409);
 
 export const secretOf = (device) => device.vault().get("identity").secret;
+export const haveSameSecret = (one, other) => String(secretOf(one)) === String(secretOf(other));
 export const stateOf = (device, { id }) => device.vault().get("admissions " + id);
 export const derive = ({ tools }, secret, purpose, { user_id }) =>
   tools.mls.expandWithLabel(secret, "martlet " + purpose, utf8(user_id));

@@ -15,7 +15,7 @@ const WAS_DEFAULT = "default encryption", HAS_KEYS = "has keys";
 export class EncryptedConversations {
   /** Whether this device or its account has ever seen the server encrypt by default. */
   wasDefault = false;
-  /** Whether this device has ever made keys. The server cannot claim to have no encryption then. */
+  /** Whether this device has ever published keys. The server cannot claim to have no encryption then. */
   hasKeys = false;
 
   #store;

@@ -10,6 +10,7 @@
 /** @import { Places } from "./places.js" */
 /** @import { Json, Request, Self } from "./types.d.ts" */
 
+import { now } from "./clock.js";
 import { modeOf } from "./e2ee/core/mode.js";
 import { segment } from "./encoding.js";
 import { canRetry, failure, isRejection } from "./errors.js";
@@ -18,7 +19,7 @@ import { messageID } from "./ids.js";
 import { Log } from "./log.js";
 import { conform, uuid } from "./schema.js";
 
-const REOPEN_AFTER_MS_MAX = 600_000;
+const REOPEN_AFTER_MS_MAX = 600_000, CONSENT_RECHECK_MS = 60_000;
 /** Separates a link's code from the key in its fragment, which the server must not see. */
 export const KEY_MARK = "#key=";
 
@@ -63,8 +64,8 @@ export class Encryption {
   #onWelcome = () => {};
   /** @type {Promise<void> | undefined} */
   #opening = new Promise((resolve) => this.#onWelcome = () => resolve(this.#open()));
-  /** Conversations that were found to be plain during this connection. @type {Set<string>} */
-  #plain = new Set();
+  /** @type {{ ids: Set<string>, since: number } | undefined} */
+  #found;
   #failedOpens = 0;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #reopening;
@@ -78,13 +79,15 @@ export class Encryption {
 
   /** Resolves when the device's keys are published, or cannot be. @param {string} device_id */
   async connected(device_id) {
-    this.#plain = new Set();
+    this.#found = undefined;
     const isFirst = !this.#device;
     this.#device = device_id;
     if (isFirst) this.#onWelcome();
     else if (!this.#engine) this.#opening ??= this.#open();
     await this.#opening;
-    await this.#engine?.connected().catch(this.log.failed("connecting"));
+    await this.#engine?.connected().then(() => this.#parts.encrypted.rememberKeys()).catch(
+      this.log.failed("connecting"),
+    );
     if (this.#parts.encrypted.wasDefault) this.#engine?.activation.recordDefault().catch(this.log.failed("recording"));
   }
 
@@ -119,7 +122,7 @@ export class Encryption {
         ...host,
         emit: (/** @type {Json} */ event) => {
           // Another device's consent ends with the secret.
-          if (event.kind === "status") this.#plain = new Set();
+          if (event.kind === "status") this.#found = undefined;
           host.emit(event);
         },
         user_id: self.user_id,
@@ -134,7 +137,6 @@ export class Encryption {
         log: this.log,
       });
       if (this.isClosed) await engine.close(false);
-      else encrypted.rememberKeys();
       this.#engine = engine;
     } catch (error) {
       this.log.failed("loading")(this.#problem = error);
@@ -186,6 +188,13 @@ export class Encryption {
   }
 
   // The mode
+
+  /** Conversations that were found to be plain during this connection. Another tab can end a consent at any time. */
+  get #plain() {
+    const isStale = this.#policy({}).needsConsent && now() - Number(this.#found?.since) > CONSENT_RECHECK_MS;
+    if (!this.#found || isStale) this.#found = { ids: new Set(), since: now() };
+    return this.#found.ids;
+  }
 
   get #followsServer() {
     return this.#parts.options.encryption === "default" || this.#parts.options.encryption === "adaptive";

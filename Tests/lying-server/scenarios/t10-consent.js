@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { DirectChat } from "../rooms.js";
-import { isView, linked } from "../shortcuts.js";
+import { isView, linked, refusal } from "../shortcuts.js";
 
 export async function edit_by_id_goes_plain(world) {
   const [ann, bob, bot] = await world.users("ann", "bob", "bot"),
@@ -60,4 +60,22 @@ export async function delayed_answer_keeps_a_thiefs_consent(world) {
   await sending;
   await world.clock.pass(120_000);
   await assert.rejects(ann.sayInPlaintext(plain, "after the sign-out"), { code: "plaintext_not_allowed" });
+}
+
+/** The server is honest, and of a release without encryption. */
+export async function failed_encryption_stops_plain_chats_for_good(world) {
+  const [bob] = await world.users("bob"),
+    ann = world.device("ann"),
+    plain = new DirectChat(world.sdk, () => [ann, bob]);
+  ann.line.liar = {
+    alter: (site, statement) => void (site === "GET /v1/server" && delete statement.encryption),
+    request: ({ path }) => /encryption|archive|account-key/.test(path) && refusal("not_found", 404),
+  };
+  await ann.open({ name: "ann" });
+  await ann.sayInPlaintext(plain, "before");
+  await assert.rejects(ann.chat.groups.create("Group", [bob.user_id], { encrypted: true }));
+  await world.settle();
+  await world.attempt(() => ann.open());
+  const { error } = await world.attempt(() => ann.sayInPlaintext(plain, "after a reload"));
+  assert.equal(error?.code, undefined);
 }

@@ -2,7 +2,17 @@
 
 import assert from "node:assert/strict";
 import { Forger } from "../forgery.js";
-import { derive, DIRECTORY, linked, listingAgain, listingOf, refusal, secretOf, utf8 } from "../shortcuts.js";
+import {
+  derive,
+  DIRECTORY,
+  haveSameSecret,
+  linked,
+  listingAgain,
+  listingOf,
+  refusal,
+  secretOf,
+  utf8,
+} from "../shortcuts.js";
 
 export async function stripped_certificate_keeps_secret(world) {
   const [ann] = await world.users("ann");
@@ -213,4 +223,51 @@ export async function sign_out_retried_after_another_reset(world) {
     outcomes.push((await world.attempt(() => ann.chat.account.revoke(other.device_id))).error);
   }
   assert.ok(outcomes.includes(undefined), "every attempt fails: " + outcomes.map((error) => error?.message));
+}
+
+/** The laptop is locked with a replaced secret. The device that is stolen afterwards has the present one. */
+async function lockedLaptop(world) {
+  const [ann] = await world.users("ann"), laptop = await linked(world, ann, "laptop");
+  const code = await ann.chat.encryption.replaceKeys(), stolen = await linked(world, ann, "stolen");
+  ann.close(), stolen.close();
+  await laptop.open();
+  assert.equal(laptop.status, "locked");
+  return { laptop, stolen, code };
+}
+
+export async function unlocking_during_a_sign_out_keeps_the_secret(world) {
+  const { laptop, stolen, code } = await lockedLaptop(world), { promise: unlocked, resolve } = Promise.withResolvers();
+  laptop.line.liar.request = ({ method }) => method === "DELETE" && unlocked;
+  const signingOut = world.attempt(() => laptop.chat.account.revoke(stolen.device_id));
+  await world.settle();
+  await laptop.chat.encryption.restore(code);
+  resolve();
+  const { value, error } = await signingOut;
+  assert.ok(
+    error || !haveSameSecret(laptop, stolen),
+    `the sign-out succeeded, and the thief has the secret; it showed the thief's code: ${
+      value?.recovery_code === code
+    }`,
+  );
+}
+
+/** The server is honest, but fails just after it has ended the stolen device's session. */
+export async function unlocking_after_half_a_sign_out_keeps_the_secret(world) {
+  const { laptop, stolen, code } = await lockedLaptop(world);
+  let isDown = false;
+  laptop.line.liar.request = ({ method, site }) => {
+    isDown ||= method === "DELETE";
+    return isDown && site === DIRECTORY && refusal("unavailable", 503);
+  };
+  await assert.rejects(laptop.chat.account.revoke(stolen.device_id));
+  laptop.line.liar = {};
+  await laptop.open();
+  await laptop.chat.encryption.restore(code);
+  await world.settle();
+  await laptop.open();
+  const listed = await laptop.chat.encryption.devices();
+  assert.ok(
+    listed.some(({ device_id }) => device_id === stolen.device_id) || !haveSameSecret(laptop, stolen),
+    "the stolen device has left the list, and still has the account's secret",
+  );
 }

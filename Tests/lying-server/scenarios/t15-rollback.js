@@ -1,7 +1,7 @@
 // T15: what a device has seen only moves forward.
 
 import assert from "node:assert/strict";
-import { DIRECTORY, linked, listingAgain, listingOf, refusal, secretOf } from "../shortcuts.js";
+import { DIRECTORY, haveSameSecret, linked, listingAgain, listingOf, refusal, secretOf } from "../shortcuts.js";
 
 export async function offered_secret_rolled_back(world) {
   const [ann] = await world.users("ann"),
@@ -94,4 +94,18 @@ export async function reset_rolled_back(world) {
   tablet.line.liar.request = listingAgain(listing);
   await tablet.open();
   assert.ok(tablet.status !== "ready" || String(secretOf(tablet)) !== String(stolen), "ready with the old secret");
+}
+
+export async function later_device_goes_back_to_a_replaced_secret(world) {
+  const [ann] = await world.users("ann"), stolen = await linked(world, ann, "stolen");
+  const listing = await listingOf(ann, ann), oldCode = await ann.chat.encryption.recoveryCode();
+  stolen.close();
+  await ann.chat.account.revoke(stolen.device_id);
+  const laptop = await linked(world, ann, "laptop");
+  assert.equal(laptop.vault().get("identity").earlier.length, 1, "the laptop has no proof of the replacement");
+  laptop.line.liar.request = listingAgain(listing);
+  await laptop.open();
+  // A passkey's old copy takes the same path.
+  await world.attempt(() => laptop.chat.encryption.restore(oldCode));
+  assert.ok(!haveSameSecret(laptop, stolen), "the laptop has taken the stolen secret");
 }

@@ -71,11 +71,11 @@ function step(known, event) {
     case "given":
       return [...known, { device_id: "", seenAt: event.now, isAwaited: true, isUnlisted: true }];
     case "revoked": {
-      const { device_id, isRevoked, now: seenAt } = event;
+      const { device_id, isRevoked, hasFailed, now: seenAt } = event;
       const all = known.some((each) => hasID(each, device_id))
         ? known
         : [...known, { device_id, account: "?", seenAt }];
-      return all.map((each) => hasID(each, device_id) ? { ...each, isRevoked } : each);
+      return all.map((each) => hasID(each, device_id) ? { ...each, isRevoked, hasFailed } : each);
     }
     case "replaced":
       return known.filter(({ isAwaited }) => !isAwaited || !event.isOwn).map((each) => {

@@ -265,7 +265,7 @@ function decideReaders(state, self, decisions, facts) {
   if (author === self) state.evicted = state.evicted.filter(stays);
   else if (dismissed.includes(self)) {
     state.evicted = dismissed.filter((user) => user === self || !decisions.ousted?.includes(user));
-  }
+  } else state.evicted = state.evicted.filter((user) => user === self || !decisions.ousted?.includes(user));
   for (const user of validUsers(remove)) dismiss(state, user, true, facts);
   for (const user of validUsers(leave)) dismiss(state, user, false, facts);
   // A link is nobody's decision to undo a removal, which the member who reports the return may have missed.

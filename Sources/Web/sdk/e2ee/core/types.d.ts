@@ -215,7 +215,9 @@ export interface OwnDevice {
   isUnlisted?: boolean;
   /** The user has signed it out here, and the secret must be replaced. */
   isRevoked?: boolean;
-  /** This device has done that. */
+  /** The user was told that the server did not confirm that. */
+  hasFailed?: boolean;
+  /** This device has replaced the secret. */
   isLockedOut?: boolean;
   /** It was in the first listing, without a current certificate. */
   isEarlier?: boolean;
@@ -231,6 +233,6 @@ export type DeviceEvent =
   | { type: "joined"; seen: Sighting[]; areNew: boolean; now: number }
   | { type: "acknowledged"; device_ids?: string[] }
   | { type: "given"; now: number }
-  | { type: "revoked"; device_id: string; isRevoked: boolean; now: number }
+  | { type: "revoked"; device_id: string; isRevoked: boolean; hasFailed?: boolean; now: number }
   /** The secret `to` has replaced `from`, and was not given to the devices with the keys `revoked`. */
   | { type: "replaced"; from: string | undefined; to: string; revoked: string[]; isOwn: boolean };

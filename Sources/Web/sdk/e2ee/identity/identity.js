@@ -200,10 +200,10 @@ export class Identity {
     return this.#change(async () => {
       const listing = await this.listing(), key = await this.#accountKeyOf(secret);
       // The server could list a replaced secret again, which a thief knows (T15).
-      const isFormer = key === this.accountKey ? !!this.#saved.retired : this.#saved.replaces.includes(key);
+      const isFormer = key === this.accountKey ? !!this.#saved.retired : await this.#isFormer(secret);
       const isCurrent = key === listing.account_key && !isFormer;
       // The user has the new secret from a device of their own, so a sign-out that failed here must not replace it.
-      if (isCurrent && this.accountKey && key !== this.accountKey) await this.ownDevices.forgetSignOuts();
+      if (isCurrent && this.accountKey && key !== this.accountKey) await this.ownDevices.forgetFailedSignOuts();
       const marker = isCurrent ? undefined : await this.#marker(secret), was_replaced = !!marker || isFormer;
       if (!isCurrent && !(this.proof && was_replaced)) {
         throw failure("wrong_recovery_code", "this is not the account's current recovery code", { was_replaced });
@@ -213,6 +213,13 @@ export class Identity {
       else await this.#takeSecret(secret, isExposed ? { retired: "exposed" } : {});
       await this.#publish(listing);
     });
+  }
+
+  /** Whether this device has replaced it, or a later secret lists it among the earlier ones. @param {Bytes} secret */
+  async #isFormer(secret) {
+    const { replaces, earlier } = this.#saved;
+    return replaces.includes(await this.#accountKeyOf(secret)) ||
+      earlier.includes(encode(await this.derive(secret, "archive")));
   }
 
   /** The beginning of the recovery code of a secret that waits for the user's confirmation. */
@@ -383,7 +390,7 @@ export class Identity {
     const isNew = !!account_key && !this.#saved.replaces.includes(account_key);
     while (isNew && secret && key !== account_key && chain.length < SUCCESSIONS_MAX) {
       const next = await inherit(parts, secret, this.key, backup);
-      if (!next) break;
+      if (!next || await this.#isFormer(next.secret)) break;
       chain.push(next);
       key = await this.#accountKeyOf(secret = next.secret);
     }

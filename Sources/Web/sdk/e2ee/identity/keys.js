@@ -159,8 +159,9 @@ export class Keys {
    */
   async revoke(device_id, request) {
     const { host, identity, ownDevices } = this.#parts;
-    /** @param {boolean} isRevoked */
-    const mark = (isRevoked) => ownDevices.apply({ type: "revoked", device_id, isRevoked, now: host.clock.now() });
+    /** @param {boolean} isRevoked @param {boolean} [hasFailed] */
+    const mark = (isRevoked, hasFailed) =>
+      ownDevices.apply({ type: "revoked", device_id, isRevoked, hasFailed, now: host.clock.now() });
     await identity.publish();
     const known = await ownDevices.all(), entries = known.filter((each) => hasID(each, device_id));
     const replaces = device_id !== host.device_id && mayHaveSecret(known, device_id), before = identity.accountKey;
@@ -170,7 +171,7 @@ export class Keys {
     const result = await request().catch(async (error) => {
       // The server may only pretend not to know the device.
       if (replaces && entries.length && error.code === "not_found") return { device_id };
-      if (isRejection(error) && entries.length) await mark(false);
+      if (entries.length) await mark(replaces && !isRejection(error), true);
       throw error;
     });
     if (!replaces) await ownDevices.apply({ type: "acknowledged", device_ids: [device_id] });

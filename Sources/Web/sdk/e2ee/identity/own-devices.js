@@ -93,8 +93,8 @@ export class OwnDevices {
     if (seen.length) await this.apply({ type: "joined", seen, areNew, now: this.#host.clock.now() });
   }
 
-  async forgetSignOuts() {
-    for (const { device_id } of (await this.all()).filter(({ isRevoked }) => isRevoked)) {
+  async forgetFailedSignOuts() {
+    for (const { device_id } of (await this.all()).filter(({ isRevoked, hasFailed }) => isRevoked && hasFailed)) {
       await this.apply({ type: "revoked", device_id, isRevoked: false, now: this.#host.clock.now() });
     }
   }
