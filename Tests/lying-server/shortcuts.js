@@ -4,6 +4,7 @@ export const DIRECTORY = "POST /v1/encryption/devices", COMMIT = "POST /v1/conve
 
 export const utf8 = (text) => new TextEncoder().encode(text);
 export const isView = (site) => site.endsWith("/encryption");
+export const isLookup = (site) => site.endsWith("/archive/lookup");
 export const refusal = (code, status) => Response.json({ error: { code, message: "no" } }, { status });
 export const stale = () => refusal("stale_epoch", 409);
 

@@ -123,6 +123,7 @@ export class Encryption {
         emit: (/** @type {Json} */ event) => {
           // Another device's consent ends with the secret.
           if (event.kind === "status") this.#found = undefined;
+          if (event.status === "ready") encrypted.rememberKeys();
           host.emit(event);
         },
         user_id: self.user_id,
@@ -233,7 +234,9 @@ export class Encryption {
       startsNew = (await request("GET", `/v1/conversations/${segment(id)}/encryption`)).new !== false;
     }
     const canStart = !!await activation?.canStart(target, { needsConsent, startsNew: startsNew && !isAllowed });
-    return modeOf({ needsConsent, startsNew, isAllowed, canStart, engine, isEncrypted: encrypted.has(id) });
+    const mode = modeOf({ needsConsent, startsNew, isAllowed, canStart, engine, isEncrypted: encrypted.has(id) });
+    if (mode !== "ask" || !recalled || recalled.isComplete) return mode;
+    throw failure("unavailable", "the account's consent could not be looked up; retry");
   }
 
   /**

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { DirectChat } from "../rooms.js";
-import { isView, linked, refusal } from "../shortcuts.js";
+import { isLookup, isView, linked, refusal } from "../shortcuts.js";
 
 export async function edit_by_id_goes_plain(world) {
   const [ann, bob, bot] = await world.users("ann", "bob", "bot"),
@@ -78,4 +78,19 @@ export async function failed_encryption_stops_plain_chats_for_good(world) {
   await world.attempt(() => ann.open());
   const { error } = await world.attempt(() => ann.sayInPlaintext(plain, "after a reload"));
   assert.equal(error?.code, undefined);
+}
+
+/** The server is honest, but its archive is down. */
+export async function failed_recheck_withdraws_a_consent(world) {
+  const [ann, bot] = await world.users("ann", "bot"), laptop = await linked(world, ann, "laptop");
+  const plain = new DirectChat(world.sdk, () => [ann, bot]);
+  await bot.sayInPlaintext(plain, "hello");
+  await laptop.chat.allowPlaintext(plain.place(ann));
+  await world.settle();
+  await ann.open({ encryption: "required" });
+  await ann.sayInPlaintext(plain, "by the laptop's consent");
+  await world.clock.pass(61_000);
+  ann.line.liar.request = ({ site }) => isLookup(site) && refusal("unavailable", 503);
+  world.clock.pass(30_000).then(() => ann.line.liar = {});
+  await ann.sayInPlaintext(plain, "a minute later");
 }

@@ -1,7 +1,7 @@
 // T4: decisions bind even if the server claims that it has no encryption.
 
 import assert from "node:assert/strict";
-import { linked, reads, secretOf } from "../shortcuts.js";
+import { DIRECTORY, haveSameSecret, linked, reads, refusal, secretOf } from "../shortcuts.js";
 
 const DAY = 86_400_000;
 
@@ -89,4 +89,22 @@ export async function sign_out_after_a_null_description(world) {
   await ann.open();
   await world.settle();
   assert.ok(error || String(secretOf(ann)) !== String(secretOf(stolen)), "the thief has the account's secret");
+}
+
+export async function sign_out_without_engine_after_a_failed_first_connection(world) {
+  const ann = world.device("ann");
+  let refusals = 1;
+  ann.line.liar.request = ({ site }) => site === DIRECTORY && refusals-- > 0 && refusal("forbidden", 403);
+  await world.attempt(() => ann.open({ name: "ann" }));
+  assert.equal(await ann.chat.encryption.status(), "ready");
+  const stolen = await linked(world, ann, "stolen");
+  stolen.close();
+  ann.line.liar = { alter: (site, statement) => void (site === "GET /v1/server" && delete statement.encryption) };
+  await ann.open({ encryption: "required" });
+  const { error } = await world.attempt(() => ann.chat.account.revoke(stolen.device_id));
+  const reset = await world.attempt(() => ann.chat.encryption.replaceKeys());
+  ann.line.liar = {};
+  await ann.open();
+  await world.settle();
+  assert.ok(error || !haveSameSecret(ann, stolen), "the thief has the secret; the reset gave " + reset.error?.code);
 }

@@ -33,11 +33,11 @@ export class Activation {
   async recall({ id }) {
     const { host, choices } = this.#parts, names = ["encrypted " + id, "plaintext " + id, WAS_DEFAULT];
     // A consent that was only fetched must not outlast the secret, because a thief could have given it.
-    const [encrypted, plaintext, wasDefault] = await this.#conversations.readyIfLocked()
-      .then(() => choices.fetch(names, false))
-      .catch((error) => host.log.failed("fetching choices")(error) ?? choices.stored(names));
+    const fetched = await this.#conversations.readyIfLocked().then(() => choices.fetch(names, false))
+      .catch(host.log.failed("fetching choices"));
+    const [encrypted, plaintext, wasDefault] = fetched ?? await choices.stored(names);
     if (encrypted) host.remember(id);
-    return { isAllowed: !!plaintext, wasDefault: !!wasDefault };
+    return { isAllowed: !!plaintext, wasDefault: !!wasDefault, isComplete: !!fetched };
   }
 
   /** Tells the account's other devices that the user allows plaintext here. @param {Target} target */

@@ -44,7 +44,9 @@ const SUCCESSIONS_MAX = 16;
  * @property {string[]} [owned] Those of them whose secrets it had. The others are only the server's claims.
  * @property {string} [abandons] An account key that this device may replace, but has no reason to take for the user's.
  * @property {string} [replacing] The listed key that `nextSecret` is to replace.
- * @property {string[]} earlier The archive keys of former secrets.
+ * @property {string[]} earlier The archive keys of former secrets. The account's backup has them under the present one.
+ * @property {string[]} [entered] Those of other secrets that the user has entered. They may be later ones than this
+ *   device's, which a thief may have, so they stay on it.
  * @property {DeviceProof} [proof] Set while the server lists the secret's key.
  * @property {boolean} [isResumed] The device has signed in again, and does not know yet whether its secret is current.
  * @property {string} [joinedWith] The certificate with which the device has joined all conversations.
@@ -120,8 +122,8 @@ export class Identity {
 
   /** The current key first. */
   async archiveKeys() {
-    const { secret, earlier } = this.#saved;
-    return secret ? [await this.derive(secret, "archive"), ...earlier.map(decode)] : [];
+    const { secret, earlier, entered = [] } = this.#saved;
+    return secret ? [await this.derive(secret, "archive"), ...[...earlier, ...entered].map(decode)] : [];
   }
 
   /** Takes the stored record, which another tab may have changed. @param {Saved | undefined} saved */
@@ -205,14 +207,26 @@ export class Identity {
       // The user has the new secret from a device of their own, so a sign-out that failed here must not replace it.
       if (isCurrent && this.accountKey && key !== this.accountKey) await this.ownDevices.forgetFailedSignOuts();
       const marker = isCurrent ? undefined : await this.#marker(secret), was_replaced = !!marker || isFormer;
-      if (!isCurrent && !(this.proof && was_replaced)) {
+      // A restore from a backup can bring back a secret that was replaced before this device's time.
+      const isRolledBack = isFormer && key === listing.account_key && !this.#saved.retired;
+      if (!isCurrent && !isRolledBack && !(this.proof && was_replaced)) {
         throw failure("wrong_recovery_code", "this is not the account's current recovery code", { was_replaced });
       }
-      if (!isCurrent) await this.#save({ earlier: await this.#earlierWith(secret, marker) });
+      if (isRolledBack) await this.#save({ replaces: this.#replacesWith(key) });
+      if (isFormer) await this.#save({ earlier: await this.#earlierWith(secret, marker) });
+      else if (!isCurrent) await this.#keepEntered(secret, marker);
       else if (await this.#offeredKey() === key) await this.#takeOffered();
       else await this.#takeSecret(secret, isExposed ? { retired: "exposed" } : {});
       await this.#publish(listing);
     });
+  }
+
+  /** @param {Bytes} secret @param {string[]} before The archive keys of the secrets before it. */
+  async #keepEntered(secret, before = []) {
+    const [own] = (await this.archiveKeys()).map(encode),
+      keys = [...before, encode(await this.derive(secret, "archive"))];
+    const entered = [...new Set([...this.#saved.entered ?? [], ...keys])].filter((key) => key !== own);
+    await this.#save({ entered: entered.slice(-EARLIER_KEYS_MAX), ...before.includes(own) && { retired: "replaced" } });
   }
 
   /** Whether this device has replaced it, or a later secret lists it among the earlier ones. @param {Bytes} secret */
@@ -292,7 +306,9 @@ export class Identity {
   /** @param {Bytes | undefined} secret @param {string[]} more */
   async #earlierWith(secret, more = []) {
     const added = secret ? [encode(await this.derive(secret, "archive"))] : [];
-    return [...new Set([...this.#saved.earlier, ...more, ...added])].slice(-EARLIER_KEYS_MAX);
+    // A thief can fill a backup, which must not push out what this device knows.
+    const { earlier } = this.#saved, others = more.filter((key) => !earlier.includes(key));
+    return [...new Set([...others, ...earlier, ...added])].slice(-EARLIER_KEYS_MAX);
   }
 
   /** Retires the present secret. @param {Bytes} secret @param {Partial<Saved>} more */
@@ -426,7 +442,7 @@ export class Identity {
    * @param {boolean} [isSigningOut]
    */
   async #prepareSuccession(listing, isSigningOut) {
-    const { secret: old, nextSecret, offered = [] } = this.#saved, present = listing.account_key;
+    const { secret: old, nextSecret } = this.#saved, present = listing.account_key;
     const devices = await this.ownDevices.all(), revoked = devices.filter(({ isRevoked }) => isRevoked);
     if (!old || nextSecret || !revoked.length) return;
     const isReset = present !== this.accountKey || !!this.#saved.retired;
@@ -434,15 +450,14 @@ export class Identity {
     const heirs = present && !isReset ? heirsAmong(devices, present) : [], next = random(SECRET_BYTES);
     const parcels = await bequeath(this.#host, { old, next }, heirs, revoked);
     const succession = { parcels, revoked: revoked.map(({ key = "" }) => key), isReset };
-    const archiveKeys = await Promise.all(offered.map(({ secret }) => this.derive(secret, "archive")));
-    const earlier = await this.#earlierWith(undefined, archiveKeys.map(encode));
-    await this.#save({ nextSecret: next, succession, earlier, replacing: present });
+    await this.#save({ nextSecret: next, succession, replacing: present });
   }
 
   /** Returns the new listing. A secret that seems not to have been taken is kept, in case that is untrue. @param {Listing} listing @param {Bytes} secret */
   async #publishNextSecret(listing, secret) {
-    const { succession, replacing, secret: old } = this.#saved;
-    const earlier = await this.#earlierWith(old, await this.#backupOf(listing));
+    const { succession, replacing, secret: old, offered = [] } = this.#saved;
+    const skipped = await Promise.all(offered.map(({ secret }) => this.derive(secret, "archive")));
+    const earlier = await this.#earlierWith(old, [...await this.#backupOf(listing), ...skipped.map(encode)]);
     const parcels = [...succession?.parcels ?? [], ...old ? [await this.#farewell(old)] : []];
     const ids = succession?.parcels.map(({ id }) => id) ?? [];
     try {
@@ -468,7 +483,7 @@ export class Identity {
   /** The earlier archive keys that the account has stored. @param {Listing} listing @returns {Promise<string[]>} */
   async #backupOf({ backup }) {
     const sealed = unpackBackup(backup).earlier;
-    return listOf(sealed && await openRecord(await this.archiveKeys(), "backup", sealed));
+    return listOf(sealed && await openRecord((await this.archiveKeys()).slice(0, 1), "backup", sealed));
   }
 
   /** Returns the new listing. Leaves another device's key alone. @param {Listing} listing @param {Bytes} secret @param {string[]} earlier @param {Parcel[]} parcels @param {(string | undefined)[]} replacing */
