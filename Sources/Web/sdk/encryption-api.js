@@ -59,7 +59,9 @@ export function encryptionAPI(encryption, places) {
       const opened = await engine(), target = await places.resolve(place);
       const policy = await encryption.policy(target);
       // The user may have allowed plaintext here.
-      const startsNew = policy.startsNew && !(policy.needsConsent && await encryption.mode(target, false) === "plain");
+      const startsNew = policy.startsNew &&
+        !(policy.needsConsent &&
+          await encryption.mode(target, false).catch(encryption.log.failed("looking up a consent")) === "plain");
       return opened.describe(target, { ...policy, startsNew }, check);
     },
     acknowledge: async (place, ids) => (await engine()).description.acknowledge(await places.resolve(place), ids),

@@ -94,3 +94,12 @@ export async function failed_recheck_withdraws_a_consent(world) {
   world.clock.pass(30_000).then(() => ann.line.liar = {});
   await ann.sayInPlaintext(plain, "a minute later");
 }
+
+/** The server is honest, but its archive is down. */
+export async function failed_lookup_hides_the_state_of_a_new_chat(world) {
+  const [ann, bob] = await world.users("ann", "bob"), room = new DirectChat(world.sdk, () => [ann, bob]);
+  await ann.open({ encryption: "required" });
+  ann.line.liar.request = ({ site }) => isLookup(site) && refusal("unavailable", 503);
+  const { error } = await world.attempt(() => ann.chat.encryption.conversation(room.place(ann)), 300_000);
+  assert.equal(error?.message, undefined);
+}

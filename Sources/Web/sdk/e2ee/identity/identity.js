@@ -44,7 +44,9 @@ const SUCCESSIONS_MAX = 16;
  * @property {string[]} [owned] Those of them whose secrets it had. The others are only the server's claims.
  * @property {string} [abandons] An account key that this device may replace, but has no reason to take for the user's.
  * @property {string} [replacing] The listed key that `nextSecret` is to replace.
- * @property {string[]} earlier The archive keys of former secrets. The account's backup has them under the present one.
+ * @property {string[]} earlier The archive keys of former secrets.
+ * @property {string[]} [inherited] The keys in the backup of a secret that another device has made. That secret may be
+ *   an old one of a thief's, so no other key is ever sealed under it.
  * @property {string[]} [entered] Those of other secrets that the user has entered. They may be later ones than this
  *   device's, which a thief may have, so they stay on it.
  * @property {DeviceProof} [proof] Set while the server lists the secret's key.
@@ -100,6 +102,11 @@ export class Identity {
     return !!this.#saved.standbyAt;
   }
 
+  /** The archive keys that the present secret's backup may have. */
+  get #sealable() {
+    return this.#saved.inherited ?? this.#saved.earlier;
+  }
+
   get hasJoinedAll() {
     return this.#saved.joinedWith === this.proof?.certificate;
   }
@@ -140,7 +147,7 @@ export class Identity {
 
   /** @param {Partial<Saved>} changes @param {[string, Json][]} more */
   async #save(changes, more = []) {
-    const saved = { ...this.#saved, ...changes };
+    const saved = { ...this.#saved, ...changes, ...changes.retired && { proof: undefined } };
     await this.#vault.write([["identity", saved], ...more], true);
     await this.adopt(saved);
   }
@@ -273,7 +280,7 @@ export class Identity {
   async #leave(parcel) {
     const parcels = await archiveIfPossible(this.#host, [parcel]);
     if (parcels.length) {
-      await this.#publishAccount(await this.listing(), this.unlocked().secret, this.#saved.earlier, parcels);
+      await this.#publishAccount(await this.listing(), this.unlocked().secret, this.#sealable, parcels);
     }
   }
 
@@ -306,9 +313,7 @@ export class Identity {
   /** @param {Bytes | undefined} secret @param {string[]} more */
   async #earlierWith(secret, more = []) {
     const added = secret ? [encode(await this.derive(secret, "archive"))] : [];
-    // A thief can fill a backup, which must not push out what this device knows.
-    const { earlier } = this.#saved, others = more.filter((key) => !earlier.includes(key));
-    return [...new Set([...others, ...earlier, ...added])].slice(-EARLIER_KEYS_MAX);
+    return [...new Set([...this.#saved.earlier, ...more, ...added])].slice(-EARLIER_KEYS_MAX);
   }
 
   /** Retires the present secret. @param {Bytes} secret @param {Partial<Saved>} more */
@@ -316,6 +321,8 @@ export class Identity {
     const isNew = await this.#accountKeyOf(secret) !== this.accountKey;
     const former = isNew && {
       retired: undefined,
+      proof: undefined,
+      inherited: [],
       earlier: await this.#earlierWith(this.#saved.secret),
       replaces: this.#replacesWith(this.accountKey),
       owned: this.ownedAccountKeys.concat(this.accountKey ?? []).slice(-FORMER_MAX),
@@ -357,10 +364,13 @@ export class Identity {
     let proof;
     if (secret) {
       const backup = await this.#backupOf(listing), earlier = await this.#earlierWith(undefined, backup);
-      if (listing.account_key !== this.accountKey || earlier.length > backup.length) {
-        listing = await this.#publishAccount(listing, secret, earlier);
+      const inherited = this.#saved.inherited && (backup.length ? backup : this.#saved.inherited);
+      if (String([earlier, inherited]) !== String([this.#saved.earlier, this.#saved.inherited])) {
+        await this.#save({ earlier, inherited });
       }
-      if (earlier.length > this.#saved.earlier.length) await this.#save({ earlier });
+      if (listing.account_key !== this.accountKey || this.#sealable.some((key) => !backup.includes(key))) {
+        listing = await this.#publishAccount(listing, secret, this.#sealable);
+      }
       if (listing.account_key === this.accountKey) proof = await this.#certify(secret);
     }
     // It may have been revoked because its keys were stolen, so they must not be certified again.
@@ -475,7 +485,11 @@ export class Identity {
     if (succession) {
       await this.ownDevices.apply({ type: "replaced", from, to, revoked: succession.revoked, isOwn: true });
     }
-    await this.#takeSecret(secret, { proof: undefined, replaces: this.#replacesWith(this.accountKey, replacing) });
+    await this.#takeSecret(secret, {
+      proof: undefined,
+      inherited: undefined,
+      replaces: this.#replacesWith(this.accountKey, replacing),
+    });
     if (succession) this.#host.emit({ kind: "recovery_code_changed" });
     return listing;
   }
