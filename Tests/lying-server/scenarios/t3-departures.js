@@ -14,7 +14,7 @@ export async function leaving_needs_no_answer_from_the_engine(world) {
   assert.ok(await world.until(() => ann.events.group.some(({ event }) => event === "left")));
 }
 
-/** Only Ann's device has the key of the invite that Cat used. An error in another request must not stop it signing. */
+/** Cat has used Ann's link. An error in another request must not stop it signing. */
 export async function signing_out_signs_pending_admissions(world) {
   const [ann, cat] = await world.users("ann", "cat"), bob = world.device("bob"), password = "correct horse battery";
   await bob.open({ name: "bob", password });
@@ -27,6 +27,9 @@ export async function signing_out_signs_pending_admissions(world) {
   ann.line.liar.request = ({ site }) => site === "GET /v1/conversations" ? proxyPage() : undefined;
   await ann.chat.signOut();
   await world.settle();
+  const { entries } = await cat.line.call("GET", `/v1/conversations/${group.id}/encryption/proofs`);
+  const { decisions } = JSON.parse(entries.at(-1).proofs);
+  assert.ok(decisions && JSON.parse(decisions.text).keep.includes(cat.user_id), "Ann has not signed the admission");
   await cat.say(group);
 
   const phone = world.device("phone");
