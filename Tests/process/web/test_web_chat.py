@@ -549,6 +549,20 @@ ISOLATION = """{
       running--;
     }
   };
+  // Work on a response continues in storage, and may wait for a lock.
+  const { transaction } = IDBDatabase.prototype, { request } = LockManager.prototype;
+  IDBDatabase.prototype.transaction = function (...values) {
+    const started = transaction.apply(this, values);
+    running++;
+    for (const end of ["complete", "abort"]) started.addEventListener(end, () => running--);
+    return started;
+  };
+  LockManager.prototype.request = function (name, ...values) {
+    const result = request.call(this, name, ...values);
+    if (!name.includes(" keys ")) return result;
+    running++;
+    return result.finally(() => running--);
+  };
   window.WebSocket = class extends WebSocket {
     constructor(...values) {
       super(...values);
