@@ -44,7 +44,8 @@ const SUCCESSIONS_MAX = 16;
  * @property {string[]} [owned] Those of them whose secrets it had. The others are only the server's claims.
  * @property {string} [abandons] An account key that this device may replace, but has no reason to take for the user's.
  * @property {string} [replacing] The listed key that `nextSecret` is to replace.
- * @property {string[]} earlier The archive keys of former secrets.
+ * @property {string[]} earlier The archive keys of former secrets. None is ever dropped, because each proves a replacement.
+ * @property {number} [learned] How many of them are from the present secret's backup, which a thief can fill.
  * @property {string[]} [inherited] The keys in the backup of a secret that another device has made. That secret may be
  *   an old one of a thief's, so no other key is ever sealed under it.
  * @property {string[]} [entered] Those of other secrets that the user has entered. They may be later ones than this
@@ -104,7 +105,7 @@ export class Identity {
 
   /** The archive keys that the present secret's backup may have. */
   get #sealable() {
-    return this.#saved.inherited ?? this.#saved.earlier;
+    return (this.#saved.inherited ?? this.#saved.earlier).slice(-EARLIER_KEYS_MAX);
   }
 
   get hasJoinedAll() {
@@ -267,7 +268,9 @@ export class Identity {
     for (const { secret, revoked } of this.#saved.offered ?? []) {
       const to = await this.#accountKeyOf(secret);
       await this.ownDevices.apply({ type: "replaced", from: this.accountKey, to, revoked, isOwn: false });
-      await this.#takeSecret(secret);
+      // Whoever has made it had the present secret, and so learns nothing from these.
+      const [present] = (await this.archiveKeys()).map(encode);
+      await this.#takeSecret(secret, { inherited: [...this.#sealable, present] });
     }
   }
 
@@ -313,7 +316,7 @@ export class Identity {
   /** @param {Bytes | undefined} secret @param {string[]} more */
   async #earlierWith(secret, more = []) {
     const added = secret ? [encode(await this.derive(secret, "archive"))] : [];
-    return [...new Set([...this.#saved.earlier, ...more, ...added])].slice(-EARLIER_KEYS_MAX);
+    return [...new Set([...this.#saved.earlier, ...more, ...added])];
   }
 
   /** Retires the present secret. @param {Bytes} secret @param {Partial<Saved>} more */
@@ -323,6 +326,7 @@ export class Identity {
       retired: undefined,
       proof: undefined,
       inherited: [],
+      learned: 0,
       earlier: await this.#earlierWith(this.#saved.secret),
       replaces: this.#replacesWith(this.accountKey),
       owned: this.ownedAccountKeys.concat(this.accountKey ?? []).slice(-FORMER_MAX),
@@ -339,7 +343,7 @@ export class Identity {
   async #marker(secret) {
     const [record] = await lookUpRecords(this.#host, [encode(await this.derive(secret, "marker"))]);
     const earlier = record && await openRecord([await this.derive(secret, "archive")], "marker", record.data);
-    return earlier && listOf(earlier);
+    return earlier && listOf(earlier).slice(-MARKER_KEYS_MAX);
   }
 
   /** @param {Listing} listing @param {boolean} [isSigningOut] */
@@ -363,11 +367,8 @@ export class Identity {
     const secret = this.#saved.retired ? undefined : this.#saved.secret;
     let proof;
     if (secret) {
-      const backup = await this.#backupOf(listing), earlier = await this.#earlierWith(undefined, backup);
-      const inherited = this.#saved.inherited && (backup.length ? backup : this.#saved.inherited);
-      if (String([earlier, inherited]) !== String([this.#saved.earlier, this.#saved.inherited])) {
-        await this.#save({ earlier, inherited });
-      }
+      const backup = await this.#backupOf(listing);
+      await this.#learn(backup);
       if (listing.account_key !== this.accountKey || this.#sealable.some((key) => !backup.includes(key))) {
         listing = await this.#publishAccount(listing, secret, this.#sealable);
       }
@@ -388,6 +389,15 @@ export class Identity {
     if (proof && secret) {
       await this.#publishStandby(listing, secret).catch(this.#host.log.failed("publishing the standby"));
     }
+  }
+
+  /** @param {string[]} backup The keys in the present secret's. */
+  async #learn(backup) {
+    const { earlier, inherited: before, learned = 0 } = this.#saved;
+    const added = backup.filter((key) => !earlier.includes(key)).slice(0, Math.max(0, EARLIER_KEYS_MAX - learned));
+    const inherited = before && (backup.length ? backup : before);
+    if (!added.length && String(inherited) === String(before)) return;
+    await this.#save({ earlier: [...earlier, ...added], inherited, learned: learned + added.length });
   }
 
   /** A server has standbys if it keeps the keys of this device. @param {Listing} listing @param {Bytes} secret */
@@ -467,7 +477,8 @@ export class Identity {
   async #publishNextSecret(listing, secret) {
     const { succession, replacing, secret: old, offered = [] } = this.#saved;
     const skipped = await Promise.all(offered.map(({ secret }) => this.derive(secret, "archive")));
-    const earlier = await this.#earlierWith(old, [...await this.#backupOf(listing), ...skipped.map(encode)]);
+    const all = await this.#earlierWith(old, [...await this.#backupOf(listing), ...skipped.map(encode)]);
+    const earlier = all.slice(-EARLIER_KEYS_MAX);
     const parcels = [...succession?.parcels ?? [], ...old ? [await this.#farewell(old)] : []];
     const ids = succession?.parcels.map(({ id }) => id) ?? [];
     try {
@@ -497,7 +508,9 @@ export class Identity {
   /** The earlier archive keys that the account has stored. @param {Listing} listing @returns {Promise<string[]>} */
   async #backupOf({ backup }) {
     const sealed = unpackBackup(backup).earlier;
-    return listOf(sealed && await openRecord((await this.archiveKeys()).slice(0, 1), "backup", sealed));
+    return listOf(sealed && await openRecord((await this.archiveKeys()).slice(0, 1), "backup", sealed)).slice(
+      -EARLIER_KEYS_MAX,
+    );
   }
 
   /** Returns the new listing. Leaves another device's key alone. @param {Listing} listing @param {Bytes} secret @param {string[]} earlier @param {Parcel[]} parcels @param {(string | undefined)[]} replacing */
