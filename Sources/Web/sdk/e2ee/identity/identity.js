@@ -23,11 +23,14 @@ import { bequeath, inherit } from "./succession.js";
 /** @import { Vault } from "../base/vault.js" */
 
 const SECRET_BYTES = 32;
-const EARLIER_KEYS_MAX = 200;
+const EARLIER_KEYS_MAX = 200, SKIPPED_MAX = 2_000;
 /** With this many, a marker fits into an archive record. */
 const MARKER_KEYS_MAX = 24;
 /** How many revocations a device can miss and still get the secret. */
 const SUCCESSIONS_MAX = 16;
+
+/** The archive keys in a list that a thief may have written. @param {unknown} list */
+const keysIn = (list) => listOf(list).filter((key) => typeof key === "string" && /^[\w-]{43}$/.test(key));
 
 /**
  * @typedef {object} Saved
@@ -45,6 +48,7 @@ const SUCCESSIONS_MAX = 16;
  * @property {string} [abandons] An account key that this device may replace, but has no reason to take for the user's.
  * @property {string} [replacing] The listed key that `nextSecret` is to replace.
  * @property {string[]} earlier The archive keys of former secrets. None is ever dropped, because each proves a replacement.
+ * @property {string[]} [skipped] Those of secrets that this device never used, but knows to be replaced. They stay on it.
  * @property {number} [learned] How many of them are from the present secret's backup, which a thief can fill.
  * @property {string[]} [inherited] The keys in the backup of a secret that another device has made. That secret may be
  *   an old one of a thief's, so no other key is ever sealed under it.
@@ -220,8 +224,9 @@ export class Identity {
       if (!isCurrent && !isRolledBack && !(this.proof && was_replaced)) {
         throw failure("wrong_recovery_code", "this is not the account's current recovery code", { was_replaced });
       }
+      const isOwnPast = isFormer && this.#saved.replaces.includes(key);
       if (isRolledBack) await this.#save({ replaces: this.#replacesWith(key) });
-      if (isFormer) await this.#save({ earlier: await this.#earlierWith(secret, marker) });
+      if (isOwnPast) await this.#save({ earlier: await this.#earlierWith(secret, marker) });
       else if (!isCurrent) await this.#keepEntered(secret, marker);
       else if (await this.#offeredKey() === key) await this.#takeOffered();
       else await this.#takeSecret(secret, isExposed ? { retired: "exposed" } : {});
@@ -234,14 +239,27 @@ export class Identity {
     const [own] = (await this.archiveKeys()).map(encode),
       keys = [...before, encode(await this.derive(secret, "archive"))];
     const entered = [...new Set([...this.#saved.entered ?? [], ...keys])].filter((key) => key !== own);
-    await this.#save({ entered: entered.slice(-EARLIER_KEYS_MAX), ...before.includes(own) && { retired: "replaced" } });
+    await this.#save({
+      entered: entered.slice(-EARLIER_KEYS_MAX),
+      skipped: this.#skippedWith(before),
+      ...before.includes(own) && { retired: "replaced" },
+    });
   }
 
   /** Whether this device has replaced it, or a later secret lists it among the earlier ones. @param {Bytes} secret */
   async #isFormer(secret) {
-    const { replaces, earlier } = this.#saved;
-    return replaces.includes(await this.#accountKeyOf(secret)) ||
-      earlier.includes(encode(await this.derive(secret, "archive")));
+    const { replaces, earlier, skipped = [] } = this.#saved, key = encode(await this.derive(secret, "archive"));
+    return replaces.includes(await this.#accountKeyOf(secret)) || earlier.includes(key) || skipped.includes(key);
+  }
+
+  /** @param {{ secret: Bytes }[]} chain */
+  async #archiveKeysOf(chain) {
+    return (await Promise.all(chain.map(({ secret }) => this.derive(secret, "archive")))).map(encode);
+  }
+
+  /** @param {string[]} keys */
+  #skippedWith(keys) {
+    return [...new Set([...this.#saved.skipped ?? [], ...keys])].slice(0, SKIPPED_MAX);
   }
 
   /** The beginning of the recovery code of a secret that waits for the user's confirmation. */
@@ -343,7 +361,7 @@ export class Identity {
   async #marker(secret) {
     const [record] = await lookUpRecords(this.#host, [encode(await this.derive(secret, "marker"))]);
     const earlier = record && await openRecord([await this.derive(secret, "archive")], "marker", record.data);
-    return earlier && listOf(earlier).slice(-MARKER_KEYS_MAX);
+    return earlier && keysIn(earlier).slice(-MARKER_KEYS_MAX);
   }
 
   /** @param {Listing} listing @param {boolean} [isSigningOut] */
@@ -426,12 +444,13 @@ export class Identity {
     const isNew = !!account_key && !this.#saved.replaces.includes(account_key);
     while (isNew && secret && key !== account_key && chain.length < SUCCESSIONS_MAX) {
       const next = await inherit(parts, secret, this.key, backup);
-      if (!next || await this.#isFormer(next.secret)) break;
+      if (!next) break;
       chain.push(next);
       key = await this.#accountKeyOf(secret = next.secret);
     }
-    const offered = chain.length && key === account_key ? chain : undefined;
-    if (chain.length) await this.#save({ offered, retired: this.#saved.retired ?? "replaced" });
+    const offered = chain.length && secret && key === account_key && !await this.#isFormer(secret) ? chain : undefined;
+    const skipped = this.#skippedWith(await this.#archiveKeysOf(chain.slice(0, -1)));
+    if (chain.length) await this.#save({ offered, skipped, retired: this.#saved.retired ?? "replaced" });
     else if (isNew && secret && key !== account_key) {
       const { id, data } = await this.#farewell(secret);
       const isReplaced = !this.#saved.retired && await findParcel(this.#host, id, backup) === data;
@@ -476,8 +495,8 @@ export class Identity {
   /** Returns the new listing. A secret that seems not to have been taken is kept, in case that is untrue. @param {Listing} listing @param {Bytes} secret */
   async #publishNextSecret(listing, secret) {
     const { succession, replacing, secret: old, offered = [] } = this.#saved;
-    const skipped = await Promise.all(offered.map(({ secret }) => this.derive(secret, "archive")));
-    const all = await this.#earlierWith(old, [...await this.#backupOf(listing), ...skipped.map(encode)]);
+    const skipped = await this.#archiveKeysOf(offered);
+    const all = await this.#earlierWith(old, [...await this.#backupOf(listing), ...skipped]);
     const earlier = all.slice(-EARLIER_KEYS_MAX);
     const parcels = [...succession?.parcels ?? [], ...old ? [await this.#farewell(old)] : []];
     const ids = succession?.parcels.map(({ id }) => id) ?? [];
@@ -499,6 +518,7 @@ export class Identity {
     await this.#takeSecret(secret, {
       proof: undefined,
       inherited: undefined,
+      skipped: this.#skippedWith(skipped),
       replaces: this.#replacesWith(this.accountKey, replacing),
     });
     if (succession) this.#host.emit({ kind: "recovery_code_changed" });
@@ -508,7 +528,7 @@ export class Identity {
   /** The earlier archive keys that the account has stored. @param {Listing} listing @returns {Promise<string[]>} */
   async #backupOf({ backup }) {
     const sealed = unpackBackup(backup).earlier;
-    return listOf(sealed && await openRecord((await this.archiveKeys()).slice(0, 1), "backup", sealed)).slice(
+    return keysIn(sealed && await openRecord((await this.archiveKeys()).slice(0, 1), "backup", sealed)).slice(
       -EARLIER_KEYS_MAX,
     );
   }

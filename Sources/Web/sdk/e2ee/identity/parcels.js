@@ -7,12 +7,18 @@ import { lookUpRecords } from "../base/responses.js";
 
 /** @import { Host, Parcel } from "../types.d.ts" */
 
-const KEPT_MAX = 20;
+const KEPT_MAX = 20, BACKUP_BYTES_MAX = 16_384;
 const BACKUP = object({ earlier: text, parcels: list(object({ id: text, data: text })) });
 
 /** Without parcels, a backup is just the sealed list, as earlier releases expect. @param {string} earlier @param {Parcel[]} parcels */
-export const packBackup = (earlier, parcels) =>
-  parcels.length ? encode(jsonBytes({ earlier, parcels: parcels.slice(-KEPT_MAX) })) : earlier;
+export function packBackup(earlier, parcels) {
+  // Any session can leave parcels here, which must not keep a new secret from being published.
+  for (const kept = parcels.slice(-KEPT_MAX); kept.length; kept.shift()) {
+    const bytes = jsonBytes({ earlier, parcels: kept });
+    if (bytes.length <= BACKUP_BYTES_MAX) return encode(bytes);
+  }
+  return earlier;
+}
 
 /** @param {string | undefined} backup @returns {{ earlier: string | undefined, parcels: Parcel[] }} */
 export const unpackBackup = (backup) =>
