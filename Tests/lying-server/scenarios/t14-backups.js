@@ -95,3 +95,20 @@ export async function marker_of_an_entered_code_counts_as_no_proof(world) {
   assert.ok(tablet.vault().get("identity").retired, "the tablet has not read the marker");
   await rollBack(world, scene);
 }
+
+/** Earlier releases took a PRF result that was a string for an empty key. */
+export async function exposed_passkey_copy_is_repaired(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  const { encode, sealRecord } = world.tools, exposed = secretOf(ann);
+  const key = await derive(world, new Uint8Array(32), "passkey key", ann);
+  const sealed_secret = await sealRecord(key, "passkey", [encode(exposed)]);
+  const passkeys = [{ passkey_id: "AAAA", name: "key", origin: "", created_at: 1, unlocks: true, sealed_secret }];
+  ann.line.liar.request = ({ path }) => path.endsWith("/passkeys") && Response.json({ passkeys });
+  await ann.open();
+  const repaired = secretOf(ann);
+  assert.notDeepEqual(repaired, exposed);
+  await ann.open();
+  assert.deepEqual([ann.status, secretOf(ann)], ["ready", repaired]);
+  await world.delivered(await ann.say(direct), bob);
+  assert.deepEqual((await ann.history(direct)).filter(({ unreadable }) => unreadable), []);
+}
