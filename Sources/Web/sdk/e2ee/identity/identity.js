@@ -221,9 +221,10 @@ export class Identity {
       const marker = isCurrent ? undefined : await this.#marker(secret), was_replaced = !!marker || isFormer;
       // A restore from a backup can bring back a secret that was replaced before this device's time.
       const isRolledBack = isFormer && key === listing.account_key && !this.#saved.retired;
-      if (!isCurrent && !isRolledBack && !(this.proof && was_replaced)) {
-        throw failure("wrong_recovery_code", "this is not the account's current recovery code", { was_replaced });
-      }
+      const refusal = failure("wrong_recovery_code", "this is not the account's current recovery code", {
+        was_replaced,
+      });
+      if (!isCurrent && !isRolledBack && !(this.proof && was_replaced)) throw refusal;
       const isOwnPast = isFormer && this.#saved.replaces.includes(key);
       if (isRolledBack) await this.#save({ replaces: this.#replacesWith(key) });
       if (isOwnPast) await this.#save({ earlier: await this.#earlierWith(secret, marker) });
@@ -231,6 +232,7 @@ export class Identity {
       else if (await this.#offeredKey() === key) await this.#takeOffered();
       else await this.#takeSecret(secret, isExposed ? { retired: "exposed" } : {});
       await this.#publish(listing);
+      if (isRolledBack && !this.proof) throw refusal;
     });
   }
 
