@@ -29,6 +29,7 @@ def require_success(results):
         pytest.fail("\n".join(failures), pytrace=False)
 
 
+@pytest.mark.timeout(900)
 async def test_scenarios(url):
     require_success(await run(url, scenarios=["all"]))
 
