@@ -68,6 +68,16 @@ const change = (work) =>
     return room && work(device, room, original);
   });
 
+/** A device can join the group before `connect` resolves, so its first list of readers is stored but not heard. */
+async function linkTablet(stage) {
+  await stage.install("tablet", { recovery_code: stage.code });
+  const { cast: { tablet }, rooms: { group } } = stage;
+  const { notices } = await tablet.chat.encryption.conversation(group.place(tablet));
+  for (const notice of notices.filter(({ kind }) => kind === "readers_added")) {
+    tablet.events.encryption.push({ ...notice, conversation_id: group.id });
+  }
+}
+
 export const PEOPLE_MOVES = {
   say: {
     weight: 5,
@@ -116,7 +126,7 @@ export const PEOPLE_MOVES = {
   remove: { weight: 2, choices: [USERS], run: on(remove) },
   "sign-out": { weight: 2, run: (stage) => stage.cast.phone && on(signOutThief)(stage, "ann") },
   confirm: { run: (stage) => on(confirmSecret)(stage, "tablet") },
-  tablet: { run: (stage) => !stage.cast.tablet && stage.install("tablet", { recovery_code: stage.code }) },
+  tablet: { run: (stage) => !stage.cast.tablet && linkTablet(stage) },
   close: { choices: [DEVICES], run: (stage, name) => stage.cast[name]?.close() },
   wait: {
     choices: [Object.keys(PAUSES)],
