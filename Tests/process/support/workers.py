@@ -1,4 +1,4 @@
-"""A pytest plugin that divides the tests among the workers of `--numprocesses`, and reports the time of each file."""
+"""A pytest plugin that divides the tests among the workers of `--numprocesses`, and reports times and failures."""
 
 import collections
 import contextlib
@@ -12,6 +12,7 @@ from xdist.scheduler import LoadScopeScheduling
 
 REAPER = pathlib.Path(__file__).resolve().parents[3] / "tools" / "testing" / "reaper.py"
 FILES_SHOWN = 20
+REASON_LENGTH = 300
 
 
 def unit_of(node_id):
@@ -27,11 +28,22 @@ class FileScheduling(LoadScopeScheduling):
 
 def pytest_addoption(parser):
     parser.addoption("--file-times", type=pathlib.Path, help="append the table of the slowest files to this file")
+    parser.addoption("--failures", type=pathlib.Path, help="append each failed test and its error to this file")
 
 
 def pytest_configure(config):
     config.option.loadscopereorder = False
     config.pluginmanager.register(FileTimes(config))
+
+
+def pytest_terminal_summary(terminalreporter, config):
+    if not (path := config.getoption("failures")):
+        return
+    with path.open("a") as file:
+        for report in terminalreporter.getreports("failed") + terminalreporter.getreports("error"):
+            crash = getattr(report.longrepr, "reprcrash", None)
+            reason = " ".join((crash.message if crash else report.longreprtext).split())
+            print(f"  {report.nodeid}: {reason[:REASON_LENGTH]}", file=file)
 
 
 def pytest_xdist_make_scheduler(config, log):
