@@ -236,3 +236,71 @@ export type DeviceEvent =
   | { type: "revoked"; device_id: string; isRevoked: boolean; hasFailed?: boolean; now: number }
   /** The secret `to` has replaced `from`, and was not given to the devices with the keys `revoked`. */
   | { type: "replaced"; from: string | undefined; to: string; revoked: string[]; isOwn: boolean };
+
+// The account's secrets
+
+/** A secret with the keys that follow from it: the account's public key, and the archive key. */
+export interface Secret {
+  bytes: Uint8Array<ArrayBuffer>;
+  account: string;
+  archive: string;
+}
+
+/** A secret that another device has handed down, and the signature keys of the devices that did not get it. */
+export interface Successor {
+  secret: Secret;
+  revoked: string[];
+}
+
+/** A secret that this device has made. It becomes the present one when the server lists its key. */
+export interface NextSecret {
+  secret: Secret;
+  /** The listed key that it is to replace. */
+  replacing?: string;
+  /** Gives it to the devices that were not revoked. It is missing if the user has asked for a new secret. */
+  succession?: { parcels: { id: string; data: string }[]; revoked: string[]; isReset?: boolean };
+}
+
+export interface Secrets {
+  present?: Secret;
+  /** Why `present` must not be used again, whatever the server lists. */
+  retired?: "replaced" | "exposed";
+  next?: NextSecret;
+  /** The successors of `present`, up to the listed one. They count once the user confirms the last. */
+  offered?: Successor[];
+  /** The account keys that this device has replaced. */
+  replaces: string[];
+  /** Those of them whose secrets it had. The others are only the server's claims. */
+  owned: string[];
+  /** An account key that this device may replace, but has no reason to take for the user's. */
+  abandons?: string;
+  /** The archive keys of former secrets. None is ever dropped, because each proves a replacement. */
+  earlier: string[];
+  /** How many of them are from the present secret's backup. */
+  learned: number;
+  /** Those of secrets that this device never used, but knows to be replaced. They stay on it. */
+  skipped: string[];
+  /** Those of other secrets that the user has entered. They may be later than `present`, so they stay on it. */
+  entered: string[];
+  /** The keys in the backup of a secret that another device has made. That may be an old one of a thief's, so it gets no others. */
+  inherited?: string[];
+}
+
+/** `restored` is a former secret that the server lists again, as after a restore from a backup. */
+export type SecretStanding = "current" | "restored" | "former" | "unknown";
+
+/** `listed` is the account key in the server's directory. */
+export type SecretEvent =
+  | { type: "made"; next: NextSecret; abandons?: string }
+  /** The server can compute the present secret. */
+  | { type: "exposed" }
+  | { type: "listed"; listed: string | undefined }
+  /** The server has refused `next`, or lists it. */
+  | { type: "refused" | "published" }
+  /** What this device has found of the present secret's end: successors, or only the proof that it was replaced. */
+  | { type: "succeeded"; chain: Successor[]; hasFarewell: boolean; listed: string | undefined }
+  | { type: "confirmed" }
+  /** The user has given a secret. `marker` has the archive keys of the secrets before it. */
+  | { type: "entered"; secret: Secret; listed: string | undefined; marker?: string[]; isExposed?: boolean }
+  /** The archive keys in the present secret's backup. */
+  | { type: "backup"; keys: string[] };

@@ -9,13 +9,16 @@ import { decode, encode } from "../base/encoding.js";
 import { invalid } from "../base/errors.js";
 import { findParcel } from "./parcels.js";
 import { claimPackages } from "../base/responses.js";
+import { describe } from "./secret-record.js";
 
-/** @import { OwnDevice } from "../core/types.d.ts" */
-/** @import { Bytes, Host, Parcel } from "../types.d.ts" */
+/** @import { OwnDevice, Secret, Successor } from "../core/types.d.ts" */
+/** @import { Bytes, Host, Listing, Parcel } from "../types.d.ts" */
 /** @import { Vault } from "../base/vault.js" */
 
 const LABEL = "martlet succession";
 const KEY_BYTES = 32;
+/** How many revocations a device can miss and still get the secret. */
+const SUCCESSIONS_MAX = 16;
 
 /** @param {Bytes} secret The old one. @param {string} key The heir's signature key. */
 const namesFor = async (secret, key) => ({
@@ -41,6 +44,25 @@ export async function bequeath(host, { old, next }, heirs, revoked) {
 }
 
 /**
+ * The secrets that were handed down to this device after `present`, up to the listed one.
+ * @param {{ host: Host, vault: Vault }} parts
+ * @param {Listing} listing
+ * @param {Secret} present
+ * @param {string} key This device's signature key.
+ */
+export async function findSuccessors(parts, { account_key, backup }, present, key) {
+  /** @type {Successor[]} */
+  const chain = [];
+  for (let last = present; last.account !== account_key && chain.length < SUCCESSIONS_MAX;) {
+    const next = await inherit(parts, last.bytes, key, backup);
+    if (!next) break;
+    last = await describe(parts.host.user_id, next.secret);
+    chain.push({ secret: last, revoked: next.revoked });
+  }
+  return chain;
+}
+
+/**
  * The secret that replaced this one, and the signature keys of the revoked devices; undefined if this device is no heir.
  * @type {(parts: { host: Host, vault: Vault }, secret: Bytes, key: string, backup: string | undefined) => Promise<{ secret: Bytes, revoked: string[] } | undefined>}
  */
@@ -51,7 +73,7 @@ export async function inherit({ host, vault }, secret, key, backup) {
   const keys = { publicKey: decodeKeyPackage(own.message).initKey, privateKey: own.initPrivateKey };
   const sealed = { kemOutput: bytes.slice(KEY_BYTES, 2 * KEY_BYTES), ciphertext: bytes.slice(2 * KEY_BYTES) };
   const plaintext = await decryptWithLabel(keys, LABEL, context, sealed).catch(invalid);
-  if (!plaintext) return undefined;
+  if (!plaintext || plaintext.length < KEY_BYTES) return undefined;
   const revoked = [];
   for (let at = KEY_BYTES; at < plaintext.length; at += KEY_BYTES) {
     revoked.push(encode(plaintext.slice(at, at + KEY_BYTES)));

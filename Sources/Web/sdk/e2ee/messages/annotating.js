@@ -68,7 +68,7 @@ export class Annotating {
     }
     identity.unlocked();
     await records.load({ slots: [slot] });
-    const [key] = await identity.archiveKeys(),
+    const [key] = identity.archiveKeys(),
       revision = Math.max((records.latest(slot)?.revision ?? 0) + 1, host.clock.now());
     const sealed = await sealRecord(key, privateContext(message, name), { value, fingerprint, revision });
     const response = await host.request("PUT", path, { value: sealed, closes });

@@ -58,7 +58,7 @@ export class Archive {
   async find(conversation, wanted) {
     // While a device is being unlocked, it cannot tell the current archive key from a retired one. This waits for that.
     if (!this.#identity.proof) await this.#identity.load();
-    const archiveKeys = await this.#identity.archiveKeys(), bodies = new Map(wanted.map((body) => [body.id, body]));
+    const archiveKeys = this.#identity.archiveKeys(), bodies = new Map(wanted.map((body) => [body.id, body]));
     /** @type {Map<string, BodyKey>} */
     const found = new Map();
     const rank = (/** @type {BodyKey | undefined} */ key) =>
@@ -68,7 +68,7 @@ export class Archive {
       const blocks = await this.#blocksFor(blockKeys, conversation, missing);
       const records = await this.#lookUp([...blocks.keys(), ...singles]);
       // The secret may have been replaced while the server held the response back.
-      const [current] = this.#identity.proof ? await this.#identity.archiveKeys() : [];
+      const [current] = this.#identity.proof ? this.#identity.archiveKeys() : [];
       for (const record of records) {
         const { archiveKey, keys } = await openEither(record, blocks.get(record.id), archiveKeys);
         for (const key of keys.filter(({ id }) => bodies.has(id))) {
@@ -112,7 +112,7 @@ export class Archive {
     return this.#vault.lock("archive", async () => {
       await this.#renewIfDue();
       while (this.#identity.proof) {
-        const [archiveKey] = await this.#identity.archiveKeys();
+        const [archiveKey] = this.#identity.archiveKeys();
         const singles = await this.#vault.list(SINGLE, BATCH_MAX),
           blocks = await this.#vault.list(UPLOAD, STORED_BLOCKS_PER_UPLOAD);
         if (!singles.length && !blocks.length) return;
@@ -189,7 +189,7 @@ export class Archive {
 
   /** Spares a key that is not from the member who named its body. @param {string} conversation @param {Named[]} bodies */
   async #delete(conversation, bodies) {
-    const archiveKeys = await this.#identity.archiveKeys(),
+    const archiveKeys = this.#identity.archiveKeys(),
       blocks = await this.#blocksFor(archiveKeys, conversation, bodies);
     const ids = new Set(bodies.map(({ id }) => id));
     const isUnwanted = (/** @type {BodyKey} */ key) =>

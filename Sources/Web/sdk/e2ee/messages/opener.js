@@ -209,7 +209,7 @@ export class Opener {
     const shared = items.filter(({ claimed }) => claimed.encrypted && claimed.value && !isPrivate(claimed.kind));
     const sealed = shared.map(({ claimed }) => ({ text: claimed.value, sender: claimed.user_id }));
     const bodies = new Map((shared.length ? await this.#open(session, sealed) : []).map((b, at) => [shared[at], b]));
-    const keys = items.some(({ claimed }) => isPrivate(claimed.kind)) ? await identity.archiveKeys() : [];
+    const keys = items.some(({ claimed }) => isPrivate(claimed.kind)) ? identity.archiveKeys() : [];
     const all = await Promise.all(items.map(async (item) => {
       const { message, claimed: { kind, value } } = item;
       if (!isPrivate(kind)) return bodies.get(item);

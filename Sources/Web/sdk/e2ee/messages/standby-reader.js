@@ -123,7 +123,7 @@ export class StandbyReader {
 
 /** The commits that claim to welcome a standby whose keys this device has. @param {Session} session @returns {Promise<Welcome[]>} */
 async function welcomesIn(session) {
-  const archiveKeys = await session.parts.identity.archiveKeys();
+  const archiveKeys = session.parts.identity.archiveKeys();
   if (!archiveKeys.length) return [];
   const keys = (await Promise.all(archiveKeys.map(standbyDevice))).map(({ identity }) => encode(identity));
   return (await readProofs(session)).commits.filter(({ welcome }) => welcome).flatMap(({ position, proofs }) => {

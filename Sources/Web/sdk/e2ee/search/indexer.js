@@ -110,9 +110,9 @@ export class Indexer {
   }
 
   /** Changes when the device gets another secret of the account. */
-  async #keys() {
+  #keys() {
     const { identity } = this.#parts;
-    return `${identity.accountKey} ${(await identity.archiveKeys()).length}`;
+    return `${identity.accountKey} ${identity.archiveKeys().length}`;
   }
 
   /** Learns where a conversation's history begins and ends, and returns its last seq. @param {string} id */
@@ -120,7 +120,7 @@ export class Indexer {
     const before = await this.index.state(id), { newest_seq = 0 } = await this.#sources.history(id, { limit: 1 });
     // The server has less than it had, as after a restore.
     if (before && newest_seq < Math.max(before.floor, before.covered.at(-1)?.[1] ?? 0)) await this.drop(id);
-    this.index.note(id, { kind: "check", keys: await this.#keys() });
+    this.index.note(id, { kind: "check", keys: this.#keys() });
     return newest_seq;
   }
 
@@ -179,7 +179,7 @@ export class Indexer {
 
   /** Like `#fill`, for rows of the list. @param {Json[]} rows @param {() => boolean} mayContinue */
   async complete(rows, mayContinue) {
-    const states = new Map((await this.index.states()).map((state) => [state.id, state])), keys = await this.#keys();
+    const states = new Map((await this.index.states()).map((state) => [state.id, state])), keys = this.#keys();
     let isComplete = true;
     for (const { conversation_id: id, last_seq } of rows) {
       const state = states.get(id);
@@ -210,7 +210,7 @@ export class Indexer {
     const pause = () => clock.sleep(PAUSE_MS).then(() => !vault.isClosed);
     /** @param {Json} row */
     const fillRow = async ({ conversation_id: id, last_seq }) => {
-      const isDue = isCheckDue(await this.index.state(id), await this.#keys(), clock.now());
+      const isDue = isCheckDue(await this.index.state(id), this.#keys(), clock.now());
       await this.#fill(id, isDue && await pause() ? await this.probe(id) : last_seq, pause);
       return true;
     };

@@ -55,7 +55,7 @@ export function shareOpener({ host, identity }) {
   const packages = new Map();
   /** @param {string} reference */
   const find = async (reference) => {
-    const [archiveKey] = await identity.archiveKeys(), { backup } = await identity.listing();
+    const [archiveKey] = identity.archiveKeys(), { backup } = await identity.listing();
     return findStandbyPackages(host, [reference], { archiveKey, backup });
   };
   /** @type {(id: string, sealed: SealedShare) => Promise<Share | undefined>} */
