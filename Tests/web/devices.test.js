@@ -41,6 +41,7 @@ table("announced devices", {
     also({ device_id: "again" }),
     listed(LAPTOP, { ...PHONE, device_id: "again" }),
   ], ""],
+  "a copy of one that is still there": [[also({ ...PHONE, device_id: "copy" })], "copy"],
   "another key under a known ID": [[listed(LAPTOP, { ...PHONE, key: "other" })], "phone"],
   "a known one that gets the secret": [[also(LOCKED), acknowledged(), also(TABLET)], "tablet"],
   "one that the server hid and lists again": [[listed(LAPTOP), also()], "phone"],
@@ -83,6 +84,12 @@ table("a new secret goes to", {
     "A",
     "laptop",
   ],
+  "nor after many copies of it": [
+    [also(...numbered("copy", 20).map((device_id) => ({ ...PHONE, device_id }))), acknowledged(), revoked("phone")],
+    "A",
+    "laptop",
+  ],
+  "none if the ID could be any device's": [[revoked("unknown")], "A", ""],
   "one whose sign-out was refused": [[revoked("phone"), revoked("phone", false)], "A", "phone laptop"],
   "none that the user could not see": [[listed(LAPTOP), joined(false, TABLET)], "A", "laptop"],
   "those that got the last one": [

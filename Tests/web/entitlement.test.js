@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import {
   HISTORY_MAX,
   historyAllowed,
+  historySeqs,
   verdictOnHistory,
   verdictOnMissed,
 } from "../../Sources/Web/sdk/e2ee/core/entitlement.js";
@@ -22,6 +23,7 @@ const max = ({ range, ...known } = {}) => ({
   ...known,
 });
 const MESSAGE = { seq: 1_100, sealedIn: epoch(6), isWitnessed: true };
+const ANN = { admittedIn: epoch(1), inUse: { key: "ann" } };
 
 table("missed message", {
   "it was meant for this key": [{}, {}, "give"],
@@ -49,46 +51,45 @@ Deno.test("no claim of the server gets a changed key anything without agreement"
   for (const { seq, admittedAt, ...range } of combinations({ ...ranges, seq: seqs, admittedAt: seqs })) {
     const member = max({ range, admittedAt, ...newKeySince(epoch(7)) });
     assert.notEqual(verdictOnMissed({ ...MESSAGE, seq, waiting: ["max"] }, member), "give");
-    assert.notEqual(verdictOnHistory(member, 100, seq).verdict, "give");
+    assert.notEqual(verdictOnHistory(epoch(3), { ...member, admitter: ANN }, 100), "give");
   }
 });
 
 const ALL = Number.MAX_SAFE_INTEGER, LATE = { admittedAt: 50_000, range: { joined_seq: 50_000 } };
 
-table("history", {
-  "all of it": [{}, ALL, Infinity, "give", [999, 1]],
-  "the last 100": [{ range: { first_seq: 900 } }, 100, Infinity, "give", [999, 900]],
-  "nothing after the admission": [{ range: { joined_seq: 5_000 } }, ALL, Infinity, "give", [1_000, 1]],
-  "an older part": [{}, ALL, 500, "give", [499, 1]],
-  "one request is limited": [LATE, ALL, Infinity, "give", [49_999, 50_000 - HISTORY_MAX]],
-  "a part beyond the setting": [{}, 100, 500, "keep"],
-  "a false date of joining": [{ range: { joined_seq: 500 } }, 100, Infinity, "keep"],
-  "the server shows none either": [{ range: { first_seq: 1_000 } }, 0, Infinity, "keep"],
-  "a changed key": [newKeySince(epoch(3)), ALL, Infinity, "ask"],
-  "a key that is newer than the admission": [{ inUse: { key: "new", since: epoch(5) } }, ALL, Infinity, "ask"],
-  "this device did not see the admission": [{ firstIn: epoch(4) }, ALL, Infinity, "ask"],
-  "only the server dates the admission": [{ admittedIn: undefined }, ALL, Infinity, "ask"],
-}, (known, allowed, before, verdict, seqs) => {
-  const result = pure(verdictOnHistory)(max(known), allowed, before);
-  assert.equal(result.verdict, verdict);
-  if (seqs) assert.deepEqual(result.seqs, seqs);
+table("the seqs of history", {
+  "all of it": [{}, ALL, Infinity, [999, 1]],
+  "the last 100": [{ range: { first_seq: 900 } }, 100, Infinity, [999, 900]],
+  "no more than the setting, with 50 for the time until admission": [{}, 100, Infinity, [999, 850]],
+  "nothing after the admission": [{ range: { joined_seq: 5_000 } }, ALL, Infinity, [1_000, 1]],
+  "an older part": [{}, ALL, 500, [499, 1]],
+  "one request is limited": [LATE, ALL, Infinity, [49_999, 50_000 - HISTORY_MAX]],
+  "a part beyond the setting": [{}, 100, 500, undefined],
+  "a false date of joining": [{ range: { joined_seq: 500 } }, 100, Infinity, undefined],
+  "the server shows none either": [{ range: { first_seq: 1_000 } }, 0, Infinity, undefined],
+}, (known, allowed, before, expected) => {
+  const [newest, oldest] = pure(historySeqs)(max(known), allowed, before);
+  assert.deepEqual(newest < oldest ? undefined : [newest, oldest], expected);
 });
 
-table("history from the archive", {
-  "goes to somebody whom this user has admitted": ["own", "give"],
-  "needs agreement if another member has": [undefined, "ask"],
-  "or an earlier key of this user": ["earlier", "ask"],
-}, (sponsor, verdict) => {
-  assert.equal(
-    verdictOnHistory(max({ admittedIn: { ...epoch(4), sponsor } }), ALL, Infinity, "own").unwitnessed,
-    verdict,
-  );
-});
+const sponsored = (sponsor) => ({ admittedIn: { ...epoch(4), sponsor }, admitter: undefined });
 
-Deno.test("history: the server's range does not override the signed setting", () => {
-  assert.notEqual(verdictOnHistory(max(), 0, Infinity).verdict, "give");
-  // Up to 50 messages can come between joining and admission.
-  assert.ok(verdictOnHistory(max(), 100, Infinity).seqs[1] >= 1_000 - 100 - 50);
+table("a message of the history", {
+  "goes to somebody whose admitter could read it": [{}, epoch(3), "give"],
+  "not under a changed key": [newKeySince(epoch(3)), epoch(3), "ask"],
+  "or one that is newer than the admission": [{ inUse: { key: "new", since: epoch(5) } }, epoch(3), "ask"],
+  "not if this device did not see the admission": [{ firstIn: epoch(4) }, epoch(3), "ask"],
+  "or only the server dates it": [{ admittedIn: undefined }, epoch(3), "ask"],
+  "not if the admitter has new keys since": [{ admitter: { ...ANN, ...newKeySince(epoch(4)) } }, epoch(3), "ask"],
+  "or came later": [{ admitter: { ...ANN, admittedIn: epoch(4) } }, epoch(3), "ask"],
+  "or is unknown": [{ admitter: {} }, epoch(3), "ask"],
+  "not from the archive": [{}, undefined, "ask"],
+  "unless this user has admitted them": [sponsored("own"), undefined, "give"],
+  "with the present key": [sponsored("earlier"), undefined, "ask"],
+}, (known, witnessedIn, verdict) => {
+  const member = max({ admitter: ANN, ...known });
+  assert.equal(pure(verdictOnHistory)(witnessedIn, member, ALL, "own"), verdict);
+  assert.equal(verdictOnHistory(witnessedIn, member, 0, "own"), "ask", "only the server says that there is history");
 });
 
 table("history setting", {

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { nextPin, pinUnder, putInUse, shownKey, standingOf } from "../../Sources/Web/sdk/e2ee/core/pins.js";
 import { assertFields, numbered, pure, table } from "./table.js";
 
-const met = (key) => ({ type: "met", key }), listed = (key) => ({ type: "listed", key });
+const met = (key, now = 0) => ({ type: "met", key, now }), listed = (key, now = 0) => ({ type: "listed", key, now });
 const acknowledged = (key) => ({ type: "acknowledged", key }), CONTRADICTED = { type: "contradicted" };
 const verified = (key, at = 10) => ({ type: "decided", verification: { key, isVerified: true, at } });
 const accepted = (key, at = 20) => ({ type: "decided", verification: { key, isVerified: false, at } });
@@ -48,6 +48,9 @@ table("pin", {
   "a late verification of the old key holds the new one": [[...CHANGED, elsewhere(verified("A"))], "held for B"],
   "a late acceptance does not restore the old key": [[...CHANGED, elsewhere(accepted("A"))], "B unconfirmed"],
   "nor does a verification from before it": [[...CHANGED, listed("A"), elsewhere(verified("A"))], "held for A"],
+  "a verification from before the pinned key holds that": [[met("B", 15), elsewhere(verified("A"))], "held for B"],
+  "also after its key was listed": [[met("B", 15), listed("A", 16), elsewhere(verified("A"))], "held for A"],
+  "but not of the only key seen": [[met("A", 15), elsewhere(verified("A"))], "A verified"],
   "a withheld archive removes nothing": [[verified("A"), elsewhere()], "A verified"],
 }, (events, expected) => assert.equal(outcome(pinAfter(events)), expected));
 

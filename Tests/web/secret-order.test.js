@@ -64,6 +64,7 @@ table("the secret in use", {
   "is none if the server knows it": [[EXPOSED], undefined],
   "also if it is entered again": [[EXPOSED, entered("A")], undefined],
   "also if it came from an exposed copy": [[entered("B", "B", { isExposed: true })], undefined],
+  "which confirms no successor": [[handedDown("B"), entered("B", "B", { isExposed: true })], undefined],
   "is the replacement of an exposed one": [[EXPOSED, own("B", "A")], "B"],
   "is none that another device has overtaken": [[made("B", "A", SUCCESSION), listed("X"), PUBLISHED], "A"],
 }, (events, expected) => assert.equal(usable(after(events))?.account, expected));
@@ -77,6 +78,7 @@ table("an entered secret", {
   "or has skipped it": [[handedDown("BC"), CONFIRMED], "B", "C", "former"],
   "or has replaced it while it waited": [[handedDown("B"), own("C", "X")], "B", "C", "former"],
   "or a later secret's marker has it": [[entered("C", "A", { marker: ["b"] })], "B", "A", "former"],
+  "even if that secret was refused": [[{ type: "marker", keys: ["b"] }], "B", "A", "former"],
   "or it was overtaken": [[made("B", "A", SUCCESSION), listed("X")], "B", "X", "former"],
   "is restored if the server lists a former one": [own("B", "A"), "A", "A", "restored"],
   "but not if this device has nothing to put in its place": [[own("B", "A"), farewell("X")], "A", "A", "former"],

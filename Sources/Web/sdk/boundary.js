@@ -217,7 +217,9 @@ export function judgeUnopened(claimed, { since }, evidence) {
 
   const { opened, now = 0, whyNoKey = "unsupported" } = evidence;
   const expiresAt = opened ? opened.expiresAt : claimed.expires_in_ms && claimed.timestamp + claimed.expires_in_ms;
-  if (expiresAt && expiresAt <= now) return { ...place, message_type, encrypted: true, deleted: true };
+  if (expiresAt && expiresAt <= now || Number(evidence.record?.expiresAt) <= now) {
+    return { ...place, message_type, encrypted: true, deleted: true };
+  }
   return present({ ...refuse(whyNoKey), encrypted: true, client_message_id, expires_in_ms: claimed.expires_in_ms });
 }
 

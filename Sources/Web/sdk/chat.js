@@ -321,11 +321,12 @@ export class Chat {
   }
 
   /** @type {T.Chat["forward"]} */
-  async forward({ content, message_type, media = [], extras }, to, { require_encryption } = {}) {
+  async forward({ content, message_type, media = [], extras, encrypted }, to, { require_encryption } = {}) {
     if (!content) throw failure("gone", "a deleted message cannot be forwarded");
     const options = { message_type, forwarded: true, require_encryption, ...(extras && { extras }) };
     const engine = media.length ? await this.#encryption.engineIfUsed() : undefined;
     const opened = engine ? await Promise.all(media.map((id) => engine.files.read(id))) : [];
+    if (encrypted && media.some((_, at) => !opened[at])) throw failure("gone", "this device lacks the file's key");
     if (opened[0]) return this.send(to, content, { ...options, files: opened.filter((file) => !!file) });
     // A file belongs to one message, so the new message gets copies.
     const copies = await Promise.all(media.map((id) => this.request("POST", `/v1/media/${segment(id)}/copy`)));

@@ -843,7 +843,7 @@ export interface Chat {
    */
   send(to: Place, content: string | object, options?: SendOptions): Promise<Message>;
   /** Sends a copy of a message and its files, marked as `forwarded`. */
-  forward(message: Pick<Message, "content" | "message_type" | "media" | "extras">, to: Place, options?: Pick<SendOptions, "require_encryption">): Promise<Message>;
+  forward(message: Pick<Message, "content" | "message_type" | "media" | "extras" | "encrypted">, to: Place, options?: Pick<SendOptions, "require_encryption">): Promise<Message>;
   /** Own messages that wait or were refused, oldest first. */
   outgoing(): Outgoing[];
   /** Sends a refused message again. */

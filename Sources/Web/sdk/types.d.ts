@@ -122,6 +122,8 @@ export interface MessageRecord {
   revision?: number;
   revisedIn?: string;
   isDeleted?: boolean;
+  /** When the key of its first body expires. */
+  expiresAt?: number;
   /** The hashes of its bodies, and its files. Their keys are deleted with it. */
   bodies: string[];
   positions?: Record<string, number>;

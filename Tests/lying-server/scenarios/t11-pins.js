@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Forger } from "../forgery.js";
-import { derive, DIRECTORY, isView, linked, secretOf } from "../shortcuts.js";
+import { derive, DIRECTORY, isLookup, isView, linked, listingOf, secretOf } from "../shortcuts.js";
 
 export async function thiefs_verification_outlasts_secret(world) {
   const [ann, bob] = await world.users("ann", "bob"),
@@ -152,4 +152,53 @@ export async function own_messages_before_a_sign_out_have_no_mark(world) {
   await tablet.open();
   await tablet.chat.encryption.confirmSecret((await tablet.chat.encryption.newSecret()).begins);
   for (const writing of writings) await world.delivered(writing, tablet);
+}
+
+const listingAs = (user_id, entry) => (site, { users }) => {
+  for (const user of site === DIRECTORY ? users : []) if (user.user_id === user_id) Object.assign(user, entry);
+};
+
+/** Ann has verified Bob's first key, whose phone is stolen. Her laptop knows only the later key, and Bob's word on the first. */
+export async function late_verification_brings_back_a_stolen_key(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  const stolen = await linked(world, bob, "stolen"), first = await listingOf(bob, bob);
+  first.devices = first.devices.filter(({ device_id }) => device_id === stolen.device_id);
+  const packages = await ann.line.call("POST", "/v1/encryption/key-packages", {
+    devices: [{ user_id: bob.user_id, device_id: stolen.device_id }],
+  });
+  await ann.verify(bob);
+  await world.settle();
+  const code = await ann.chat.encryption.recoveryCode();
+  const id = world.tools.encode(await derive(world, secretOf(ann), "verification " + bob.user_id, ann));
+  ann.close(), stolen.close();
+  await bob.chat.account.revoke(stolen.device_id);
+  const second = await listingOf(bob, bob), laptop = world.device("laptop");
+  laptop.line.liar.alter = (site, statement) => {
+    if (isLookup(site)) statement.records = statement.records.filter((record) => record.id !== id);
+  };
+  await laptop.open({ recovery_code: code });
+  await world.settle();
+  await world.delivered(await laptop.say(direct), bob);
+  await world.delivered(await bob.say(direct), laptop);
+  await laptop.history(direct);
+  const pin = () => laptop.vault().get("pin " + bob.user_id);
+  assert.equal(pin().key, second.account_key);
+  await laptop.chat.encryption.acknowledge(direct.place(laptop));
+  bob.close();
+  laptop.line.liar = {
+    alter: listingAs(bob.user_id, first),
+    request: ({ site, body }) =>
+      site === "POST /v1/encryption/key-packages" && body.includes(stolen.device_id) && Response.json(packages),
+  };
+  await laptop.open();
+  const { error } = await world.attempt(() => laptop.say(direct));
+  const isAdded = world.wire.commits.at(-1).proofs.includes(first.devices[0].signature_key);
+  const { notices } = await laptop.chat.encryption.conversation(direct.place(laptop));
+  const { verified } = await laptop.chat.encryption.safetyNumber(bob.user_id);
+  assert.ok(
+    pin().key !== first.account_key,
+    `the laptop has pinned Bob's replaced key; stolen device added: ${isAdded}; error: ${error?.code}; verified: ${verified}; notices: ${
+      JSON.stringify(notices)
+    }; ${JSON.stringify(pin())}`,
+  );
 }

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Forger } from "../forgery.js";
-import { COMMIT, decide, isView, linked, listingOf, stale, stateOf } from "../shortcuts.js";
+import { COMMIT, decide, DIRECTORY, isView, linked, listingOf, stale, stateOf } from "../shortcuts.js";
 
 export async function stripped_decisions_open_history(world) {
   const [ann, bob, dan] = await world.users("ann", "bob", "dan");
@@ -152,4 +152,49 @@ export async function restated_link_passes_for_own(world) {
   await forger.commitGarbage();
   await world.delivered(await laptop.say(group), ann);
   assert.ok(!stateOf(ann, group).links.find(({ key }) => key === link.key)?.isOwn, "the phone takes the link as Ann's");
+}
+
+const listingAs = (user_id, entry) => (site, { users }) => {
+  for (const user of site === DIRECTORY ? users : []) if (user.user_id === user_id) Object.assign(user, entry);
+};
+
+/** Only the server lies. Eve is its own account, and calls on Ann's and Bob's lines stand for writes to its tables. */
+export async function changed_key_opens_history_to_the_servers_account(world) {
+  const [ann, bob, eve] = await world.users("ann", "bob", "eve"),
+    group = await world.group(ann, bob),
+    { mls } = world.tools;
+  const earlier = [await ann.say(group), await bob.say(group)];
+  await world.delivered(earlier[0], bob);
+  await world.delivered(earlier[1], ann);
+  await world.settle();
+  assert.equal(stateOf(ann, group).history, 0);
+  bob.close(), eve.close();
+  const forger = new Forger(world, group, bob), fake = await forger.invent(bob.user_id);
+  ann.line.liar.alter = listingAs(bob.user_id, { account_key: fake.proof.account_key, devices: [fake.proof] });
+  await ann.line.call("PATCH", `/v1/groups/${group.id}`, { settings: { history: "all" } });
+  const state = await forger.join(fake);
+  await group.listOnServer(ann, eve);
+  const decisions = { admit: [eve.user_id], history: Number.MAX_SAFE_INTEGER, at: Date.now() };
+  const { proof, authenticatedData } = await forger.sign(fake, decisions);
+  await forger.commit(await mls.createCommit(state, { accept: () => true, authenticatedData }), { decisions: proof });
+  await eve.open();
+  const { encode, jsonBytes } = world.tools;
+  await eve.line.call("POST", `/v1/conversations/${group.id}/encryption/notes`, {
+    id: encode(crypto.getRandomValues(new Uint8Array(16))),
+    user_ids: [ann.user_id],
+    data: encode(jsonBytes({ type: "history", before: 1_000 })),
+  });
+  const read = async () => {
+    const all = await eve.chat.history(group.id);
+    return earlier.filter(({ content }) => all.some((each) => each.content === content)).length;
+  };
+  await world.until(read);
+  const { share_requests, notices } = await ann.chat.encryption.conversation(group.id);
+  assert.equal(
+    await read(),
+    0,
+    `Eve reads ${await read()} earlier messages; questions: ${share_requests.length}; notices: ${
+      notices.map((n) => n.kind)
+    }`,
+  );
 }

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { Forger } from "../forgery.js";
 import { Group } from "../rooms.js";
+import { COMMIT, derive, isView, reads, refusal, secretOf } from "../shortcuts.js";
 
 /** A group of Ann and Bob, in which Eve is listed and waits. */
 async function withWaitingUser(world) {
@@ -162,4 +163,96 @@ export async function deferred_departure_yields_to_a_return(world) {
   await world.delivered(await cat.say(group), dan, bob);
   await bob.verify(ann);
   await world.delivered(await bob.say(group), dan);
+}
+
+const pendingOf = (device) => device.events.encryption.filter(({ pending }) => pending).map(({ kind }) => kind);
+
+/** Eve only waits. The server shows Bob a certificate of hers for the leaf of Ann's standby. */
+export async function relabelled_leaf_admits_waiting_user(world) {
+  const [ann, bob, eve] = await world.users("ann", "bob", "eve"), group = await world.group(ann, bob);
+  const { mls, certify } = world.tools;
+  await world.delivered(await bob.say(group), ann);
+  await group.listOnServer(ann, eve);
+  await world.settle();
+  const account = await mls.signatureKeyPair(await derive(world, secretOf(eve), "account", eve));
+  const { users: [{ devices }] } = await ann.line.call("POST", "/v1/encryption/devices", { user_ids: [ann.user_id] });
+  const { signature_key } = devices.find(({ device_id }) => device_id === "martlet-standby");
+  const label = await certify(account, eve.user_id, "other", signature_key);
+  bob.close();
+  await new Forger(world, group, ann).commitGarbage();
+  await ann.say(group);
+  bob.line.liar.alter = (site, { entries }) => {
+    for (const entry of site.endsWith("/proofs") ? entries : []) {
+      const proofs = JSON.parse(entry.proofs);
+      proofs.devices = proofs.devices?.map((each) => each.signature_key === signature_key ? label : each);
+      entry.proofs = JSON.stringify(proofs);
+    }
+  };
+  await bob.open();
+  await bob.chat.encryption.conversation(group.id);
+  bob.line.liar = {};
+  const fromBob = await bob.say(group);
+  await world.settle();
+  const fromAnn = await ann.say(group);
+  const outcome = [await reads(eve, group, fromBob), await reads(eve, group, fromAnn)];
+  assert.deepEqual(
+    outcome,
+    [false, false],
+    `Eve reads Bob and Ann: ${outcome}; notices [${pendingOf(bob)}] [${pendingOf(ann)}]`,
+  );
+}
+
+/** Cat puts Eve's devices into the tree without admitting her, and signs the admission only for a commit that Ann "missed". */
+export async function missed_admission_has_no_notice(world) {
+  const [ann, cat, eve] = await world.users("ann", "cat", "eve"), group = await world.group(ann, cat);
+  const { mls, decode } = world.tools, forger = new Forger(world, group, cat), self = await forger.self();
+  cat.close();
+  await group.listOnServer(ann, eve);
+  const { users: [{ user_id, account_key, devices }] } = await cat.line.call("POST", "/v1/encryption/devices", {
+    user_ids: [eve.user_id],
+  });
+  const proofs = devices.map(({ device_id, signature_key, certificate }) => ({
+    user_id,
+    device_id,
+    signature_key,
+    account_key,
+    certificate,
+  }));
+  const { key_packages } = await cat.line.call("POST", "/v1/encryption/key-packages", {
+    devices: proofs.map(({ device_id }) => ({ user_id, device_id })),
+  });
+  const add = key_packages.map(({ key_package }) => decode(key_package)),
+    { authenticatedData } = await forger.sign(self, {});
+  eve.close();
+  await forger.commit(await mls.createCommit(forger.ownGroup(), { accept: () => true, add, authenticatedData }), {
+    devices: proofs,
+  });
+  await ann.chat.encryption.conversation(group.id);
+  const { position, generation, epoch, last_seq: after_seq } = await forger.view();
+  const decisions = (await forger.sign(self, { admit: [user_id] })).proof;
+  const entry = {
+    position: position + 1,
+    kind: "commit",
+    generation,
+    epoch,
+    after_seq,
+    timestamp: Date.now(),
+    proofs: JSON.stringify({ decisions }),
+  };
+  ann.line.liar = {
+    request: ({ site }) => site === COMMIT && (ann.line.liar = {}, refusal("forbidden", 403)),
+    alter(site, statement) {
+      if (site.endsWith("/proofs")) statement.entries.push(entry);
+      if (isView(site)) statement.epoch += 1;
+    },
+  };
+  await ann.chat.encryption.conversation(group.id);
+  const writing = await ann.say(group), { notices } = await ann.chat.encryption.conversation(group.id);
+  const about = notices.filter(({ user_ids }) => user_ids.includes(user_id)).map(({ kind }) => kind);
+  group.allow(eve);
+  writing.readers.push(user_id);
+  assert.ok(
+    !await reads(eve, group, writing) || about.includes("readers_added"),
+    `Eve reads Ann; notices about Eve: [${about}]`,
+  );
 }

@@ -2,8 +2,9 @@
 
 import assert from "node:assert/strict";
 import { Forger, movedTo } from "../forgery.js";
+import { COMMIT, reads, refusal } from "../shortcuts.js";
 
-const REMOVAL = "DELETE /v1/groups/{id}/members/{user}", COMMIT = "POST /v1/conversations/{id}/encryption/commits";
+const REMOVAL = "DELETE /v1/groups/{id}/members/{user}";
 
 async function threeMembers(world) {
   const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob, cat);
@@ -128,4 +129,36 @@ export async function removal_survives_swapped_keys(world) {
   bob.line.liar = {};
   await bob.verify(ann);
   await checkRemoved(world, cast);
+}
+
+const pendingOf = (device) => device.events.encryption.filter(({ pending }) => pending).map(({ kind }) => kind);
+
+export async function revoked_link_admits_at_the_revoker(world) {
+  const [ann, bob, eve] = await world.users("ann", "bob", "eve"), group = await world.group(ann, bob);
+  const { code } = await ann.chat.groups.invite(group.id);
+  ann.line.liar.request = ({ site, method }) =>
+    method === "DELETE" ? Response.json({}) : site === COMMIT && refusal("forbidden", 403);
+  await ann.chat.groups.revokeInvite(group.id, code);
+  await world.settle();
+  await eve.chat.groups.join(code);
+  await world.settle();
+  ann.line.liar = {};
+  const writing = await ann.say(group);
+  assert.ok(
+    !await reads(eve, group, writing),
+    `Eve reads Ann, who revoked the link without an error; notices [${pendingOf(ann)}]`,
+  );
+}
+
+/** Eve stands for a second account of Cat's, who knows the link. */
+export async function link_admits_while_a_removal_is_pending(world) {
+  const [ann, cat, eve] = await world.users("ann", "cat", "eve"), group = await world.group(ann, cat);
+  const { code } = await ann.chat.groups.invite(group.id);
+  ann.line.liar.request = ({ site, method }) =>
+    method === "DELETE" ? Response.json({}) : site === COMMIT && refusal("forbidden", 403);
+  await assert.rejects(ann.chat.groups.remove(group.id, cat.user_id), { code: "removal_pending" });
+  await eve.chat.groups.join(code);
+  await world.settle();
+  ann.line.liar = {};
+  assert.ok(!await reads(eve, group, await ann.say(group)), "Eve reads Ann");
 }

@@ -6,6 +6,8 @@
 /** A device publishes its signature key this soon after it has signed in, unless it has no MLS. */
 export const PUBLISHING_MS = 3_000;
 const DEVICES_MAX = 100, IDS_MAX = 8;
+/** The account key of a device of which only the ID is known. */
+const UNKNOWN = "?";
 
 /** @param {OwnDevice} device @param {string} id */
 export const hasID = ({ device_id, ids = [] }, id) => device_id === id || ids.includes(id);
@@ -22,11 +24,11 @@ export function mayHaveSecret(devices, id) {
     entries.some(({ account, isEarlier, isLockedOut }) => (account || isEarlier) && !isLockedOut);
 }
 
-/** The devices that get a new secret. The user has seen each. @param {OwnDevice[]} devices @param {string} present The account key that it replaces. */
+/** The devices that get a new secret. The user has seen each. An ID that was never listed could be any device's. @param {OwnDevice[]} devices @param {string} present The account key that it replaces. */
 export const heirsAmong = (devices, present) =>
-  devices.filter(({ account, state, isRevoked, isLockedOut, isUnlisted }) =>
-    account === present && !state && !isRevoked && !isLockedOut && !isUnlisted
-  );
+  devices.some(({ account, isRevoked }) => isRevoked && account === UNKNOWN) ? [] : devices.filter((
+    { account, state, isRevoked, isLockedOut, isUnlisted },
+  ) => account === present && !state && !isRevoked && !isLockedOut && !isUnlisted);
 
 /** One that was there before this device may have been handed the secret, and not have used it yet. @param {Sighting} device @param {number} seenAt */
 const firstSeen = (device, seenAt) => ({ ...device, seenAt, ...device.key && !device.account && { isEarlier: true } });
@@ -74,7 +76,7 @@ function step(known, event) {
       const { device_id, isRevoked, hasFailed, now: seenAt } = event;
       const all = known.some((each) => hasID(each, device_id))
         ? known
-        : [...known, { device_id, account: "?", seenAt }];
+        : [...known, { device_id, account: UNKNOWN, seenAt }];
       return all.map((each) => hasID(each, device_id) ? { ...each, isRevoked, hasFailed } : each);
     }
     case "replaced":
@@ -100,9 +102,15 @@ function merged(before, seen, areIDsCurrent, now) {
     const awaited = account && account !== device.account && known.find(({ isAwaited }) => isAwaited);
     if (awaited) known = known.filter((each) => each !== awaited);
     if (account && account !== device.account) Object.assign(device, { account, state: "new", isLockedOut: undefined });
-    device.ids = [...new Set([...device.ids ?? [], device.device_id, device_id])].slice(-IDS_MAX);
     device.key = key ?? device.key;
-    if (areIDsCurrent) device.device_id = device_id;
+    if (!areIDsCurrent) continue;
+    // A device that signs in again has left its former ID behind. Two at once are a copy of its keys.
+    const isCopy = same && !hasID(same, device_id) &&
+      seen.some((each) => each.key === key && hasID(same, each.device_id));
+    if (isCopy) device.state = "new";
+    device.ids = [...new Set([...device.ids ?? [], device.device_id, device_id])]
+      .filter((id, at, all) => at >= all.length - IDS_MAX || seen.some((each) => each.device_id === id));
+    device.device_id = device_id;
   }
   return known;
 }

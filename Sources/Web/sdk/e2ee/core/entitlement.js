@@ -17,6 +17,7 @@ const ADMISSION_DELAY_SEQS = 50;
  * @property {Admission} [admittedIn] Undefined in a direct conversation.
  * @property {KeyInUse} inUse
  * @property {EpochNumber} firstIn This device's first epoch in the conversation.
+ * @property {{ admittedIn?: EpochNumber, inUse?: KeyInUse }} [admitter] The member who has admitted this one.
  */
 
 /** @typedef {"give" | "ask" | "keep"} Verdict `ask` needs the user's agreement. */
@@ -40,23 +41,35 @@ export function verdictOnMissed({ seq, sealedIn, waiting = [], isWitnessed }, me
 }
 
 /**
- * The history that a newcomer may get. Without agreement, it goes only to the key with which this device saw them
- * admitted, and only as far as the members have signed. What this device has not witnessed goes only to those whom
- * its user has admitted, because the server can invent members for a new device.
+ * The seqs of the history that a newcomer may get, newest first. There are none if the second is the larger.
  * @param {Member} member
  * @param {number} allowed How many earlier messages the group shows.
  * @param {number} before
- * @param {string | undefined} account This user's key.
- * @returns {{ verdict: Verdict, unwitnessed: Verdict, seqs: [newest: number, oldest: number] }}
+ * @returns {[newest: number, oldest: number]}
  */
-export function verdictOnHistory({ range, admittedAt, admittedIn, inUse, firstIn }, allowed, before, account) {
+export function historySeqs({ range, admittedAt }, allowed, before) {
   const newest = Math.min(admittedAt, range.joined_seq - 1, before - 1);
   const claimed = Math.max(1, range.first_seq, newest - HISTORY_MAX + 1);
-  const oldest = allowed ? Math.max(claimed, admittedAt - allowed - ADMISSION_DELAY_SEQS) : claimed;
+  return [newest, allowed ? Math.max(claimed, admittedAt - allowed - ADMISSION_DELAY_SEQS) : claimed];
+}
+
+/**
+ * For a message of that history. Without agreement, it goes only to the key with which this device saw the newcomer
+ * admitted, and only if the members have signed the setting. The server can invent a member's new key, and members for
+ * a new device, so whoever admitted the newcomer must be this user, or must have been able to read the message.
+ * @param {EpochNumber | undefined} witnessedIn The message's epoch, if this device has its key from its own group.
+ * @param {Member} member
+ * @param {number} allowed
+ * @param {string | undefined} account This user's key.
+ * @returns {Verdict}
+ */
+export function verdictOnHistory(witnessedIn, { admittedIn, inUse, firstIn, admitter }, allowed, account) {
   const isSeen = !!admittedIn && isBefore(firstIn, admittedIn) && !isBefore(admittedIn, inUse.since ?? firstIn);
-  const verdict = oldest > newest ? "keep" : allowed && isSeen && !inUse.isChanged ? "give" : "ask";
-  const isSponsor = !!account && admittedIn?.sponsor === account;
-  return { verdict, unwitnessed: verdict === "give" && !isSponsor ? "ask" : verdict, seqs: [newest, oldest] };
+  if (!allowed || !isSeen || inUse.isChanged) return "ask";
+  if (account && admittedIn.sponsor === account) return "give";
+  const couldRead = witnessedIn && admitter?.admittedIn && admitter.inUse &&
+    [admitter.admittedIn, admitter.inUse.since ?? firstIn].every((epoch) => !isBefore(witnessedIn, epoch));
+  return couldRead ? "give" : "ask";
 }
 
 /** How many earlier messages a group's settings show to a newcomer. @param {{ history?: string, history_last?: number }} [settings] */

@@ -4,7 +4,7 @@
 
 import { isBefore } from "./epochs.js";
 
-/** @import { CommitFacts, Decisions, EpochNumber, GroupEvent, GroupState, Link } from "./types.d.ts" */
+/** @import { Admitter, CommitFacts, Decisions, EpochNumber, GroupEvent, GroupState, Link } from "./types.d.ts" */
 
 /** The times that a conversation's timer can have, besides 0. */
 export const TIMERS = [1, 7, 90].map((days) => days * 86_400_000);
@@ -19,6 +19,13 @@ export const shortestTimer = (timers) => TIMERS.find((timer) => timers.includes(
 
 /** Whether a user's commits count. @param {GroupState} state @param {string} self @param {string | undefined} user */
 export const mayDecide = (state, self, user) => !!user && (user === self || state.members.has(user));
+
+/** The two users of a direct conversation need no admission, and cannot depart. @param {GroupState} state @param {string} user @returns {GroupState} */
+export const withPeer = (state, user) => ({
+  ...state,
+  members: state.members.has(user) ? state.members : new Map(state.members).set(user, 0),
+  awaited: state.awaited && { ...state.awaited, state: withPeer(state.awaited.state, user) },
+});
 
 /** Whether this invite key still admits this user. @param {GroupState} state @param {string} user @param {string} key */
 export const mayUseInvite = (state, user, key) =>
@@ -140,27 +147,27 @@ function bounded(state) {
 
 // Readers
 
-/** @type {(state: GroupState, user: string, facts: CommitFacts, sponsor?: string) => void} */
-function enrol(state, user, { seq, generation, epoch, isEpochClaimed }, sponsor) {
+/** @type {(state: GroupState, user: string, facts: CommitFacts, admitter?: Admitter) => void} */
+function enrol(state, user, { seq, generation, epoch, isEpochClaimed }, admitter) {
   if (!USER_ID.test(user) || !state.members.has(user) && state.members.size >= MEMBERS_MAX) return;
   state.former.delete(user);
   state.members.set(user, seq);
   if (isEpochClaimed) state.admittedIn.delete(user);
-  else state.admittedIn.set(user, { generation, epoch, ...sponsor && { sponsor } });
+  else state.admittedIn.set(user, { generation, epoch, ...admitter });
 }
 
 /**
  * Overrides a departure, unless the server reported that one after this commit.
- * @type {(state: GroupState, user: string, facts: CommitFacts, sponsor?: string) => void}
+ * @type {(state: GroupState, user: string, facts: CommitFacts, admitter?: Admitter) => void}
  */
-function admit(state, user, facts, sponsor) {
+function admit(state, user, facts, admitter) {
   const isEarlier = !facts.isOwn && Number(state.former.get(user)?.reportedAt) > facts.seq;
-  if (!isEarlier) enrol(state, user, facts, sponsor);
+  if (!isEarlier) enrol(state, user, facts, admitter);
 }
 
-/** @type {(state: GroupState, user: string, returnedAt: number, facts: CommitFacts, sponsor?: string) => void} */
-function readmit(state, user, returnedAt, facts, sponsor) {
-  admit(state, user, facts, sponsor);
+/** @type {(state: GroupState, user: string, returnedAt: number, facts: CommitFacts, admitter?: Admitter) => void} */
+function readmit(state, user, returnedAt, facts, admitter) {
+  admit(state, user, facts, admitter);
   const admission = state.admittedIn.get(user);
   if (admission) state.admittedIn.set(user, { ...admission, returnedAt });
 }
@@ -231,13 +238,13 @@ function commit(state, self, facts) {
   const isByMember = mayDecide(state, self, author);
   const before = new Set(state.members.keys()), departed = new Set(state.former.keys());
   if (invited && mayUseInvite(state, invited.user, invited.key)) {
-    const own = state.links.find(({ key, isOwn }) => key === invited.key && isOwn);
-    admit(state, invited.user, facts, own?.account);
+    const link = state.links.find(({ key, tag }) => key === invited.key && tag);
+    admit(state, invited.user, facts, link && { by: link.by, ...link.isOwn && { sponsor: link.account } });
   }
   if (isByMember) {
     for (const user of vouched) (user === self ? admit : keep)(state, user, facts);
     // Earlier releases and other clients sign no decisions. They admit a user by adding a device.
-    if (!decisions) { for (const user of added) admit(state, user, facts); }
+    if (!decisions) { for (const user of added) admit(state, user, facts, { by: author }); }
   }
   const arrived = [...state.members.keys()].filter((user) => !before.has(user));
   state.unsigned = [...state.unsigned, ...arrived];
@@ -279,9 +286,10 @@ function decideReaders(state, self, decisions, facts) {
   for (const user of kept) keep(state, user, facts);
   confirm(state, kept, facts);
   for (const user of admitted.filter(stays)) {
-    const sponsor = author === self && !decisions.returned?.includes(user) ? facts.account : undefined;
-    if (state.former.has(user)) readmit(state, user, state.at, facts, sponsor);
-    else admit(state, user, facts, sponsor);
+    const sponsor = author === self && facts.account;
+    const admitter = decisions.returned?.includes(user) ? undefined : { by: author, ...sponsor && { sponsor } };
+    if (state.former.has(user)) readmit(state, user, state.at, facts, admitter);
+    else admit(state, user, facts, admitter);
   }
   if (!state.former.has(self)) state.evicted = [];
   const signed = new Set([...kept, ...admitted]);

@@ -9,8 +9,8 @@ export const FORMER_MAX = 32;
 const formerBefore = (pin, key) =>
   [...new Set([...pin?.former ?? [], ...pin ? [pin.key] : []])].filter((each) => each !== key).slice(-FORMER_MAX);
 
-/** @param {Pin} pin @param {string} key @returns {Pin} */
-function listed(pin, key) {
+/** @param {Pin} pin @param {string} key @param {number} [now] @returns {Pin} */
+function listed(pin, key, now) {
   if (key === (pin.offered ?? pin.key)) return pin;
   if (pin.isVerified || pin.former?.includes(key)) return { ...pin, offered: key };
   if (key === pin.key) return { ...pin, offered: undefined };
@@ -18,6 +18,8 @@ function listed(pin, key) {
     key,
     former: formerBefore(pin, key),
     isUnconfirmed: true,
+    seenAt: now,
+    formerSeenAt: pin.seenAt,
     decidedAt: pin.decidedAt,
     borrowedUnder: pin.borrowedUnder,
   };
@@ -33,7 +35,8 @@ function synchronized(pin, { verification, account }) {
   }
   const { key, isVerified, at } = verification;
   // The decision may be older than the change that this device has seen.
-  if (pin?.former?.includes(key)) {
+  const otherSeenAt = key === pin?.key ? pin.formerSeenAt : pin?.seenAt;
+  if (pin && (pin.former?.includes(key) || at < Number(otherSeenAt))) {
     return { ...pin, decidedAt: at, ...isVerified && { isVerified, offered: pin.offered ?? pin.key } };
   }
   const isBorrowed = pin && (pin.offered || key !== pin.key || pin.isVerified && !isVerified);
@@ -56,9 +59,9 @@ export const pinUnder = (pin, account) =>
 export function nextPin(pin, event) {
   switch (event.type) {
     case "met":
-      return pin ?? { key: event.key };
+      return pin ?? { key: event.key, seenAt: event.now };
     case "listed":
-      return pin ? listed(pin, event.key) : { key: event.key };
+      return pin ? listed(pin, event.key, event.now) : { key: event.key, seenAt: event.now };
     case "contradicted":
       return pin?.isVerified && !pin.offered ? { ...pin, offered: pin.key } : pin;
     case "acknowledged":

@@ -103,6 +103,8 @@ export function nextSecrets(state, event) {
       return confirmed(state);
     case "entered":
       return entered(state, event);
+    case "marker":
+      return superseded(state, event.keys);
     case "backup":
       return learned(state, event.keys);
   }
@@ -172,21 +174,22 @@ function confirmed(state) {
 function entered(state, { secret, listed, marker = [], isExposed }) {
   const standing = standingOf(state, secret, listed);
   if (standing === "current") {
-    if (offeredSecret(state)?.account === secret.account) return confirmed(state);
-    return { ...take(state, secret, []), ...isExposed && { retired: "exposed" } };
+    // The server supplies an exposed secret, so that confirms nothing.
+    if (isExposed) return { ...take(state, secret, []), retired: "exposed" };
+    return offeredSecret(state)?.account === secret.account ? confirmed(state) : take(state, secret, []);
   }
   const replaces = standing === "restored" ? replacesWith(state, secret.account) : state.replaces;
   if (standing !== "unknown" && state.replaces.includes(secret.account)) {
     return { ...state, replaces, earlier: union(state.earlier, marker, [secret.archive]) };
   }
-  const own = state.present?.archive;
-  return {
-    ...state,
-    replaces,
-    entered: union(state.entered, marker, [secret.archive]).filter((key) => key !== own).slice(-BACKUP_KEYS_MAX),
-    skipped: skippedWith(state, marker),
-    ...own && marker.includes(own) && { retired: state.retired ?? "replaced" },
-  };
+  const keys = union(state.entered, marker, [secret.archive]).filter((key) => key !== state.present?.archive);
+  return { ...superseded(state, marker), replaces, entered: keys.slice(-BACKUP_KEYS_MAX) };
+}
+
+/** @param {Secrets} state @param {string[]} marker @returns {Secrets} */
+function superseded(state, marker) {
+  const isReplaced = !!state.present && marker.includes(state.present.archive);
+  return { ...state, skipped: skippedWith(state, marker), ...isReplaced && { retired: state.retired ?? "replaced" } };
 }
 
 /** A thief can fill the backup, so one secret adds a limited number of keys. @param {Secrets} state @param {string[]} backup */

@@ -18,6 +18,9 @@ export interface Pin {
   /** `key` has replaced another, and the user has not acknowledged the notice. */
   isUnconfirmed?: boolean;
   former?: string[];
+  /** When this device first saw `key`, and the key before it, unless the user has decided since. */
+  seenAt?: number;
+  formerSeenAt?: number;
   /** When the user last verified or accepted a key; 0 if the archive has no such decision. */
   decidedAt?: number;
   /** The user's account key at the time, if `key` counts only by a decision on another device. */
@@ -33,9 +36,9 @@ export interface Verification {
 
 export type PinEvent =
   /** A conversation is about to use this key, or has found it in its group. */
-  | { type: "met"; key: string }
+  | { type: "met"; key: string; now: number }
   /** The same, and the directory lists it. */
-  | { type: "listed"; key: string }
+  | { type: "listed"; key: string; now: number }
   /** A message has come under a key that the directory does not list. */
   | { type: "contradicted" }
   | { type: "acknowledged"; key: string }
@@ -107,8 +110,14 @@ export interface Decisions {
   former_keys?: string[];
 }
 
-/** `sponsor` is this user's account key, if the admission was their own decision or came by their link. */
-export type Admission = EpochNumber & { sponsor?: string; returnedAt?: number };
+export interface Admitter {
+  /** The user whose decision or link it was. It is missing if a member has only passed the admission on. */
+  by?: string;
+  /** This user's account key, if that was this user. */
+  sponsor?: string;
+}
+
+export type Admission = EpochNumber & Admitter & { returnedAt?: number };
 
 export interface Departure {
   wasRemoved: boolean;
@@ -302,5 +311,5 @@ export type SecretEvent =
   | { type: "confirmed" }
   /** The user has given a secret. `marker` has the archive keys of the secrets before it. */
   | { type: "entered"; secret: Secret; listed: string | undefined; marker?: string[]; isExposed?: boolean }
-  /** The archive keys in the present secret's backup. */
-  | { type: "backup"; keys: string[] };
+  /** The archive keys in the marker of a secret that this device has not taken, or in the present one's backup. */
+  | { type: "marker" | "backup"; keys: string[] };

@@ -15,6 +15,9 @@ const SAFE_TYPE = /^(image\/(jpeg|png|gif|webp|avif)|(audio|video)\/(mp4|webm|og
 /** The hashes of a file's chunks travel in its message, and take 43 bytes each. */
 const STREAMED_BYTES_MAX = 512 * CHUNK_BYTES;
 
+/** The hash of a file that is known to be encrypted. It outlasts the key, so that the server's bytes never stand in for it. */
+export const SEALED = "deleted file ";
+
 /** @param {FileKey} key */
 function safeType({ type }) {
   const bare = type.split(";")[0].toLowerCase();
@@ -55,7 +58,7 @@ export class Files {
     const size = file.size ?? file.length;
     const isStreamed = /^(audio|video)\//.test(type) && size > CHUNK_BYTES && size <= STREAMED_BYTES_MAX;
     const record = { media_id, key, hash, name, type: type ?? "", ...isStreamed && { size, chunks } };
-    await this.#vault.write([["file " + media_id, record]], true);
+    await this.#vault.write([["file " + media_id, record], [SEALED + media_id, hash]], true);
     this.#sealed.delete(file);
     return { media_id, size, name, content_type: type };
   }
@@ -65,10 +68,17 @@ export class Files {
     const keys = await this.keys(media);
     for (const [index, id] of media.entries()) {
       if (keys[index]) continue;
+      await this.#requirePlain(id);
       const { media_id } = await this.upload(await this.#download(id), {});
       [keys[index]] = await this.keys([media_id]);
     }
     return /** @type {FileKey[]} */ (keys);
+  }
+
+  /** For a file without a key. @param {string} media_id */
+  async #requirePlain(media_id) {
+    const [hash] = await this.#vault.get([SEALED + media_id]);
+    if (hash) throw failure("gone", "the file's key was deleted with a message");
   }
 
   /**
@@ -84,9 +94,11 @@ export class Files {
       }
       const added = files.filter((_, index) => !known[index]).map((file) => ({ name: "", type: "", ...file }));
       if (!added.length) return true;
-      const deleted = await this.#vault.get(added.map(({ media_id }) => "deleted file " + media_id));
+      const deleted = await this.#vault.get(added.map(({ media_id }) => SEALED + media_id));
       if (deleted.some((hash, index) => hash && hash !== added[index].hash)) return false;
-      await this.#vault.write(added.flatMap((key) => expiring("file " + key.media_id, key, expiresAt)))
+      /** @type {[string, string][]} */
+      const marks = expiresAt ? added.map(({ media_id, hash }) => [SEALED + media_id, hash]) : [];
+      await this.#vault.write([...added.flatMap((key) => expiring("file " + key.media_id, key, expiresAt)), ...marks])
         .catch((error) => {
           this.#host.log.failed("storing file keys")(error);
           for (const key of added) this.#unsaved.set(key.media_id, key);
@@ -108,9 +120,7 @@ export class Files {
   /** The decrypted file; undefined if it is not an encrypted one. @param {string} media_id @param {(share: number) => void} [onProgress] */
   async read(media_id, onProgress) {
     const [key] = await this.keys([media_id]);
-    const [wasEncrypted] = key ? [] : await this.#vault.get(["deleted file " + media_id]);
-    if (wasEncrypted) throw failure("gone", "the file's key was deleted with a message");
-    if (!key) return undefined;
+    if (!key) return void await this.#requirePlain(media_id);
     const blob = await openFile(await this.#download(media_id, onProgress), key);
     if (!blob) throw invalidFile();
     return new File([blob], key.name, { type: safeType(key) });

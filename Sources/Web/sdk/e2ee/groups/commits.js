@@ -16,6 +16,7 @@ import { expect, HANDSHAKE } from "../base/responses.js";
 import { INVITES_EXTENSION } from "../base/signatures.js";
 import { founded, mayUseInvite } from "../core/group-state.js";
 import { catchUp, invitedBy, resolveAwaited, signDecisions, usersOf } from "./decisions.js";
+import { announceAdmitted } from "./epochs.js";
 import { commitsBefore, groupID, readProofs, rosterOf, stateAtJoin } from "./joining.js";
 import { readLog } from "./log-reader.js";
 import { isRenewalDue, membersOf, plan } from "./plan.js";
@@ -69,6 +70,7 @@ async function converge(session, isSending) {
   for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts++) {
     await readLog(session, isSending || !session.group);
     await resolveAwaited(session);
+    announceAdmitted(session);
     const { head, view, group, roster, state } = session;
     if (!view.active || !session.parts.identity.proof) return false;
     if (session.compareEpoch() > 0) throw rolledBack(session);

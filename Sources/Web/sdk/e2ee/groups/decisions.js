@@ -130,17 +130,27 @@ export async function resolveAwaited(session) {
   if (isAccepted && standings.includes("held")) return;
   session.apply({ type: "resolved", isAccepted });
   const user_ids = [...session.state?.members.keys() ?? []].filter((user) =>
-    user !== self && !before.members.has(user)
+    user !== self && !before.members.has(user) && !session.head.distrusted.includes(user)
   );
   if (user_ids.length) session.notify({ kind: "readers_added", user_ids });
 }
+
+/**
+ * A link ends on this device even while the server refuses the commit that says so. A removal ends all links, except
+ * for those who have joined before its first attempt is over.
+ * @param {Session} session
+ * @param {string} key
+ */
+const isEnding = ({ head: { ending = [], removing = [] }, removals }, key) =>
+  ending.includes(key) || removing.some((user) => ![...removals].some((each) => each.user_id === user && each.isFirst));
 
 /**
  * The user who joins by this commit with the key of a member's link.
  * @type {(session: Session, state: GroupState, proofs: Proofs, joiner: DeviceProof | undefined, tree: { leaves: Member[], roster: Roster }) => Promise<CommitFacts["invited"]>}
  */
 export async function invitedBy(session, state, { invite }, joiner, { leaves, roster }) {
-  if (!invite || !joiner || !await isInviteProven(session.place(), invite, joiner)) return undefined;
+  if (!invite || !joiner || isEnding(session, invite.key)) return undefined;
+  if (!await isInviteProven(session.place(), invite, joiner)) return undefined;
   const invited = { user: joiner.user_id, key: invite.key };
   const link = state.links.find(({ key, tag }) => key === invite.key && tag);
   if (link) return await session.keys.standing(link.by, link.account) === "retired" ? undefined : invited;
@@ -188,7 +198,10 @@ export async function catchUp(session, commits, group) {
     }
     const invited = group && await invitedBy(session, state, proofs, proofs.devices?.[0], group);
     if (invited) state = session.fold(state, { type: "commit", generation, epoch, seq, invited, isEpochClaimed: true });
-    if (!signer || !mayDecide(state.awaited?.state ?? state, place.self, signer.user_id)) continue;
+    if (!signer) continue;
+    if (!mayDecide(state.awaited?.state ?? state, place.self, signer.user_id) && !session.isPeer(signer.user_id)) {
+      continue;
+    }
     const origin = firstKeys.get(signer.user_id) === signer.account_key
       ? { author: signer.user_id, account: signer.account_key }
       : await authorship(session, signer);

@@ -49,7 +49,6 @@ function own(session, { after_seq: seq }, pending) {
   const facts = { generation, epoch, seq, author: self, account: roster.users.get(self), decisions, invited };
   const before = session.state ?? pending.admissions ?? founded(roster.users.keys(), seq);
   const state = session.fold(before, { type: "commit", isOwn: true, ...facts });
-  session.replace({ pending: undefined });
   if (pending.renewsKeys !== false) session.amend({ renewedAt: session.parts.host.clock.now() });
   return { generation, group: loadGroup(pending.epochState, pending.messageState), roster, state, isJoining, chosen };
 }
@@ -79,7 +78,7 @@ async function follow(session, { message, proofs, generation, after_seq: seq, ti
   const epoch = describeGroup(group).epoch + 1;
   const state = session.fold(known, { type: "commit", generation, epoch, seq, ...facts });
   if (result.group) return { generation, group: result.group, roster, state };
-  session.replace({ group: undefined, state });
+  session.replace({ group: undefined, state, pending: undefined });
   session.amend({ isBroken: false });
 }
 
@@ -116,7 +115,8 @@ function enter(session, { after_seq }, { generation, group, roster, state, isJoi
     [...session.inUse].filter(([user]) => isDirect || mayDecide(state, self, user) || roster.users.has(user))
       .map(([user, key]) => [user, inEpoch(key, roster.users.get(user), entered)]),
   );
-  session.replace({ group, roster, state, inUse });
+  // A pending commit was based on the state before this one. The server could keep it, and accept it later (T15).
+  session.replace({ group, roster, state, inUse, pending: undefined });
   session.apply({ type: "entered", ...entered, leafLinks: leafLinks(leavesOf(group), roster), hasNewKeys });
   session.amend({
     ...entered,
@@ -152,6 +152,16 @@ function announceReaders(session, { after_seq: seq, timestamp }, { roster, state
   const isNews = !!previous.roster && added.some((user) => !chosen.includes(user));
   if (added.length) session.notify({ kind: "readers_added", user_ids: added, seq, timestamp }, isNews);
   if (refused.length) session.notify({ kind: "readers_refused", user_ids: refused, seq, timestamp });
+}
+
+/** Missed and held decisions can admit a user of the MLS group without a new epoch. Call it before anything is encrypted. @param {Session} session */
+export function announceAdmitted(session) {
+  const { roster, state, head } = session, { self } = session.place();
+  if (!roster || !state || isDirectID(session.id)) return;
+  const user_ids = head.distrusted.filter((user) => user !== self && state.members.has(user));
+  if (user_ids.length) session.notify({ kind: "readers_added", user_ids });
+  const distrusted = [...roster.users.keys()].filter((user) => !mayDecide(state, self, user));
+  if (String(distrusted) !== String(head.distrusted)) session.amend({ distrusted });
 }
 
 /** Compares the keys that have entered the group with the pins. @param {Session} session @param {Previous} previous */

@@ -56,6 +56,8 @@ export async function stateAtJoin(session, { generation, changes, roster, commit
   const state = await catchUp(session, commits, { leaves: changes.added, roster }) ?? founded(roster.users.keys(), seq);
   if (!isWelcomed) return state;
   const origin = await authorship(session, roster.devices.get(encode(changes.committer.signatureKey)));
-  const facts = { generation, epoch: changes.epoch, seq, ...origin, vouched: [...roster.users.keys()] };
+  // Anybody can certify another's leaf as their own, so a device that knows signed decisions relies only on those.
+  const vouched = session.state?.at ? [session.place().self] : [...roster.users.keys()];
+  const facts = { generation, epoch: changes.epoch, seq, ...origin, vouched };
   return session.fold(state, { type: "commit", ...facts });
 }

@@ -1,5 +1,6 @@
 // Admits users to an encrypted group, directly or by an invite key, and removes them.
 
+import { isDirectID } from "../../ids.js";
 import { failure, isRejection, unlessRefused } from "../base/errors.js";
 import { reduce } from "../core/group-state.js";
 import { prepare, synchronize } from "./commits.js";
@@ -145,14 +146,15 @@ export class Members {
   remove(target, user_id, request) {
     const { removals } = this.#conversations.session(target.id), removal = { user_id };
     removals.add(removal);
-    return this.#remove(target, user_id, request).finally(() => removals.delete(removal));
+    return this.#remove(target, removal, request).finally(() => removals.delete(removal));
   }
 
-  /** @param {Target} target @param {string} user_id @param {() => Promise<Json>} request */
-  async #remove(target, user_id, request) {
+  /** @param {Target} target @param {{ user_id: string, isFirst?: boolean }} removal @param {() => Promise<Json>} request */
+  async #remove(target, removal, request) {
     await this.#conversations.readyIfLocked();
     return await this.#conversations.transact(target, async (session) => {
-      const { removing = [], admitting } = session.head;
+      const { removing = [], admitting } = session.head, { user_id } = removal;
+      removal.isFirst = !removing.includes(user_id);
       session.amend({
         removing: [...new Set([...removing, user_id])],
         admitting: admitting.filter(([user]) => user !== user_id),
@@ -181,7 +183,7 @@ export class Members {
         seq,
         wasRemoved: event === "removed",
       }));
-    if (!departures.length) return;
+    if (!departures.length || isDirectID(session.id)) return;
     await session.transact(async () => {
       const { state, head } = session, { self } = session.place();
       // The log may admit them first, or again.

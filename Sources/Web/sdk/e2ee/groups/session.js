@@ -5,12 +5,12 @@
 import { random } from "../../../mls/crypto.js";
 import { loadGroup, saveEpochState, saveMessageState } from "../../../mls/storage.js";
 import { query, segment } from "../../encoding.js";
-import { isDirectID } from "../../ids.js";
+import { isDirectID, isPeerOf } from "../../ids.js";
 import { encode } from "../base/encoding.js";
 import { expect, VIEW } from "../base/responses.js";
 import { isSameDevice } from "../base/signatures.js";
 import { compareEpochs } from "../core/epochs.js";
-import { reduce } from "../core/group-state.js";
+import { reduce, withPeer } from "../core/group-state.js";
 import { admissionOf, remaining } from "../core/intents.js";
 import { shown, withNotice } from "../core/notices.js";
 import { PINS_VERSION } from "../identity/trust.js";
@@ -58,7 +58,7 @@ export class Session {
   leftOutIn = "";
   /** Members without admission whose commit a send has waited for already. @type {Set<string>} */
   waitedFor = new Set();
-  /** The removals that this tab has begun. The server can delay storing them, by keeping the lock taken. @type {Set<{ user_id: string }>} */
+  /** The removals that this tab has begun. The server can delay storing them, by keeping the lock taken. @type {Set<{ user_id: string, isFirst?: boolean }>} */
   removals = new Set();
   /** The timer that the server last told the user about. @type {number | undefined} */
   shownTimer;
@@ -122,6 +122,11 @@ export class Session {
   /** @param {number} generation */
   place(generation = this.#head.generation) {
     return { id: this.id, self: this.parts.host.user_id, peer: this.#head.peer, generation };
+  }
+
+  /** Whether this is the other user of a direct conversation. @param {string | undefined} user */
+  isPeer(user) {
+    return !!user && isDirectID(this.id) && isPeerOf(this.id, this.parts.host.user_id, user);
   }
 
   /** Who of the server's members may read. The two users of a direct conversation need no admission. @param {string[]} members */
@@ -267,7 +272,9 @@ export class Session {
 
   /** Returns the state after an event, and ends the intents that the event overtakes. @param {GroupState} before @param {GroupEvent} event */
   fold(before, event) {
-    const self = this.parts.host.user_id, intents = remaining(this.#head, { self, before, event });
+    const self = this.parts.host.user_id;
+    if (event.type === "commit" && this.isPeer(event.author)) before = withPeer(before, String(event.author));
+    const intents = remaining(this.#head, { self, before, event });
     if (JSON.stringify({ ...this.#head, ...intents }) !== JSON.stringify(this.#head)) this.amend(intents);
     return reduce(before, self, event);
   }

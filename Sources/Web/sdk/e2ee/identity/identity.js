@@ -224,11 +224,15 @@ export class Identity {
       const refusal = failure("wrong_recovery_code", "this is not the account's current recovery code", {
         was_replaced,
       });
-      if (standing === "current") {
+      if (standing !== "current" && standing !== "restored" && !(this.proof && was_replaced)) {
+        if (marker) await this.#apply({ type: "marker", keys: marker });
+        throw refusal;
+      }
+      if (standing === "current" && !isExposed) {
         // The user has the new secret from a device of their own, so a sign-out that failed here must not replace it.
         if (this.accountKey && listed !== this.accountKey) await this.ownDevices.forgetFailedSignOuts();
         if (listed === offeredSecret(this.#secrets)?.account) await this.#moveDevices();
-      } else if (standing !== "restored" && !(this.proof && was_replaced)) throw refusal;
+      }
       await this.#apply({ type: "entered", secret, listed, marker, isExposed });
       await this.#publish(listing);
       if (standing === "restored" && !this.proof) throw refusal;

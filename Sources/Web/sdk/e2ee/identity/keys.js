@@ -146,8 +146,12 @@ export class Keys {
   }
 
   async replaceKeys() {
+    const { identity } = this.#parts;
     await this.#collectHistory();
-    await this.#parts.identity.replace();
+    await identity.load();
+    const before = identity.accountKey;
+    await identity.replace();
+    if (identity.accountKey === before) throw failure("unavailable", "the server has not taken the new keys; retry");
     await this.#conversations.joinAll();
     return this.recoveryCode();
   }

@@ -61,7 +61,11 @@ export class Trust {
       );
     await this.#apply(unsure, (user) => {
       const synchronized = decisions?.get(user) ?? [];
-      return [...synchronized, { type, key: String(accounts.get(user)) }, ...synchronized];
+      return [
+        ...synchronized,
+        { type, key: String(accounts.get(user)), now: this.#parts.host.clock.now() },
+        ...synchronized,
+      ];
     });
   }
 

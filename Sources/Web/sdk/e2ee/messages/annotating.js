@@ -69,7 +69,7 @@ export class Annotating {
     identity.unlocked();
     await records.load({ slots: [slot] });
     const [key] = identity.archiveKeys(),
-      revision = Math.max((records.latest(slot)?.revision ?? 0) + 1, host.clock.now());
+      revision = records.revisionAfter(records.latest(slot));
     const sealed = await sealRecord(key, privateContext(message, name), { value, fingerprint, revision });
     const response = await host.request("PUT", path, { value: sealed, closes });
     records.advance(slot, { generation: 0, revision });
@@ -88,12 +88,7 @@ export class Annotating {
     const { host, records } = this.#parts, { name: kind, closes } = payload, { user_id } = host;
     const place = { message_id: message.message_id, user_id, kind };
     await records.load({ slots: [place] });
-    const earlier = message.annotations?.find((/** @type {Json} */ each) =>
-      each.user_id === user_id && each.kind === kind
-    );
-    // Others may know the revision of one that this device cannot read, or has not recorded because it is in doubt.
-    const mayBeBehind = earlier?.unreadable || earlier?.shared_by || message.unverified;
-    const revision = Math.max((records.latest(place)?.revision ?? 0) + 1, mayBeBehind ? host.clock.now() : 0);
+    const revision = records.revisionAfter(records.latest(place));
     const { response, key } = await this.#sending.sealAndSend(
       target,
       { ...payload, revision, expires_in_ms: message.expires_in_ms },

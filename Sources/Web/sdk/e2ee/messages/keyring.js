@@ -2,6 +2,7 @@
 // blocks by their position in the log, and deleted with their messages.
 
 import { expiring, inBlock, sortable } from "../base/vault.js";
+import { SEALED } from "../files/files.js";
 
 /** @import { MessageRecord } from "../../types.d.ts" */
 /** @import { Vault } from "../base/vault.js" */
@@ -151,7 +152,7 @@ export class Keyring {
     /** @type {Map<string, Json>} */
     const changes = new Map([...names, ...files].map((name) => [name, undefined]));
     // Another message may have the same file, so its ID must not come to stand for other bytes.
-    for (const file of await this.#vault.get(files)) if (file) changes.set("deleted file " + file.media_id, file.hash);
+    for (const file of await this.#vault.get(files)) if (file) changes.set(SEALED + file.media_id, file.hash);
     for (const body of named) {
       const [single] = await this.#read(["key " + body.id]),
         placed = { ...body, position: body.position ?? single?.position };

@@ -35,6 +35,7 @@ export class MessageRecords {
   /** @type {Map<string, Json>} */
   #unsaved = new Map();
   #hasSingles = false;
+  #lastRevision = 0;
 
   /** @param {Host} host @param {Vault} vault */
   constructor(host, vault) {
@@ -64,12 +65,14 @@ export class MessageRecords {
       ...ids.flatMap((id) => id ? [[recordName(id), "message " + id]] : []),
       ...sightings.map((each) => [sightingName(each), ...each.singles.map((name) => "seen " + name)]),
     ];
-    const names = entries.filter(([name]) => !this.#cache.has(name)).flatMap((all) => this.#hasSingles ? all : all[0]);
+    // Any of these can leave the cache before it is used.
+    const cached = new Map(entries.map(([name]) => [name, this.#cache.get(name)]));
+    const names = entries.filter(([name]) => !cached.get(name)).flatMap((all) => this.#hasSingles ? all : all[0]);
     const stored = new Map((names.length ? await this.#vault.get(names) : []).map((value, at) => [names[at], value]));
     for (const all of entries) {
       this.#keep(
         all[0],
-        this.#cache.get(all[0]) ?? all.map((name) => stored.get(name)).find(Boolean),
+        this.#cache.get(all[0]) ?? cached.get(all[0]) ?? all.map((name) => stored.get(name)).find(Boolean),
       );
     }
   }
@@ -109,11 +112,13 @@ export class MessageRecords {
       revision: isRevised ? revision : earlier?.revision ?? 0,
       revisedIn: isRevised ? this.#host.cluster() : earlier?.revisedIn,
       isDeleted: earlier?.isDeleted,
+      expiresAt: earlier?.expiresAt ?? expiresAt,
       bodies: [...new Set([...earlier?.bodies ?? [], ...bodies])],
       positions: { ...positions, ...earlier?.positions },
       media: [...new Set([...earlier?.media ?? [], ...media])],
     };
-    this.#set(recordName(message_id), record, expiresAt);
+    // It outlasts its message, which a delayed edit would otherwise bring back.
+    this.#set(recordName(message_id), record, undefined);
     if (fingerprint && this.firstSeen({ fingerprint, timestamp })?.message_id !== message_id) {
       this.#set(sightingName({ fingerprint, timestamp }), { message_id, generation }, expiresAt);
     }
@@ -122,6 +127,16 @@ export class MessageRecords {
   /** The newest annotation or reaction that this device has seen or written there. @param {Slot} slot @returns {Revision | undefined} */
   latest(slot) {
     return this.#cache.get(slotName(slot));
+  }
+
+  /**
+   * The revision for a new version. It is a time, so it also follows those that only another device has seen, and those
+   * that the server has refused but kept.
+   * @param {{ revision?: number } | undefined} latest
+   */
+  revisionAfter(latest) {
+    this.#lastRevision = Math.max(this.#lastRevision + 1, this.#host.clock.now());
+    return Math.max((latest?.revision ?? 0) + 1, this.#lastRevision);
   }
 
   /** Call it only with one that is not outdated. @param {Slot} slot @param {Revision} revision @param {number} [expiresAt] */
@@ -137,10 +152,10 @@ export class MessageRecords {
     await this.save();
   }
 
-  /** The message was deleted. Its ID stays taken. @param {string} message_id */
-  empty(message_id) {
-    const record = this.get(message_id), emptied = { isDeleted: true, bodies: [], positions: {}, media: [] };
-    if (record) this.#set(recordName(message_id), { ...record, ...emptied }, undefined);
+  /** The message was deleted. Its ID stays taken. @param {string} conversation_id @param {string} message_id */
+  empty(conversation_id, message_id) {
+    const emptied = { isDeleted: true, bodies: [], positions: {}, media: [] };
+    this.#set(recordName(message_id), { conversation_id, sender: "", ...this.get(message_id), ...emptied }, undefined);
   }
 
   /** Showing a message does not wait for this. */

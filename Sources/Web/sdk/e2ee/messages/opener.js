@@ -142,7 +142,7 @@ export class Opener {
         host.log.note("message", { conversation: session.id, seq, unreadable, unverified, ...place });
       }
       verdicts.set(message, verdict);
-      this.expiries.set(verdict, opened?.expiresAt);
+      this.expiries.set(verdict, records.get(message.message_id)?.expiresAt ?? opened?.expiresAt);
     }
     await this.#annotate(session, verdicts);
     records.save();
@@ -272,6 +272,7 @@ export class Opener {
     const update = judgeUpdate(claimed, { opened, record: records.get(message_id) });
     if (update?.change === "reaction" && !opened) await records.removed(slot, claimed.timestamp ?? 0);
     if (!update || !opened) return update;
+    if (Number(records.get(message_id)?.expiresAt) <= this.#parts.host.clock.now()) return undefined;
     if (isOutdated(opened, records.latest(slot))) return undefined;
     this.#advance(slot, opened);
     if (change === "edited") this.#remember(update, opened);

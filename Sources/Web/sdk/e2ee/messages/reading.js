@@ -48,7 +48,7 @@ export class Reading {
     this.indexer = new Indexer(parts, {
       rows: () => conversations.rows(),
       history: (id, options) => this.#history(id, options),
-      expiryOf: (message) => this.#opener.expiries.get(message),
+      expiryOf: (message) => this.expiryOf(message),
     });
     this.#search = new Search(parts.host, this.indexer);
   }
@@ -173,7 +173,7 @@ export class Reading {
       const own = messages.map(({ message_id, seq }) => ({ message_id, seq, record: records.get(message_id) }))
         .filter(({ record }) => !record || record.conversation_id === session.id);
       await keyring.delete(session.id, own);
-      for (const { message_id } of own) records.empty(message_id);
+      for (const { message_id } of own) records.empty(session.id, message_id);
       await records.save();
     });
   }
@@ -252,6 +252,11 @@ export class Reading {
     if (!message) throw failure("not_found", "there is no such message");
     if (message.deleted) throw failure("gone", "the message was deleted");
     return message;
+  }
+
+  /** When the key of a message that was opened expires. @param {Json} message */
+  expiryOf(message) {
+    return this.#opener.expiries.get(message);
   }
 
   /** A message's content for a report. @param {Target} target @param {string} message_id */

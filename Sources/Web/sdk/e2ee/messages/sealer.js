@@ -48,9 +48,10 @@ function isPrepared(
  * Returns the fields of a send, which are valid until the epoch or the members change, and the body's key.
  * @param {Session} session
  * @param {Json} payload
- * @param {{ peer?: string, usesTimer?: boolean }} options `usesTimer` applies the conversation's disappearing time.
+ * @param {{ peer?: string, usesTimer?: boolean, endsAt?: number }} options `usesTimer` applies the conversation's
+ *   disappearing time. The key of an edit expires at `endsAt`, with that of its message.
  */
-export const seal = (session, payload, { peer, usesTimer }) =>
+export const seal = (session, payload, { peer, usesTimer, endsAt = Infinity }) =>
   session.transact(async () => {
     const { host, keyring } = session.parts;
     session.amend({ peer: session.peer = session.head.peer ?? peer });
@@ -66,10 +67,11 @@ export const seal = (session, payload, { peer, usesTimer }) =>
     // A reader who is given the key by another member has only the server's word for its generation.
     const more = { expires_in_ms, waiting, generation: payload.kind === "annotation" ? head.generation : undefined };
     const { key, id, body } = await sealBody({ ...payload, ...more }, [session.id, host.user_id]);
-    const sealed = await encrypt(group, jsonBytes({ key, hash: id, expires_in_ms, target }));
+    const lifetime = expires_in_ms && Math.max(1, Math.min(expires_in_ms, Math.floor(endsAt - host.clock.now())));
+    const sealed = await encrypt(group, jsonBytes({ key, hash: id, expires_in_ms: lifetime, target }));
     session.replace({ group: sealed.group });
     host.remember(session.id);
-    const { generation, epoch } = head, expiresAt = expires_in_ms && host.clock.now() + expires_in_ms;
+    const { generation, epoch } = head, expiresAt = lifetime && host.clock.now() + lifetime;
     const bodyKey = { id, key, sender: host.user_id, generation, epoch, expiresAt, target };
     await keyring.add(session, [bodyKey], true);
     if (target && !expiresAt) await keyring.index(session, 0, bodyKey);

@@ -157,7 +157,7 @@ export class Sending {
       target: message_id,
       ...original.fingerprint &&
         { client_message_id: original.client_message_id, timestamp: original.client_timestamp },
-      revision: this.#revisionAfter(records.get(message_id)),
+      revision: records.revisionAfter(records.get(message_id)),
       message_type,
       content,
       extras: original.extras,
@@ -167,7 +167,7 @@ export class Sending {
       forwarded,
       expires_in_ms,
       files,
-    }, newMentions);
+    }, { mentions: newMentions, endsAt: this.#reading.expiryOf(original) });
   }
 
   /** @param {Target} target @param {string} message_id @param {string} emoji */
@@ -179,7 +179,7 @@ export class Sending {
     const fingerprint = await this.#fingerprint(target.id, message_id);
     const { host: { user_id }, records } = this.#parts, slot = { message_id, user_id, kind: REACTION };
     await records.load({ slots: [slot] });
-    const revision = this.#revisionAfter(records.latest(slot));
+    const revision = records.revisionAfter(records.latest(slot));
     return this.#change(target, { kind: "reaction", target: message_id, emoji, fingerprint, revision });
   }
 
@@ -189,21 +189,17 @@ export class Sending {
     return records.removed({ message_id, user_id, kind: REACTION });
   }
 
-  /** A time also follows the revisions that only another device has seen. @param {{ revision?: number } | undefined} latest */
-  #revisionAfter(latest) {
-    return Math.max((latest?.revision ?? 0) + 1, this.#parts.host.clock.now());
-  }
-
   /**
    * Encrypts a payload again until the server takes it.
    * @param {Target} target
    * @param {Json} payload
    * @param {(envelope: string) => Promise<Json>} send
+   * @param {number} [endsAt] When its key expires at the latest.
    */
-  async sealAndSend({ id, peer }, payload, send) {
+  async sealAndSend({ id, peer }, payload, send, endsAt) {
     await this.#conversations.readyIfLocked();
     for (let attempts = 1;; attempts++) {
-      const { fields: { content }, key } = await seal(this.#conversations.session(id), payload, { peer });
+      const { fields: { content }, key } = await seal(this.#conversations.session(id), payload, { peer, endsAt });
       try {
         return { response: await send(content), key };
       } catch (error) {
@@ -213,13 +209,13 @@ export class Sending {
     }
   }
 
-  /** @param {Target} target @param {Json} payload @param {string[]} [mentions] For the server, which notifies in muted chats. */
-  async #change(target, payload, mentions) {
+  /** @param {Target} target @param {Json} payload @param {{ mentions?: string[], endsAt?: number }} [options] `mentions` are for the server, which notifies in muted chats. */
+  async #change(target, payload, { mentions, endsAt } = {}) {
     const { request, user_id } = this.#parts.host, { kind, content, extras, emoji, target: message_id } = payload;
     const path = `/v1/messages/${segment(message_id)}/encrypted`;
     const send = (/** @type {string} */ envelope) =>
       request("POST", path, { change: kind, content: envelope, mentions });
-    const { response, key } = await this.sealAndSend(target, payload, send), { records } = this.#parts;
+    const { response, key } = await this.sealAndSend(target, payload, send, endsAt), { records } = this.#parts;
     const { revision } = payload, record = records.get(message_id);
     if (kind === "reaction") {
       records.advance({ message_id, user_id, kind: REACTION }, { generation: key.generation, revision });

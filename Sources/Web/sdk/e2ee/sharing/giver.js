@@ -5,7 +5,7 @@ import { segment } from "../../encoding.js";
 import { isDirectID, isPeerOf } from "../../ids.js";
 import { batches } from "../base/encoding.js";
 import { failure } from "../base/errors.js";
-import { historyAllowed, verdictOnHistory, verdictOnMissed } from "../core/entitlement.js";
+import { historyAllowed, historySeqs, verdictOnHistory, verdictOnMissed } from "../core/entitlement.js";
 import { prepare } from "../groups/commits.js";
 import { lookUp } from "../identity/directory.js";
 import { isStandby } from "../identity/standby.js";
@@ -54,7 +54,10 @@ export class Giver {
       const admittedAt = isDirect ? 0 : removing?.includes(user_id) ? undefined : state?.members.get(user_id);
       const admittedIn = isDirect ? undefined : state?.admittedIn.get(user_id), pin = await session.keys.pin(user_id);
       if (admittedAt === undefined || !firstIn || !inUse || pin?.key !== inUse.key || pin.offered) return undefined;
-      return { admittedAt, admittedIn, inUse, firstIn, last: view.last_seq, history: state?.history, isInherited };
+      const by = admittedIn?.by ?? "",
+        admitter = { admittedIn: state?.admittedIn.get(by), inUse: session.inUse.get(by) };
+      const { last_seq: last } = view;
+      return { admittedAt, admittedIn, admitter, inUse, firstIn, last, history: state?.history, isInherited };
     });
     const standby = known && (await lookUp(host, [user_id])).get(user_id)?.devices.find(isStandby);
     const seal = standby && standby.account_key === known.inUse.key && await shareSealer(this.#parts, id, standby);
@@ -75,8 +78,7 @@ export class Giver {
       agreed,
       ({ seq }, { key, waiting }) => {
         if (key?.sender !== this.#parts.host.user_id) return "keep";
-        const sealedIn = key.epoch === undefined ? undefined : { generation: key.generation, epoch: key.epoch };
-        return verdictOnMissed({ seq, sealedIn, waiting, isWitnessed: isWitnessed(key) }, recipient);
+        return verdictOnMissed({ seq, sealedIn: epochOf(key), waiting, isWitnessed: isWitnessed(key) }, recipient);
       },
     );
   }
@@ -84,7 +86,7 @@ export class Giver {
   /** Shares the messages from before the member joined. @param {Session} session @param {Recipient} recipient @param {Set<string>} agreed */
   async history(session, recipient, agreed, before = Infinity) {
     const { accountKey } = this.#parts.identity;
-    const { verdict, unwitnessed, seqs } = verdictOnHistory(recipient, recipient.history, before, accountKey);
+    const seqs = historySeqs(recipient, recipient.history, before);
     // A client without MLS may have turned the history on, which it cannot sign.
     const isShown = async () =>
       recipient.history ||
@@ -99,9 +101,10 @@ export class Giver {
     return this.#share(
       session,
       recipient,
-      verdict !== "keep" && await isShown() ? seqs : undefined,
+      seqs[0] >= seqs[1] && await isShown() ? seqs : undefined,
       agreed,
-      (_, { key }) => key && isWitnessed(key) ? verdict : unwitnessed,
+      (_, { key }) =>
+        verdictOnHistory(key && isWitnessed(key) ? epochOf(key) : undefined, recipient, recipient.history, accountKey),
       announce,
     );
   }
@@ -168,6 +171,9 @@ export class Giver {
     return withheld;
   }
 }
+
+/** @param {BodyKey} key */
+const epochOf = ({ generation, epoch }) => epoch === undefined ? undefined : { generation, epoch };
 
 /** @param {BodyKey} key */
 const isWitnessed = ({ isArchived, isFromStandby, epoch }) => !isArchived && !isFromStandby && epoch !== undefined;
