@@ -46,3 +46,16 @@ export async function reads(device, group, writing) {
   await device.open();
   return !!writing && (await device.chat.history(group.id)).some(({ content }) => content === writing.content);
 }
+
+/** The kinds of the notices that a device's user has had to acknowledge. */
+export const pendingOf = (device) => device.events.encryption.filter(({ pending }) => pending).map(({ kind }) => kind);
+
+/** For `alter`: the directory has this entry for a user. */
+export const listingAs = (user_id, entry) => (site, { users }) => {
+  for (const user of site === DIRECTORY ? users : []) if (user.user_id === user_id) Object.assign(user, entry);
+};
+
+/** For `alter`. */
+export function hideTimer(_, statement) {
+  if ("disappearing_ms" in statement) statement.disappearing_ms = 0;
+}

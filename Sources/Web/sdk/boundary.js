@@ -27,6 +27,8 @@ import { sha256 } from "./sha256.js";
 
 export const MESSAGE_TYPES = ["text", "image", "video", "audio", "file", "location", "contact", "custom"];
 const FILES_MAX = 10, MENTIONS_MAX = 2_048;
+/** A larger revision is a time. */
+const TIME_MIN = 1e12;
 
 const contentSchema = (/** @type {Json} */ required) =>
   object({ ...required, message_type: oneOf(MESSAGE_TYPES), content: text }, {
@@ -80,6 +82,9 @@ export const contradicts = (record, { conversation_id, sender, fingerprint }) =>
   !!record &&
   (record.conversation_id !== conversation_id || record.sender !== sender || differ(record.fingerprint, fingerprint));
 
+/** Whether a message was deleted or has disappeared. @param {MessageRecord | undefined} record @param {number} now */
+export const isOver = (record, now) => !!record?.isDeleted || Number(record?.expiresAt) <= now;
+
 /** Leaves out the fields that have no value. @param {Json} fields @returns {Json} */
 const present = (fields) => Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 
@@ -129,8 +134,9 @@ export const revisionOf = ({ payload, generation = 0, position }) =>
 export function isOutdated(opened, latest) {
   if (!opened || !latest) return false;
   const { generation, revision, position } = revisionOf(opened);
-  // A restore loses revisions, and starts a new generation. Earlier releases give a reaction only its place in the log.
-  const order = generation - latest.generation ||
+  // Earlier releases count revisions, which a restore loses, or give a reaction only its place in the log.
+  const isTimed = Number(revision) > TIME_MIN && Number(latest.revision) > TIME_MIN;
+  const order = !isTimed && generation - latest.generation ||
     (revision && latest.revision ? revision - latest.revision : Number(position) - Number(latest.position));
   return order < 0 || order === 0 && !!latest.isRemoved;
 }
@@ -173,13 +179,18 @@ const isEdited = ({ kind, revision }, record) => Number(kind === "message" ? 0 :
  * Why a decrypted payload must not be shown as this message; undefined if it may.
  * @type {(claimed: Json, self: string, payload: Payload, evidence: Evidence) => string | undefined}
  */
-function objection(claimed, self, payload, { opened, record, first, cluster, joinedSeq = Infinity }) {
+function objection(
+  claimed,
+  self,
+  payload,
+  { opened, record, first, firstRecord, now = 0, cluster, joinedSeq = Infinity },
+) {
   const { conversation_id, message_id, seq, sender_id } = claimed;
   const isBound = payload.kind === "edit" ? payload.target === message_id : payload.kind === "message";
   if (!isBound || !belongs(claimed, self)) return "invalid";
   // A restore can lose a message that its sender then sends again, in a new generation.
   const isSentAgain = first && restoreNumber(message_id) > restoreNumber(first.message_id) &&
-    Number(opened?.generation) > first.generation;
+    Number(opened?.generation) > first.generation && !firstRecord?.revision && !isOver(firstRecord, now);
   if (first && !isSentAgain && first.message_id !== message_id) return "replayed";
   if (!isIDOfSeq(message_id, seq)) return first ? "replayed" : "invalid";
   const fingerprint = fingerprintOf(conversation_id, sender_id, payload);
@@ -217,7 +228,7 @@ export function judgeUnopened(claimed, { since }, evidence) {
 
   const { opened, now = 0, whyNoKey = "unsupported" } = evidence;
   const expiresAt = opened ? opened.expiresAt : claimed.expires_in_ms && claimed.timestamp + claimed.expires_in_ms;
-  if (expiresAt && expiresAt <= now || Number(evidence.record?.expiresAt) <= now) {
+  if (expiresAt && expiresAt <= now || isOver(evidence.record, now)) {
     return { ...place, message_type, encrypted: true, deleted: true };
   }
   return present({ ...refuse(whyNoKey), encrypted: true, client_message_id, expires_in_ms: claimed.expires_in_ms });
@@ -285,11 +296,12 @@ export function judgeBareUpdate(claimed) {
  * @param {Evidence} evidence `record` is that of the message that it changes.
  * @returns {Json}
  */
-export function judgeUpdate(claimed, { opened, record }) {
+export function judgeUpdate(claimed, { opened, record, now = 0 }) {
   const { content: _content, emoji: _emoji, mentions: _mentions, ...place } = claimed;
   const { conversation_id, message_id, user_id } = place;
   if (record && record.conversation_id !== conversation_id) return undefined;
   if (!hasContent(claimed)) return judgeBareUpdate(claimed);
+  if (isOver(record, now)) return undefined;
   if (place.change === "reaction") {
     const emoji = reactionTo(opened, { message_id, fingerprint: record?.fingerprint });
     const author = place.author_id && record && { author_id: record.sender };

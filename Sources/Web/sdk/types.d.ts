@@ -139,6 +139,7 @@ export interface Evidence {
   quoted?: MessageRecord;
   /** Where a message with the same fingerprint was first seen. */
   first?: { message_id: string; generation: number };
+  firstRecord?: MessageRecord;
   reactions?: { user_id: string; opened?: Opened }[];
   /** The seq at which this device last joined the group. */
   joinedSeq?: number;

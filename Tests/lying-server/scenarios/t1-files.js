@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { Forger } from "../forgery.js";
+import { Forger, movedTo } from "../forgery.js";
 
 export async function forwarded_file_replaced(world) {
   const [ann, bob, cat] = await world.users("ann", "bob", "cat");

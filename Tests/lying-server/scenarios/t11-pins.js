@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Forger } from "../forgery.js";
-import { derive, DIRECTORY, isLookup, isView, linked, listingOf, secretOf } from "../shortcuts.js";
+import { derive, DIRECTORY, isLookup, isView, linked, listingAs, listingOf, secretOf } from "../shortcuts.js";
 
 export async function thiefs_verification_outlasts_secret(world) {
   const [ann, bob] = await world.users("ann", "bob"),
@@ -153,10 +153,6 @@ export async function own_messages_before_a_sign_out_have_no_mark(world) {
   await tablet.chat.encryption.confirmSecret((await tablet.chat.encryption.newSecret()).begins);
   for (const writing of writings) await world.delivered(writing, tablet);
 }
-
-const listingAs = (user_id, entry) => (site, { users }) => {
-  for (const user of site === DIRECTORY ? users : []) if (user.user_id === user_id) Object.assign(user, entry);
-};
 
 /** Ann has verified Bob's first key, whose phone is stolen. Her laptop knows only the later key, and Bob's word on the first. */
 export async function late_verification_brings_back_a_stolen_key(world) {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Forger } from "../forgery.js";
-import { COMMIT, decide, DIRECTORY, isView, linked, listingOf, stale, stateOf } from "../shortcuts.js";
+import { COMMIT, decide, isView, linked, listingAs, listingOf, stale, stateOf } from "../shortcuts.js";
 
 export async function stripped_decisions_open_history(world) {
   const [ann, bob, dan] = await world.users("ann", "bob", "dan");
@@ -154,10 +154,6 @@ export async function restated_link_passes_for_own(world) {
   assert.ok(!stateOf(ann, group).links.find(({ key }) => key === link.key)?.isOwn, "the phone takes the link as Ann's");
 }
 
-const listingAs = (user_id, entry) => (site, { users }) => {
-  for (const user of site === DIRECTORY ? users : []) if (user.user_id === user_id) Object.assign(user, entry);
-};
-
 /** Only the server lies. Eve is its own account, and calls on Ann's and Bob's lines stand for writes to its tables. */
 export async function changed_key_opens_history_to_the_servers_account(world) {
   const [ann, bob, eve] = await world.users("ann", "bob", "eve"),
@@ -196,5 +192,54 @@ export async function changed_key_opens_history_to_the_servers_account(world) {
     `Eve reads ${await read()} earlier messages; questions: ${share_requests.length}; notices: ${
       notices.map((n) => n.kind)
     }`,
+  );
+}
+
+/** Only the server lies. Eve is its own account. It shows Ann's new laptop a link in Ann's name, whose key it has. */
+export async function invented_link_opens_history(world) {
+  const [ann, cat, eve] = await world.users("ann", "cat", "eve"), group = await world.group(cat, ann);
+  const { mls, encode, decode, jsonBytes, signDecisions } = world.tools;
+  const earlier = await ann.say(group);
+  await world.delivered(earlier, cat);
+  assert.equal(stateOf(ann, group).history, 0);
+  eve.close();
+  const invite = await mls.signatureKeyPair(), { account_key: account } = await listingOf(cat, ann);
+  const link = { key: encode(invite.publicKey), tag: "x", by: ann.user_id, account };
+  const forger = new Forger(world, group, eve), { proof: signer, device } = await forger.self();
+  const fake = await forger.invent(cat.user_id), at = Date.now() + 60_000, place = { id: group.id, generation: 1 };
+  const history = { known_history: Number.MAX_SAFE_INTEGER, history_at: at };
+  const decisions = { all: true, keep: [ann.user_id, cat.user_id], known_links: [link], ...history, at };
+  const { proof } = await signDecisions(fake.device.signatureKeys, fake.proof, place, 1, decisions);
+  const laptop = world.device("laptop");
+  laptop.line.liar.alter = (site, { entries: [first] = [] }) => {
+    if (site.endsWith("/proofs") && first?.generation === 1 && first.epoch === 0) {
+      first.proofs = JSON.stringify({ ...JSON.parse(first.proofs), decisions: proof });
+    }
+  };
+  await laptop.link(ann);
+  await world.delivered(await laptop.say(group), cat);
+  await new Forger(world, group, cat).commitGarbage();
+  await world.delivered(await laptop.say(group), ann, cat);
+  laptop.close(), ann.close();
+  await cat.line.call("PATCH", `/v1/groups/${group.id}`, { settings: { history: "all" } });
+  await group.listOnServer(cat, eve);
+  const proven = await world.tools.proveInvite(invite, group, signer);
+  const info = await eve.line.call("GET", `/v1/conversations/${group.id}/encryption/group-info`);
+  const joined = await mls.joinExternally(device, decode(info.message), { accept: () => true });
+  await forger.commit(joined, { devices: [signer], external: true, invite: proven });
+  await eve.open();
+  await eve.line.call("POST", `/v1/conversations/${group.id}/encryption/notes`, {
+    id: encode(crypto.getRandomValues(new Uint8Array(16))),
+    user_ids: [cat.user_id],
+    data: encode(jsonBytes({ type: "history", before: 1_000 })),
+  });
+  const reads = async () => (await eve.chat.history(group.id)).some(({ content }) => content === earlier.content);
+  await world.until(reads);
+  const { share_requests, notices } = await cat.chat.encryption.conversation(group.id);
+  assert.ok(
+    !await reads(),
+    `Eve reads the history; questions: ${share_requests.length}; notices: ${
+      notices.map(({ kind }) => kind)
+    }; Cat's setting: ${stateOf(cat, group).history}`,
   );
 }

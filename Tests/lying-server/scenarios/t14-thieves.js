@@ -114,3 +114,57 @@ export async function ignored_reset_reports_success(world) {
   const { value } = await world.attempt(() => ann.chat.encryption.replaceKeys());
   assert.ok(value !== old, "the reset has succeeded, and has returned the old recovery code");
 }
+
+/** The server is honest. The stolen device claims Ann's signature key for a while, so her device skips its entry. */
+export async function unannounced_copy_inherits_the_new_secret(world) {
+  const [ann] = await world.users("ann"), stolen = await linked(world, ann, "stolen"), { tools } = world;
+  const { mls, certify, encode } = tools, { user_id } = ann;
+  const old = secretOf(stolen), account = await accountKeysOf(tools, user_id, old);
+  const forger = new Forger(world, {}, stolen), { device, proof: { signature_key } } = await forger.self();
+  const packageOf = (each) => mls.createKeyPackage(each, { lastResort: true, lifetimeSeconds: 86_400 });
+  const own = await packageOf(device);
+  stolen.close();
+  const call = async (token, method, path, body) => {
+    const headers = { authorization: "Bearer " + token };
+    const response = await stolen.line.fetch(world.url + path, { method, headers, body: JSON.stringify(body) });
+    const result = JSON.parse(await response.text() || "{}");
+    assert.ok(!result.error, path + JSON.stringify(result.error));
+    return result;
+  };
+  const publish = async (request, device_id, key, message) =>
+    request("PUT", `/v1/users/me/devices/${device_id}/key-packages`, {
+      signature_key: key,
+      certificate: (await certify(account, user_id, device_id, key)).certificate,
+      lasting: true,
+      last_resort: message && encode(message),
+      key_packages: [],
+    });
+  const asStolen = (...all) => stolen.line.call(...all), before = ann.events.encryption.length;
+  const annsKey = (await listingOf(stolen, ann)).devices.find((each) => each.device_id === ann.device_id).signature_key;
+  let last;
+  for (let i = 0; i < 8; i++) {
+    ann.close();
+    if (last) await call(last.token, "DELETE", "/v1/sessions/current");
+    else await publish(asStolen, stolen.device_id, annsKey);
+    const { link_id, code } = await asStolen("POST", "/v1/links", {});
+    await asStolen("POST", `/v1/links/${code}/approve`);
+    const copy = last = await asStolen("GET", `/v1/links/${link_id}?wait_ms=0`);
+    await publish((...all) => call(copy.token, ...all), copy.device_id, signature_key, own.message);
+    await ann.open();
+    await world.settle();
+  }
+  const fresh = await forger.invent(user_id);
+  await publish(asStolen, stolen.device_id, fresh.proof.signature_key, (await packageOf(fresh.device)).message);
+  await world.clock.pass(10_000);
+  const announced = [
+    ...await ann.chat.encryption.newDevices(),
+    ...ann.events.encryption.slice(before).filter(({ kind }) => kind === "device_added"),
+  ].map(({ device_id }) => device_id);
+  assert.ok((await ann.chat.account.revoke(stolen.device_id)).recovery_code);
+  const host = { request: (...all) => call(last.token, ...all) };
+  const got = await tools.inherit({ host, vault: { get: () => [own] } }, old, signature_key, undefined);
+  assert.ok(
+    String(got?.secret) !== String(secretOf(ann)) || announced.includes(last.device_id),
+    `the thief has the new secret; announced: ${announced.map((id) => id === stolen.device_id ? "stolen" : "a copy")}`,
+  );
+}

@@ -2,17 +2,11 @@
 
 import assert from "node:assert/strict";
 import { Forger } from "../forgery.js";
-import { COMMIT, isView, linked, refusal, stateOf } from "../shortcuts.js";
+import { COMMIT, hideTimer, isView, linked, pendingOf, refusal, stateOf } from "../shortcuts.js";
 
 const DAY = 86_400_000;
 
-const pendingOf = (device) => device.events.encryption.filter(({ pending }) => pending).map(({ kind }) => kind);
-
 const votesAt = (device) => device.line.frames.filter(({ type }) => type === "annotation");
-
-function hideTimer(_, statement) {
-  if ("disappearing_ms" in statement) statement.disappearing_ms = 0;
-}
 
 export async function direct_departure_ends_timer(world) {
   const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { Forger } from "../forgery.js";
 import { Group } from "../rooms.js";
-import { COMMIT, derive, isView, reads, refusal, secretOf } from "../shortcuts.js";
+import { COMMIT, derive, isView, pendingOf, reads, refusal, secretOf } from "../shortcuts.js";
 
 /** A group of Ann and Bob, in which Eve is listed and waits. */
 async function withWaitingUser(world) {
@@ -164,8 +164,6 @@ export async function deferred_departure_yields_to_a_return(world) {
   await bob.verify(ann);
   await world.delivered(await bob.say(group), dan);
 }
-
-const pendingOf = (device) => device.events.encryption.filter(({ pending }) => pending).map(({ kind }) => kind);
 
 /** Eve only waits. The server shows Bob a certificate of hers for the leaf of Ann's standby. */
 export async function relabelled_leaf_admits_waiting_user(world) {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Forger, movedTo } from "../forgery.js";
-import { COMMIT, reads, refusal } from "../shortcuts.js";
+import { COMMIT, pendingOf, reads, refusal } from "../shortcuts.js";
 
 const REMOVAL = "DELETE /v1/groups/{id}/members/{user}";
 
@@ -130,8 +130,6 @@ export async function removal_survives_swapped_keys(world) {
   await bob.verify(ann);
   await checkRemoved(world, cast);
 }
-
-const pendingOf = (device) => device.events.encryption.filter(({ pending }) => pending).map(({ kind }) => kind);
 
 export async function revoked_link_admits_at_the_revoker(world) {
   const [ann, bob, eve] = await world.users("ann", "bob", "eve"), group = await world.group(ann, bob);

@@ -5,7 +5,7 @@
 
 /** A device publishes its signature key this soon after it has signed in, unless it has no MLS. */
 export const PUBLISHING_MS = 3_000;
-const DEVICES_MAX = 100, IDS_MAX = 8;
+const DEVICES_MAX = 100, IDS_MAX = 32;
 /** The account key of a device of which only the ID is known. */
 const UNKNOWN = "?";
 
@@ -107,9 +107,12 @@ function merged(before, seen, areIDsCurrent, now) {
     // A device that signs in again has left its former ID behind. Two at once are a copy of its keys.
     const isCopy = same && !hasID(same, device_id) &&
       seen.some((each) => each.key === key && hasID(same, each.device_id));
-    if (isCopy) device.state = "new";
-    device.ids = [...new Set([...device.ids ?? [], device.device_id, device_id])]
-      .filter((id, at, all) => at >= all.length - IDS_MAX || seen.some((each) => each.device_id === id));
+    const ids = [...new Set([...device.ids ?? [], device.device_id, device_id])];
+    const isListed = (/** @type {string} */ id) => seen.some((each) => each.device_id === id);
+    // The user signs out an ID, so none is forgotten unannounced.
+    const isFull = ids.filter((id) => !isListed(id)).length > IDS_MAX;
+    if (isCopy || isFull) device.state = "new";
+    device.ids = isFull ? ids.filter(isListed) : ids;
     device.device_id = device_id;
   }
   return known;

@@ -54,22 +54,21 @@ export const founded = (users, seq) => ({
 });
 
 /**
- * T15: the server can keep a commit that it has refused, and show it later as one that was missed. Its decisions do not
- * undo those that this device knows to be later.
+ * T15: the server can keep a commit that it has refused, or hide a generation, and show it later. So decisions count by
+ * their times, not by their place in the log. Those of earlier releases have none.
  * @param {Decisions} decisions
  * @param {GroupState} known
  * @returns {Decisions}
  */
-export function withoutOutdated(decisions, { former, timerAt, historyAt }) {
-  const { at = Infinity, admit, rejoined, timer, history } = decisions;
-  const isCurrent = (since = 0) => at > since,
-    mayReturn = (/** @type {string} */ user) => isCurrent(former.get(user)?.at);
+function withoutOutdated(decisions, { former, timerAt, historyAt }) {
+  const { at = Infinity, admit, rejoined, timer, timer_at = at, history, history_at = at } = decisions;
+  const mayReturn = (/** @type {string} */ user) => at > (former.get(user)?.at ?? 0);
   return {
     ...decisions,
     admit: admit?.filter(mayReturn),
     rejoined: rejoined?.filter(mayReturn),
-    timer: isCurrent(timerAt) ? timer : undefined,
-    history: isCurrent(historyAt) ? history : undefined,
+    timer: timer_at > (timerAt ?? 0) ? timer : undefined,
+    history: history_at > (historyAt ?? 0) ? history : undefined,
   };
 }
 
@@ -234,12 +233,13 @@ function openLinks(state, links) {
 
 /** @param {GroupState} state @param {string} self @param {CommitFacts} facts */
 function commit(state, self, facts) {
-  const { author, decisions, added = [], vouched = [], invited, generation, epoch } = facts;
+  const { author, added = [], vouched = [], invited, generation, epoch } = facts;
+  const decisions = facts.decisions && withoutOutdated(facts.decisions, state);
   const isByMember = mayDecide(state, self, author);
   const before = new Set(state.members.keys()), departed = new Set(state.former.keys());
   if (invited && mayUseInvite(state, invited.user, invited.key)) {
-    const link = state.links.find(({ key, tag }) => key === invited.key && tag);
-    admit(state, invited.user, facts, link && { by: link.by, ...link.isOwn && { sponsor: link.account } });
+    const link = state.links.find(({ key, isOpened }) => key === invited.key && isOpened);
+    admit(state, invited.user, facts, link && { by: link.by, ...link.by === self && { sponsor: link.account } });
   }
   if (isByMember) {
     for (const user of vouched) (user === self ? admit : keep)(state, user, facts);
@@ -256,7 +256,7 @@ function commit(state, self, facts) {
     const { at = 0, timer_at = 0, history_at = 0 } = decisions;
     state.at = Math.max(state.at + 1, at, timer_at, history_at);
     decideReaders(state, self, decisions, facts);
-    decideLinks(state, self, decisions, facts);
+    decideLinks(state, decisions, facts);
     decideSettings(state, decisions);
   }
   if (facts.isMissed && isBefore(state, facts)) Object.assign(state, { generation, epoch });
@@ -298,8 +298,8 @@ function decideReaders(state, self, decisions, facts) {
   state.unsigned = state.unsigned.filter((user) => !signed.has(user));
 }
 
-/** @type {(state: GroupState, self: string, decisions: Decisions, facts: CommitFacts) => void} */
-function decideLinks(state, self, decisions, { author, account, generation }) {
+/** @type {(state: GroupState, decisions: Decisions, facts: CommitFacts) => void} */
+function decideLinks(state, decisions, { author, account, generation }) {
   const { links = [], known_links = [], invites = [], ended_tags = [], all } = decisions;
   const ended = new Set(invites.filter((key) => KEY.test(key)));
   // Invented keys and tags must not push out those that have really ended.
@@ -309,17 +309,17 @@ function decideLinks(state, self, decisions, { author, account, generation }) {
   // A link in another's name would outlast its real maker's keys, so only a device without a state takes those.
   if (!state.generation && !state.listedIn) openLinks(state, known_links);
   const signed = [...known_links, ...links].filter((link) => link.by === author && link.account === account);
-  openLinks(state, signed.map((link) => author === self && links.includes(link) ? { ...link, isOwn: true } : link));
+  openLinks(state, signed.map((link) => links.includes(link) ? { ...link, isOpened: true } : link));
   if (all) state.listedIn = generation;
 }
 
 /** Of two settings that are only restated, the later one holds, or else the stricter. @param {GroupState} state @param {Decisions} decisions */
 function decideSettings(state, { at = state.at, timer, known_timer, timer_at, history, known_history, history_at }) {
   const { timerAt = 0, historyAt = 0 } = state;
-  if (timer !== undefined) Object.assign(state, { timer, timerAt: at });
+  if (timer !== undefined) Object.assign(state, { timer, timerAt: timer_at ?? at });
   else if (Number(timer_at) > timerAt) Object.assign(state, { timer: known_timer ?? 0, timerAt: timer_at });
   else if (!(Number(timer_at) < timerAt)) state.timer = shortestTimer([state.timer, known_timer]);
-  if (history !== undefined) Object.assign(state, { history, historyAt: at });
+  if (history !== undefined) Object.assign(state, { history, historyAt: history_at ?? at });
   else if (known_history === undefined || Number(history_at) < historyAt) return;
   else if (Number(history_at) > historyAt) Object.assign(state, { history: known_history, historyAt: history_at });
   else state.history = Math.min(known_history, state.history ?? Infinity);

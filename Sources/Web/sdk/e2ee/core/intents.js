@@ -40,7 +40,7 @@ export function admissionOf(state, { self, intents: { admitting, removing = [] }
  * @returns {Intents}
  */
 export function remaining(intents, { self, before, event }) {
-  const { admitting, removing, opening, ending, timer, history } = intents;
+  const { admitting, removing, opening, ending, revoking } = intents;
   if (event.type === "departed") {
     const isOver = (/** @type {Intents["admitting"][0]} */ [user, , seq = Infinity]) =>
       event.user_ids.includes(user) && event.seq > seq;
@@ -52,9 +52,12 @@ export function remaining(intents, { self, before, event }) {
   /** A complete list also restates removals from before the intent. @param {string} user */
   const isRemoved = (user) => remove.includes(user) && (!decisions.all || before.members.has(user));
   const isRemoval = !isOwn && remove.some((user) => before.members.has(user) || isRemoved(user));
-  /** @param {number | undefined} intended @param {number | undefined} decided */
-  const unlessDecided = (intended, decided) =>
-    decided !== undefined && !event.isHeld && (decided === intended || !isOwn) ? undefined : intended;
+  /** @param {"timer" | "history"} name */
+  const unlessDecided = (name) => {
+    const decidedAt = decisions[`${name}_at`] ?? (decisions[name] === undefined ? -1 : decisions.at ?? Infinity);
+    const isCarried = decisions[name] === intents[name], isOvertaken = decidedAt >= (intents[`${name}At`] ?? 0);
+    return (isOwn ? isCarried : isOvertaken && !event.isHeld) ? undefined : intents[name];
+  };
   return {
     admitting: admitting.filter(([user]) => isOwn ? !admit.includes(user) : !isRemoved(user)),
     removing: removing?.filter((user) => !isOwn || !remove.includes(user)),
@@ -62,8 +65,9 @@ export function remaining(intents, { self, before, event }) {
       !isRemoval && !invites.includes(key) && !(isOwn && links.some((link) => link.key === key))
     ),
     ending: ending?.filter((key) => !invites.includes(key)),
-    timer: unlessDecided(timer, decisions.timer),
-    history: unlessDecided(history, decisions.history),
+    revoking: revoking?.filter((tag) => !isOwn || !decisions.ended_tags?.includes(tag)),
+    timer: unlessDecided("timer"),
+    history: unlessDecided("history"),
   };
 }
 
@@ -83,7 +87,8 @@ export function remaining(intents, { self, before, event }) {
 
 /** What this device's next commit must tell the others; an empty object if there is nothing. @param {GroupState} state @param {Situation} situation @returns {Decisions} */
 export function decisionsDue(state, situation) {
-  const { intents: { timer, history }, now } = situation, all = state.listedIn !== situation.generation;
+  const { intents: { timer, timerAt, history, historyAt }, now } = situation,
+    all = state.listedIn !== situation.generation;
   const readers = readersDue(state, situation, all), links = linksDue(state, situation, all, readers);
   const restated = {
     all,
@@ -92,11 +97,19 @@ export function decisionsDue(state, situation) {
     known_history: state.history,
     history_at: state.historyAt,
   };
-  const due = Object.entries({ ...readers, ...links, ...all && restated, timer, history })
+  const chosen = {
+    ...timer !== undefined && { timer, known_timer: undefined, timer_at: timerAt },
+    ...history !== undefined && { history, known_history: undefined, history_at: historyAt },
+  };
+  const due = Object.entries({ ...readers, ...links, ...all && restated, ...chosen })
     .filter(([, value]) => Array.isArray(value) ? value.length : value !== undefined);
-  const at = state.at < now + CLOCK_SKEW_MAX_MS ? Math.max(now, state.at + 1) : now;
-  return Object.fromEntries(due.length ? [...due, ["at", at]] : []);
+  const at = timeAfter(state, now);
+  return Object.fromEntries(due.length && at ? [...due, ["at", at]] : due);
 }
+
+/** A time that follows all known decisions. Undefined if a member has postdated one as far as is possible. @param {GroupState | undefined} state @param {number} now */
+export const timeAfter = (state, now) =>
+  Number(state?.at) >= now + CLOCK_SKEW_MAX_MS ? undefined : Math.max(now, (state?.at ?? 0) + 1);
 
 /** @param {GroupState} state @param {Situation} situation @param {boolean} all */
 function readersDue(state, { self, intents: { removing = [] }, listed, chosen, arriving, present }, all) {
@@ -129,18 +142,21 @@ function readersDue(state, { self, intents: { removing = [] }, listed, chosen, a
 
 /** @param {GroupState} state @param {Situation} situation @param {boolean} all @param {{ remove: string[] }} readers */
 function linksDue(state, { self, intents, accounts, leafKeys }, all, { remove }) {
-  const { removing = [], opening = [], ending = [] } = intents;
+  const { removing = [], opening = [], ending = [], revoking = [] } = intents;
   const isRemoval = remove.some((user) => removing.includes(user) || state.former.get(user)?.reportedAt);
+  const known = [...state.endedTags, ...[...state.links, ...opening].map(({ tag }) => tag)];
+  // A code without a known key could be that of any link without a tag.
+  const revoked = !ending.length && revoking.some((tag) => !known.includes(tag)) ? [...revoking, ""] : revoking;
   // A device that was signed out can derive the links that its account has made.
-  const ended = [...state.links, ...opening].filter(({ key, by, account }) =>
-    isRemoval || ending.includes(key) || (accounts.get(by) ?? account) !== account
+  const ended = [...state.links, ...opening].filter(({ key, tag, by, account }) =>
+    isRemoval || ending.includes(key) || revoked.includes(tag) || (accounts.get(by) ?? account) !== account
   ).map(({ key }) => key);
   const restated = remove.length || all ? state.deadInvites.slice(-RESTATED_MAX) : [];
   const isLive = (/** @type {{ key: string }} */ { key }) => !ended.includes(key) && !state.deadInvites.includes(key);
   return {
     invites: [...new Set([...restated, ...isRemoval ? leafKeys.slice(0, RESTATED_MAX) : [], ...ending, ...ended])],
     links: opening.filter((link) => link.by === self && isLive(link)),
-    known_links: all ? state.links.filter(isLive).map(({ isOwn: _, ...link }) => link) : [],
-    ended_tags: all ? state.endedTags : [],
+    known_links: all ? state.links.filter(isLive).map(({ isOpened: _, ...link }) => link) : [],
+    ended_tags: [...all ? state.endedTags : [], ...revoking],
   };
 }

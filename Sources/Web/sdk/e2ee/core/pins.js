@@ -9,14 +9,21 @@ export const FORMER_MAX = 32;
 const formerBefore = (pin, key) =>
   [...new Set([...pin?.former ?? [], ...pin ? [pin.key] : []])].filter((each) => each !== key).slice(-FORMER_MAX);
 
+/** @param {Pin | undefined} pin @param {string} key The one that has followed. */
+const passedBefore = (pin, key) =>
+  [...new Set([...pin?.passed ?? [], pin?.offered ?? key])].filter((each) => each !== key).slice(-FORMER_MAX);
+
 /** @param {Pin} pin @param {string} key @param {number} [now] @returns {Pin} */
 function listed(pin, key, now) {
   if (key === (pin.offered ?? pin.key)) return pin;
-  if (pin.isVerified || pin.former?.includes(key)) return { ...pin, offered: key };
-  if (key === pin.key) return { ...pin, offered: undefined };
+  const isEarlier = key !== pin.key && [...pin.former ?? [], ...pin.passed ?? []].includes(key);
+  const passed = passedBefore(pin, isEarlier ? pin.key : key);
+  if (pin.isVerified || isEarlier) return { ...pin, passed, offered: key };
+  if (key === pin.key) return { ...pin, passed, offered: undefined };
   return {
     key,
     former: formerBefore(pin, key),
+    passed,
     isUnconfirmed: true,
     seenAt: now,
     formerSeenAt: pin.seenAt,
@@ -26,7 +33,13 @@ function listed(pin, key, now) {
 }
 
 /** @param {Pin | undefined} pin @param {Verification} verification @returns {Pin} */
-const decided = (pin, { key, isVerified, at }) => ({ key, isVerified, former: formerBefore(pin, key), decidedAt: at });
+const decided = (pin, { key, isVerified, at }) => ({
+  key,
+  isVerified,
+  former: formerBefore(pin, key),
+  passed: passedBefore(pin, key),
+  decidedAt: at,
+});
 
 /** @param {Pin | undefined} pin @param {PinEvent & { type: "synchronized" }} event @returns {Pin | undefined} */
 function synchronized(pin, { verification, account }) {
@@ -64,6 +77,10 @@ export function nextPin(pin, event) {
       return pin ? listed(pin, event.key, event.now) : { key: event.key, seenAt: event.now };
     case "contradicted":
       return pin?.isVerified && !pin.offered ? { ...pin, offered: pin.key } : pin;
+    case "retired":
+      return !pin || pin.passed?.includes(event.key)
+        ? pin
+        : { ...pin, passed: [event.key, ...pin.passed ?? []].slice(-FORMER_MAX) };
     case "acknowledged":
       return pin?.isUnconfirmed && pin.key === event.key ? { ...pin, isUnconfirmed: false } : pin;
     case "decided":

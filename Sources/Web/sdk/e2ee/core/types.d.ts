@@ -18,6 +18,8 @@ export interface Pin {
   /** `key` has replaced another, and the user has not acknowledged the notice. */
   isUnconfirmed?: boolean;
   former?: string[];
+  /** Earlier keys that were never pinned here. Like the former ones, they are held if they return. */
+  passed?: string[];
   /** When this device first saw `key`, and the key before it, unless the user has decided since. */
   seenAt?: number;
   formerSeenAt?: number;
@@ -41,6 +43,8 @@ export type PinEvent =
   | { type: "listed"; key: string; now: number }
   /** A message has come under a key that the directory does not list. */
   | { type: "contradicted" }
+  /** Its user has signed that this key was replaced. */
+  | { type: "retired"; key: string }
   | { type: "acknowledged"; key: string }
   /** The user has decided on this device. */
   | { type: "decided"; verification: Verification }
@@ -75,8 +79,8 @@ export interface Link {
   by: string;
   /** The account key of its maker. The link's secret follows from that account's. */
   account: string;
-  /** This user has opened it. A restatement could pass on the claim of another member. */
-  isOwn?: boolean;
+  /** This device has seen its maker open it. A restatement could pass on what the server told a new device. */
+  isOpened?: boolean;
 }
 
 /** What a member tells the others with a commit. docs/encryption-protocol.md explains the fields. */
@@ -202,8 +206,13 @@ export interface Intents {
   opening?: Link[];
   /** Invite keys to end. */
   ending?: string[];
+  /** The tags of codes to end. The server may be withholding their keys. */
+  revoking?: string[];
   timer?: number;
   history?: number;
+  /** When the two settings were chosen. */
+  timerAt?: number;
+  historyAt?: number;
 }
 
 // The account's devices

@@ -7,7 +7,7 @@ import { conformJSON, count, flag, list, name, object, oneOf, text } from "../..
 import { encode } from "../base/encoding.js";
 import { isCertified, sign, verify } from "../base/signatures.js";
 import { compareEpochs } from "../core/epochs.js";
-import { founded, LINKS_MAX, mayDecide, TIMERS, withoutOutdated } from "../core/group-state.js";
+import { founded, LINKS_MAX, mayDecide, TIMERS } from "../core/group-state.js";
 import { CLOCK_SKEW_MAX_MS } from "../core/intents.js";
 import { FORMER_MAX } from "../core/pins.js";
 import { isStandby } from "../identity/standby.js";
@@ -140,19 +140,22 @@ export async function resolveAwaited(session) {
  * for those who have joined before its first attempt is over.
  * @param {Session} session
  * @param {string} key
+ * @param {string | undefined} tag
  */
-const isEnding = ({ head: { ending = [], removing = [] }, removals }, key) =>
-  ending.includes(key) || removing.some((user) => ![...removals].some((each) => each.user_id === user && each.isFirst));
+function isEnding({ head: { ending = [], revoking = [], removing = [] }, removals }, key, tag) {
+  const isRemoving = removing.some((user) => ![...removals].some((each) => each.user_id === user && each.isFirst));
+  return isRemoving || ending.includes(key) || (tag ? revoking.includes(tag) : revoking.length > 0);
+}
 
 /**
  * The user who joins by this commit with the key of a member's link.
  * @type {(session: Session, state: GroupState, proofs: Proofs, joiner: DeviceProof | undefined, tree: { leaves: Member[], roster: Roster }) => Promise<CommitFacts["invited"]>}
  */
 export async function invitedBy(session, state, { invite }, joiner, { leaves, roster }) {
-  if (!invite || !joiner || isEnding(session, invite.key)) return undefined;
-  if (!await isInviteProven(session.place(), invite, joiner)) return undefined;
+  if (!invite || !joiner || !await isInviteProven(session.place(), invite, joiner)) return undefined;
   const invited = { user: joiner.user_id, key: invite.key };
   const link = state.links.find(({ key, tag }) => key === invite.key && tag);
+  if (isEnding(session, invite.key, link?.tag)) return undefined;
   if (link) return await session.keys.standing(link.by, link.account) === "retired" ? undefined : invited;
   // The link of an earlier release counts as long as an admitted member's leaf has it.
   for (const leaf of leaves.filter((leaf) => invitesOf([leaf]).includes(invite.key))) {
@@ -213,14 +216,8 @@ export async function catchUp(session, commits, group) {
       state = session.fold(state, { type: "readded", user_ids, seq });
     }
     if (!origin.author || !decisions) continue;
-    const facts = {
-      generation,
-      epoch,
-      seq,
-      ...origin,
-      decisions: known ? withoutOutdated(decisions, known) : decisions,
-    };
-    state = session.fold(state, { type: "commit", ...facts, isMissed: true });
+    await session.keys.noteRetired(origin, decisions);
+    state = session.fold(state, { type: "commit", generation, epoch, seq, ...origin, decisions, isMissed: true });
     const keys = (proofs.devices ?? []).map(({ user_id, account_key }) => [user_id, account_key]);
     for (const [user, key] of isFirst ? [...keys, ...proofs.absent?.users ?? []] : []) {
       if (!firstKeys.has(user)) firstKeys.set(user, key);

@@ -75,6 +75,7 @@ async function follow(session, { message, proofs, generation, after_seq: seq, ti
       decisions,
       added: [...roster.users.keys()].filter((user) => !before.users.has(user)),
     };
+  if ("decisions" in facts) await session.keys.noteRetired(facts, decisions);
   const epoch = describeGroup(group).epoch + 1;
   const state = session.fold(known, { type: "commit", generation, epoch, seq, ...facts });
   if (result.group) return { generation, group: result.group, roster, state };

@@ -60,16 +60,19 @@ export class Invites {
     await this.#conversations.readyIfLocked();
     return await this.#conversations.transact(target, async (session) => {
       if (isEncrypted) await synchronize(session, false);
-      const tag = await tagOf(target.id, code), { opening = [], ending = [] } = session.head;
+      const tag = await tagOf(target.id, code), { opening = [], ending = [], revoking = [] } = session.head;
       // A key from an earlier release has no tag.
       const own = identity.proof && await this.#derive(session, code);
       const keys = [...session.state?.links ?? [], ...opening].filter((link) =>
         link.tag === tag || link.key === own?.key
       );
-      session.amend({ ending: [...new Set([...ending, ...keys.map(({ key }) => key)])] });
+      session.amend({
+        ending: [...new Set([...ending, ...keys.map(({ key }) => key)])],
+        revoking: [...new Set([...revoking, tag])].slice(-LINKS_MAX),
+      });
       await session.save();
       const result = await request().catch(async (error) => {
-        if (error.code === "forbidden") session.amend({ ending });
+        if (error.code === "forbidden") session.amend({ ending, revoking });
         await session.checkpoint();
         throw error;
       });

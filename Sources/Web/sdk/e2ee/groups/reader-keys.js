@@ -6,7 +6,7 @@ import { accountsOf, lookUp } from "../identity/directory.js";
 import { statedFormerKeys } from "./decisions.js";
 import { readProofs } from "./joining.js";
 
-/** @import { Pin, Standing } from "../core/types.d.ts" */
+/** @import { CommitFacts, Decisions, Pin, Standing } from "../core/types.d.ts" */
 /** @import { Contact } from "../identity/directory.js" */
 /** @import { Session } from "./session.js" */
 
@@ -72,6 +72,13 @@ export class ReaderKeys {
       await statedFormerKeys(session, (await readProofs(session)).commits, user_id);
     this.#stated.set(user_id, stated);
     return retiredKeys(pin, stated).includes(key);
+  }
+
+  /** A key that its user has retired is held if the directory lists it again (T15). @param {Pick<CommitFacts, "author" | "isHeld">} origin @param {Decisions | undefined} decisions */
+  async noteRetired({ author, isHeld }, decisions) {
+    if (!author || isHeld || !decisions?.former_keys) return;
+    await this.#session.parts.trust.retire(author, decisions.former_keys);
+    this.#pins.delete(author);
   }
 
   /** Takes the directory's keys as those to encrypt to. Returns the users whose keys are held. @param {Map<string, string>} accounts @param {string[]} users */

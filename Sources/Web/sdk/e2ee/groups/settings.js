@@ -4,6 +4,7 @@
 
 import { isRejection } from "../base/errors.js";
 import { shortestTimer } from "../core/group-state.js";
+import { timeAfter } from "../core/intents.js";
 import { prepare, synchronize } from "./commits.js";
 
 /** @import { Json, Target } from "../types.d.ts" */
@@ -34,13 +35,15 @@ export class Settings {
     await this.#conversations.readyIfLocked();
     return await this.#conversations.transact(target, async (session) => {
       const { host } = session.parts, isEncrypted = host.since(target.id) !== undefined;
-      // An earlier decision that is read later would overtake this one.
+      // A decision that is read later can overtake this one, if its maker's clock is ahead.
       if (isEncrypted) await synchronize(session, false);
-      const earlier = session.head[name];
-      session.amend({ [name]: value ?? earlier });
+      const earlier = { [name]: session.head[name], [name + "At"]: session.head[`${name}At`] };
+      if (value !== undefined) {
+        session.amend({ [name]: value, [name + "At"]: timeAfter(session.state, host.clock.now()) });
+      }
       await session.save();
       const result = await request().catch(async (error) => {
-        if (isRejection(error)) session.amend({ [name]: earlier });
+        if (isRejection(error)) session.amend(earlier);
         await session.checkpoint();
         throw error;
       });

@@ -107,6 +107,11 @@ export class Trust {
     return this.#apply([user_id], () => [{ type: "contradicted" }]);
   }
 
+  /** This user has signed that these keys were replaced. @param {string} user_id @param {string[]} keys */
+  retire(user_id, keys) {
+    return this.#apply([user_id], () => keys.map((key) => ({ type: "retired", key })));
+  }
+
   /** The user has seen the notice of this key. @param {string} user_id @param {string} key */
   acknowledge(user_id, key) {
     return this.#apply([user_id], () => [{ type: "acknowledged", key }]);

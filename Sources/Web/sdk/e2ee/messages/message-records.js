@@ -75,6 +75,8 @@ export class MessageRecords {
         this.#cache.get(all[0]) ?? cached.get(all[0]) ?? all.map((name) => stored.get(name)).find(Boolean),
       );
     }
+    const firsts = sightings.map((each) => this.firstSeen(each)?.message_id).filter((id) => id && !this.get(id));
+    if (firsts.length) await this.load({ ids: firsts });
   }
 
   /** @param {string | undefined} message_id @returns {MessageRecord | undefined} */
@@ -117,10 +119,10 @@ export class MessageRecords {
       positions: { ...positions, ...earlier?.positions },
       media: [...new Set([...earlier?.media ?? [], ...media])],
     };
-    // It outlasts its message, which a delayed edit would otherwise bring back.
+    // Both outlast a disappearing message, which a delayed edit or a second envelope would otherwise bring back.
     this.#set(recordName(message_id), record, undefined);
     if (fingerprint && this.firstSeen({ fingerprint, timestamp })?.message_id !== message_id) {
-      this.#set(sightingName({ fingerprint, timestamp }), { message_id, generation }, expiresAt);
+      this.#set(sightingName({ fingerprint, timestamp }), { message_id, generation }, undefined);
     }
   }
 

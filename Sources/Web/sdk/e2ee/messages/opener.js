@@ -5,6 +5,7 @@ import {
   hasContent,
   isEnvelope,
   isOutdated,
+  isOver,
   isPrivate,
   judgeAnnotation,
   judgeMessage,
@@ -114,12 +115,14 @@ export class Opener {
       const reactions = reactionsTo.get(message)?.filter(({ slot, opened }) =>
         !isOutdated(opened, records.latest(slot))
       ) ?? [];
+      const first = sighting && records.firstSeen(sighting);
       const verdict = judgeMessage(message, conversation, {
         opened,
         whyNoKey: identity.proof ? "not_for_device" : "locked",
         record: records.get(message.message_id),
         quoted: records.get(payload?.reply_to),
-        first: sighting && records.firstSeen(sighting),
+        first,
+        firstRecord: records.get(first?.message_id),
         reactions,
         cluster: host.cluster(),
         joinedSeq,
@@ -182,13 +185,13 @@ export class Opener {
    * @param {() => Promise<Json>} readTarget Reads the message that it is for.
    */
   async openAnnotation(session, claimed, readTarget) {
-    const { records } = this.#parts, { type, conversation_id, message_id, seq } = claimed;
+    const { host, records } = this.#parts, { type, conversation_id, message_id, seq } = claimed;
     const place = { conversation_id, message_id };
     const [opened] = await this.#openAnnotations(session, [{ message: place, claimed }]);
     const joinedSeq = await joinedSeqFor(session, [opened]);
     await records.load({ ids: [message_id] });
     const record = records.get(message_id);
-    if (record && record.conversation_id !== conversation_id) return undefined;
+    if (record && record.conversation_id !== conversation_id || isOver(record, host.clock.now())) return undefined;
     const message = record || !opened?.payload ? { ...record, ...place } : await readTarget();
     if (!message || message.unreadable || message.deleted) return undefined;
     const annotation = this.#judgeAnnotation(claimed, message, opened, joinedSeq);
@@ -262,17 +265,16 @@ export class Opener {
    * @param {() => Promise<unknown>} readTarget Reads the message that it changes.
    */
   async openUpdate(session, claimed, readTarget) {
-    const { records } = this.#parts, { change, message_id, user_id } = claimed;
+    const { host, records } = this.#parts, { change, message_id, user_id } = claimed;
     const text = change === "edited" ? claimed.content : claimed.emoji;
     const [opened] = hasContent(claimed) ? await this.#open(session, [{ text, sender: user_id }]) : [];
     // The edits of earlier releases have no revision, so they are ordered like reactions.
     const slot = { message_id, user_id, kind: change === "edited" ? " edit" : REACTION };
     await records.load({ ids: [message_id], slots: [slot] });
     if (opened?.payload?.kind === "edit" && !records.get(message_id)) await readTarget();
-    const update = judgeUpdate(claimed, { opened, record: records.get(message_id) });
+    const update = judgeUpdate(claimed, { opened, record: records.get(message_id), now: host.clock.now() });
     if (update?.change === "reaction" && !opened) await records.removed(slot, claimed.timestamp ?? 0);
     if (!update || !opened) return update;
-    if (Number(records.get(message_id)?.expiresAt) <= this.#parts.host.clock.now()) return undefined;
     if (isOutdated(opened, records.latest(slot))) return undefined;
     this.#advance(slot, opened);
     if (change === "edited") this.#remember(update, opened);

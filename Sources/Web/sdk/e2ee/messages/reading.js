@@ -259,6 +259,11 @@ export class Reading {
     return this.#opener.expiries.get(message);
   }
 
+  /** The files that an opened message names, whichever the server lists. @param {Json} message */
+  filesOf(message) {
+    return this.#opener.bodiesOf(message)[0]?.payload?.files ?? [];
+  }
+
   /** A message's content for a report. @param {Target} target @param {string} message_id */
   async disclose({ id }, message_id) {
     const { encrypted, content } = await this.message(id, message_id);

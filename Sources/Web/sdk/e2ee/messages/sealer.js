@@ -35,7 +35,7 @@ function isPrepared(
   { head, checked, roster, state, group, pending, pinsVersion, parts: { host, identity: { proof } } },
 ) {
   const lifetime = Number(roster?.users.size) > SMALL_GROUP ? LARGE_GROUP_CHECKED_FOR_MS : CHECKED_FOR_MS;
-  const hasNews = pending || head.isBroken || head.removing?.length || head.ending?.length ||
+  const hasNews = pending || head.isBroken || head.removing?.length || head.ending?.length || head.revoking?.length ||
     head.timer !== undefined ||
     head.history !== undefined;
   const isSame = checked && checked.roster === roster && checked.state === state && checked.pinsVersion === pinsVersion;

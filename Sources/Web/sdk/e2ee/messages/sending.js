@@ -135,7 +135,7 @@ export class Sending {
   /** An edit repeats the whole message. @param {Target} target @param {string} message_id @param {{ content?: string, caption?: string, mentions?: string[] }} change */
   async edit(target, message_id, { content, caption, mentions: newMentions }) {
     const { records, host } = this.#parts, original = await this.#reading.message(target.id, message_id);
-    const { message_type, reply_to, reply_fingerprint, mentions, forwarded, expires_in_ms, media = [] } = original;
+    const { message_type, reply_to, reply_fingerprint, mentions, forwarded, expires_in_ms } = original;
     if (original.unreadable) throw failure("forbidden", "this device cannot read the message");
     // An edit signs all of these, so none may come from anybody else.
     if (original.sender_id !== host.user_id) throw failure("forbidden", "only the sender can edit a message");
@@ -151,7 +151,6 @@ export class Sending {
     }
     content ??= JSON.stringify({ ...parse(original.content), text: caption || undefined });
     await this.#checkContent(message_type, content);
-    const files = await this.#files.keys(media);
     return this.#change(target, {
       kind: "edit",
       target: message_id,
@@ -166,7 +165,7 @@ export class Sending {
       mentions: newMentions ?? mentions,
       forwarded,
       expires_in_ms,
-      files,
+      files: this.#reading.filesOf(original),
     }, { mentions: newMentions, endsAt: this.#reading.expiryOf(original) });
   }
 

@@ -1,0 +1,88 @@
+// T15: a message that is gone stays gone.
+
+import assert from "node:assert/strict";
+import { Forger, movedTo } from "../forgery.js";
+
+const DAY = 86_400_000;
+
+/** The server stores Ann's message, and tells her to encrypt it again. Resolves to the second envelope too. */
+async function sentTwice(world, ann, room, options, meanwhile = () => {}) {
+  let release;
+  ann.line.liar.route = (frame, deliver) => {
+    if (frame.type === "message" && !release) return;
+    if (frame.type !== "sent" || release) return deliver(frame);
+    const { client_message_id } = frame;
+    release = () => deliver({ type: "error", code: "stale_epoch", status: 409, message: "no", client_message_id });
+  };
+  const sending = ann.say(room, options);
+  assert.ok(await world.until(() => release), "setup");
+  await meanwhile();
+  release();
+  const writing = await sending;
+  ann.line.liar = {};
+  return { writing, content: JSON.stringify(world.wire.envelopes.at(-1)) };
+}
+
+const frameOf = (device, { sent }) =>
+  device.line.frames.find(({ type, message_id }) => type === "message" && message_id === sent.message_id);
+
+export async function deleted_message_returns_as_sent_again(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  const forger = new Forger(world, direct, ann);
+  const { writing, content } = await sentTwice(world, ann, direct, {}, () => forger.commitGarbage());
+  await world.delivered(writing, bob);
+  await ann.chat.remove(writing.sent);
+  assert.ok(await world.until(() => bob.events.update.some(({ change }) => change === "deleted")), "setup");
+  const copy = { ...movedTo((await forger.view()).last_seq + 1, frameOf(bob, writing)), content };
+  // The last bits of an ID count the restores.
+  copy.message_id = copy.message_id.slice(0, -1) + "1";
+  bob.line.inject(copy);
+  await world.settle();
+  const shown = bob.events.message.filter((each) => each.content === writing.content);
+  assert.equal(shown.length, 1, `Bob shows the deleted message again; unverified: ${shown.at(-1).unverified}`);
+}
+
+export async function disappeared_message_is_repeated(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  const { writing, content } = await sentTwice(world, ann, direct, { expires_in_ms: 60_000 });
+  await world.delivered(writing, bob);
+  await world.settle();
+  world.clock.skipped += DAY;
+  await bob.open();
+  await world.settle();
+  const { last_seq } = await new Forger(world, direct, ann).view();
+  bob.line.inject({ ...movedTo(last_seq + 1, frameOf(bob, writing)), content, timestamp: Date.now() + DAY });
+  await world.settle();
+  const shown = bob.events.message.filter((each) => each.content === writing.content);
+  assert.equal(
+    shown.length,
+    1,
+    `Bob shows a message of 60 s again after a day; unverified: ${shown.at(-1).unverified}`,
+  );
+}
+
+export async function edit_after_deletion(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  const writing = await ann.say(direct);
+  await world.delivered(writing, bob);
+  let kept;
+  ann.line.liar.request = ({ path, body }) =>
+    path.endsWith("/encrypted") && (kept = JSON.parse(body), Response.json({}));
+  await ann.edit(direct, writing);
+  await ann.chat.remove(writing.sent);
+  assert.ok(await world.until(() => bob.events.update.some(({ change }) => change === "deleted")), "setup");
+  const { conversation_id, message_id, seq } = writing.sent, { user_id } = ann, { content } = kept;
+  bob.line.inject({
+    type: "update",
+    change: "edited",
+    conversation_id,
+    message_id,
+    seq,
+    user_id,
+    content,
+    timestamp: Date.now(),
+  });
+  await world.settle();
+  const last = bob.events.update.at(-1);
+  assert.equal(last.change, "deleted", `after the deletion, Bob's client reports the text "${last.content}"`);
+}
