@@ -106,7 +106,7 @@ export interface Opened {
   /** The members without admission for whom its sender meant it too. */
   waiting?: string[];
   isFromRetiredArchive?: boolean;
-  /** Its key is from that archive or from the standby, so the body may be older than the doubt. */
+  /** Its key is from that archive, the standby or a share, so the body may be older than the doubt. */
   isEarlier?: boolean;
   generation?: number;
   position?: number;

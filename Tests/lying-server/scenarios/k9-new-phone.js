@@ -191,3 +191,28 @@ export async function unlocking_after_a_failed_sign_out_locks_the_others(world) 
   const outcome = [ann.status, await ann.chat.encryption.newSecret(), String(secretOf(laptop)) === String(secret)];
   assert.deepEqual(outcome, ["ready", undefined, true], "status, offer, whether the code holds: " + outcome);
 }
+
+/** Ann answers Bob's request for a missed message, and replaces her secret before he takes the answer. */
+export async function share_is_taken_after_its_giver_has_new_keys(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  const missed = await ann.say(direct), phone = world.device("phone");
+  bob.close();
+  const hideNotes = (site, statement) => void (site.endsWith("/me/notes") && (statement.notes = []));
+  phone.line.liar.alter = hideNotes;
+  await phone.open({ link: ({ qr_code }) => bob.line.call("POST", `/v1/links/${qr_code.split("#")[0]}/approve`) });
+  await phone.chat.encryption.replaceKeys();
+  await phone.chat.history(direct.place(phone));
+  const { id } = await world.until(async () =>
+    (await ann.chat.encryption.conversation(direct.place(ann))).share_requests[0]
+  );
+  await ann.chat.encryption.answerShareRequest(direct.place(ann), id, true);
+  await world.settle();
+  await ann.chat.encryption.replaceKeys();
+  await phone.chat.encryption.conversation(direct.place(phone));
+  phone.line.liar.alter = undefined;
+  await phone.open();
+  const shown = await world.until(async () =>
+    (await phone.chat.history(direct.place(phone))).find(({ content }) => content === missed.content)
+  );
+  assert.deepEqual([!!shown, shown?.unverified], [true, undefined]);
+}

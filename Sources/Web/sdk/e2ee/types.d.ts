@@ -245,6 +245,8 @@ export interface BodyKey {
   isFromRetiredArchive?: boolean;
   /** The account's standby received it, possibly long before this device took it. */
   isFromStandby?: boolean;
+  /** Its sender has passed it on, under a key that was replaced before this device took it. */
+  isShared?: boolean;
 }
 
 /** Opens one uploaded file. */

@@ -305,7 +305,8 @@ export class Opener {
       const doubt = key.doubt === "keys_changed" && await this.#isAccepted(key) ? undefined : key.doubt;
       const payload = payloadOf(body), expiresAt = expiryOf(key, payload);
       const waiting = conform(list(name), body?.waiting);
-      const origin = { doubt, sharedBy, isFromRetiredArchive, isEarlier: isFromRetiredArchive || key.isFromStandby };
+      const isEarlier = isFromRetiredArchive || key.isFromStandby || key.isShared;
+      const origin = { doubt, sharedBy, isFromRetiredArchive, isEarlier };
       return { id, key, payload, waiting, generation, expiresAt, position, ...origin };
     }));
   }

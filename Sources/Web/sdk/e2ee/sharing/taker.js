@@ -23,7 +23,7 @@ const PAGES_MAX = 5;
  * @returns {Promise<"later" | { doubt?: BodyKey["doubt"] } | undefined>}
  */
 export function judgeSharer(session, signer) {
-  const { id, parts: { host } } = session, { user_id, account_key } = signer;
+  const { id, parts: { host } } = session, { user_id } = signer;
   if (user_id === host.user_id || isDirectID(id) && !isPeerOf(id, host.user_id, user_id)) {
     return Promise.resolve(undefined);
   }
@@ -32,9 +32,10 @@ export function judgeSharer(session, signer) {
     await synchronize(session, false);
     if (!session.view.active) return undefined;
     if (!isDirectID(id) && !session.state?.members.has(user_id)) return "later";
-    const { author, isHeld } = await authorship(session, signer);
+    // A device that has outlasted its account's key counts under the new one.
+    const { author, account = "", isHeld } = await authorship(session, signer);
     if (!author || isHeld) return author ? "later" : undefined;
-    return { doubt: await session.keys.standing(user_id, account_key) === "current" ? undefined : "retired_key" };
+    return { doubt: await session.keys.standing(user_id, account) === "current" ? undefined : "retired_key" };
   });
 }
 
@@ -67,7 +68,7 @@ export async function takeShare(session, { from, to, keys }, { signer, doubt }) 
         const payload = id && key && named === sender && await openBody(body, key, [session.id, sender]);
         if (!id || !key || !payload?.kind) continue;
         const origin = own && sender === signer.user_id
-          ? doubt && { doubt, account: signer.account_key }
+          ? doubt && { doubt, account: signer.account_key, isShared: true }
           : { doubt: /** @type {const} */ ("shared"), sharedBy: signer.user_id };
         const timer = payload.expires_in_ms > 0 && host.clock.now() + payload.expires_in_ms;
         const expiresAt = timer ? Math.min(timer, expires_at ?? 0) || 1 : undefined;
