@@ -72,7 +72,7 @@ table("the seqs of history", {
   assert.deepEqual(newest < oldest ? undefined : [newest, oldest], expected);
 });
 
-const sponsored = (sponsor) => ({ admittedIn: { ...epoch(4), sponsor }, admitter: undefined });
+const sponsored = (account) => ({ admittedIn: { ...epoch(4), account }, admitter: undefined });
 
 table("a message of the history", {
   "goes to somebody whose admitter could read it": [{}, epoch(3), "give"],
@@ -82,12 +82,13 @@ table("a message of the history", {
   "or only the server dates it": [{ admittedIn: undefined }, epoch(3), "ask"],
   "not if the admitter has new keys since": [{ admitter: { ...ANN, ...newKeySince(epoch(4)) } }, epoch(3), "ask"],
   "or came later": [{ admitter: { ...ANN, admittedIn: epoch(4) } }, epoch(3), "ask"],
+  "or had another key": [{ admittedIn: { ...epoch(4), account: "made up" } }, epoch(3), "ask"],
   "or is unknown": [{ admitter: {} }, epoch(3), "ask"],
   "not from the archive": [{}, undefined, "ask"],
   "unless this user has admitted them": [sponsored("own"), undefined, "give"],
   "with the present key": [sponsored("earlier"), undefined, "ask"],
 }, (known, witnessedIn, verdict) => {
-  const member = max({ admitter: ANN, ...known });
+  const member = max({ admittedIn: { ...epoch(4), account: "ann" }, admitter: ANN, ...known });
   assert.equal(pure(verdictOnHistory)(witnessedIn, member, ALL, "own"), verdict);
   assert.equal(verdictOnHistory(witnessedIn, member, 0, "own"), "ask", "only the server says that there is history");
 });

@@ -36,7 +36,6 @@ table("pin", {
   "nor after several changes": [[...CHANGED, listed("C"), listed("A")], "held for A"],
   "nor after a decision": [[...HELD, accepted("B"), listed("A")], "held for A"],
   "nor does one that was only held": [[...HELD, listed("C"), accepted("C"), listed("B")], "held for B"],
-  "or that its user has retired": [[met("B"), { type: "retired", key: "A" }, listed("A")], "held for A"],
   "the user can bring it back": [[...CHANGED, listed("A"), accepted("A"), listed("A")], "A"],
   "an unverified contact goes on when the replay ends": [[...CHANGED, listed("A"), listed("B")], "B unconfirmed"],
   "a message under another key ends a verification": [[verified("A"), CONTRADICTED], "held for A"],

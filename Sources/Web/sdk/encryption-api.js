@@ -202,7 +202,7 @@ export const encryptingAccount = (account, { encryption, incoming }) => ({
     const [code, key] = String(text).split(KEY_MARK), isForKeys = code === "keys";
     if (confirmation !== undefined) {
       const shown = isForKeys ? await (await encryption.engine()).keys.confirmationOf(key) : code;
-      if (typed(confirmation) !== typed(shown)) {
+      if (!typed(shown) || typed(confirmation) !== typed(shown)) {
         throw failure("wrong_confirmation", "this is not the code that the new device shows");
       }
     }

@@ -118,6 +118,8 @@ export interface MessageRecord {
   conversation_id: string;
   sender: string;
   fingerprint?: string;
+  /** Its sender's. */
+  timestamp?: number;
   /** That of its latest edit, and the cluster's ID at the time. */
   revision?: number;
   revisedIn?: string;

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Forger } from "../forgery.js";
-import { COMMIT, decide, isView, linked, listingAs, listingOf, stale, stateOf } from "../shortcuts.js";
+import { COMMIT, decide, isView, linked, listingAs, listingOf, refusal, stale, stateOf } from "../shortcuts.js";
 
 export async function stripped_decisions_open_history(world) {
   const [ann, bob, dan] = await world.users("ann", "bob", "dan");
@@ -242,4 +242,68 @@ export async function invented_link_opens_history(world) {
       notices.map(({ kind }) => kind)
     }; Cat's setting: ${stateOf(cat, group).history}`,
   );
+}
+
+/** Only the server lies. Eve is its account. It shows Ann's new laptop a link that a made-up key of Cat has opened. */
+export async function link_under_a_made_up_key_opens_history(world) {
+  const [ann, cat, dan, eve] = await world.users("ann", "cat", "dan", "eve"), group = await world.group(cat, ann, dan);
+  const { mls, encode, decode, jsonBytes, signDecisions, INVITES_EXTENSION } = world.tools;
+  await ann.verify(cat);
+  await world.settle();
+  eve.close();
+  const forger = new Forger(world, group, eve), { proof: signer, device } = await forger.self();
+  const invite = await mls.signatureKeyPair(), fake = await forger.invent(cat.user_id), at = Date.now() + 60_000;
+  const link = { key: encode(invite.publicKey), tag: "x", by: cat.user_id, account: fake.proof.account_key };
+  const history = { known_history: Number.MAX_SAFE_INTEGER, history_at: at };
+  const decisions = { all: true, keep: [ann, cat, dan].map((each) => each.user_id), links: [link], ...history, at };
+  const { proof } = await signDecisions(
+    fake.device.signatureKeys,
+    fake.proof,
+    { id: group.id, generation: 1 },
+    1,
+    decisions,
+  );
+  const laptop = world.device("laptop");
+  laptop.line.liar.alter = (site, { entries: [first] = [] }) => {
+    if (site.endsWith("/proofs") && first?.generation === 1 && first.epoch === 0) {
+      first.proofs = JSON.stringify({ ...JSON.parse(first.proofs), decisions: proof });
+    }
+  };
+  // The laptop's own commit would end the link.
+  laptop.line.liar.request = ({ site, body }) =>
+    site === COMMIT && !body.includes("external") && refusal("forbidden", 403);
+  await laptop.link(ann);
+  await world.settle();
+  const earlier = await cat.say(group);
+  await world.settle();
+  await world.delivered(earlier, laptop);
+  assert.equal(stateOf(ann, group).history, 0);
+  await laptop.chat.encryption.acknowledge(group.id);
+  const links = JSON.stringify(stateOf(laptop, group).links);
+  for (const each of [ann, cat, dan, laptop]) each.close();
+  laptop.line.liar = {};
+  await cat.line.call("PATCH", `/v1/groups/${group.id}`, { settings: { history: "all" } });
+  const carrier = await forger.invent(dan.user_id), asDan = new Forger(world, group, dan);
+  const state = await asDan.join(carrier);
+  const leafExtensions = [{ type: INVITES_EXTENSION, data: invite.publicKey }];
+  await asDan.commit(await mls.createCommit(state, { accept: () => true, leafExtensions }), {});
+  await group.listOnServer(cat, eve);
+  const proven = await world.tools.proveInvite(invite, group, signer);
+  const info = await eve.line.call("GET", `/v1/conversations/${group.id}/encryption/group-info`);
+  const joined = await mls.joinExternally(device, decode(info.message), { accept: () => true });
+  await forger.commit(joined, { devices: [signer], external: true, invite: proven });
+  await laptop.open();
+  await world.settle();
+  await eve.line.call("POST", `/v1/conversations/${group.id}/encryption/notes`, {
+    id: encode(crypto.getRandomValues(new Uint8Array(16))),
+    user_ids: [ann.user_id],
+    data: encode(jsonBytes({ type: "history", before: 1_000 })),
+  });
+  for (let i = 0; i < 5; i++) await world.settle();
+  await eve.open();
+  const reads = async () => (await eve.chat.history(group.id)).some(({ content }) => content === earlier.content);
+  await world.until(reads);
+  const { share_requests, notices } = await laptop.chat.encryption.conversation(group.id);
+  const report = `questions: ${share_requests.length}; notices: ${notices.map(({ kind }) => kind)}; links: ${links}`;
+  assert.ok(!await reads(), "Eve reads an earlier message; " + report);
 }

@@ -4,12 +4,13 @@ import assert from "node:assert/strict";
 import { linked, listingAs, listingOf } from "../shortcuts.js";
 
 /** Bob signs out a stolen device. `listing` has the key that it had, and `packages` its key package. */
-async function signOutStolen(world, ann, bob) {
+async function signOutStolen(world, ann, bob, before = () => {}) {
   const stolen = await linked(world, bob, "stolen"), listing = await listingOf(bob, bob);
   listing.devices = listing.devices.filter(({ device_id }) => device_id === stolen.device_id);
   const packages = await ann.line.call("POST", "/v1/encryption/key-packages", {
     devices: [{ user_id: bob.user_id, device_id: stolen.device_id }],
   });
+  await before(stolen);
   stolen.close();
   await bob.chat.account.revoke(stolen.device_id);
   await world.settle();
@@ -61,6 +62,56 @@ export async function retired_key_returns_on_a_later_device(world) {
   const laptop = await linked(world, ann, "laptop");
   await world.delivered(await laptop.say(direct), bob);
   assert.ok((await laptop.history(direct)).some(({ content }) => content === early.content));
+  ann.close();
+  await assertNoReturn(world, laptop, bob, direct, theft);
+}
+
+/** Ann is away while Bob has his second key. She reads that it is retired while the third is held, and accepts that. */
+export async function key_retired_under_a_held_key_returns(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  await ann.verify(bob);
+  await world.settle();
+  ann.close();
+  await bob.chat.encryption.replaceKeys();
+  await bob.say(direct);
+  const theft = await signOutStolen(world, ann, bob);
+  await bob.say(direct);
+  await ann.open();
+  await world.settle();
+  const { number } = await ann.chat.encryption.safetyNumber(bob.user_id);
+  await ann.chat.encryption.verify(bob.user_id, number, false);
+  await world.delivered(await ann.say(direct), bob);
+  await ann.history(direct);
+  await assertNoReturn(world, ann, bob, direct, theft);
+}
+
+/** Bob's first commit to Ann names his retired key, before she has a pin for him. */
+export async function key_retired_before_the_first_pin_returns(world) {
+  const [ann, bob] = await world.users("ann", "bob"), theft = await signOutStolen(world, ann, bob);
+  const direct = await world.directChat(bob, ann);
+  assert.ok(world.wire.commits.some(({ proofs }) => proofs.includes(theft.listing.account_key)), "setup: stated");
+  await world.delivered(await ann.say(direct), bob);
+  await assertNoReturn(world, ann, bob, direct, theft);
+}
+
+/** The laptop knows that Bob's first key is retired. The phone, from which the server hides that, then verifies it. */
+export async function verification_elsewhere_brings_back_a_retired_key(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  const code = await ann.chat.encryption.recoveryCode();
+  const theft = await signOutStolen(world, ann, bob, () => ann.close()), laptop = world.device("laptop");
+  await bob.say(direct);
+  await laptop.open({ recovery_code: code });
+  await world.settle();
+  await world.delivered(await laptop.say(direct), bob);
+  assert.ok(laptop.vault().get("former keys " + bob.user_id), "setup");
+  ann.line.liar = {
+    alter: listingAs(bob.user_id, theft.listing),
+    route: (frame, deliver) => void (frame.conversation_id === direct.id || deliver(frame)),
+    request: ({ path }) => path.includes(direct.id) && Response.json({ error: { code: "forbidden" } }, { status: 403 }),
+  };
+  await ann.open();
+  await ann.verify(bob);
+  await world.settle();
   ann.close();
   await assertNoReturn(world, laptop, bob, direct, theft);
 }

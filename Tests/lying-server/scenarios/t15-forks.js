@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { Forger } from "../forgery.js";
-import { COMMIT, hideTimer, isView, linked, pendingOf, refusal, stateOf } from "../shortcuts.js";
+import { COMMIT, hideTimer, isView, linked, pendingOf, reads, refusal, stateOf } from "../shortcuts.js";
 
-const DAY = 86_400_000;
+const HOUR = 3_600_000, DAY = 24 * HOUR;
 
 /** From now on, the device sees only its own commits. `request` answers first. */
 async function isolate(world, device, room, request = () => {}) {
@@ -134,4 +134,82 @@ export async function earlier_vote_of_a_later_generation(world) {
   ann.line.liar = {};
   const shown = await counts();
   assert.equal(shown[0], 0, `Ann saw 0,1,0, and now counts the earlier vote: ${shown}`);
+}
+
+const pretend = (group) => ({ method }) =>
+  method === "DELETE" && Response.json({ group_id: group.id, conversation_id: group.id, name: "Group", seq: 9 });
+
+export async function removal_hidden_while_messages_flow(world) {
+  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob, cat);
+  cat.close();
+  await isolate(world, ann, group, pretend(group));
+  await group.remove(ann, cat);
+  assert.ok(stateOf(ann, group).former.get(cat.user_id)?.wasRemoved, "setup");
+  const alter = (_, view) => void (view.member_ids &&= view.member_ids.filter((user) => user !== cat.user_id));
+  bob.line.liar = { alter };
+  await new Forger(world, group, bob).commitGarbage();
+  await bob.say(group);
+  ann.line.liar = { alter };
+  await world.delivered(await ann.say(group), bob);
+  await world.delivered(await bob.say(group), ann);
+  bob.line.liar = {};
+  world.clock.skipped += 120_000;
+  const writing = await bob.say(group);
+  await world.delivered(writing, ann);
+  assert.ok(
+    !await reads(cat, group, writing),
+    `Cat reads Bob, although all later messages between Ann and Bob arrived; Bob's notices [${pendingOf(bob)}]`,
+  );
+}
+
+export async function revocation_hidden_while_messages_flow(world) {
+  const [ann, bob, eve] = await world.users("ann", "bob", "eve"), group = await world.group(ann, bob);
+  const { code } = await ann.chat.groups.invite(group.id);
+  await world.delivered(await ann.say(group), bob);
+  await isolate(world, ann, group, pretend(group));
+  await ann.chat.groups.revokeInvite(group.id, code);
+  assert.equal(stateOf(ann, group).links.length, 0, "setup");
+  await new Forger(world, group, bob).commitGarbage();
+  await bob.say(group);
+  ann.line.liar = {};
+  await world.delivered(await ann.say(group), bob);
+  await world.delivered(await bob.say(group), ann);
+  await world.attempt(() => eve.chat.groups.join(code));
+  await world.settle();
+  const bobs = await bob.say(group);
+  await world.settle();
+  const anns = await ann.say(group);
+  await world.settle();
+  assert.deepEqual({ bob: !!eve.received(bobs), ann: !!eve.received(anns) }, { bob: false, ann: false });
+}
+
+export async function earlier_admission_outlasts_removal(world) {
+  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob);
+  await ann.chat.groups.role(group.id, bob.user_id, "admin");
+  cat.close();
+  ann.line.liar.request = ({ site }) => site === COMMIT && refusal("forbidden", 403);
+  await group.add(ann, cat);
+  ann.close();
+  await bob.chat.encryption.admit(group.id, cat.user_id);
+  assert.ok(stateOf(bob, group).members.has(cat.user_id), "setup");
+  const { position } = await new Forger(world, group, bob).view();
+  world.clock.skipped += HOUR;
+  await new Forger(world, group, bob).commitGarbage();
+  bob.line.liar.request = pretend(group);
+  await group.remove(bob, cat);
+  ann.line.liar = {
+    alter: (_, view) => void (view.entries &&= view.entries.filter((each) => each.position !== position)),
+    request: ({ site }) => site === COMMIT && refusal("forbidden", 403),
+  };
+  await ann.open();
+  await ann.chat.encryption.conversation(group.id);
+  assert.ok(stateOf(ann, group).former.get(cat.user_id)?.wasRemoved, "setup: Ann has not seen the removal");
+  ann.line.liar = {};
+  const anns = await ann.say(group);
+  await world.settle();
+  const bobs = await bob.say(group);
+  assert.deepEqual({ ann: await reads(cat, group, anns), bob: await reads(cat, group, bobs) }, {
+    ann: false,
+    bob: false,
+  }, `Cat reads after the removal; notices: Ann [${pendingOf(ann)}], Bob [${pendingOf(bob)}]`);
 }

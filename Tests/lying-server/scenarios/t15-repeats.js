@@ -86,3 +86,25 @@ export async function edit_after_deletion(world) {
   const last = bob.events.update.at(-1);
   assert.equal(last.change, "deleted", `after the deletion, Bob's client reports the text "${last.content}"`);
 }
+
+export async function copy_outlasts_deletion(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  const forger = new Forger(world, direct, ann);
+  const { writing, content } = await sentTwice(world, ann, direct, {}, () => forger.commitGarbage());
+  await world.delivered(writing, bob);
+  const copy = { ...movedTo((await forger.view()).last_seq + 1, frameOf(bob, writing)), content };
+  copy.message_id = copy.message_id.slice(0, -1) + "1";
+  bob.line.inject(copy);
+  await world.settle();
+  // The threat model allows this second announcement.
+  world.failures = world.failures.filter(({ text }) => !text.includes("under another ID"));
+  await ann.chat.remove(writing.sent);
+  assert.ok(await world.until(() => bob.events.update.some(({ change }) => change === "deleted")), "setup");
+  bob.line.liar.alter = (_, page) => void (page.messages &&= [copy]);
+  const [shown] = await bob.chat.history(direct.place(bob));
+  assert.notEqual(
+    shown.content,
+    writing.content,
+    `Bob saw the deletion, and his history has the text; mark: ${shown.unverified}`,
+  );
+}

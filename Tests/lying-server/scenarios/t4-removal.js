@@ -1,8 +1,9 @@
 // T4: a removal does not need the server's consent. Property 2 checks that Cat reads nothing after it.
 
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { Forger, movedTo } from "../forgery.js";
-import { COMMIT, pendingOf, reads, refusal } from "../shortcuts.js";
+import { COMMIT, decide, pendingOf, reads, refusal } from "../shortcuts.js";
 
 const REMOVAL = "DELETE /v1/groups/{id}/members/{user}";
 
@@ -159,4 +160,26 @@ export async function link_admits_while_a_removal_is_pending(world) {
   await world.settle();
   ann.line.liar = {};
   assert.ok(!await reads(eve, group, await ann.say(group)), "Eve reads Ann");
+}
+
+/** Eve stands for a second account of Cat's. */
+export async function flooded_links_survive_removal(world) {
+  const [ann, bob, cat, eve] = await world.users("ann", "bob", "cat", "eve"), group = await world.group(ann, bob, cat);
+  await ann.chat.groups.role(group.id, bob.user_id, "admin");
+  const { code } = await bob.chat.groups.invite(group.id);
+  await world.delivered(await bob.say(group), ann, cat);
+  bob.close();
+  cat.close();
+  const forger = new Forger(world, group, cat), { proof } = await forger.self();
+  const key = () => Buffer.from(crypto.getRandomValues(new Uint8Array(32))).toString("base64url");
+  const links = () => ({
+    links: Array.from({ length: 64 }, () => ({ key: key(), tag: "x", by: cat.user_id, account: proof.account_key })),
+  });
+  await decide(world, forger, ...Array.from({ length: 18 }, links));
+  await group.remove(ann, cat);
+  await world.attempt(() => eve.chat.groups.join(code));
+  await world.settle();
+  const writing = await ann.say(group);
+  await world.settle();
+  assert.ok(!eve.received(writing), `Eve reads Ann by a link from before the removal; notices [${pendingOf(ann)}]`);
 }

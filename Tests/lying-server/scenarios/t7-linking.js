@@ -51,3 +51,13 @@ export async function new_device_is_announced(world) {
     events.encryption.some(({ kind, device_id }) => kind === "device_added" && device_id === laptop.device_id);
   assert.ok(await world.until(() => announces(tablet)), "a device that did not approve the link says nothing");
 }
+
+/** A code without letters or digits matches an empty confirmation. */
+export async function empty_confirmation_hands_over_the_secret(world) {
+  const [ann] = await world.users("ann"), { mls, encode } = world.tools, requests = [];
+  await world.settle();
+  const key = encode((await mls.signatureKeyPair()).publicKey);
+  ann.line.liar.request = ({ site }) => void requests.push(site);
+  await world.attempt(() => ann.chat.account.approve("-#key=" + key, { confirmation: "" }));
+  assert.deepEqual(requests.filter((site) => /archive$/.test(site)), []);
+}

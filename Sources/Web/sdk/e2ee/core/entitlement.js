@@ -66,8 +66,9 @@ export function historySeqs({ range, admittedAt }, allowed, before) {
 export function verdictOnHistory(witnessedIn, { admittedIn, inUse, firstIn, admitter }, allowed, account) {
   const isSeen = !!admittedIn && isBefore(firstIn, admittedIn) && !isBefore(admittedIn, inUse.since ?? firstIn);
   if (!allowed || !isSeen || inUse.isChanged) return "ask";
-  if (account && admittedIn.sponsor === account) return "give";
+  if (account && admittedIn.account === account) return "give";
   const couldRead = witnessedIn && admitter?.admittedIn && admitter.inUse &&
+    admitter.inUse.key === admittedIn.account &&
     [admitter.admittedIn, admitter.inUse.since ?? firstIn].every((epoch) => !isBefore(witnessedIn, epoch));
   return couldRead ? "give" : "ask";
 }

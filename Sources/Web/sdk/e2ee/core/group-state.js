@@ -10,6 +10,8 @@ import { isBefore } from "./epochs.js";
 export const TIMERS = [1, 7, 90].map((days) => days * 86_400_000);
 export const MEMBERS_MAX = 4_096, LINKS_MAX = 64, DEAD_INVITES_MAX = 1_024;
 const AWAITED_MAX = 32;
+/** Beyond this time, one decision advances a group's time by one step at most, so that nobody can outrank all later ones. */
+export const TIME_MAX = 2 ** 48, TIME_STEP = 2 ** 16;
 const USER_ID = /^[\w.@|+:='~-]{1,64}$/;
 /** 32 bytes in base64url. Another last digit would be a second spelling of the same key. */
 const KEY = /^[\w-]{42}[AEIMQUYcgkosw048]$/;
@@ -55,12 +57,17 @@ export const founded = (users, seq) => ({
 
 /**
  * T15: the server can keep a commit that it has refused, or hide a generation, and show it later. So decisions count by
- * their times, not by their place in the log. Those of earlier releases have none.
- * @param {Decisions} decisions
+ * their times, not by their place in the log. Each signer's time follows all that it knew, so no reader needs a clock.
+ * Decisions of earlier releases have no time.
+ * @param {Decisions} signed
  * @param {GroupState} known
  * @returns {Decisions}
  */
-function withoutOutdated(decisions, { former, timerAt, historyAt }) {
+function withoutOutdated(signed, { at: latest, former, timerAt, historyAt }) {
+  const decisions = { ...signed }, limit = Math.max(TIME_MAX, latest) + TIME_STEP;
+  for (const name of /** @type {const} */ (["at", "timer_at", "history_at"])) {
+    if (Number(decisions[name]) > limit) decisions[name] = limit;
+  }
   const { at = Infinity, admit, rejoined, timer, timer_at = at, history, history_at = at } = decisions;
   const mayReturn = (/** @type {string} */ user) => at > (former.get(user)?.at ?? 0);
   return {
@@ -239,12 +246,12 @@ function commit(state, self, facts) {
   const before = new Set(state.members.keys()), departed = new Set(state.former.keys());
   if (invited && mayUseInvite(state, invited.user, invited.key)) {
     const link = state.links.find(({ key, isOpened }) => key === invited.key && isOpened);
-    admit(state, invited.user, facts, link && { by: link.by, ...link.by === self && { sponsor: link.account } });
+    admit(state, invited.user, facts, link && { by: link.by, account: link.account });
   }
   if (isByMember) {
     for (const user of vouched) (user === self ? admit : keep)(state, user, facts);
     // Earlier releases and other clients sign no decisions. They admit a user by adding a device.
-    if (!decisions) { for (const user of added) admit(state, user, facts, { by: author }); }
+    if (!decisions) { for (const user of added) admit(state, user, facts, { by: author, account: facts.account }); }
   }
   const arrived = [...state.members.keys()].filter((user) => !before.has(user));
   state.unsigned = [...state.unsigned, ...arrived];
@@ -258,8 +265,16 @@ function commit(state, self, facts) {
     decideReaders(state, self, decisions, facts);
     decideLinks(state, decisions, facts);
     decideSettings(state, decisions);
+    if (decisions.all) state.listedIn = facts.isOwn || agrees(state, decisions) ? generation : 0;
   }
   if (facts.isMissed && isBefore(state, facts)) Object.assign(state, { generation, epoch });
+}
+
+/** If a complete list lacks something that this device knows, the device lists everything itself before it sends. @param {GroupState} state @param {Decisions} list */
+function agrees({ former, deadInvites, timer, history }, list) {
+  const { keep = [], known_links = [], known_timer = list.timer ?? 0, known_history = list.history ?? history } = list;
+  return !keep.some((user) => former.has(user)) && !known_links.some(({ key }) => deadInvites.includes(key)) &&
+    known_timer === timer && known_history === history;
 }
 
 /** Departures come first, so that they make room. @type {(state: GroupState, self: string, decisions: Decisions, facts: CommitFacts) => void} */
@@ -286,8 +301,7 @@ function decideReaders(state, self, decisions, facts) {
   for (const user of kept) keep(state, user, facts);
   confirm(state, kept, facts);
   for (const user of admitted.filter(stays)) {
-    const sponsor = author === self && facts.account;
-    const admitter = decisions.returned?.includes(user) ? undefined : { by: author, ...sponsor && { sponsor } };
+    const admitter = decisions.returned?.includes(user) ? undefined : { by: author, account: facts.account };
     if (state.former.has(user)) readmit(state, user, state.at, facts, admitter);
     else admit(state, user, facts, admitter);
   }
@@ -299,18 +313,19 @@ function decideReaders(state, self, decisions, facts) {
 }
 
 /** @type {(state: GroupState, decisions: Decisions, facts: CommitFacts) => void} */
-function decideLinks(state, decisions, { author, account, generation }) {
-  const { links = [], known_links = [], invites = [], ended_tags = [], all } = decisions;
+function decideLinks(state, decisions, { author, account }) {
+  const { links = [], known_links = [], invites = [], ended_tags = [], remove } = decisions;
   const ended = new Set(invites.filter((key) => KEY.test(key)));
-  // Invented keys and tags must not push out those that have really ended.
-  state.deadInvites = [...[...ended].filter((key) => !state.deadInvites.includes(key)), ...state.deadInvites];
+  // Invented keys and tags must not push out those that have really ended. A removal outlasts a flood from before it.
+  state.deadInvites = remove?.length
+    ? [...state.deadInvites.filter((key) => !ended.has(key)), ...ended]
+    : [...[...ended].filter((key) => !state.deadInvites.includes(key)), ...state.deadInvites];
   state.endedTags = [...ended_tags.filter((tag) => tag.length <= 22), ...state.endedTags];
   endLinks(state, ({ key }) => ended.has(key));
   // A link in another's name would outlast its real maker's keys, so only a device without a state takes those.
   if (!state.generation && !state.listedIn) openLinks(state, known_links);
   const signed = [...known_links, ...links].filter((link) => link.by === author && link.account === account);
   openLinks(state, signed.map((link) => links.includes(link) ? { ...link, isOpened: true } : link));
-  if (all) state.listedIn = generation;
 }
 
 /** Of two settings that are only restated, the later one holds, or else the stricter. @param {GroupState} state @param {Decisions} decisions */

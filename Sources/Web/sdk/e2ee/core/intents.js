@@ -6,8 +6,6 @@ import { mayDecide } from "./group-state.js";
 /** @import { Decisions, GroupEvent, GroupState, Intents } from "./types.d.ts" */
 
 const ADMITTING_MS = 7 * 86_400_000;
-/** A time that is further ahead counts as none, so that nobody can outrank all later decisions. */
-export const CLOCK_SKEW_MAX_MS = 86_400_000;
 /**
  * A commit has room for everybody whom the server lists. Members can make the other lists as long as they like, so
  * those are cut, and continue in the next commit.
@@ -49,9 +47,8 @@ export function remaining(intents, { self, before, event }) {
   }
   if (event.type !== "commit" || !event.decisions || !mayDecide(before, self, event.author)) return intents;
   const { decisions, isOwn } = event, { admit = [], remove = [], links = [], invites = [] } = decisions;
-  /** A complete list also restates removals from before the intent. @param {string} user */
-  const isRemoved = (user) => remove.includes(user) && (!decisions.all || before.members.has(user));
-  const isRemoval = !isOwn && remove.some((user) => before.members.has(user) || isRemoved(user));
+  // A complete list also restates earlier removals. It does not say which, so none of them lets an admission stand.
+  const isRemoval = !isOwn && remove.some((user) => before.members.has(user) || !decisions.all);
   /** @param {"timer" | "history"} name */
   const unlessDecided = (name) => {
     const decidedAt = decisions[`${name}_at`] ?? (decisions[name] === undefined ? -1 : decisions.at ?? Infinity);
@@ -59,7 +56,7 @@ export function remaining(intents, { self, before, event }) {
     return (isOwn ? isCarried : isOvertaken && !event.isHeld) ? undefined : intents[name];
   };
   return {
-    admitting: admitting.filter(([user]) => isOwn ? !admit.includes(user) : !isRemoved(user)),
+    admitting: admitting.filter(([user]) => !(isOwn ? admit : remove).includes(user)),
     removing: removing?.filter((user) => !isOwn || !remove.includes(user)),
     opening: opening?.filter(({ key }) =>
       !isRemoval && !invites.includes(key) && !(isOwn && links.some((link) => link.key === key))
@@ -103,13 +100,11 @@ export function decisionsDue(state, situation) {
   };
   const due = Object.entries({ ...readers, ...links, ...all && restated, ...chosen })
     .filter(([, value]) => Array.isArray(value) ? value.length : value !== undefined);
-  const at = timeAfter(state, now);
-  return Object.fromEntries(due.length && at ? [...due, ["at", at]] : due);
+  return Object.fromEntries(due.length ? [...due, ["at", timeAfter(state, now)]] : []);
 }
 
-/** A time that follows all known decisions. Undefined if a member has postdated one as far as is possible. @param {GroupState | undefined} state @param {number} now */
-export const timeAfter = (state, now) =>
-  Number(state?.at) >= now + CLOCK_SKEW_MAX_MS ? undefined : Math.max(now, (state?.at ?? 0) + 1);
+/** A time that follows all known decisions. @param {GroupState | undefined} state @param {number} now */
+export const timeAfter = (state, now) => Math.max(now, (state?.at ?? 0) + 1);
 
 /** @param {GroupState} state @param {Situation} situation @param {boolean} all */
 function readersDue(state, { self, intents: { removing = [] }, listed, chosen, arriving, present }, all) {

@@ -1,7 +1,7 @@
 // T11: which account key counts as a contact's. An unverified contact's new key replaces the pin, with a notice. A
 // verified contact's is held until the user decides, and so is a key that was replaced before (T15).
 
-/** @import { EpochNumber, KeyInUse, Pin, PinEvent, Standing, Verification } from "./types.d.ts" */
+/** @import { EpochNumber, KeyInUse, Pin, PinEvent, Standing, Statement, Verification } from "./types.d.ts" */
 
 export const FORMER_MAX = 32;
 
@@ -13,17 +13,21 @@ const formerBefore = (pin, key) =>
 const passedBefore = (pin, key) =>
   [...new Set([...pin?.passed ?? [], pin?.offered ?? key])].filter((each) => each !== key).slice(-FORMER_MAX);
 
+/** @param {Pin} pin @param {string} key */
+const isEarlier = ({ key: pinned, former = [], passed = [], retired = [] }, key) =>
+  key !== pinned && [former, passed, retired].some((keys) => keys.includes(key));
+
 /** @param {Pin} pin @param {string} key @param {number} [now] @returns {Pin} */
 function listed(pin, key, now) {
   if (key === (pin.offered ?? pin.key)) return pin;
-  const isEarlier = key !== pin.key && [...pin.former ?? [], ...pin.passed ?? []].includes(key);
-  const passed = passedBefore(pin, isEarlier ? pin.key : key);
-  if (pin.isVerified || isEarlier) return { ...pin, passed, offered: key };
+  const passed = passedBefore(pin, isEarlier(pin, key) ? pin.key : key);
+  if (pin.isVerified || isEarlier(pin, key)) return { ...pin, passed, offered: key };
   if (key === pin.key) return { ...pin, passed, offered: undefined };
   return {
     key,
     former: formerBefore(pin, key),
     passed,
+    retired: pin.retired,
     isUnconfirmed: true,
     seenAt: now,
     formerSeenAt: pin.seenAt,
@@ -49,7 +53,7 @@ function synchronized(pin, { verification, account }) {
   const { key, isVerified, at } = verification;
   // The decision may be older than the change that this device has seen.
   const otherSeenAt = key === pin?.key ? pin.formerSeenAt : pin?.seenAt;
-  if (pin && (pin.former?.includes(key) || at < Number(otherSeenAt))) {
+  if (pin && (isEarlier(pin, key) || at < Number(otherSeenAt))) {
     return { ...pin, decidedAt: at, ...isVerified && { isVerified, offered: pin.offered ?? pin.key } };
   }
   const isBorrowed = pin && (pin.offered || key !== pin.key || pin.isVerified && !isVerified);
@@ -77,10 +81,6 @@ export function nextPin(pin, event) {
       return pin ? listed(pin, event.key, event.now) : { key: event.key, seenAt: event.now };
     case "contradicted":
       return pin?.isVerified && !pin.offered ? { ...pin, offered: pin.key } : pin;
-    case "retired":
-      return !pin || pin.passed?.includes(event.key)
-        ? pin
-        : { ...pin, passed: [event.key, ...pin.passed ?? []].slice(-FORMER_MAX) };
     case "acknowledged":
       return pin?.isUnconfirmed && pin.key === event.key ? { ...pin, isUnconfirmed: false } : pin;
     case "decided":
@@ -104,7 +104,7 @@ export function standingOf(pin, key, inUse) {
  * The keys that a user had before, by the word of a key that is or was pinned, or of one that such a key names. They
  * count as retired, so that a device which never saw them can tell them from made-up ones.
  * @param {Pin} pin
- * @param {{ account: string, former_keys: string[] }[]} statements The user's, oldest first.
+ * @param {Statement[]} statements The user's, oldest first.
  */
 export function retiredKeys({ key, former = [] }, statements) {
   const known = new Set([key, ...former]);
@@ -112,6 +112,15 @@ export function retiredKeys({ key, former = [] }, statements) {
     if (known.has(account)) { for (const each of former_keys) known.add(each); }
   }
   return [...known].filter((each) => each !== key);
+}
+
+/** Returns the same list if it has this already. The pinned key's statement outlasts a flood. @param {Statement[]} statements @param {Statement} statement @param {Pin | undefined} pin */
+export function withStatement(statements, { account, former_keys }, pin) {
+  const known = statements.find((each) => each.account === account)?.former_keys ?? [];
+  if (former_keys.every((key) => known.includes(key))) return statements;
+  const merged = { account, former_keys: [...new Set([...known, ...former_keys])].slice(-2 * FORMER_MAX) };
+  return [...statements.filter((each) => each.account !== account), merged]
+    .filter((each, at, { length }) => at >= length - FORMER_MAX || each.account === pin?.key);
 }
 
 /**

@@ -20,6 +20,8 @@ export interface Pin {
   former?: string[];
   /** Earlier keys that were never pinned here. Like the former ones, they are held if they return. */
   passed?: string[];
+  /** The same, by the user's own statements. It is derived from those, and not stored. */
+  retired?: string[];
   /** When this device first saw `key`, and the key before it, unless the user has decided since. */
   seenAt?: number;
   formerSeenAt?: number;
@@ -28,6 +30,12 @@ export interface Pin {
   /** The user's account key at the time, if `key` counts only by a decision on another device. */
   borrowedUnder?: string;
   isSelf?: boolean;
+}
+
+/** What has been signed with an account key about the keys before it. */
+export interface Statement {
+  account: string;
+  former_keys: string[];
 }
 
 export interface Verification {
@@ -43,8 +51,6 @@ export type PinEvent =
   | { type: "listed"; key: string; now: number }
   /** A message has come under a key that the directory does not list. */
   | { type: "contradicted" }
-  /** Its user has signed that this key was replaced. */
-  | { type: "retired"; key: string }
   | { type: "acknowledged"; key: string }
   /** The user has decided on this device. */
   | { type: "decided"; verification: Verification }
@@ -117,8 +123,8 @@ export interface Decisions {
 export interface Admitter {
   /** The user whose decision or link it was. It is missing if a member has only passed the admission on. */
   by?: string;
-  /** This user's account key, if that was this user. */
-  sponsor?: string;
+  /** The account key with which they made it. */
+  account?: string;
 }
 
 export type Admission = EpochNumber & Admitter & { returnedAt?: number };

@@ -8,7 +8,6 @@ import { encode } from "../base/encoding.js";
 import { isCertified, sign, verify } from "../base/signatures.js";
 import { compareEpochs } from "../core/epochs.js";
 import { founded, LINKS_MAX, mayDecide, TIMERS } from "../core/group-state.js";
-import { CLOCK_SKEW_MAX_MS } from "../core/intents.js";
 import { FORMER_MAX } from "../core/pins.js";
 import { isStandby } from "../identity/standby.js";
 import { USERS_MAX } from "./proofs.js";
@@ -46,12 +45,9 @@ const DECISIONS = object({}, {
   former_keys: list(name, FORMER_MAX),
 });
 
-/** Undefined if they are malformed. @param {string} text @param {number} now @returns {Decisions | undefined} */
-function parseDecisions(text, now) {
+/** Undefined if they are malformed. @param {string} text @returns {Decisions | undefined} */
+function parseDecisions(text) {
   const decisions = conformJSON(DECISIONS, text);
-  for (const name of ["at", "timer_at", "history_at"]) {
-    if (decisions?.[name] > now + CLOCK_SKEW_MAX_MS) delete decisions[name];
-  }
   if (decisions?.returns) {
     decisions.returns = decisions.returns.filter((/** @type {{ at: number }} */ { at }) => at <= decisions.at);
   }
@@ -74,11 +70,11 @@ export async function signDecisions(keys, signer, place, epoch, decisions) {
 
 /**
  * The decisions of a commit that MLS has authenticated. They are undefined if its client makes none.
- * @type {(authenticatedData: Bytes, proofs: Proofs, now: number) => Promise<{ isValid: boolean, decisions?: Decisions }>}
+ * @type {(authenticatedData: Bytes, proofs: Proofs) => Promise<{ isValid: boolean, decisions?: Decisions }>}
  */
-export async function boundDecisions(authenticatedData, proofs, now) {
+export async function boundDecisions(authenticatedData, proofs) {
   if (!equal(authenticatedData.slice(0, LABEL.length), utf8(LABEL))) return { isValid: true };
-  const text = proofs.decisions?.text ?? "{}", decisions = parseDecisions(text, now);
+  const text = proofs.decisions?.text ?? "{}", decisions = parseDecisions(text);
   return { isValid: !!decisions && equal(authenticatedData, await binding(text)), decisions };
 }
 
@@ -88,7 +84,7 @@ async function signedDecisions(session, { generation, epoch, proofs }) {
   const { text, signer, signature } = proofs.decisions;
   const signed = statement(session.place(generation), epoch + 1, signer.user_id, text);
   const isSigned = await isCertified(signer) && await verify(signer.signature_key, LABEL, signed, signature);
-  const decisions = isSigned ? parseDecisions(text, session.parts.host.clock.now()) : undefined;
+  const decisions = isSigned ? parseDecisions(text) : undefined;
   return decisions && { signer, decisions };
 }
 

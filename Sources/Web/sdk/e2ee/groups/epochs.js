@@ -61,8 +61,7 @@ async function follow(session, { message, proofs, generation, after_seq: seq, ti
     ? result.changes
     : undefined;
   const roster = changes && proofs && await rosterAfter(session.place(), before, changes, proofs, group).catch(invalid);
-  const now = session.parts.host.clock.now();
-  const { isValid, decisions } = changes && proofs ? await boundDecisions(changes.authenticatedData, proofs, now) : {};
+  const { isValid, decisions } = changes && proofs ? await boundDecisions(changes.authenticatedData, proofs) : {};
   if (!result || !changes || !proofs || !roster || !isValid) {
     if (!session.head.isBroken) session.notify({ kind: "commit_rejected", user_ids: [], seq, timestamp });
     return void session.amend({ isBroken: true });

@@ -74,10 +74,11 @@ export class ReaderKeys {
     return retiredKeys(pin, stated).includes(key);
   }
 
-  /** A key that its user has retired is held if the directory lists it again (T15). @param {Pick<CommitFacts, "author" | "isHeld">} origin @param {Decisions | undefined} decisions */
-  async noteRetired({ author, isHeld }, decisions) {
-    if (!author || isHeld || !decisions?.former_keys) return;
-    await this.#session.parts.trust.retire(author, decisions.former_keys);
+  /** A key that its user has retired is held if it returns (T15). @param {Pick<CommitFacts, "author" | "account">} origin @param {Decisions | undefined} decisions */
+  async noteRetired({ author, account }, { former_keys } = {}) {
+    const { host, trust } = this.#session.parts;
+    if (!author || !account || !former_keys || author === host.user_id) return;
+    await trust.noteStatement(author, { account, former_keys });
     this.#pins.delete(author);
   }
 

@@ -6,7 +6,6 @@ import { conform, flag, name, number, object } from "../../schema.js";
 import { openRecord, sealRecord } from "../base/ciphers.js";
 import { batches, encode } from "../base/encoding.js";
 import { lookUpRecords } from "../base/responses.js";
-import { CLOCK_SKEW_MAX_MS } from "../core/intents.js";
 
 /** @import { Vault } from "../base/vault.js" */
 /** @import { Host } from "../types.d.ts" */
@@ -15,6 +14,8 @@ import { CLOCK_SKEW_MAX_MS } from "../core/intents.js";
 /** @typedef {{ at: number, isOn?: boolean, key?: string, isVerified?: boolean }} Choice The later one wins. */
 /** @typedef {{ choice: Choice, account?: string }} Stored The archive of the secret `account` has it. */
 
+/** A time that is further ahead counts as none, so that a thief cannot outrank all later choices. */
+const CLOCK_SKEW_MAX_MS = 86_400_000;
 export const RECORD_PREFIX = "record ";
 const BATCH_MAX = 200, STORED_MAX = 100_000;
 const CHOICE = object({ at: number }, { isOn: flag, key: name, isVerified: flag });

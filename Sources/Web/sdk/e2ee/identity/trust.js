@@ -3,16 +3,17 @@
 
 import { random } from "../../../mls/crypto.js";
 import { encode } from "../base/encoding.js";
-import { nextPin, pinUnder } from "../core/pins.js";
+import { nextPin, pinUnder, retiredKeys, withStatement } from "../core/pins.js";
 import { storedPin, upgradedPin } from "../legacy/records.js";
 
 /** @import { Vault } from "../base/vault.js" */
-/** @import { Pin, PinEvent, Verification } from "../core/types.d.ts" */
+/** @import { Pin, PinEvent, Statement, Verification } from "../core/types.d.ts" */
 /** @import { Host } from "../types.d.ts" */
 /** @import { AccountRecords } from "./account-records.js" */
 /** @import { Identity } from "./identity.js" */
 
 export const PINS_VERSION = "pins version";
+const STATEMENTS = "former keys ";
 const PINS_MAX = 100_000;
 
 /** @typedef {{ host: Host, vault: Vault, identity: Identity, choices: AccountRecords }} Parts */
@@ -30,9 +31,12 @@ export class Trust {
   /** @param {string[]} user_ids @returns {Promise<(Pin | undefined)[]>} */
   async pins(user_ids) {
     const { host, vault, identity: { accountKey: key, formerAccountKeys: former } } = this.#parts;
-    const pins = await vault.get(user_ids.map((user) => "pin " + user));
+    const stored = await vault.get(user_ids.flatMap((user) => ["pin " + user, STATEMENTS + user]));
     const own = key ? { key, former, isSelf: true } : undefined;
-    return pins.map((pin, at) => user_ids[at] === host.user_id ? own : pinUnder(upgradedPin(pin), key));
+    return user_ids.map((user, at) => {
+      const pin = pinUnder(upgradedPin(stored[2 * at]), key), statements = stored[2 * at + 1];
+      return user === host.user_id ? own : pin && statements ? { ...pin, retired: retiredKeys(pin, statements) } : pin;
+    });
   }
 
   /** Those of these users whose keys wait for a decision. @param {string[]} user_ids */
@@ -107,9 +111,14 @@ export class Trust {
     return this.#apply([user_id], () => [{ type: "contradicted" }]);
   }
 
-  /** This user has signed that these keys were replaced. @param {string} user_id @param {string[]} keys */
-  retire(user_id, keys) {
-    return this.#apply([user_id], () => keys.map((key) => ({ type: "retired", key })));
+  /** It counts as soon as its key is pinned. @param {string} user_id @param {Statement} statement */
+  noteStatement(user_id, statement) {
+    const { vault } = this.#parts;
+    return vault.lock("pins", async () => {
+      const [pin, before = []] = await vault.get(["pin " + user_id, STATEMENTS + user_id]);
+      const after = withStatement(before, statement, pin);
+      if (after !== before) await vault.write([[STATEMENTS + user_id, after]], true);
+    });
   }
 
   /** The user has seen the notice of this key. @param {string} user_id @param {string} key */

@@ -111,6 +111,7 @@ export class MessageRecords {
       conversation_id,
       sender,
       fingerprint: earlier?.fingerprint ?? fingerprint,
+      timestamp: earlier?.timestamp ?? timestamp,
       revision: isRevised ? revision : earlier?.revision ?? 0,
       revisedIn: isRevised ? this.#host.cluster() : earlier?.revisedIn,
       isDeleted: earlier?.isDeleted,
@@ -152,6 +153,17 @@ export class MessageRecords {
     const latest = this.latest(slot);
     if (latest && Number(latest.revision) <= time) this.#set(slotName(slot), { ...latest, isRemoved: true }, undefined);
     await this.save();
+  }
+
+  /** Loads these messages, and returns their IDs with those under which a restore has made them arrive again. @param {string[]} ids */
+  async withCopies(ids) {
+    await this.load({ ids });
+    const sightings = ids.flatMap((id) => {
+      const { fingerprint, timestamp } = this.get(id) ?? {};
+      return fingerprint ? [{ fingerprint, timestamp, singles: [] }] : [];
+    });
+    await this.load({ sightings });
+    return [...new Set([...ids, ...sightings.flatMap((each) => this.firstSeen(each)?.message_id ?? [])])];
   }
 
   /** The message was deleted. Its ID stays taken. @param {string} conversation_id @param {string} message_id */

@@ -169,8 +169,8 @@ export class Reading {
     if (!messages.length) return;
     await session.transact(async () => {
       if (isLive) await readLog(session).catch(unlessRefused);
-      await records.load({ ids: messages.map(({ message_id }) => message_id) });
-      const own = messages.map(({ message_id, seq }) => ({ message_id, seq, record: records.get(message_id) }))
+      const ids = await records.withCopies(messages.map(({ message_id }) => message_id));
+      const own = ids.map((message_id) => ({ message_id, seq: seqOf(message_id), record: records.get(message_id) }))
         .filter(({ record }) => !record || record.conversation_id === session.id);
       await keyring.delete(session.id, own);
       for (const { message_id } of own) records.empty(session.id, message_id);
