@@ -192,9 +192,9 @@ import Vocabulary
             let token = try await rig.token()
             let code = try await RawClient.connect(rig.port) { client in
                 _ = try await client.upgrade("/v1/ws?device=d", token: token)
-                // In one write, so that the budget has no time to refill on a busy machine.
+                // The budget of 2,000 refusals refills by 100 a second, also while a busy machine stalls.
                 let frame: [UInt8] = [first, 0x80, 1, 2, 3, 4]
-                try await client.write(Array(repeatElement(frame, count: 2_100).joined()))
+                try await client.write(Array(repeatElement(frame, count: 6_000).joined()))
                 return try await client.closeCode()
             }
             #expect(code == 4_008)
@@ -215,7 +215,8 @@ import Vocabulary
             let code = try await RawClient.connect(rig.port) { client in
                 _ = try await client.upgrade("/v1/ws?device=d", token: token)
                 try await client.send("{", first: 0x01)
-                for _ in 0..<2_100 { try await client.send("", first: 0x00) }
+                let fragment: [UInt8] = [0x00, 0x80, 1, 2, 3, 4]
+                try await client.write(Array(repeatElement(fragment, count: 6_000).joined()))
                 return try await client.closeCode()
             }
             #expect(code == 4_008)
