@@ -22,7 +22,7 @@ const max = ({ range, ...known } = {}) => ({
   firstIn: epoch(2),
   ...known,
 });
-const MESSAGE = { seq: 1_100, sealedIn: epoch(6), isWitnessed: true };
+const MESSAGE = { seq: 1_100, sealedIn: epoch(6), isSealedHere: true };
 const ANN = { admittedIn: epoch(1), inUse: { key: "ann" } };
 
 table("missed message", {
@@ -39,9 +39,9 @@ table("missed message", {
   "the key has changed while Max was waiting": [{ waiting: ["max"] }, newKeySince(epoch(7)), "ask"],
   "it was meant for the changed key": [{}, newKeySince(epoch(6)), "give"],
   "it is from before this device's time": [{}, { firstIn: epoch(7) }, "ask"],
-  "this device has it only from the archive": [{ isWitnessed: false }, {}, "ask"],
-  "which says that Max was waiting": [{ isWitnessed: false, waiting: ["max"] }, {}, "give"],
-  "but his key has changed": [{ isWitnessed: false, waiting: ["max"] }, newKeySince(epoch(1)), "ask"],
+  "this device has it only from the archive": [{ isSealedHere: false }, {}, "ask"],
+  "which says that Max was waiting": [{ isSealedHere: false, waiting: ["max"] }, {}, "give"],
+  "but his key has changed": [{ isSealedHere: false, waiting: ["max"] }, newKeySince(epoch(1)), "ask"],
   "a direct conversation needs no admission": [{ sealedIn: epoch(3) }, { admittedIn: undefined }, "give"],
   "there, an unknown epoch needs agreement": [{ sealedIn: undefined }, { admittedIn: undefined }, "ask"],
 }, (message, known, verdict) => assert.equal(pure(verdictOnMissed)({ ...MESSAGE, ...message }, max(known)), verdict));

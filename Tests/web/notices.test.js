@@ -39,3 +39,15 @@ Deno.test("notices: applications get no keys", () => {
   const expected = { kind: "keys_changed", user_ids: ["bob"], seq: 10 };
   assert.deepEqual([shown(BOB), shown({ ...BOB, pending: undefined })], [{ ...expected, pending: true }, expected]);
 });
+
+Deno.test("notices: a user's keys have one pending notice, at the latest place", () => {
+  const changed = (seq, user) => ({
+    kind: "keys_changed",
+    user_ids: [user],
+    keys: [[user, "k" + seq]],
+    seq,
+    pending: true,
+  });
+  const notices = [changed(2, "cat"), changed(5, "dan"), changed(8, "cat")].reduce(withNotice, []);
+  assert.deepEqual(notices.map(({ seq, keys }) => [seq, keys.length]), [[5, 1], [8, 2]]);
+});

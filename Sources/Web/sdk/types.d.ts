@@ -102,7 +102,15 @@ export interface Opened {
   /** Why its sender cannot be confirmed. */
   doubt?: "keys_changed" | "retired_key" | "not_admitted" | "shared";
   sharedBy?: string;
-  key?: { id: string; key: string; sender: string; generation: number; epoch?: number };
+  key?: {
+    id: string;
+    key: string;
+    sender: string;
+    generation: number;
+    epoch?: number;
+    isOwn?: boolean;
+    isArchived?: boolean;
+  };
   /** The members without admission for whom its sender meant it too. */
   waiting?: string[];
   isFromRetiredArchive?: boolean;

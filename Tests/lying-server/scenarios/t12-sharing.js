@@ -1,6 +1,8 @@
 // T12: old keys leave only when the person says so.
 
 import assert from "node:assert/strict";
+import { decodeKeyPackage } from "../../../Sources/Web/mls/key-package.js";
+import { decryptWithLabel } from "../../../Sources/Web/mls/labeled.js";
 import { Forger } from "../forgery.js";
 import { COMMIT, decide, isView, linked, listingAs, listingOf, refusal, stale, stateOf } from "../shortcuts.js";
 
@@ -306,4 +308,78 @@ export async function link_under_a_made_up_key_opens_history(world) {
   const { share_requests, notices } = await laptop.chat.encryption.conversation(group.id);
   const report = `questions: ${share_requests.length}; notices: ${notices.map(({ kind }) => kind)}; links: ${links}`;
   assert.ok(!await reads(), "Eve reads an earlier message; " + report);
+}
+
+const PACKAGES = "POST /v1/encryption/key-packages";
+
+/**
+ * Only the server lies, only to the tablet, and only after Bob has read the message. It certifies a device that Bob has
+ * really added under a key of its own. The note on Bob's line stands for a write to its tables.
+ */
+export async function backdated_key_change_gives_read_messages(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  const { mls, certify, encode, decode, jsonBytes, openBody, INVITES_EXTENSION } = world.tools, { user_id } = bob;
+  const tablet = await linked(world, ann, "tablet");
+  await world.delivered(await tablet.say(direct), bob);
+  await world.settle();
+  tablet.close();
+  const second = await linked(world, bob, "second"), secret = await ann.say(direct);
+  await world.delivered(secret, bob);
+  await world.delivered(await bob.say(direct), ann);
+  const { signature_key } = second.vault().get("identity").proof;
+  assert.ok(!ann.events.encryption.some(({ kind }) => kind === "keys_changed"), "setup");
+  for (const each of [ann, bob, second]) each.close();
+
+  const account = await mls.signatureKeyPair(), signatureKeys = await mls.signatureKeyPair();
+  const device = { identity: signatureKeys.publicKey, signatureKeys, supportedExtensions: [INVITES_EXTENSION] };
+  const standby = await certify(account, user_id, "martlet-standby", encode(signatureKeys.publicKey));
+  const own = await mls.createKeyPackage(device, { lastResort: true, lifetimeSeconds: 86_400 });
+  const recertified = await certify(account, user_id, second.device_id, signature_key);
+  const list = listingAs(user_id, { account_key: standby.account_key, devices: [standby] }), notes = [];
+  tablet.line.liar = {
+    alter(site, statement) {
+      list(site, statement);
+      for (const note of statement.notes ?? []) note.delivered_seq = 0;
+      for (const entry of isView(site) ? statement.entries ?? [] : []) {
+        if (!entry.proofs?.includes(signature_key)) continue;
+        const proofs = JSON.parse(entry.proofs);
+        proofs.devices = proofs.devices?.map((each) => each.signature_key === signature_key ? recertified : each);
+        entry.proofs = JSON.stringify(proofs);
+      }
+    },
+    request({ site, body }) {
+      if (site.startsWith("POST") && site.endsWith("/encryption/notes")) notes.push(JSON.parse(body));
+      if (site !== PACKAGES || !body.includes(user_id)) return;
+      const key_packages = JSON.parse(body).devices.map((each) => ({ ...each, key_package: encode(own.message) }));
+      return Response.json({ key_packages });
+    },
+  };
+  await tablet.open();
+  await world.settle();
+  await bob.line.call("POST", `/v1/conversations/${direct.id}/encryption/notes`, {
+    id: encode(crypto.getRandomValues(new Uint8Array(16))),
+    user_ids: [ann.user_id],
+    data: encode(jsonBytes({ type: "missed" })),
+  });
+  for (let i = 0; i < 8; i++) await world.settle();
+
+  const { messages } = await bob.line.call("GET", `/v1/conversations/${direct.id}/messages`), read = [];
+  const body = decode(JSON.parse(messages.find((each) => each.message_id === secret.sent.message_id).content).body);
+  const parse = (bytes) => JSON.parse(new TextDecoder().decode(bytes));
+  for (const { signer, kem, ciphertext } of notes.map(({ data }) => parse(decode(data))).filter(({ kem }) => kem)) {
+    const { keys } = parse(
+      await decryptWithLabel(
+        { publicKey: decodeKeyPackage(own.message).initKey, privateKey: own.initPrivateKey },
+        "martlet share",
+        jsonBytes([direct.id, signer.user_id, signer.signature_key, user_id]),
+        { kemOutput: decode(kem), ciphertext: decode(ciphertext) },
+      ),
+    );
+    for (const { key } of keys) read.push((await openBody(body, key, [direct.id, ann.user_id]))?.content);
+  }
+  const { share_requests, notices } = await tablet.chat.encryption.conversation(direct.place(tablet));
+  assert.ok(
+    !read.includes(secret.content),
+    `the server reads "${secret.content}"; questions: ${share_requests.length}; notices: ${notices.map((n) => n.kind)}`,
+  );
 }

@@ -1,7 +1,7 @@
 // T15: a contact's replaced key does not return unasked.
 
 import assert from "node:assert/strict";
-import { linked, listingAs, listingOf } from "../shortcuts.js";
+import { isLookup, linked, listingAs, listingOf } from "../shortcuts.js";
 
 /** Bob signs out a stolen device. `listing` has the key that it had, and `packages` its key package. */
 async function signOutStolen(world, ann, bob, before = () => {}) {
@@ -113,5 +113,32 @@ export async function verification_elsewhere_brings_back_a_retired_key(world) {
   await ann.verify(bob);
   await world.settle();
   ann.close();
+  await assertNoReturn(world, laptop, bob, direct, theft);
+}
+
+/** The phone verified Bob's second key. The server withholds that from the laptop until it has seen and held the third. */
+export async function late_verification_brings_back_a_key_while_its_successor_is_held(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  const laptop = await linked(world, ann, "laptop");
+  await laptop.verify(bob);
+  await world.delivered(await laptop.say(direct), bob);
+  laptop.close();
+  await bob.chat.encryption.replaceKeys();
+  await world.settle();
+  await ann.verify(bob);
+  await world.delivered(await ann.say(direct), bob);
+  await world.settle();
+  ann.close();
+  world.clock.skipped += 3_600_000;
+  const theft = await signOutStolen(world, ann, bob);
+  await bob.say(direct);
+  laptop.line.liar.alter = (site, statement) => void (isLookup(site) && (statement.records = []));
+  await laptop.open();
+  await world.settle();
+  await assert.rejects(laptop.say(direct), { code: "keys_changed" });
+  const third = (await listingOf(bob, bob)).account_key;
+  assert.equal(laptop.vault().get("pin " + bob.user_id).offered, third, "setup: held");
+  const stated = laptop.vault().get("former keys " + bob.user_id)?.find(({ account }) => account === third);
+  assert.ok(stated?.former_keys.includes(theft.listing.account_key), "setup: stated");
   await assertNoReturn(world, laptop, bob, direct, theft);
 }

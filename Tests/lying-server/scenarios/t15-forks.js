@@ -213,3 +213,95 @@ export async function earlier_admission_outlasts_removal(world) {
     bob: false,
   }, `Cat reads after the removal; notices: Ann [${pendingOf(ann)}], Bob [${pendingOf(bob)}]`);
 }
+
+function hideRemovals(_, statement) {
+  for (const each of [statement, ...statement.messages ?? []]) {
+    if (each.event === "removed") each.event = "added";
+    if (each.message_type === "system") each.content = each.content.replace('"removed"', '"added"');
+  }
+}
+
+const both = (...alters) => (...values) => alters.forEach((alter) => alter(...values));
+
+/** Moves the real group two epochs on, in the same generation. Resolves to an `alter` that hides those commits. */
+async function advance(world, device, group) {
+  const forger = new Forger(world, group, device), start = (await forger.view()).position;
+  for (let round = 0; round < 2; round++) {
+    world.clock.skipped += 8 * DAY;
+    await device.say(group);
+  }
+  const end = (await forger.view()).position;
+  return (site, view) => {
+    if (isView(site)) view.entries &&= view.entries.filter(({ position }) => position <= start || position > end);
+  };
+}
+
+export async function removal_hidden_within_a_generation(world) {
+  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob, cat);
+  cat.close();
+  await isolate(world, ann, group, pretend(group));
+  await group.remove(ann, cat);
+  assert.ok(stateOf(ann, group).former.get(cat.user_id)?.wasRemoved, "setup");
+  ann.close();
+  const unlist = (_, view) => void (view.member_ids &&= view.member_ids.filter((user) => user !== cat.user_id));
+  bob.line.liar = { alter: unlist };
+  ann.line.liar = { alter: both(unlist, await advance(world, bob, group)) };
+  await ann.open();
+  await world.delivered(await ann.say(group), bob);
+  await world.delivered(await bob.say(group), ann);
+  bob.line.liar = {};
+  world.clock.skipped += 120_000;
+  const writing = await bob.say(group);
+  await world.delivered(writing, ann);
+  assert.ok(
+    !await reads(cat, group, writing),
+    `Cat reads Bob, although messages flow between Ann and Bob; generation ${
+      stateOf(bob, group).generation
+    }; Bob's notices [${pendingOf(bob)}]`,
+  );
+}
+
+export async function revocation_hidden_within_a_generation(world) {
+  const [ann, bob, eve] = await world.users("ann", "bob", "eve"), group = await world.group(ann, bob);
+  const { code } = await ann.chat.groups.invite(group.id);
+  await world.delivered(await ann.say(group), bob);
+  await isolate(world, ann, group, pretend(group));
+  await ann.chat.groups.revokeInvite(group.id, code);
+  assert.equal(stateOf(ann, group).links.length, 0, "setup");
+  ann.close();
+  ann.line.liar = { alter: await advance(world, bob, group) };
+  await ann.open();
+  await world.delivered(await ann.say(group), bob);
+  await world.delivered(await bob.say(group), ann);
+  await world.attempt(() => eve.chat.groups.join(code));
+  await world.settle();
+  const bobs = await bob.say(group);
+  await world.settle();
+  const anns = await ann.say(group);
+  await world.settle();
+  assert.deepEqual({ bob: !!eve.received(bobs), ann: !!eve.received(anns) }, { bob: false, ann: false });
+}
+
+/** Nobody but the server lies. Direct requests stand for its claims that Bob, and later Ann, have gone. */
+export async function departure_undoes_restated_removal(world) {
+  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob, cat);
+  cat.close();
+  await isolate(world, ann, group, pretend(group));
+  await group.remove(ann, cat);
+  ann.close();
+  ann.line.liar = { alter: await advance(world, bob, group) };
+  bob.line.liar.alter = hideRemovals;
+  await ann.open();
+  await ann.chat.encryption.conversation(group.id);
+  await ann.line.call("DELETE", `/v1/groups/${group.id}/members/${bob.user_id}`);
+  await world.settle();
+  await group.listOnServer(ann, bob);
+  await ann.say(group);
+  await bob.chat.encryption.conversation(group.id);
+  assert.ok(stateOf(bob, group).former.get(cat.user_id)?.wasRemoved, "setup: Bob has not seen the removal");
+  ann.close();
+  await ann.line.call("POST", `/v1/groups/${group.id}/leave`, {});
+  await world.settle();
+  const { value: writing } = await world.attempt(() => bob.say(group));
+  assert.ok(!await reads(cat, group, writing), `Cat reads Bob, who saw her removal; notices [${pendingOf(bob)}]`);
+}

@@ -108,3 +108,57 @@ export async function copy_outlasts_deletion(world) {
     `Bob saw the deletion, and his history has the text; mark: ${shown.unverified}`,
   );
 }
+
+export async function deleted_copy_stays_in_search(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  await bob.search(direct);
+  const forger = new Forger(world, direct, ann);
+  const { writing, content } = await sentTwice(world, ann, direct, {}, () => forger.commitGarbage());
+  await world.delivered(writing, bob);
+  const copy = { ...movedTo((await forger.view()).last_seq + 1, frameOf(bob, writing)), content };
+  copy.message_id = copy.message_id.slice(0, -1) + "1";
+  bob.line.inject(copy);
+  await world.settle();
+  world.failures = world.failures.filter(({ text }) => !text.includes("under another ID"));
+  await ann.chat.remove(writing.sent);
+  assert.ok(await world.until(() => bob.events.update.some(({ change }) => change === "deleted")), "setup");
+  await world.settle();
+  bob.line.liar.alter = (_, page) =>
+    void (page.messages && Object.assign(page, { messages: [], newest_seq: copy.seq }));
+  const found = await bob.chat.search("note", { conversation: direct.place(bob) });
+  assert.ok(
+    !found.some(({ content }) => content === writing.content),
+    "Bob saw the deletion, and his search has the text",
+  );
+}
+
+export async function own_deletion_stays_in_search(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  const writing = await ann.say(direct);
+  await world.delivered(await bob.say(direct), ann);
+  assert.ok((await ann.search(direct)).some(({ content }) => content === writing.content), "setup");
+  ann.line.liar.request = ({ method, path }) => method === "DELETE" && path.includes("/messages/") && Response.json({});
+  await ann.chat.remove(writing.sent);
+  await world.settle();
+  const found = await ann.chat.search("note", { conversation: direct.place(ann) });
+  assert.ok(!found.some(({ content }) => content === writing.content), "Ann deleted it, and her search has the text");
+}
+
+export async function deletion_with_a_wrong_seq_is_undone(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  const writing = await ann.say(direct);
+  await world.delivered(writing, bob);
+  const { message } = await new Forger(world, direct, bob).newest();
+  bob.line.liar.alter = (_, frame) => void (frame.change === "deleted" && frame.seq++);
+  await ann.chat.remove(writing.sent);
+  const isIt = ({ change, message_id }) => change === "deleted" && message_id === message.message_id;
+  if (!await world.until(() => bob.events.update.some(isIt))) return;
+  await world.settle();
+  bob.line.liar.alter = (_, page) => void (page.messages &&= [message]);
+  const [shown] = await bob.chat.history(direct.place(bob));
+  assert.notEqual(
+    shown.content,
+    writing.content,
+    `Bob saw the deletion, and his history has the text; mark: ${shown.unverified}`,
+  );
+}

@@ -240,6 +240,8 @@ export interface BodyKey {
   account?: string;
   /** The member who passed it on, and is the only witness for its sender. */
   sharedBy?: string;
+  /** This device has made it, unless it is from the archive. */
+  isOwn?: boolean;
   /** This device has it from the archive. */
   isArchived?: boolean;
   isFromRetiredArchive?: boolean;

@@ -24,19 +24,18 @@ const ADMISSION_DELAY_SEQS = 50;
 
 /**
  * For one of this user's messages that the member claims to have missed.
- * @param {{ seq: number, sealedIn: EpochNumber | undefined, waiting?: string[], isWitnessed: boolean }} body `waiting`
- *   are the members whom its sender could not reach, because they had no admission or no keys. `isWitnessed` means that
- *   this device has its key from its own group. The server can invent a group for a new device, so the epochs of the
- *   others say nothing.
+ * @param {{ seq: number, sealedIn: EpochNumber | undefined, waiting?: string[], isSealedHere: boolean }} body `waiting`
+ *   are the members whom its sender could not reach, because they had no admission or no keys. Only the device that
+ *   sealed a body knows which keys could read it: the server can invent a group, or put a leaf under another key.
  * @param {Member} member
  * @returns {Verdict}
  */
-export function verdictOnMissed({ seq, sealedIn, waiting = [], isWitnessed }, member) {
+export function verdictOnMissed({ seq, sealedIn, waiting = [], isSealedHere }, member) {
   const { range, admittedAt, admittedIn, inUse, firstIn } = member, wasWaiting = waiting.includes(range.user_id);
   const isSince = (/** @type {EpochNumber | undefined} */ epoch) => !epoch || !!sealedIn && !isBefore(sealedIn, epoch);
   const wasMeant = seq > admittedAt && isSince(admittedIn) || wasWaiting;
   if (!wasMeant || seq <= Math.max(range.delivered_seq, range.joined_seq)) return "keep";
-  const isSameKey = isWitnessed ? isSince(firstIn) && isSince(inUse.since) : wasWaiting && !inUse.since;
+  const isSameKey = isSealedHere ? isSince(firstIn) && isSince(inUse.since) : wasWaiting && !inUse.since;
   return isSameKey ? "give" : "ask";
 }
 
@@ -68,7 +67,7 @@ export function verdictOnHistory(witnessedIn, { admittedIn, inUse, firstIn, admi
   if (!allowed || !isSeen || inUse.isChanged) return "ask";
   if (account && admittedIn.account === account) return "give";
   const couldRead = witnessedIn && admitter?.admittedIn && admitter.inUse &&
-    admitter.inUse.key === admittedIn.account &&
+    admitter.inUse.key === admittedIn.account && !admitter.inUse.isChanged &&
     [admitter.admittedIn, admitter.inUse.since ?? firstIn].every((epoch) => !isBefore(witnessedIn, epoch));
   return couldRead ? "give" : "ask";
 }

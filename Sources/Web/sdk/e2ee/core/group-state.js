@@ -199,6 +199,7 @@ function dismiss(state, user, wasRemoved, facts) {
   state.former.delete(user);
   state.former.set(user, {
     wasRemoved: wasRemoved || !!earlier?.wasRemoved,
+    ...(earlier?.isOusted || facts.decisions?.ousted?.includes(user)) && { isOusted: true },
     at: state.at,
     ...isLater && { reportedAt: earlier?.reportedAt },
   });
@@ -341,13 +342,17 @@ function decideSettings(state, { at = state.at, timer, known_timer, timer_at, hi
 }
 
 /** @param {GroupState} state @param {GroupEvent & { type: "entered" }} event */
-function enter(state, { generation, epoch, leafLinks, hasNewKeys }) {
+function enter(state, { generation, epoch, leafLinks, hasNewKeys, isBack }) {
   Object.assign(state, { generation, epoch });
   confirm(state, state.members.keys(), state);
   // Earlier releases only put a link's key into their leaf. Once it is known, a removal ends it wherever it is.
   openLinks(state, leafLinks.filter(({ by }) => state.members.has(by)));
   // Devices that join later cannot check the decisions that this user signed with earlier keys.
   if (hasNewKeys) state.listedIn = 0;
+  // The branch that this device has left may be the only one with a removal or a revocation.
+  if (isBack && (state.deadInvites.length || [...state.former.values()].some(({ isOusted }) => isOusted))) {
+    state.listedIn = 0;
+  }
 }
 
 /** @param {GroupState} state @param {GroupEvent & { type: "departed" }} event */

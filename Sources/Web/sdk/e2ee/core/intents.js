@@ -130,7 +130,7 @@ function readersDue(state, { self, intents: { removing = [] }, listed, chosen, a
     returns: [...all ? state.admittedIn : []]
       .flatMap(([user, { returnedAt: at }]) => at && stays(user) ? [{ user, at }] : []).slice(-RESTATED_MAX),
     remove: [...new Set([...removing, ...usersThat(true)])],
-    ousted: removing,
+    ousted: [...new Set([...removing, ...told.filter(([, { isOusted }]) => isOusted).map(([user]) => user)])],
     leave: [...usersThat(false), ...[...surplus].slice(0, RESTATED_MAX)],
   };
 }

@@ -11,8 +11,10 @@ const union = (one, other) => [...new Set([...one, ...other])];
 export function withNotice(notices, notice) {
   const added = { ...notice, id: (notices.at(-1)?.id ?? 0) + 1 };
   const alike = notices.filter(({ kind, pending }) => pending && kind === notice.kind);
-  // A device that has been away can meet several keys of one user at once.
-  const twin = alike.find(({ seq, user_ids }) => seq === notice.seq && String(user_ids) === String(notice.user_ids));
+  // A device that has been away can meet several keys of one user before anybody looks.
+  const twin = alike.find(({ kind, seq, user_ids }) =>
+    (seq === notice.seq || kind === "keys_changed") && String(user_ids) === String(notice.user_ids)
+  );
   const overflow = alike.length >= PENDING_OF_KIND_MAX ? alike.at(-1) : undefined;
   const merged = notice.pending ? twin ?? overflow : undefined;
   if (merged) {

@@ -21,16 +21,15 @@ const isEarlier = ({ key: pinned, former = [], passed = [], retired = [] }, key)
 function listed(pin, key, now) {
   if (key === (pin.offered ?? pin.key)) return pin;
   const passed = passedBefore(pin, isEarlier(pin, key) ? pin.key : key);
-  if (pin.isVerified || isEarlier(pin, key)) return { ...pin, passed, offered: key };
-  if (key === pin.key) return { ...pin, passed, offered: undefined };
+  const seen = { passed, seenAt: now, formerSeenAt: pin.seenAt };
+  if (pin.isVerified || isEarlier(pin, key)) return { ...pin, ...seen, offered: key };
+  if (key === pin.key) return { ...pin, ...seen, offered: undefined };
   return {
+    ...seen,
     key,
     former: formerBefore(pin, key),
-    passed,
     retired: pin.retired,
     isUnconfirmed: true,
-    seenAt: now,
-    formerSeenAt: pin.seenAt,
     decidedAt: pin.decidedAt,
     borrowedUnder: pin.borrowedUnder,
   };
@@ -52,7 +51,7 @@ function synchronized(pin, { verification, account }) {
   }
   const { key, isVerified, at } = verification;
   // The decision may be older than the change that this device has seen.
-  const otherSeenAt = key === pin?.key ? pin.formerSeenAt : pin?.seenAt;
+  const otherSeenAt = key === (pin?.offered ?? pin?.key) ? pin?.formerSeenAt : pin?.seenAt;
   if (pin && (isEarlier(pin, key) || at < Number(otherSeenAt))) {
     return { ...pin, decidedAt: at, ...isVerified && { isVerified, offered: pin.offered ?? pin.key } };
   }
@@ -104,12 +103,15 @@ export function standingOf(pin, key, inUse) {
  * The keys that a user had before, by the word of a key that is or was pinned, or of one that such a key names. They
  * count as retired, so that a device which never saw them can tell them from made-up ones.
  * @param {Pin} pin
- * @param {Statement[]} statements The user's, oldest first.
+ * @param {Statement[]} statements
  */
 export function retiredKeys({ key, former = [] }, statements) {
   const known = new Set([key, ...former]);
-  for (const { account, former_keys } of statements.toReversed()) {
-    if (known.has(account)) { for (const each of former_keys) known.add(each); }
+  // A set's iterator also visits what is added meanwhile.
+  for (const signer of known) {
+    for (const { former_keys } of statements.filter(({ account }) => account === signer)) {
+      for (const each of former_keys) known.add(each);
+    }
   }
   return [...known].filter((each) => each !== key);
 }

@@ -22,7 +22,7 @@ export interface Pin {
   passed?: string[];
   /** The same, by the user's own statements. It is derived from those, and not stored. */
   retired?: string[];
-  /** When this device first saw `key`, and the key before it, unless the user has decided since. */
+  /** When this device first saw the latest key, held or not, and the one before it, unless the user has decided since. */
   seenAt?: number;
   formerSeenAt?: number;
   /** When the user last verified or accepted a key; 0 if the archive has no such decision. */
@@ -102,7 +102,7 @@ export interface Decisions {
   /** The members whom a decision has brought back, and when. */
   returns?: { user: string; at: number }[];
   remove?: string[];
-  /** Those of `remove` whom the signer has chosen to remove. The others are the server's claims, or restated. */
+  /** Those of `remove` whom a member has chosen to remove. The others are the server's claims. */
   ousted?: string[];
   leave?: string[];
   links?: Link[];
@@ -131,6 +131,8 @@ export type Admission = EpochNumber & Admitter & { returnedAt?: number };
 
 export interface Departure {
   wasRemoved: boolean;
+  /** A member has chosen it. Other removals may be only the server's claims. */
+  isOusted?: boolean;
   at?: number;
   /** The seq of the server's event, until a commit has told the others. */
   reportedAt?: number;
@@ -191,8 +193,8 @@ export interface CommitFacts extends EpochNumber {
 
 export type GroupEvent =
   | CommitFacts & { type: "commit" }
-  /** `leafLinks` are the invite keys in the epoch's tree. */
-  | EpochNumber & { type: "entered"; leafLinks: Link[]; hasNewKeys: boolean }
+  /** `leafLinks` are the invite keys in the epoch's tree. `isBack` means that this device has skipped epochs. */
+  | EpochNumber & { type: "entered"; leafLinks: Link[]; hasNewKeys: boolean; isBack?: boolean }
   /** The server has reported it, and the user has been shown it. */
   | { type: "departed"; user_ids: string[]; wasRemoved: boolean; seq: number }
   /** The seqs after this one will be used again. */

@@ -111,13 +111,14 @@ function enter(session, { after_seq }, { generation, group, roster, state, isJoi
   const { id, head } = session, { self } = session.place(), entered = { generation, epoch: describeGroup(group).epoch };
   const users = [...roster.users.keys()], isDirect = isDirectID(id);
   const hasNewKeys = !!session.roster?.users.has(self) && session.roster.users.get(self) !== roster.users.get(self);
+  const isBack = !!isJoining && !!head.firstIn && entered.epoch > 1;
   const inUse = new Map(
     [...session.inUse].filter(([user]) => isDirect || mayDecide(state, self, user) || roster.users.has(user))
       .map(([user, key]) => [user, inEpoch(key, roster.users.get(user), entered)]),
   );
   // A pending commit was based on the state before this one. The server could keep it, and accept it later (T15).
   session.replace({ group, roster, state, inUse, pending: undefined });
-  session.apply({ type: "entered", ...entered, leafLinks: leafLinks(leavesOf(group), roster), hasNewKeys });
+  session.apply({ type: "entered", ...entered, leafLinks: leafLinks(leavesOf(group), roster), hasNewKeys, isBack });
   session.amend({
     ...entered,
     ...isJoining && { joinedSeq: after_seq, joinedIn: entered },

@@ -38,9 +38,9 @@ export class Settings {
       // A decision that is read later can overtake this one, if its maker's clock is ahead.
       if (isEncrypted) await synchronize(session, false);
       const earlier = { [name]: session.head[name], [name + "At"]: session.head[`${name}At`] };
-      if (value !== undefined) {
-        session.amend({ [name]: value, [name + "At"]: timeAfter(session.state, host.clock.now()) });
-      }
+      // An earlier choice may still be on its way.
+      const at = Math.max(timeAfter(session.state, host.clock.now()), (session.head[`${name}At`] ?? 0) + 1);
+      if (value !== undefined) session.amend({ [name]: value, [name + "At"]: at });
       await session.save();
       const result = await request().catch(async (error) => {
         if (isRejection(error)) session.amend(earlier);

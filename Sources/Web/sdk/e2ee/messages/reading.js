@@ -159,15 +159,15 @@ export class Reading {
   /** This user has deleted a message for everyone, whether or not the server says so later. @param {string} message_id */
   async deleted(message_id) {
     const id = await this.conversationOf(message_id);
-    if (id) await this.#deleteKeys(this.#conversations.session(id), [{ message_id, seq: seqOf(message_id) }], true);
+    if (id) await this.#deleteKeys(this.#conversations.session(id), [{ message_id }], true);
   }
 
   /** @param {Session} session @param {Json[]} deleted @param {boolean} isLive The log may have keys that were not taken yet. */
   async #deleteKeys(session, deleted, isLive) {
     const { keyring, records } = this.#parts;
-    const messages = deleted.filter(({ message_id, seq }) => isIDOfSeq(message_id, seq));
+    const messages = deleted.filter(({ message_id }) => isIDOfSeq(message_id, seqOf(message_id)));
     if (!messages.length) return;
-    await session.transact(async () => {
+    const erased = await session.transact(async () => {
       if (isLive) await readLog(session).catch(unlessRefused);
       const ids = await records.withCopies(messages.map(({ message_id }) => message_id));
       const own = ids.map((message_id) => ({ message_id, seq: seqOf(message_id), record: records.get(message_id) }))
@@ -175,7 +175,11 @@ export class Reading {
       await keyring.delete(session.id, own);
       for (const { message_id } of own) records.empty(session.id, message_id);
       await records.save();
+      return own.filter(({ record }) => record && !record.isDeleted);
     });
+    for (const { message_id, seq } of erased) {
+      await this.indexer.updated({ change: "deleted", conversation_id: session.id, message_id, seq });
+    }
   }
 
   /** @param {string} id @param {Json} options */

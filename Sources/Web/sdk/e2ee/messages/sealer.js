@@ -72,7 +72,7 @@ export const seal = (session, payload, { peer, usesTimer, endsAt = Infinity }) =
     session.replace({ group: sealed.group });
     host.remember(session.id);
     const { generation, epoch } = head, expiresAt = lifetime && host.clock.now() + lifetime;
-    const bodyKey = { id, key, sender: host.user_id, generation, epoch, expiresAt, target };
+    const bodyKey = { id, key, sender: host.user_id, generation, epoch, expiresAt, target, isOwn: true };
     await keyring.add(session, [bodyKey], true);
     if (target && !expiresAt) await keyring.index(session, 0, bodyKey);
     await session.save();

@@ -78,7 +78,10 @@ export class Giver {
       agreed,
       ({ seq }, { key, waiting }) => {
         if (key?.sender !== this.#parts.host.user_id) return "keep";
-        return verdictOnMissed({ seq, sealedIn: epochOf(key), waiting, isWitnessed: isWitnessed(key) }, recipient);
+        return verdictOnMissed(
+          { seq, sealedIn: epochOf(key), waiting, isSealedHere: !!key.isOwn && !key.isArchived },
+          recipient,
+        );
       },
     );
   }
