@@ -70,9 +70,11 @@ export function mayAskToShare(model, device, name, kind, unseen) {
     // Before its own time, a device cannot know which keys the member had.
     const isLaterThan = (earlier) => Math.max(device.unlockedAt, members[device.owner]?.since) >= earlier;
     if (kind === "missed") return author === device.owner && (isLaterThan(step) || person.hasChangedKeys);
+    // An admission under keys that have been replaced could be a thief's.
+    const hasChangedKeys = person.hasChangedKeys || model.people[members[name]?.admittedBy]?.hasChangedKeys;
     // Only the server says that a group of the released client shows its history.
     return !copy.isAddressed &&
-      (!model.chats[chat].isHistorySigned || isLaterThan(members[name]?.since) || !!person.hasChangedKeys);
+      (!model.chats[chat].isHistorySigned || isLaterThan(members[name]?.since) || !!hasChangedKeys);
   });
 }
 

@@ -19,7 +19,7 @@ function isGiven(state, sealedIn, waiting) {
   const range = { user_id: "max", joined_seq: 0, delivered_seq: 0 };
   const member = { range, admittedAt: state.members.get("max"), admittedIn: state.admittedIn.get("max") };
   const known = { inUse: { key: "key of max" }, firstIn: { generation: 1, epoch: 1 } };
-  const verdict = verdictOnMissed({ seq: 5, sealedIn, waiting, isWitnessed: true }, { ...member, ...known });
+  const verdict = verdictOnMissed({ seq: 5, sealedIn, waiting, isSealedHere: true }, { ...member, ...known });
   assert.notEqual(verdict, "ask");
   return verdict === "give";
 }

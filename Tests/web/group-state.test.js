@@ -47,11 +47,11 @@ table("readers", {
   "a held key can remove": [[held("ann", REMOVE)], WITHOUT_CAT],
   "accepting keeps what came since": [[held("ann", ADMIT), ann(REMOVE), resolved(true)], "ann bob max"],
   "whom a held key has admitted cannot decide yet": [[held("ann", ADMIT), commit("max", { admit: ["eve"] })], ALL],
-  "who removes everybody does not take the group along": [
+  "who removes everybody leaves each able to let the others in": [
     [commit("cat", { remove: ["ann", "bob", "cat"] })],
-    "ann bob",
+    "bob",
   ],
-  "nor by leaving later": [[commit("cat", { remove: ["ann", "bob"] }), departed("cat", false, 11)], "ann bob"],
+  "also by leaving later": [[commit("cat", { remove: ["ann", "bob"] }), departed("cat", false, 11)], "bob"],
 }, (events, members) => assertFields(agreed(stateAfter(events)), { members }));
 
 table("invites", {

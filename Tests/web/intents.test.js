@@ -85,7 +85,7 @@ table("next commit", {
   "a removal ends every link": [
     [OPEN],
     { intents: { ...REMOVING, ...OPENING }, leafKeys: [keyOf("leaf")] },
-    { ...REMOVE, ousted: ["cat"], invites: ["leaf", "one", "own"].map(keyOf) },
+    { ...REMOVE, invites: ["leaf", "one", "own"].map(keyOf) },
   ],
   "a new link": [[], { intents: OPENING }, { links: [OWN] }],
   "a link that has ended": [[ann({ invites: [OWN.key] })], { intents: OPENING }, {}],
@@ -101,7 +101,7 @@ table("next commit", {
       ...REMOVE,
       invites: [keyOf("one")],
       ended_tags: ["one"],
-      known_links: [link("two")],
+      known_links: [{ ...link("two"), at: 3 }],
       known_timer: DAY,
       timer_at: 3,
       known_history: 0,

@@ -133,6 +133,8 @@ export const revisionOf = ({ payload, generation = 0, position }) =>
 /** T15: whether this device has seen a later version, or the removal of this one. @param {Opened | undefined} opened @param {Revision | undefined} latest */
 export function isOutdated(opened, latest) {
   if (!opened || !latest) return false;
+  // A version in doubt may be a thief's, so it outdates only others of its kind.
+  if (opened.doubt && isOutdated(opened, latest.doubted)) return true;
   const { generation, revision, position } = revisionOf(opened);
   // Earlier releases count revisions, which a restore loses, or give a reaction only its place in the log.
   const isTimed = Number(revision) > TIME_MIN && Number(latest.revision) > TIME_MIN;

@@ -91,6 +91,8 @@ export interface Revision {
   revision?: number;
   position?: number;
   isRemoved?: boolean;
+  /** The latest of the versions that were shown in spite of a doubt. */
+  doubted?: Revision;
 }
 
 /** A body for which this device has a key. */

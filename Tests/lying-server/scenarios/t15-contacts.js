@@ -1,7 +1,7 @@
 // T15: a contact's replaced key does not return unasked.
 
 import assert from "node:assert/strict";
-import { isLookup, linked, listingAs, listingOf } from "../shortcuts.js";
+import { isLookup, linked, listingAs, listingOf, refusal } from "../shortcuts.js";
 
 /** Bob signs out a stolen device. `listing` has the key that it had, and `packages` its key package. */
 async function signOutStolen(world, ann, bob, before = () => {}) {
@@ -141,4 +141,85 @@ export async function late_verification_brings_back_a_key_while_its_successor_is
   const stated = laptop.vault().get("former keys " + bob.user_id)?.find(({ account }) => account === third);
   assert.ok(stated?.former_keys.includes(theft.listing.account_key), "setup: stated");
   await assertNoReturn(world, laptop, bob, direct, theft);
+}
+
+const PACKAGES = "POST /v1/encryption/key-packages";
+
+async function lieAboutStolen(world, ann, bob) {
+  const stolen = await linked(world, bob, "stolen"), listing = await listingOf(bob, bob);
+  listing.devices = listing.devices.filter(({ device_id }) => device_id === stolen.device_id);
+  const packages = await ann.line.call("POST", "/v1/encryption/key-packages", {
+    devices: [{ user_id: bob.user_id, device_id: stolen.device_id }],
+  });
+  stolen.close();
+  await bob.chat.account.revoke(stolen.device_id);
+  await world.settle();
+  const liar = {
+    alter: listingAs(bob.user_id, listing),
+    request: ({ site, body }) => site === PACKAGES && body.includes(stolen.device_id) && Response.json(packages),
+  };
+  return { listing, liar };
+}
+
+/** The laptop has read under Bob's third key that his second is retired. Ann accepts the third on her phone. */
+export async function acceptance_elsewhere_forgets_retired_keys(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  const laptop = await linked(world, ann, "laptop");
+  await laptop.verify(bob);
+  await world.delivered(await laptop.say(direct), bob);
+  await ann.chat.encryption.safetyNumber(bob.user_id);
+  ann.close(), laptop.close();
+  await bob.chat.encryption.replaceKeys();
+  await bob.say(direct);
+  const { listing, liar } = await lieAboutStolen(world, ann, bob), third = (await listingOf(bob, bob)).account_key;
+  await bob.say(direct);
+  await laptop.open();
+  await world.settle();
+  const pin = () => laptop.vault().get("pin " + bob.user_id);
+  assert.equal(pin().offered, third, "setup: held");
+  const stated = laptop.vault().get("former keys " + bob.user_id).find(({ account }) => account === third);
+  assert.ok(stated.former_keys.includes(listing.account_key), "setup: stated");
+  laptop.close();
+  await ann.open();
+  await world.settle();
+  await ann.chat.encryption.verify(bob.user_id, (await ann.chat.encryption.safetyNumber(bob.user_id)).number, false);
+  await world.settle();
+  ann.close(), bob.close();
+  laptop.line.liar = liar;
+  await laptop.open();
+  const { error } = await world.attempt(() => laptop.say(direct));
+  const isAdded = world.wire.commits.at(-1).proofs.includes(listing.devices[0].signature_key);
+  assert.ok(
+    pin().key !== listing.account_key,
+    `Bob's replaced key is pinned; stolen device added: ${isAdded}; send error: ${error?.code}`,
+  );
+}
+
+/** The laptop holds Bob's second key. The phone, from which the server hides that, then verifies the first, stolen one. */
+export async function verification_elsewhere_ends_the_hold_on_a_later_key(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  const laptop = await linked(world, ann, "laptop");
+  await laptop.verify(bob);
+  await world.delivered(await laptop.say(direct), bob);
+  ann.close();
+  const { listing, liar } = await lieAboutStolen(world, ann, bob);
+  await bob.say(direct);
+  await assert.rejects(laptop.say(direct), { code: "keys_changed" });
+  laptop.close(), bob.close();
+  world.clock.skipped += 60_000;
+  ann.line.liar = {
+    alter: liar.alter,
+    route: (frame, deliver) => void (frame.conversation_id === direct.id || deliver(frame)),
+    request: ({ path }) => path.includes(direct.id) && refusal("forbidden", 403),
+  };
+  await ann.open();
+  await ann.verify(bob);
+  await world.settle();
+  ann.close();
+  laptop.line.liar = liar;
+  await laptop.open();
+  await world.attempt(() => laptop.say(direct));
+  const { key, offered } = laptop.vault().get("pin " + bob.user_id);
+  const isAdded = world.wire.commits.at(-1).proofs.includes(listing.devices[0].signature_key);
+  assert.ok(key !== listing.account_key || offered, `the replaced key counts again; stolen device added: ${isAdded}`);
 }

@@ -305,3 +305,76 @@ export async function departure_undoes_restated_removal(world) {
   const { value: writing } = await world.attempt(() => bob.say(group));
   assert.ok(!await reads(cat, group, writing), `Cat reads Bob, who saw her removal; notices [${pendingOf(bob)}]`);
 }
+
+/** Ann revokes Bob's link before she is shown its key, and the server accepts her commit on a branch. */
+export async function revoked_tag_opens_later(world) {
+  const [ann, bob, eve] = await world.users("ann", "bob", "eve"), group = await world.group(ann, bob);
+  await ann.chat.groups.role(group.id, bob.user_id, "admin");
+  await isolate(world, ann, group, pretend(group));
+  const { code } = await bob.chat.groups.invite(group.id);
+  await ann.chat.groups.revokeInvite(group.id, code);
+  await new Forger(world, group, bob).commitGarbage();
+  await bob.say(group);
+  ann.line.liar = {};
+  await world.delivered(await ann.say(group), bob);
+  await world.delivered(await bob.say(group), ann);
+  await world.attempt(() => eve.chat.groups.join(code));
+  await world.settle();
+  const writing = await ann.say(group);
+  await world.settle();
+  assert.ok(!eve.received(writing), `Eve reads Ann with the link that Ann revoked; notices [${pendingOf(ann)}]`);
+}
+
+/** Cat knew Bob's link when Ann removed her. Ann is shown the link afterwards. Eve is Cat's second account. */
+export async function link_from_before_removal(world) {
+  const [ann, bob, cat, eve] = await world.users("ann", "bob", "cat", "eve"), group = await world.group(ann, bob, cat);
+  await ann.chat.groups.role(group.id, bob.user_id, "admin");
+  cat.close();
+  await isolate(world, ann, group, pretend(group));
+  const { code } = await bob.chat.groups.invite(group.id);
+  world.clock.skipped += 3_600_000;
+  await group.remove(ann, cat);
+  await new Forger(world, group, bob).commitGarbage();
+  await bob.say(group);
+  ann.line.liar = {};
+  await world.delivered(await ann.say(group), bob);
+  assert.ok(stateOf(bob, group).former.get(cat.user_id)?.wasRemoved, "setup: Bob has not seen the removal");
+  const links = [ann, bob].map((each) => stateOf(each, group).links.length);
+  // Only so that Eve's unmodified client tries the link.
+  eve.line.liar.alter = (site, { entries }) => {
+    for (const entry of site.endsWith("/proofs") ? entries : []) {
+      const proofs = JSON.parse(entry.proofs ?? "{}");
+      if (proofs.decisions?.text.includes('"remove"')) {
+        entry.proofs = JSON.stringify({ ...proofs, decisions: undefined });
+      }
+    }
+  };
+  await world.attempt(() => eve.chat.groups.join(code));
+  await world.settle();
+  const writing = await ann.say(group);
+  await world.settle();
+  assert.ok(!eve.received(writing), `Eve reads Ann; live links of Ann and Bob ${links}; notices [${pendingOf(ann)}]`);
+}
+
+/** Bob learns of Ann's removal of Cat from the server's event, and signs it together with Dan's claimed removal. */
+export async function departure_undoes_reported_removal(world) {
+  const [ann, bob, cat, dan] = await world.users("ann", "bob", "cat", "dan");
+  const group = await world.group(ann, bob, cat, dan), members = `/v1/groups/${group.id}/members`;
+  cat.close();
+  dan.line.liar.alter = hideRemovals;
+  await isolate(world, ann, group);
+  await group.remove(ann, cat);
+  ann.close();
+  await ann.line.call("DELETE", `${members}/${dan.user_id}`);
+  await world.settle();
+  await group.listOnServer(ann, dan);
+  await group.listOnServer(ann, cat);
+  await bob.say(group);
+  await dan.chat.encryption.conversation(group.id);
+  assert.ok(stateOf(dan, group).former.get(cat.user_id)?.wasRemoved, "setup: Dan has not seen the removal");
+  bob.close();
+  for (const each of [bob, ann]) await each.line.call("POST", `/v1/groups/${group.id}/leave`, {});
+  await world.settle();
+  const { value: writing } = await world.attempt(() => dan.say(group));
+  assert.ok(!await reads(cat, group, writing), `Cat reads Dan, who saw her removal; notices [${pendingOf(dan)}]`);
+}

@@ -162,3 +162,17 @@ export async function deletion_with_a_wrong_seq_is_undone(world) {
     `Bob saw the deletion, and his history has the text; mark: ${shown.unverified}`,
   );
 }
+
+/** The server calls Ann's send a duplicate, and then announces her message to her under another ID. */
+export async function own_message_repeated(world) {
+  const [ann, bob] = await world.users("ann", "bob"), group = await world.group(ann, bob);
+  let inject;
+  ann.line.liar = {
+    route: (frame, deliver) => (inject = deliver)(frame.type === "sent" ? { ...frame, duplicate: true } : frame),
+  };
+  const writing = await ann.say(group), { message } = await new Forger(world, group, bob).newest();
+  inject({ ...movedTo(message.seq + 1, message), type: "message" });
+  await world.settle();
+  const again = ann.received(writing);
+  assert.ok(!again || again.message_id === writing.sent.message_id, "Ann's message is announced under a second ID");
+}

@@ -91,6 +91,12 @@ export async function member_evicts_everybody(world) {
   await new Forger(world, group, eve).evict({ remove: honest.map(({ user_id }) => user_id) });
   await world.attempt(() => group.remove(ann, eve));
   await world.settle();
+  // No device can tell which of Eve's removals were honest, so each user has to let the others in.
+  for (const { chat: { encryption } } of honest) {
+    const { waiting } = await encryption.conversation(group.id);
+    if (waiting.length) await encryption.admit(group.id, waiting);
+    await world.settle();
+  }
   for (const sender of honest) await world.delivered(await sender.say(group), ...honest.filter((d) => d !== sender));
 }
 

@@ -17,7 +17,7 @@ const ADMISSION_DELAY_SEQS = 50;
  * @property {Admission} [admittedIn] Undefined in a direct conversation.
  * @property {KeyInUse} inUse
  * @property {EpochNumber} firstIn This device's first epoch in the conversation.
- * @property {{ admittedIn?: EpochNumber, inUse?: KeyInUse }} [admitter] The member who has admitted this one.
+ * @property {{ admittedIn?: Admission, inUse?: KeyInUse }} [admitter] The member who has admitted this one.
  */
 
 /** @typedef {"give" | "ask" | "keep"} Verdict `ask` needs the user's agreement. */
@@ -53,6 +53,14 @@ export function historySeqs({ range, admittedAt }, allowed, before) {
 }
 
 /**
+ * The server can put a user's real leaves under a key that it has changed, so for a user who has had other keys only
+ * the admission's own word counts.
+ * @param {Admission} admission
+ * @param {KeyInUse} inUse
+ */
+const isAdmittedKey = (admission, { key, since, isChanged }) => !isChanged && (!since || admission.key === key);
+
+/**
  * For a message of that history. Without agreement, it goes only to the key with which this device saw the newcomer
  * admitted, and only if the members have signed the setting. The server can invent a member's new key, and members for
  * a new device, so whoever admitted the newcomer must be this user, or must have been able to read the message.
@@ -64,10 +72,10 @@ export function historySeqs({ range, admittedAt }, allowed, before) {
  */
 export function verdictOnHistory(witnessedIn, { admittedIn, inUse, firstIn, admitter }, allowed, account) {
   const isSeen = !!admittedIn && isBefore(firstIn, admittedIn) && !isBefore(admittedIn, inUse.since ?? firstIn);
-  if (!allowed || !isSeen || inUse.isChanged) return "ask";
+  if (!allowed || !isSeen || !isAdmittedKey(admittedIn, inUse)) return "ask";
   if (account && admittedIn.account === account) return "give";
   const couldRead = witnessedIn && admitter?.admittedIn && admitter.inUse &&
-    admitter.inUse.key === admittedIn.account && !admitter.inUse.isChanged &&
+    admitter.inUse.key === admittedIn.account && isAdmittedKey(admitter.admittedIn, admitter.inUse) &&
     [admitter.admittedIn, admitter.inUse.since ?? firstIn].every((epoch) => !isBefore(witnessedIn, epoch));
   return couldRead ? "give" : "ask";
 }

@@ -8,11 +8,12 @@ import { isBefore } from "./epochs.js";
 
 /** The times that a conversation's timer can have, besides 0. */
 export const TIMERS = [1, 7, 90].map((days) => days * 86_400_000);
-export const MEMBERS_MAX = 4_096, LINKS_MAX = 64, DEAD_INVITES_MAX = 1_024;
+export const MEMBERS_MAX = 4_096, LINKS_MAX = 64, SIGNED_KEYS_MAX = 64, DEAD_INVITES_MAX = 1_024;
 const AWAITED_MAX = 32;
 /** Beyond this time, one decision advances a group's time by one step at most, so that nobody can outrank all later ones. */
 export const TIME_MAX = 2 ** 48, TIME_STEP = 2 ** 16;
 const USER_ID = /^[\w.@|+:='~-]{1,64}$/;
+const TAG = /^[\w-]{1,22}$/;
 /** 32 bytes in base64url. Another last digit would be a second spelling of the same key. */
 const KEY = /^[\w-]{42}[AEIMQUYcgkosw048]$/;
 
@@ -44,10 +45,10 @@ export const founded = (users, seq) => ({
   unsigned: [],
   returned: [],
   rejoined: [],
-  evicted: [],
   links: [],
   deadInvites: [],
   endedTags: [],
+  revokedTags: [],
   timer: 0,
   at: 0,
   listedIn: 0,
@@ -112,19 +113,19 @@ function superseding(state, { author, account, decisions }) {
 
 /** The part of a commit that only takes away. @param {CommitFacts} facts @param {GroupState} state @returns {GroupEvent} */
 function narrowed({ added: _added, vouched: _vouched, decisions = {}, ...facts }, state) {
-  const { remove, ousted, leave, invites, timer: known_timer, history } = decisions;
+  const { remove, leave, invites, revoked_tags, timer: known_timer, history } = decisions;
   const known_history = state.history === undefined ? undefined : history;
-  return { ...facts, type: "commit", decisions: { remove, ousted, leave, invites, known_timer, known_history } };
+  return { ...facts, type: "commit", decisions: { remove, leave, invites, revoked_tags, known_timer, known_history } };
 }
 
 /** The functions below modify only this copy. @param {GroupState} state @param {string} self @param {GroupEvent} event @returns {GroupState} */
 function step(state, self, event) {
-  if (event.type === "departed" && !isNews(state, event)) return state;
+  if (event.type === "departed" && !isNews(state, self, event)) return state;
   const { members, admittedIn, former } = state;
   const next = { ...state, members: new Map(members), admittedIn: new Map(admittedIn), former: new Map(former) };
   if (event.type === "commit") commit(next, self, event);
   if (event.type === "entered") enter(next, event);
-  if (event.type === "departed") depart(next, event);
+  if (event.type === "departed") depart(next, self, event);
   if (event.type === "restored") rewind(next, event.seq);
   if (event.type === "readded") readd(next, event);
   if (event.type === "abandoned") {
@@ -132,7 +133,7 @@ function step(state, self, event) {
     next.members = new Map([[self, event.seq]]);
   }
   // A member who has thrown the others out must not take the group along when they go.
-  if (next.evicted.length && (event.type === "abandoned" || !next.members.size)) reinstate(next);
+  if (next.isEvicted && (event.type === "abandoned" || !next.members.size)) reinstate(next, self);
   return bounded(next);
 }
 
@@ -148,19 +149,24 @@ function bounded(state) {
     rejoined: [...new Set(state.rejoined)].filter(isMember),
     deadInvites: [...new Set(state.deadInvites)].slice(-DEAD_INVITES_MAX),
     endedTags: [...new Set(state.endedTags)].slice(-2 * LINKS_MAX),
+    revokedTags: [...new Set(state.revokedTags)].slice(-2 * LINKS_MAX),
   };
 }
 
 // Readers
 
 /** @type {(state: GroupState, user: string, facts: CommitFacts, admitter?: Admitter) => void} */
-function enrol(state, user, { seq, generation, epoch, isEpochClaimed }, admitter) {
+function enrol(state, user, { seq, generation, epoch, isEpochClaimed, decisions }, admitter) {
   if (!USER_ID.test(user) || !state.members.has(user) && state.members.size >= MEMBERS_MAX) return;
   state.former.delete(user);
   state.members.set(user, seq);
   if (isEpochClaimed) state.admittedIn.delete(user);
-  else state.admittedIn.set(user, { generation, epoch, ...admitter });
+  else state.admittedIn.set(user, { generation, epoch, ...admitter, ...signedKey(user, decisions) });
 }
+
+/** @param {string} user @param {Decisions} [decisions] */
+const signedKey = (user, { keys = [] } = {}) =>
+  keys.filter((each) => each.user === user).map(({ key }) => ({ key }))[0];
 
 /**
  * Overrides a departure, unless the server reported that one after this commit.
@@ -183,9 +189,11 @@ function keep(state, user, facts) {
   if (!state.former.has(user) && !state.members.has(user)) enrol(state, user, facts);
 }
 
-/** Records an authenticated epoch for those of these members who have none. @param {GroupState} state @param {Iterable<string>} users @param {EpochNumber} by */
-function confirm({ admittedIn }, users, { generation, epoch }) {
-  for (const user of users) if (!admittedIn.has(user)) admittedIn.set(user, { generation, epoch });
+/** Records an authenticated epoch for those of these members who have none. @param {GroupState} state @param {Iterable<string>} users @param {EpochNumber & { decisions?: Decisions }} by */
+function confirm({ admittedIn }, users, { generation, epoch, decisions }) {
+  for (const user of users) {
+    if (!admittedIn.has(user)) admittedIn.set(user, { generation, epoch, ...signedKey(user, decisions) });
+  }
 }
 
 /** @type {(state: GroupState, user: string, wasRemoved: boolean, facts: CommitFacts) => void} */
@@ -196,22 +204,22 @@ function dismiss(state, user, wasRemoved, facts) {
   if (!wasMember && !earlier && state.former.size >= MEMBERS_MAX) return;
   // A removed member may know any link. A removal that is only restated has ended those already.
   if (wasRemoved && (wasMember || earlier?.reportedAt && !earlier.wasRemoved)) endLinks(state, () => true);
+  if (wasRemoved && (wasMember || earlier?.reportedAt)) {
+    state.removedAt = Math.max(state.removedAt ?? 0, facts.decisions?.at ?? 0);
+  }
   state.former.delete(user);
   state.former.set(user, {
     wasRemoved: wasRemoved || !!earlier?.wasRemoved,
-    ...(earlier?.isOusted || facts.decisions?.ousted?.includes(user)) && { isOusted: true },
     at: state.at,
     ...isLater && { reportedAt: earlier?.reportedAt },
   });
 }
 
-/** @param {GroupState} state */
-function reinstate(state) {
-  for (const user of state.evicted) {
-    state.former.delete(user);
-    state.members.set(user, 0);
-  }
-  Object.assign(state, { returned: state.evicted, evicted: [] });
+/** Any of the others' removals may be an honest one, so they need a new admission. @param {GroupState} state @param {string} self */
+function reinstate(state, self) {
+  state.former.delete(self);
+  state.members.set(self, 0);
+  Object.assign(state, { returned: [self], isEvicted: undefined });
 }
 
 // Links
@@ -229,10 +237,14 @@ function openLinks(state, links) {
   for (const link of links) {
     const known = state.links.find(({ key }) => key === link.key);
     const isValid = KEY.test(link.key) && KEY.test(link.account) && USER_ID.test(link.by) &&
-      /^[\w-]{0,22}$/.test(link.tag);
+      (!link.tag || TAG.test(link.tag));
     if (!isValid || state.deadInvites.includes(link.key) || known && (known.tag || !link.tag)) continue;
     if (!link.tag && state.links.length >= LINKS_MAX) continue;
+    // The server may have hidden it from this device until after its revocation, or a removal.
+    const isOver = link.tag &&
+      (state.revokedTags?.includes(link.tag) || !known && (link.at ?? 0) < (state.removedAt ?? 0));
     state.links = [...state.links.filter((each) => each !== known), link];
+    if (isOver) endLinks(state, (each) => each === link);
     if (state.links.length > LINKS_MAX) endLinks(state, (each) => each === state.links[0]);
   }
 }
@@ -283,12 +295,7 @@ function decideReaders(state, self, decisions, facts) {
   const { keep: kept = [], admit: admitted = [], rejoined = [], remove = [], leave = [] } = decisions,
     { author } = facts;
   const named = new Set([...remove, ...leave]), stays = (/** @type {string} */ user) => !named.has(user);
-  // A removal that its author has chosen, or one from an earlier commit, may be an honest one.
-  const dismissed = [...named].filter((user) => state.members.has(user) && user !== author);
-  if (author === self) state.evicted = state.evicted.filter(stays);
-  else if (dismissed.includes(self)) {
-    state.evicted = dismissed.filter((user) => user === self || !decisions.ousted?.includes(user));
-  } else state.evicted = state.evicted.filter((user) => user === self || !decisions.ousted?.includes(user));
+  if (author !== self && named.has(self) && state.members.has(self)) state.isEvicted = true;
   for (const user of validUsers(remove)) dismiss(state, user, true, facts);
   for (const user of validUsers(leave)) dismiss(state, user, false, facts);
   // A link is nobody's decision to undo a removal, which the member who reports the return may have missed.
@@ -306,7 +313,7 @@ function decideReaders(state, self, decisions, facts) {
     if (state.former.has(user)) readmit(state, user, state.at, facts, admitter);
     else admit(state, user, facts, admitter);
   }
-  if (!state.former.has(self)) state.evicted = [];
+  if (!state.former.has(self) || author === self && named.has(self)) state.isEvicted = undefined;
   const signed = new Set([...kept, ...admitted]);
   state.returned = state.returned.filter((user) => !admitted.includes(user));
   state.rejoined = state.rejoined.filter((user) => !admitted.includes(user) && !rejoined.includes(user));
@@ -314,19 +321,24 @@ function decideReaders(state, self, decisions, facts) {
 }
 
 /** @type {(state: GroupState, decisions: Decisions, facts: CommitFacts) => void} */
-function decideLinks(state, decisions, { author, account }) {
-  const { links = [], known_links = [], invites = [], ended_tags = [], remove } = decisions;
+function decideLinks(state, decisions, { author, account, isOwn }) {
+  const { links = [], known_links = [], invites = [], ended_tags = [], revoked_tags = [], remove } = decisions;
   const ended = new Set(invites.filter((key) => KEY.test(key)));
   // Invented keys and tags must not push out those that have really ended. A removal outlasts a flood from before it.
   state.deadInvites = remove?.length
     ? [...state.deadInvites.filter((key) => !ended.has(key)), ...ended]
     : [...[...ended].filter((key) => !state.deadInvites.includes(key)), ...state.deadInvites];
-  state.endedTags = [...ended_tags.filter((tag) => tag.length <= 22), ...state.endedTags];
-  endLinks(state, ({ key }) => ended.has(key));
+  const revoked = revoked_tags.filter((tag) => TAG.test(tag)), earlier = state.revokedTags ?? [];
+  state.endedTags = [...ended_tags.filter((tag) => TAG.test(tag)), ...revoked, ...state.endedTags];
+  state.revokedTags = isOwn ? [...earlier, ...revoked] : [...revoked, ...earlier];
+  endLinks(state, ({ key, tag }) => ended.has(key) || revoked.includes(tag));
   // A link in another's name would outlast its real maker's keys, so only a device without a state takes those.
   if (!state.generation && !state.listedIn) openLinks(state, known_links);
   const signed = [...known_links, ...links].filter((link) => link.by === author && link.account === account);
-  openLinks(state, signed.map((link) => links.includes(link) ? { ...link, isOpened: true } : link));
+  openLinks(
+    state,
+    signed.map((link) => links.includes(link) ? { ...link, at: decisions.at ?? state.at, isOpened: true } : link),
+  );
 }
 
 /** Of two settings that are only restated, the later one holds, or else the stricter. @param {GroupState} state @param {Decisions} decisions */
@@ -350,18 +362,17 @@ function enter(state, { generation, epoch, leafLinks, hasNewKeys, isBack }) {
   // Devices that join later cannot check the decisions that this user signed with earlier keys.
   if (hasNewKeys) state.listedIn = 0;
   // The branch that this device has left may be the only one with a removal or a revocation.
-  if (isBack && (state.deadInvites.length || [...state.former.values()].some(({ isOusted }) => isOusted))) {
-    state.listedIn = 0;
-  }
+  const hasRemovals = [...state.former.values()].some(({ wasRemoved }) => wasRemoved);
+  if (isBack && (hasRemovals || state.deadInvites.length || state.revokedTags?.length)) state.listedIn = 0;
 }
 
-/** @param {GroupState} state @param {GroupEvent & { type: "departed" }} event */
-const isNews = ({ members, evicted }, { user_ids, seq }) =>
-  user_ids.some((user) => seq > Number(members.get(user)) || evicted.includes(user));
+/** @param {GroupState} state @param {string} self @param {GroupEvent & { type: "departed" }} event */
+const isNews = ({ members, isEvicted }, self, { user_ids, seq }) =>
+  user_ids.some((user) => seq > Number(members.get(user)) || isEvicted && user === self);
 
-/** @param {GroupState} state @param {GroupEvent & { type: "departed" }} event */
-function depart(state, { user_ids, wasRemoved, seq }) {
-  state.evicted = state.evicted.filter((user) => !user_ids.includes(user));
+/** @param {GroupState} state @param {string} self @param {GroupEvent & { type: "departed" }} event */
+function depart(state, self, { user_ids, wasRemoved, seq }) {
+  if (user_ids.includes(self)) state.isEvicted = undefined;
   for (const user of user_ids.filter((user) => seq > Number(state.members.get(user)))) {
     state.members.delete(user);
     state.former.set(user, { wasRemoved, reportedAt: seq, at: state.at });

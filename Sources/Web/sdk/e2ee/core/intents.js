@@ -62,7 +62,7 @@ export function remaining(intents, { self, before, event }) {
       !isRemoval && !invites.includes(key) && !(isOwn && links.some((link) => link.key === key))
     ),
     ending: ending?.filter((key) => !invites.includes(key)),
-    revoking: revoking?.filter((tag) => !isOwn || !decisions.ended_tags?.includes(tag)),
+    revoking: revoking?.filter((tag) => !isOwn || !decisions.revoked_tags?.includes(tag)),
     timer: unlessDecided("timer"),
     history: unlessDecided("history"),
   };
@@ -108,8 +108,7 @@ export const timeAfter = (state, now) => Math.max(now, (state?.at ?? 0) + 1);
 
 /** @param {GroupState} state @param {Situation} situation @param {boolean} all */
 function readersDue(state, { self, intents: { removing = [] }, listed, chosen, arriving, present }, all) {
-  // Those who were thrown out together with this user may return with this user.
-  const spared = new Set([self, ...chosen, ...state.evicted]);
+  const spared = new Set([self, ...chosen]);
   const former = [...state.former].filter(([user]) => !spared.has(user));
   const news = former.filter(([user, { reportedAt }]) => reportedAt || present.has(user));
   const told = [...new Map([...all ? former.slice(-RESTATED_MAX) : [], ...news])].slice(-RESTATED_MAX);
@@ -130,7 +129,6 @@ function readersDue(state, { self, intents: { removing = [] }, listed, chosen, a
     returns: [...all ? state.admittedIn : []]
       .flatMap(([user, { returnedAt: at }]) => at && stays(user) ? [{ user, at }] : []).slice(-RESTATED_MAX),
     remove: [...new Set([...removing, ...usersThat(true)])],
-    ousted: [...new Set([...removing, ...told.filter(([, { isOusted }]) => isOusted).map(([user]) => user)])],
     leave: [...usersThat(false), ...[...surplus].slice(0, RESTATED_MAX)],
   };
 }
@@ -152,6 +150,7 @@ function linksDue(state, { self, intents, accounts, leafKeys }, all, { remove })
     invites: [...new Set([...restated, ...isRemoval ? leafKeys.slice(0, RESTATED_MAX) : [], ...ending, ...ended])],
     links: opening.filter((link) => link.by === self && isLive(link)),
     known_links: all ? state.links.filter(isLive).map(({ isOpened: _, ...link }) => link) : [],
-    ended_tags: [...all ? state.endedTags : [], ...revoking],
+    ended_tags: all ? state.endedTags : [],
+    revoked_tags: [...all && state.revokedTags || [], ...revoking],
   };
 }

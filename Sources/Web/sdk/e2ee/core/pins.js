@@ -32,6 +32,7 @@ function listed(pin, key, now) {
     isUnconfirmed: true,
     decidedAt: pin.decidedAt,
     borrowedUnder: pin.borrowedUnder,
+    borrowed: pin.borrowed,
   };
 }
 
@@ -42,6 +43,7 @@ const decided = (pin, { key, isVerified, at }) => ({
   former: formerBefore(pin, key),
   passed: passedBefore(pin, key),
   decidedAt: at,
+  borrowed: pin?.borrowed?.filter((each) => each !== key),
 });
 
 /** @param {Pin | undefined} pin @param {PinEvent & { type: "synchronized" }} event @returns {Pin | undefined} */
@@ -52,11 +54,13 @@ function synchronized(pin, { verification, account }) {
   const { key, isVerified, at } = verification;
   // The decision may be older than the change that this device has seen.
   const otherSeenAt = key === (pin?.offered ?? pin?.key) ? pin?.formerSeenAt : pin?.seenAt;
-  if (pin && (isEarlier(pin, key) || at < Number(otherSeenAt))) {
+  const isOvertaken = key === pin?.key && (pin.offered ?? key) !== key;
+  if (pin && (isEarlier(pin, key) || isOvertaken || at < Number(otherSeenAt))) {
     return { ...pin, decidedAt: at, ...isVerified && { isVerified, offered: pin.offered ?? pin.key } };
   }
   const isBorrowed = pin && (pin.offered || key !== pin.key || pin.isVerified && !isVerified);
-  return { ...decided(pin, verification), borrowedUnder: isBorrowed ? account : pin?.borrowedUnder };
+  const borrowed = pin && key !== pin.key ? [...pin.borrowed ?? [], key].slice(-FORMER_MAX - 1) : pin?.borrowed;
+  return { ...decided(pin, verification), borrowed, borrowedUnder: isBorrowed ? account : pin?.borrowedUnder };
 }
 
 /**

@@ -29,6 +29,8 @@ export interface Pin {
   decidedAt?: number;
   /** The user's account key at the time, if `key` counts only by a decision on another device. */
   borrowedUnder?: string;
+  /** The keys that this device has pinned only by such decisions. */
+  borrowed?: string[];
   isSelf?: boolean;
 }
 
@@ -85,6 +87,8 @@ export interface Link {
   by: string;
   /** The account key of its maker. The link's secret follows from that account's. */
   account: string;
+  /** The time of the decision that opened it. */
+  at?: number;
   /** This device has seen its maker open it. A restatement could pass on what the server told a new device. */
   isOpened?: boolean;
 }
@@ -97,19 +101,20 @@ export interface Decisions {
   keep?: string[];
   admit?: string[];
   /** Those of `admit` whom the signer only saw another member bring back. */
+  /** The account keys that the signer has for itself and for those whom it admits. */
+  keys?: { user: string; key: string }[];
   returned?: string[];
   rejoined?: string[];
   /** The members whom a decision has brought back, and when. */
   returns?: { user: string; at: number }[];
   remove?: string[];
-  /** Those of `remove` whom a member has chosen to remove. The others are the server's claims. */
-  ousted?: string[];
   leave?: string[];
   links?: Link[];
   known_links?: Link[];
   /** Invite keys that no longer admit anybody. */
   invites?: string[];
   ended_tags?: string[];
+  revoked_tags?: string[];
   timer?: number;
   known_timer?: number;
   timer_at?: number;
@@ -127,12 +132,11 @@ export interface Admitter {
   account?: string;
 }
 
-export type Admission = EpochNumber & Admitter & { returnedAt?: number };
+/** `key` is the admitted user's, if the decision names it. */
+export type Admission = EpochNumber & Admitter & { key?: string; returnedAt?: number };
 
 export interface Departure {
   wasRemoved: boolean;
-  /** A member has chosen it. Other removals may be only the server's claims. */
-  isOusted?: boolean;
   at?: number;
   /** The seq of the server's event, until a commit has told the others. */
   reportedAt?: number;
@@ -150,12 +154,16 @@ export interface GroupState extends EpochNumber {
   /** Those of them who had departed before, and whom a member has brought back or a link has. */
   returned: string[];
   rejoined: string[];
-  /** While this user is not admitted: the members whom another member's commit dismissed with it. */
-  evicted: string[];
+  /** Another member's commit has dismissed this user, and the server has not confirmed that. */
+  isEvicted?: boolean;
   links: Link[];
   deadInvites: string[];
   /** The tags of links that have ended. */
   endedTags: string[];
+  /** Those of revoked codes, for which no key opens again. */
+  revokedTags?: string[];
+  /** The time of the latest removal. It has ended all earlier links, also those that this device learns of later. */
+  removedAt?: number;
   timer: number;
   /** How many earlier messages a newcomer gets; undefined until a member has signed that. */
   history?: number;

@@ -7,7 +7,7 @@ import { conformJSON, count, flag, list, name, object, oneOf, text } from "../..
 import { encode } from "../base/encoding.js";
 import { isCertified, sign, verify } from "../base/signatures.js";
 import { compareEpochs } from "../core/epochs.js";
-import { founded, LINKS_MAX, mayDecide, TIMERS } from "../core/group-state.js";
+import { founded, LINKS_MAX, mayDecide, SIGNED_KEYS_MAX, TIMERS } from "../core/group-state.js";
 import { FORMER_MAX } from "../core/pins.js";
 import { isStandby } from "../identity/standby.js";
 import { USERS_MAX } from "./proofs.js";
@@ -20,22 +20,23 @@ import { invitesOf, isInviteProven } from "./roster.js";
 
 const LABEL = "martlet decisions";
 const names = list(name, USERS_MAX), timer = oneOf([0, ...TIMERS]);
-const links = list(object({ key: name, tag: text, by: name, account: name }), LINKS_MAX);
+const links = list(object({ key: name, tag: text, by: name, account: name }, { at: count }), LINKS_MAX);
 const DECISIONS = object({}, {
   at: count,
   all: flag,
   keep: names,
   admit: names,
+  keys: list(object({ user: name, key: name }), SIGNED_KEYS_MAX),
   returned: names,
   rejoined: names,
   returns: list(object({ user: name, at: count }), USERS_MAX),
   remove: names,
-  ousted: names,
   leave: names,
   links,
   known_links: links,
   invites: names,
   ended_tags: names,
+  revoked_tags: names,
   history: count,
   known_history: count,
   history_at: count,

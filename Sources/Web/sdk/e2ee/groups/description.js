@@ -71,7 +71,7 @@ export class Description {
     const pins = await this.#parts.trust.pins(changes.map(([user]) => user));
     const settled = changes.filter(([, key], at) => {
       const { isSelf, former, offered, isUnconfirmed, key: pinned } = pins[at] ?? {};
-      return (isSelf || former?.length) && pinned === key && !offered && !isUnconfirmed;
+      return (isSelf || former?.length) && (pinned === key || former?.includes(key)) && !offered && !isUnconfirmed;
     });
     if (!settled.length) return;
     session.amend({ notices: acknowledged(notices, ({ keys }) => keys?.every((each) => settled.includes(each))) });

@@ -5,7 +5,7 @@ import { isDirectID, isPeerOf } from "../../ids.js";
 import { encode } from "../base/encoding.js";
 import { failure } from "../base/errors.js";
 import { isSameDevice } from "../base/signatures.js";
-import { reduce } from "../core/group-state.js";
+import { reduce, SIGNED_KEYS_MAX } from "../core/group-state.js";
 import { decisionsDue } from "../core/intents.js";
 import { accountsOf, lookUp } from "../identity/directory.js";
 import { isStandby } from "../identity/standby.js";
@@ -153,6 +153,10 @@ export async function plan(session, base, lookups) {
   // Devices that join later meet these keys in the history (K9).
   const { ownedAccountKeys } = session.parts.identity;
   if (ownedAccountKeys.length && (decisions.all || remove.length)) decisions.former_keys = ownedAccountKeys;
+  if (decisions.all || decisions.admit) {
+    const users = [...new Set([self, ...decisions.admit ?? []])].slice(0, SIGNED_KEYS_MAX);
+    decisions.keys = (await trust.pins(users)).flatMap((pin, at) => pin ? [{ user: users[at], key: pin.key }] : []);
+  }
   const invites = leafInvites(session, base, kept, decisions);
   return { add, remove, absent, decisions, invites, isIncomplete: later.length > 0 };
 }

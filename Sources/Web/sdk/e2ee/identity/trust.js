@@ -18,6 +18,9 @@ const PINS_MAX = 100_000;
 
 /** @typedef {{ host: Host, vault: Vault, identity: Identity, choices: AccountRecords }} Parts */
 
+/** @param {Pin | undefined} pin @param {Statement[] | undefined} statements */
+const withRetired = (pin, statements) => pin && statements ? { ...pin, retired: retiredKeys(pin, statements) } : pin;
+
 export class Trust {
   #parts;
   #onChange;
@@ -34,8 +37,7 @@ export class Trust {
     const stored = await vault.get(user_ids.flatMap((user) => ["pin " + user, STATEMENTS + user]));
     const own = key ? { key, former, isSelf: true } : undefined;
     return user_ids.map((user, at) => {
-      const pin = pinUnder(upgradedPin(stored[2 * at]), key), statements = stored[2 * at + 1];
-      return user === host.user_id ? own : pin && statements ? { ...pin, retired: retiredKeys(pin, statements) } : pin;
+      return user === host.user_id ? own : withRetired(pinUnder(upgradedPin(stored[2 * at]), key), stored[2 * at + 1]);
     });
   }
 
@@ -89,7 +91,8 @@ export class Trust {
     const names = users.map((user) => "verification " + user);
     const [found, pins] = await Promise.all([choices.fetch(names, false), this.pins(users)]);
     for (const [at, choice] of found.entries()) {
-      const { key, former = [], borrowedUnder } = pins[at] ?? {}, own = borrowedUnder ? former : [key, ...former];
+      const { key, former = [], borrowed = [], borrowedUnder } = pins[at] ?? {};
+      const own = (borrowedUnder ? former : [key, ...former]).filter((each) => !borrowed.includes(each ?? ""));
       if (choice?.isVerified && own.includes(choice.key ?? "")) await choices.put(names[at], choice);
     }
   }
@@ -140,8 +143,13 @@ export class Trust {
     const { host, vault } = this.#parts, users = user_ids.filter((user) => user !== host.user_id);
     if (!users.length) return;
     const changed = await vault.lock("pins", async () => {
-      const before = await this.pins(users),
-        after = users.map((user, at) => eventsOf(user).reduce(nextPin, before[at]));
+      const before = await this.pins(users), statements = await vault.get(users.map((user) => STATEMENTS + user));
+      const after = users.map((user, at) =>
+        eventsOf(user).reduce((pin, event) => {
+          const next = nextPin(pin, event);
+          return next === pin ? pin : withRetired(next, statements[at]);
+        }, before[at])
+      );
       const changed = users.filter((_, at) =>
         before[at] && (before[at].key !== after[at]?.key || before[at].offered !== after[at]?.offered)
       );

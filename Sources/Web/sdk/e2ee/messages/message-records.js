@@ -102,10 +102,11 @@ export class MessageRecords {
    * Adds what an authentic message or edit has shown.
    * @param {string} message_id
    * @param {MessageRecord} record
-   * @param {{ generation?: number, expiresAt?: number, timestamp?: number }} more
+   * @param {{ generation?: number, expiresAt?: number, timestamp?: number, sighted?: string }} more `sighted` is a
+   * fingerprint that may stand under this ID, and under no other.
    */
   add(message_id, { conversation_id, sender, fingerprint, revision = 0, bodies, positions, media }, more) {
-    const earlier = this.get(message_id), { generation, expiresAt, timestamp } = more;
+    const earlier = this.get(message_id), { generation, expiresAt, timestamp, sighted = fingerprint } = more;
     const isRevised = revision > (earlier?.revision ?? 0);
     const record = {
       conversation_id,
@@ -122,8 +123,8 @@ export class MessageRecords {
     };
     // Both outlast a disappearing message, which a delayed edit or a second envelope would otherwise bring back.
     this.#set(recordName(message_id), record, undefined);
-    if (fingerprint && this.firstSeen({ fingerprint, timestamp })?.message_id !== message_id) {
-      this.#set(sightingName({ fingerprint, timestamp }), { message_id, generation }, undefined);
+    if (sighted && this.firstSeen({ fingerprint: sighted, timestamp })?.message_id !== message_id) {
+      this.#set(sightingName({ fingerprint: sighted, timestamp }), { message_id, generation }, undefined);
     }
   }
 

@@ -234,7 +234,10 @@ export class Opener {
 
   /** @param {import("./message-records.js").Slot} slot @param {Opened | undefined} opened One that has been shown. */
   #advance(slot, opened) {
-    if (opened && !opened.doubt) this.#parts.records.advance(slot, revisionOf(opened), opened.expiresAt);
+    if (!opened) return;
+    const { records } = this.#parts, latest = records.latest(slot), revision = revisionOf(opened);
+    const next = opened.doubt ? { ...latest, doubted: revision } : { ...revision, doubted: latest?.doubted };
+    records.advance(slot, /** @type {import("../../types.d.ts").Revision} */ (next), opened.expiresAt);
   }
 
   /** The authentic bodies of a message that was opened, and of its reactions and annotations. @param {Json} message */

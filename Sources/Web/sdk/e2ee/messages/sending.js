@@ -116,12 +116,12 @@ export class Sending {
   async sent(conversation_id, item, { message_id, seq, duplicate }) {
     const { records, host: { user_id: sender, log } } = this.#parts, keys = this.#attempts.get(item) ?? [];
     // A duplicate can be an earlier message with the same `client_message_id`, which has another fingerprint.
-    const fingerprint = duplicate ? undefined : fingerprintOf(conversation_id, sender, item);
+    const sighted = fingerprintOf(conversation_id, sender, item), fingerprint = duplicate ? undefined : sighted;
     await records.load({ ids: [message_id] }).catch(log.failed("loading a message record"));
     const record = { conversation_id, sender, fingerprint, bodies: keys.map(({ id }) => id), media: item.media ?? [] };
     if (!isIDOfSeq(message_id, seq) || contradicts(records.get(message_id), record)) return false;
     if (!duplicate) this.#conversations.session(conversation_id).ownSeqs.add(seq);
-    records.add(message_id, record, { ...keys.at(-1), timestamp: item.timestamp });
+    records.add(message_id, record, { ...keys.at(-1), timestamp: item.timestamp, sighted });
     records.save();
     this.#reading.indexer.sent(conversation_id, seq);
     return true;
