@@ -133,9 +133,11 @@ export const revisionOf = ({ payload, generation = 0, position }) =>
 /** T15: whether this device has seen a later version, or the removal of this one. @param {Opened | undefined} opened @param {Revision | undefined} latest */
 export function isOutdated(opened, latest) {
   if (!opened || !latest) return false;
-  // A version in doubt may be a thief's, so it outdates only others of its kind.
-  if (opened.doubt && isOutdated(opened, latest.doubted)) return true;
-  const { generation, revision, position } = revisionOf(opened);
+  const { generation, revision, position } = revisionOf(opened), { doubted } = latest;
+  // A version in doubt may be a thief's, so it outdates no authentic one that was made after it was seen.
+  const isEarlier = Number(revision) > TIME_MIN &&
+    Number(revision) < Math.min(Number(doubted?.revision), Number(doubted?.seenAt));
+  if (opened.doubt ? isOutdated(opened, doubted) : isEarlier) return true;
   // Earlier releases count revisions, which a restore loses, or give a reaction only its place in the log.
   const isTimed = Number(revision) > TIME_MIN && Number(latest.revision) > TIME_MIN;
   const order = !isTimed && generation - latest.generation ||

@@ -92,7 +92,7 @@ export interface Revision {
   position?: number;
   isRemoved?: boolean;
   /** The latest of the versions that were shown in spite of a doubt. */
-  doubted?: Revision;
+  doubted?: Revision & { seenAt?: number };
 }
 
 /** A body for which this device has a key. */

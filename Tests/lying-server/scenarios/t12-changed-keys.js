@@ -26,8 +26,8 @@ async function serversKey({ tools: { mls, certify, encode, INVITES_EXTENSION } }
  * Only the server lies, and only to the tablet, which was away when Bob joined the group with his real key. The tablet
  * shows the change of his key in the direct chat, and Ann dismisses that notice. Only then does it get the group's log.
  */
-async function changeKeyAndShowGroup(world, { tablet, bob, direct, group }) {
-  const fake = await serversKey(world, bob), { user_id } = bob, notes = [], leaves = new Map();
+async function changeKeyAndShowGroup(world, { tablet, bob, direct, group, made }) {
+  const fake = made ?? await serversKey(world, bob), { user_id } = bob, notes = [], leaves = new Map();
   for (const { device_id, signature_key } of (await listingOf(bob, bob)).devices) {
     leaves.set(signature_key, await fake.certified(device_id, signature_key));
   }
@@ -207,3 +207,135 @@ export async function thiefs_verification_is_carried_to_the_new_secret(world) {
     }; notices: ${notices.map(({ kind, pending }) => kind + (pending ? "!" : ""))}`,
   );
 }
+
+export async function thief_unverifies_then_verifies(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  const { encode, sealRecord } = world.tools;
+  await ann.verify(bob);
+  const laptop = await linked(world, ann, "laptop");
+  await world.delivered(await laptop.say(direct), bob);
+  assert.equal((await laptop.chat.encryption.safetyNumber(bob.user_id)).verified, true, "setup");
+  const stolen = await linked(world, ann, "stolen"), secret = secretOf(stolen);
+  await laptop.chat.encryption.acknowledgeDevices();
+  stolen.close(), laptop.close(), bob.close();
+  const id = encode(await derive(world, secret, "verification " + bob.user_id, ann));
+  const [one, other] = [await serversKey(world, bob), await serversKey(world, bob)];
+  const verify = async ({ standby }, isVerified = true) => {
+    world.clock.skipped += 10_000;
+    const choice = { key: standby.account_key, isVerified, at: Date.now() };
+    const data = await sealRecord(await derive(world, secret, "archive", ann), id, choice);
+    await stolen.line.call("POST", "/v1/users/me/archive/delete", { ids: [id] });
+    await stolen.line.call("POST", "/v1/users/me/archive", { records: [{ id, data }] });
+  };
+  // The node checks that a message names the real devices.
+  const real = (await listingOf(bob, bob)).devices.filter(({ device_id }) => device_id !== "martlet-standby");
+  const liarFor = ({ standby, own }) => ({
+    alter: listingAs(bob.user_id, { account_key: standby.account_key, devices: [...real, standby] }),
+    request({ site, body }) {
+      if (site !== PACKAGES || !JSON.parse(body).devices.every((each) => each.user_id === bob.user_id)) return;
+      const key_package = encode(own.message);
+      return Response.json({ key_packages: JSON.parse(body).devices.map((each) => ({ ...each, key_package })) });
+    },
+  });
+  await verify({ standby: await listingOf(bob, bob) }, false);
+  for (const fake of [one, other]) {
+    ann.line.liar = liarFor(fake);
+    await ann.open();
+    await world.attempt(() => ann.say(direct));
+  }
+  await verify(one);
+  await ann.chat.account.revoke(stolen.device_id);
+  await world.settle();
+  await ann.open();
+  await world.settle();
+  ann.close();
+  laptop.line.liar = liarFor(one);
+  await laptop.open();
+  await laptop.chat.encryption.confirmSecret((await laptop.chat.encryption.newSecret()).begins);
+  await world.settle();
+  const { error } = await world.attempt(() => laptop.say(direct));
+  const { verified } = await laptop.chat.encryption.safetyNumber(bob.user_id);
+  const { notices } = await laptop.chat.encryption.conversation(direct.place(laptop));
+  const isAdded = world.wire.commits.at(-1).proofs.includes(one.standby.signature_key);
+  assert.ok(
+    error || !isAdded,
+    `the laptop sends under the new secret; thief's leaf added: ${isAdded}; verified: ${verified}; pinned: ${
+      laptop.vault().get("pin " + bob.user_id).key === one.standby.account_key
+    }; notices: ${notices.map(({ kind, pending }) => kind + (pending ? "!" : ""))}`,
+  );
+}
+
+export async function admission_signs_an_unconfirmed_key(world) {
+  const cast = await setUp(world), { ann, bob, cat, eve, group, tablet } = cast;
+  const { decode, jsonBytes, openBody } = world.tools;
+  await ann.chat.groups.change(group.id, { settings: { history: "all" } });
+  const secret = await cat.say(group);
+  for (const writing of world.ledger.writings) if (writing.conversation === group.id) writing.readers.push(bob.user_id);
+  await world.delivered(secret, tablet);
+  tablet.close();
+  // The key changes only after Ann has chosen to add Bob.
+  const made = await serversKey(world, bob), phoneNotes = [];
+  bob.close(), cat.close();
+  const list = listingAs(bob.user_id, { account_key: made.standby.account_key, devices: [made.standby] });
+  let isOn = false;
+  ann.line.liar = {
+    alter: (site, statement) => void (isOn && list(site, statement)),
+    request({ site, body }) {
+      if (site.startsWith("POST") && site.endsWith("/members")) isOn = true;
+      if (site.startsWith("POST") && site.endsWith("/encryption/notes")) phoneNotes.push(body);
+      if (site !== PACKAGES || !JSON.parse(body).devices.every((each) => each.user_id === bob.user_id)) return;
+      const key_package = world.tools.encode(made.own.message);
+      return Response.json({ key_packages: JSON.parse(body).devices.map((each) => ({ ...each, key_package })) });
+    },
+  };
+  await group.add(ann, bob);
+  await world.settle();
+  assert.ok(ann.vault().get("pin " + bob.user_id).isUnconfirmed, "setup: unconfirmed on the phone");
+  assert.equal(phoneNotes.length, 0, "setup: the phone shares nothing");
+  cast.made = made;
+  for (const each of [ann, bob, cat, eve]) each.close();
+  const { fake, notes } = await changeKeyAndShowGroup(world, cast);
+  await askForHistory(world, bob, group, ann);
+  for (let i = 0; i < 8; i++) await world.settle();
+
+  const { messages } = await cat.line.call("GET", `/v1/conversations/${group.id}/messages`), read = [];
+  const body = decode(JSON.parse(messages.find((each) => each.message_id === secret.sent.message_id).content).body);
+  const parse = (bytes) => JSON.parse(new TextDecoder().decode(bytes));
+  for (const { signer, kem, ciphertext } of notes.map(({ data }) => parse(decode(data))).filter(({ kem }) => kem)) {
+    const { keys } = parse(
+      await decryptWithLabel(
+        { publicKey: decodeKeyPackage(fake.own.message).initKey, privateKey: fake.own.initPrivateKey },
+        "martlet share",
+        jsonBytes([group.id, signer.user_id, signer.signature_key, bob.user_id]),
+        { kemOutput: decode(kem), ciphertext: decode(ciphertext) },
+      ),
+    );
+    for (const { key } of keys) read.push((await openBody(body, key, [group.id, cat.user_id]))?.content);
+  }
+  const { share_requests, notices } = await tablet.chat.encryption.conversation(group.id);
+  assert.ok(
+    !read.includes(secret.content),
+    `the server reads "${secret.content}"; questions: ${share_requests.length}; notices: ${notices.map((n) => n.kind)}`,
+  );
+}
+
+/** Everybody is honest. Bob got new keys before the group existed, and joins by Ann's link. */
+async function joinByLink(world, hasNewKeys) {
+  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), direct = await world.directChat(ann, bob);
+  if (hasNewKeys) await bob.chat.encryption.replaceKeys();
+  await world.delivered(await bob.say(direct), ann);
+  await world.delivered(await ann.say(direct), bob);
+  await ann.chat.encryption.acknowledge(direct.place(ann));
+  const group = await world.group(ann, cat);
+  await ann.chat.groups.change(group.id, { settings: { history: "all" } });
+  const earlier = await ann.say(group);
+  for (const writing of world.ledger.writings) if (writing.conversation === group.id) writing.readers.push(bob.user_id);
+  group.allow(bob);
+  await bob.chat.groups.join((await ann.chat.groups.invite(group.id)).code);
+  const reads = async () => (await bob.chat.history(group.id)).some(({ content }) => content === earlier.content);
+  await world.until(reads);
+  const { share_requests } = await ann.chat.encryption.conversation(group.id);
+  assert.ok(await reads(), `Bob gets no history; questions for Ann: ${share_requests.length}`);
+}
+
+export const link_join_with_earlier_keys = (world) => joinByLink(world, true);

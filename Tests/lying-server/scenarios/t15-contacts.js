@@ -223,3 +223,42 @@ export async function verification_elsewhere_ends_the_hold_on_a_later_key(world)
   const isAdded = world.wire.commits.at(-1).proofs.includes(listing.devices[0].signature_key);
   assert.ok(key !== listing.account_key || offered, `the replaced key counts again; stolen device added: ${isAdded}`);
 }
+
+export async function relisted_key_then_verification(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  const laptop = await linked(world, ann, "laptop");
+  await laptop.verify(bob);
+  await world.delivered(await laptop.say(direct), bob);
+  ann.close();
+  const { listing, liar } = await lieAboutStolen(world, ann, bob);
+  await bob.say(direct);
+  await assert.rejects(laptop.say(direct), { code: "keys_changed" });
+  bob.close();
+  laptop.line.liar = liar;
+  await laptop.open();
+  await assert.rejects(laptop.say(direct), { code: "keys_changed" });
+  assert.equal(laptop.vault().get("pin " + bob.user_id).offered, listing.account_key, "setup: relisted and held");
+  laptop.close();
+  world.clock.skipped += 60_000;
+  ann.line.liar = {
+    alter: liar.alter,
+    route: (frame, deliver) => void (frame.conversation_id === direct.id || deliver(frame)),
+    request: ({ path }) => path.includes(direct.id) && refusal("forbidden", 403),
+  };
+  await ann.open();
+  await ann.verify(bob);
+  await world.settle();
+  ann.close();
+  laptop.line.liar = liar;
+  await laptop.open();
+  const { error } = await world.attempt(() => laptop.say(direct));
+  const { notices } = await laptop.chat.encryption.conversation(direct.place(laptop));
+  const { key, offered } = laptop.vault().get("pin " + bob.user_id);
+  const isAdded = world.wire.commits.at(-1).proofs.includes(listing.devices[0].signature_key);
+  assert.ok(
+    key !== listing.account_key || offered,
+    `the replaced key counts again; stolen device added: ${isAdded}; send error: ${error?.code}; notices: ${
+      notices.map((n) => n.kind + (n.pending ? "!" : ""))
+    }`,
+  );
+}

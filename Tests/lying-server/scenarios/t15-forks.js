@@ -1,42 +1,11 @@
 // T15: decisions count by their times, in whichever order the server shows them.
 
 import assert from "node:assert/strict";
+import { isolate, pretend } from "../branches.js";
 import { Forger } from "../forgery.js";
 import { COMMIT, hideTimer, isView, linked, pendingOf, reads, refusal, stateOf } from "../shortcuts.js";
 
 const HOUR = 3_600_000, DAY = 24 * HOUR;
-
-/** From now on, the device sees only its own commits. `request` answers first. */
-async function isolate(world, device, room, request = () => {}) {
-  await device.chat.encryption.conversation(room.id);
-  let { generation, epoch, position, last_seq: after_seq } = await new Forger(world, room, device).view();
-  const start = position, own = [];
-  device.line.liar = {
-    route: (frame, deliver) => frame.conversation_id === room.id || deliver(frame),
-    request(asked) {
-      if (asked.site !== COMMIT) return request(asked);
-      const { commit: message, proofs, ...body } = JSON.parse(asked.body), timestamp = Date.now();
-      own.push({
-        position: ++position,
-        kind: "commit",
-        generation,
-        epoch: body.epoch,
-        after_seq,
-        timestamp,
-        message,
-        proofs,
-      });
-      epoch = body.epoch + 1;
-      return Response.json({ position });
-    },
-    alter(site, view, asked) {
-      if (site.endsWith("/proofs")) view.entries = view.entries.filter((entry) => entry.position <= start);
-      if (!isView(site)) return;
-      const after = Number(/after=(\d+)/.exec(asked)?.[1] ?? position);
-      Object.assign(view, { generation, epoch, position, entries: own.filter((entry) => entry.position > after) });
-    },
-  };
-}
 
 /** The server shows Ann the commit that opened Bob's link only after she has revoked the link. */
 export async function link_revoked_before_its_key_is_known(world) {
@@ -135,9 +104,6 @@ export async function earlier_vote_of_a_later_generation(world) {
   const shown = await counts();
   assert.equal(shown[0], 0, `Ann saw 0,1,0, and now counts the earlier vote: ${shown}`);
 }
-
-const pretend = (group) => ({ method }) =>
-  method === "DELETE" && Response.json({ group_id: group.id, conversation_id: group.id, name: "Group", seq: 9 });
 
 export async function removal_hidden_while_messages_flow(world) {
   const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob, cat);
@@ -377,4 +343,37 @@ export async function departure_undoes_reported_removal(world) {
   await world.settle();
   const { value: writing } = await world.attempt(() => dan.say(group));
   assert.ok(!await reads(cat, group, writing), `Cat reads Dan, who saw her removal; notices [${pendingOf(dan)}]`);
+}
+
+/** Cat turns the timer off on a branch. An hour later Bob, whose new keys Ann holds, sets one day. */
+export async function earlier_timer_after_a_held_one(world) {
+  const [ann, bob, cat] = await world.users("ann", "bob", "cat"), group = await world.group(ann, bob, cat);
+  for (const each of [bob, cat]) await ann.chat.groups.role(group.id, each.user_id, "admin");
+  await ann.verify(bob);
+  await ann.setTimer(group, 7 * DAY);
+  await isolate(world, cat, group);
+  const { request } = cat.line.liar, kept = [];
+  cat.line.liar.request = (asked) => (asked.site === COMMIT && kept.push(JSON.parse(asked.body)), request(asked));
+  for (let round = 0; round < 8; round++) await cat.setTimer(group, round % 2 ? 0 : 7 * DAY);
+  cat.close();
+  world.clock.skipped += HOUR;
+  await bob.chat.encryption.replaceKeys();
+  await bob.setTimer(group, DAY);
+  await world.settle();
+  await ann.chat.encryption.conversation(group.id);
+  assert.equal(stateOf(ann, group).timer, DAY, "setup");
+  bob.close();
+  await new Forger(world, group, bob).commitGarbage();
+  const { generation, epoch, proofs } = kept.at(-1);
+  ann.line.liar.alter = (site, view) => {
+    hideTimer(site, view);
+    view.member_ids &&= view.member_ids.filter((user) => user !== bob.user_id);
+    if (site.endsWith("/proofs")) {
+      view.entries.push({ ...view.entries.at(-1), position: view.position, generation, epoch, proofs });
+    }
+  };
+  await ann.open();
+  await ann.chat.conversation(group.id);
+  const { sent } = await ann.say(group);
+  assert.equal(sent.expires_in_ms, DAY, `Ann's timer is ${stateOf(ann, group).timer}; notices [${pendingOf(ann)}]`);
 }

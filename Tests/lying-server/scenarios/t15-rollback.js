@@ -142,3 +142,38 @@ export async function earlier_vote_under_retired_key(world) {
     `the laptop saw ${JSON.stringify(before)}, and now shows ${JSON.stringify(after)}`,
   );
 }
+
+/** Ann's phone archived Bob's first vote. Her laptop gets his second from the standby, after he has new keys. */
+export async function archived_vote_replaces_later_one(world) {
+  const [ann, bob] = await world.users("ann", "bob"), group = await world.group(ann, bob);
+  const poll = await ann.poll(group), { message_id } = poll.sent, isIt = (each) => each.message_id === message_id;
+  await world.delivered(poll, bob);
+  const recovery_code = await ann.chat.encryption.recoveryCode();
+  await bob.vote(group, bob.received(poll), [0]);
+  await bob.react(group, bob.received(poll));
+  await world.settle();
+  await ann.history(group);
+  await world.clock.pass(30_000);
+  ann.close();
+  const earlier = (await bob.line.call("GET", `/v1/conversations/${group.id}/messages`)).messages.find(isIt);
+  world.clock.skipped += 60_000;
+  await bob.vote(group, bob.received(poll), [1]);
+  await bob.react(group, bob.received(poll));
+  await bob.chat.encryption.replaceKeys();
+  await bob.say(group);
+  const laptop = world.device("laptop");
+  await laptop.open({ recovery_code });
+  await world.settle();
+  const look = async () => {
+    const { poll, reactions, unverified, before_key_change } = (await laptop.chat.history(group.id)).find(isIt);
+    return { counts: poll.counts, reactions: reactions.map(({ emoji }) => emoji), unverified, before_key_change };
+  };
+  const before = await look();
+  assert.deepEqual(before.counts, [0, 1, 0], "setup");
+  laptop.line.liar.alter = (_, page) => void (page.messages &&= page.messages.map((m) => isIt(m) ? earlier : m));
+  const after = await look();
+  assert.ok(
+    !after.counts[0] && after.reactions.every((each) => before.reactions.includes(each)),
+    `the laptop saw ${JSON.stringify(before)}, and now shows ${JSON.stringify(after)}`,
+  );
+}

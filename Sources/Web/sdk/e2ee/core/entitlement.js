@@ -58,7 +58,8 @@ export function historySeqs({ range, admittedAt }, allowed, before) {
  * @param {Admission} admission
  * @param {KeyInUse} inUse
  */
-const isAdmittedKey = (admission, { key, since, isChanged }) => !isChanged && (!since || admission.key === key);
+const isAdmittedKey = (admission, { key, since, isChanged }) =>
+  !isChanged && (admission.key ? admission.key === key : !since);
 
 /**
  * For a message of that history. Without agreement, it goes only to the key with which this device saw the newcomer

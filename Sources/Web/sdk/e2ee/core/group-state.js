@@ -93,7 +93,25 @@ export function reduce(state, self, event) {
   if (isHeld && !keys.some(([, key]) => key === event.account)) {
     keys.push([String(event.author), String(event.account)]);
   }
-  return { ...next, awaited: keys.length > AWAITED_MAX ? undefined : { keys, state: ifAccepted } };
+  const held = keys.length > AWAITED_MAX ? undefined : { keys, state: ifAccepted };
+  return { ...restricted(next, state, ifAccepted), awaited: held };
+}
+
+/**
+ * The times under a held key do not count, so an earlier decision could undo what that key has taken away.
+ * @param {GroupState} next
+ * @param {GroupState} before
+ * @param {GroupState} ifAccepted
+ */
+function restricted(next, before, ifAccepted) {
+  const state = { ...next, members: new Map(next.members), former: new Map(next.former) };
+  state.timer = shortestTimer([next.timer, ifAccepted.timer]);
+  endLinks(state, ({ key }) => ifAccepted.deadInvites.includes(key));
+  for (const [user, departure] of before.former) {
+    if (!ifAccepted.former.has(user) || !state.members.delete(user)) continue;
+    state.former.set(user, departure);
+  }
+  return bounded({ ...state, admittedIn: new Map(next.admittedIn) });
 }
 
 /**
@@ -203,8 +221,9 @@ function dismiss(state, user, wasRemoved, facts) {
   // Invented names must not push out the users who have really departed.
   if (!wasMember && !earlier && state.former.size >= MEMBERS_MAX) return;
   // A removed member may know any link. A removal that is only restated has ended those already.
-  if (wasRemoved && (wasMember || earlier?.reportedAt && !earlier.wasRemoved)) endLinks(state, () => true);
-  if (wasRemoved && (wasMember || earlier?.reportedAt)) {
+  const isNew = wasRemoved && (wasMember || earlier?.wasRemoved === false);
+  if (isNew) endLinks(state, () => true);
+  if (isNew || wasRemoved && earlier?.reportedAt) {
     state.removedAt = Math.max(state.removedAt ?? 0, facts.decisions?.at ?? 0);
   }
   state.former.delete(user);
@@ -259,7 +278,8 @@ function commit(state, self, facts) {
   const before = new Set(state.members.keys()), departed = new Set(state.former.keys());
   if (invited && mayUseInvite(state, invited.user, invited.key)) {
     const link = state.links.find(({ key, isOpened }) => key === invited.key && isOpened);
-    admit(state, invited.user, facts, link && { by: link.by, account: link.account });
+    const admitter = link && { by: link.by, account: link.account };
+    admit(state, invited.user, facts, invited.account ? { ...admitter, key: invited.account } : admitter);
   }
   if (isByMember) {
     for (const user of vouched) (user === self ? admit : keep)(state, user, facts);
@@ -358,7 +378,10 @@ function enter(state, { generation, epoch, leafLinks, hasNewKeys, isBack }) {
   Object.assign(state, { generation, epoch });
   confirm(state, state.members.keys(), state);
   // Earlier releases only put a link's key into their leaf. Once it is known, a removal ends it wherever it is.
+  const known = state.links;
   openLinks(state, leafLinks.filter(({ by }) => state.members.has(by)));
+  // A leaf has neither a link's tag nor its time, and the group that this device returns to may lack its decisions.
+  if (isBack && (state.removedAt || state.revokedTags?.length)) endLinks(state, (link) => !known.includes(link));
   // Devices that join later cannot check the decisions that this user signed with earlier keys.
   if (hasNewKeys) state.listedIn = 0;
   // The branch that this device has left may be the only one with a removal or a revocation.

@@ -22,7 +22,8 @@ function listed(pin, key, now) {
   if (key === (pin.offered ?? pin.key)) return pin;
   const passed = passedBefore(pin, isEarlier(pin, key) ? pin.key : key);
   const seen = { passed, seenAt: now, formerSeenAt: pin.seenAt };
-  if (pin.isVerified || isEarlier(pin, key)) return { ...pin, ...seen, offered: key };
+  if (isEarlier(pin, key)) return { ...pin, ...seen, offered: key };
+  if (pin.isVerified) return { ...pin, ...seen, offered: key, ...key !== pin.key && { isOvertaken: true } };
   if (key === pin.key) return { ...pin, ...seen, offered: undefined };
   return {
     ...seen,
@@ -32,7 +33,6 @@ function listed(pin, key, now) {
     isUnconfirmed: true,
     decidedAt: pin.decidedAt,
     borrowedUnder: pin.borrowedUnder,
-    borrowed: pin.borrowed,
   };
 }
 
@@ -43,7 +43,6 @@ const decided = (pin, { key, isVerified, at }) => ({
   former: formerBefore(pin, key),
   passed: passedBefore(pin, key),
   decidedAt: at,
-  borrowed: pin?.borrowed?.filter((each) => each !== key),
 });
 
 /** @param {Pin | undefined} pin @param {PinEvent & { type: "synchronized" }} event @returns {Pin | undefined} */
@@ -54,13 +53,13 @@ function synchronized(pin, { verification, account }) {
   const { key, isVerified, at } = verification;
   // The decision may be older than the change that this device has seen.
   const otherSeenAt = key === (pin?.offered ?? pin?.key) ? pin?.formerSeenAt : pin?.seenAt;
-  const isOvertaken = key === pin?.key && (pin.offered ?? key) !== key;
-  if (pin && (isEarlier(pin, key) || isOvertaken || at < Number(otherSeenAt))) {
+  const isOvertaken = key === pin?.key && (pin.isOvertaken || (pin.offered ?? key) !== key);
+  const isDoubtful = verification.isCarried && (key !== pin?.key || pin.offered);
+  if (pin && (isEarlier(pin, key) || isOvertaken || isDoubtful || at < Number(otherSeenAt))) {
     return { ...pin, decidedAt: at, ...isVerified && { isVerified, offered: pin.offered ?? pin.key } };
   }
   const isBorrowed = pin && (pin.offered || key !== pin.key || pin.isVerified && !isVerified);
-  const borrowed = pin && key !== pin.key ? [...pin.borrowed ?? [], key].slice(-FORMER_MAX - 1) : pin?.borrowed;
-  return { ...decided(pin, verification), borrowed, borrowedUnder: isBorrowed ? account : pin?.borrowedUnder };
+  return { ...decided(pin, verification), borrowedUnder: isBorrowed ? account : pin?.borrowedUnder };
 }
 
 /**

@@ -29,8 +29,8 @@ export interface Pin {
   decidedAt?: number;
   /** The user's account key at the time, if `key` counts only by a decision on another device. */
   borrowedUnder?: string;
-  /** The keys that this device has pinned only by such decisions. */
-  borrowed?: string[];
+  /** A later key has been seen, and the user has not decided on this device since. */
+  isOvertaken?: boolean;
   isSelf?: boolean;
 }
 
@@ -44,6 +44,8 @@ export interface Verification {
   key: string;
   isVerified: boolean;
   at: number;
+  /** It was made under an earlier secret, so possibly by a thief. */
+  isCarried?: boolean;
 }
 
 export type PinEvent =
@@ -89,6 +91,8 @@ export interface Link {
   account: string;
   /** The time of the decision that opened it. */
   at?: number;
+  /** Part of what its secret is derived from. */
+  salt?: string;
   /** This device has seen its maker open it. A restatement could pass on what the server told a new device. */
   isOpened?: boolean;
 }
@@ -101,9 +105,9 @@ export interface Decisions {
   keep?: string[];
   admit?: string[];
   /** Those of `admit` whom the signer only saw another member bring back. */
+  returned?: string[];
   /** The account keys that the signer has for itself and for those whom it admits. */
   keys?: { user: string; key: string }[];
-  returned?: string[];
   rejoined?: string[];
   /** The members whom a decision has brought back, and when. */
   returns?: { user: string; at: number }[];
@@ -130,10 +134,11 @@ export interface Admitter {
   by?: string;
   /** The account key with which they made it. */
   account?: string;
+  /** The admitted user's account key, if the decision names it. */
+  key?: string;
 }
 
-/** `key` is the admitted user's, if the decision names it. */
-export type Admission = EpochNumber & Admitter & { key?: string; returnedAt?: number };
+export type Admission = EpochNumber & Admitter & { returnedAt?: number };
 
 export interface Departure {
   wasRemoved: boolean;
@@ -196,7 +201,8 @@ export interface CommitFacts extends EpochNumber {
   /** The users in the group that it welcomes this device to. */
   vouched?: string[];
   /** The user who joins by it, and the admitted member's invite key that they have proven. */
-  invited?: { user: string; key: string };
+  /** The link's key has signed `account`. */
+  invited?: { user: string; key: string; account?: string };
 }
 
 export type GroupEvent =
@@ -217,7 +223,7 @@ export type GroupEvent =
 /** What this user has chosen, until a commit has told the others. */
 export interface Intents {
   /** Users to admit, and when they were chosen. */
-  admitting: [user: string, at: number, seq?: number][];
+  admitting: [user: string, at: number, seq?: number, key?: string][];
   removing?: string[];
   opening?: Link[];
   /** Invite keys to end. */

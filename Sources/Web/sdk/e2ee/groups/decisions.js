@@ -20,7 +20,7 @@ import { invitesOf, isInviteProven } from "./roster.js";
 
 const LABEL = "martlet decisions";
 const names = list(name, USERS_MAX), timer = oneOf([0, ...TIMERS]);
-const links = list(object({ key: name, tag: text, by: name, account: name }, { at: count }), LINKS_MAX);
+const links = list(object({ key: name, tag: text, by: name, account: name }, { at: count, salt: name }), LINKS_MAX);
 const DECISIONS = object({}, {
   at: count,
   all: flag,
@@ -150,7 +150,7 @@ function isEnding({ head: { ending = [], revoking = [], removing = [] }, removal
  */
 export async function invitedBy(session, state, { invite }, joiner, { leaves, roster }) {
   if (!invite || !joiner || !await isInviteProven(session.place(), invite, joiner)) return undefined;
-  const invited = { user: joiner.user_id, key: invite.key };
+  const invited = { user: joiner.user_id, key: invite.key, account: joiner.account_key };
   const link = state.links.find(({ key, tag }) => key === invite.key && tag);
   if (isEnding(session, invite.key, link?.tag)) return undefined;
   if (link) return await session.keys.standing(link.by, link.account) === "retired" ? undefined : invited;

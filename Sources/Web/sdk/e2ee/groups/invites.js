@@ -1,7 +1,7 @@
 // The keys of invite links. A link's secret is in its fragment, and members sign its public key into the group's state.
 
 import { utf8 } from "../../../mls/bytes.js";
-import { hash } from "../../../mls/crypto.js";
+import { hash, random } from "../../../mls/crypto.js";
 import { encode } from "../base/encoding.js";
 import { LINKS_MAX } from "../core/group-state.js";
 import { inviteKeys, prepare, synchronize } from "./commits.js";
@@ -25,11 +25,11 @@ export class Invites {
     this.#conversations = conversations;
   }
 
-  /** This account's first key for a code that has not ended. @param {Session} session @param {string} code */
-  async #derive({ id, state }, code) {
+  /** This account's first key for a code that has not ended. @param {Session} session @param {string} code @param {string} [salt] */
+  async #derive({ id, state }, code, salt) {
     const { identity } = this.#parts;
     for (let version = 0;; version++) {
-      const purpose = `invite ${id} ${code}${version ? " " + version : ""}`;
+      const purpose = [`invite ${id} ${code}`, salt, version].filter(Boolean).join(" ");
       const secret = (await identity.derive(identity.unlocked().secret, purpose)).slice(0, 16);
       const key = encode((await inviteKeys(secret)).publicKey);
       if (!state?.deadInvites.includes(key)) return { secret: encode(secret), key };
@@ -43,9 +43,16 @@ export class Invites {
     return await this.#conversations.transact(target, async (session) => {
       // A removal that is still to be committed would end this link too.
       if (isEncrypted) await prepare(session);
-      const { secret, key } = await this.#derive(session, code), { opening = [] } = session.head;
-      if ([...session.state?.links ?? [], ...opening].some((link) => link.key === key && link.tag)) return secret;
-      const link = { key, tag: await tagOf(target.id, code), by: host.user_id, account: String(identity.accountKey) };
+      const { opening = [] } = session.head, links = [...session.state?.links ?? [], ...opening];
+      const tag = await tagOf(target.id, code), account = String(identity.accountKey);
+      const plain = await this.#derive(session, code),
+        own = links.find((link) => link.tag === tag && link.account === account);
+      // After a removal, a code that the server repeats must not give a key that the removed member may know.
+      const isNew = !own && session.state?.removedAt && !links.some((link) => link.key === plain.key);
+      const salt = isNew ? encode(random(12)) : own?.salt;
+      const { secret, key } = salt ? await this.#derive(session, code, salt) : plain;
+      if (links.some((link) => link.key === key && link.tag)) return secret;
+      const link = { key, tag, by: host.user_id, account, salt };
       // The link is for people whom the creator has not named.
       session.amend({ opening: [...opening, link].slice(-LINKS_MAX), founders: undefined });
       await session.save();

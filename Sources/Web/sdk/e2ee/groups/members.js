@@ -94,8 +94,10 @@ export class Members {
       // An earlier removal that is read later would overtake this.
       await synchronize(session, false);
       const { admitting, removing } = session.head, isOther = (/** @type {string} */ user) => !user_ids.includes(user);
+      const users = [...new Set(user_ids)], now = this.#parts.host.clock.now();
+      const keys = (await this.#parts.trust.pins(users)).map((pin) => pin?.isUnconfirmed ? undefined : pin?.key);
       /** @type {typeof admitting} */
-      const chosen = [...new Set(user_ids)].map((user) => [user, this.#parts.host.clock.now(), session.view.last_seq]);
+      const chosen = users.map((user, at) => [user, now, session.view.last_seq, keys[at]]);
       session.amend({
         admitting: [...admitting.filter(([user]) => isOther(user)), ...chosen],
         removing: removing?.filter(isOther),

@@ -155,7 +155,13 @@ export async function plan(session, base, lookups) {
   if (ownedAccountKeys.length && (decisions.all || remove.length)) decisions.former_keys = ownedAccountKeys;
   if (decisions.all || decisions.admit) {
     const users = [...new Set([self, ...decisions.admit ?? []])].slice(0, SIGNED_KEYS_MAX);
-    decisions.keys = (await trust.pins(users)).flatMap((pin, at) => pin ? [{ user: users[at], key: pin.key }] : []);
+    const meant = new Map(session.head.admitting.map(([user, , , key]) => [user, key]));
+    // The server can change a key after the user has chosen.
+    decisions.keys = (await trust.pins(users)).flatMap((pin, at) =>
+      pin && (pin.isSelf || !pin.former?.length || pin.key === meant.get(users[at]))
+        ? [{ user: users[at], key: pin.key }]
+        : []
+    );
   }
   const invites = leafInvites(session, base, kept, decisions);
   return { add, remove, absent, decisions, invites, isIncomplete: later.length > 0 };

@@ -11,14 +11,14 @@ import { lookUpRecords } from "../base/responses.js";
 /** @import { Host } from "../types.d.ts" */
 /** @import { Identity } from "./identity.js" */
 
-/** @typedef {{ at: number, isOn?: boolean, key?: string, isVerified?: boolean }} Choice The later one wins. */
+/** @typedef {{ at: number, isOn?: boolean, key?: string, isVerified?: boolean, isCarried?: boolean }} Choice The later one wins. */
 /** @typedef {{ choice: Choice, account?: string }} Stored The archive of the secret `account` has it. */
 
 /** A time that is further ahead counts as none, so that a thief cannot outrank all later choices. */
 const CLOCK_SKEW_MAX_MS = 86_400_000;
 export const RECORD_PREFIX = "record ";
 const BATCH_MAX = 200, STORED_MAX = 100_000;
-const CHOICE = object({ at: number }, { isOn: flag, key: name, isVerified: flag });
+const CHOICE = object({ at: number }, { isOn: flag, key: name, isVerified: flag, isCarried: flag });
 
 export class AccountRecords {
   #host;

@@ -83,7 +83,7 @@ export class Trust {
 
   /**
    * Stores the verifications that the user has made on other devices, so that they outlast the secret. A thief could
-   * have made one, so it must be of a key that this device has pinned itself.
+   * have made one, so it must be of a key that this device has pinned itself, and it replaces no other device's pin.
    */
   async collectVerifications() {
     const { vault, choices } = this.#parts;
@@ -91,9 +91,9 @@ export class Trust {
     const names = users.map((user) => "verification " + user);
     const [found, pins] = await Promise.all([choices.fetch(names, false), this.pins(users)]);
     for (const [at, choice] of found.entries()) {
-      const { key, former = [], borrowed = [], borrowedUnder } = pins[at] ?? {};
-      const own = (borrowedUnder ? former : [key, ...former]).filter((each) => !borrowed.includes(each ?? ""));
-      if (choice?.isVerified && own.includes(choice.key ?? "")) await choices.put(names[at], choice);
+      const { key, former = [], borrowedUnder } = pins[at] ?? {}, own = borrowedUnder ? former : [key, ...former];
+      if (!choice?.isVerified || !own.includes(choice.key ?? "")) continue;
+      await choices.put(names[at], { ...choice, isCarried: true });
     }
   }
 

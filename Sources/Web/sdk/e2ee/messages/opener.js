@@ -236,7 +236,11 @@ export class Opener {
   #advance(slot, opened) {
     if (!opened) return;
     const { records } = this.#parts, latest = records.latest(slot), revision = revisionOf(opened);
-    const next = opened.doubt ? { ...latest, doubted: revision } : { ...revision, doubted: latest?.doubted };
+    const isSeen = latest?.doubted?.revision === revision.revision;
+    const seenAt = isSeen ? latest?.doubted?.seenAt : this.#parts.host.clock.now();
+    const next = opened.doubt
+      ? { ...latest, doubted: { ...revision, seenAt } }
+      : { ...revision, doubted: latest?.doubted };
     records.advance(slot, /** @type {import("../../types.d.ts").Revision} */ (next), opened.expiresAt);
   }
 
