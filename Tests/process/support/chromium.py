@@ -47,7 +47,8 @@ class Browser:
         port, path = place.read_text().splitlines()
         with self.network():
             connection = socket.create_connection(("127.0.0.1", int(port)))
-        self.socket = await connect(f"ws://127.0.0.1:{port}{path}", sock=connection, max_size=None)
+        # A test that blocks the event loop would make a keepalive time out, and fail all later tests of its worker.
+        self.socket = await connect(f"ws://127.0.0.1:{port}{path}", sock=connection, max_size=None, ping_interval=None)
         self._reading = asyncio.create_task(self._read())
 
     async def _read(self):
