@@ -339,3 +339,87 @@ async function joinByLink(world, hasNewKeys) {
 }
 
 export const link_join_with_earlier_keys = (world) => joinByLink(world, true);
+
+const report = async (device, room, bob) => {
+  const { notices } = await device.chat.encryption.conversation(room.place(device));
+  const { verified } = await device.chat.encryption.safetyNumber(bob.user_id);
+  return `verified: ${verified}; notices: [${notices.map((n) => n.kind + (n.pending ? "!" : ""))}]`;
+};
+
+async function theft(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  const { encode, sealRecord } = world.tools;
+  await ann.verify(bob);
+  const stolen = await linked(world, ann, "stolen"), secret = secretOf(stolen);
+  stolen.close(), bob.close();
+  const id = encode(await derive(world, secret, "verification " + bob.user_id, ann));
+  const [one, other] = [await serversKey(world, bob), await serversKey(world, bob)];
+  const verify = async ({ standby }) => {
+    world.clock.skipped += 10_000;
+    const choice = { key: standby.account_key, isVerified: true, at: Date.now() };
+    const data = await sealRecord(await derive(world, secret, "archive", ann), id, choice);
+    await stolen.line.call("POST", "/v1/users/me/archive/delete", { ids: [id] });
+    await stolen.line.call("POST", "/v1/users/me/archive", { records: [{ id, data }] });
+  };
+  const real = (await listingOf(bob, bob)).devices.filter(({ device_id }) => device_id !== "martlet-standby");
+  const liarFor = ({ standby, own }) => ({
+    alter: listingAs(bob.user_id, { account_key: standby.account_key, devices: [...real, standby] }),
+    request({ site, body }) {
+      if (site !== PACKAGES || !JSON.parse(body).devices.every((each) => each.user_id === bob.user_id)) return;
+      const key_package = encode(own.message);
+      return Response.json({ key_packages: JSON.parse(body).devices.map((each) => ({ ...each, key_package })) });
+    },
+  });
+  const check = async (laptop) => {
+    const { error } = await world.attempt(() => laptop.say(direct));
+    const pin = laptop.vault().get("pin " + bob.user_id);
+    const isAdded = world.wire.commits.some(({ proofs }) => proofs?.includes(one.standby.signature_key));
+    assert.ok(
+      error || pin.key !== one.standby.account_key,
+      `the laptop sends to the thief's key under the new secret; leaf added: ${isAdded}; ${await report(
+        laptop,
+        direct,
+        bob,
+      )}`,
+    );
+  };
+  return { ann, bob, direct, stolen, one, other, verify, liarFor, check };
+}
+
+/** As thiefs_verification_is_carried_to_the_new_secret, but the laptop is linked after the sign-out. */
+export async function carried_verification_on_a_later_device(world) {
+  const { ann, direct, stolen, one, other, verify, liarFor, check } = await theft(world);
+  for (const fake of [one, other]) {
+    await verify(fake);
+    ann.line.liar = liarFor(fake);
+    await ann.open();
+    await world.attempt(() => ann.say(direct));
+  }
+  await verify(one);
+  await ann.chat.account.revoke(stolen.device_id);
+  await world.settle();
+  const laptop = world.device("laptop");
+  laptop.line.liar = liarFor(one);
+  await laptop.link(ann);
+  await world.settle();
+  ann.close();
+  await check(laptop);
+}
+
+/** Honest. Ann verified Bob on a phone that she signs out on the laptop. The tablet knew Bob, a later device did not. */
+export async function honest_carried_verification(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  const laptop = await linked(world, ann, "laptop"), tablet = await linked(world, laptop, "tablet");
+  await world.delivered(await tablet.say(direct), bob, laptop);
+  await ann.verify(bob);
+  await world.settle();
+  ann.close();
+  await laptop.chat.account.revoke(ann.device_id);
+  const { begins } = await world.until(() => tablet.chat.encryption.newSecret());
+  await tablet.chat.encryption.confirmSecret(begins);
+  const later = await linked(world, laptop, "later");
+  for (const each of [laptop, tablet, later]) {
+    assert.equal((await each.chat.encryption.safetyNumber(bob.user_id)).verified, true, each.name);
+    await world.delivered(await each.say(direct), bob);
+  }
+}

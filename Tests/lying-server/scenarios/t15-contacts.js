@@ -262,3 +262,55 @@ export async function relisted_key_then_verification(world) {
     }`,
   );
 }
+
+const report = async (device, room, bob) => {
+  const { notices } = await device.chat.encryption.conversation(room.place(device));
+  const { verified } = await device.chat.encryption.safetyNumber(bob.user_id);
+  return `verified: ${verified}; notices: [${notices.map((n) => n.kind + (n.pending ? "!" : ""))}]`;
+};
+
+/** The laptop holds Bob's third key, which names the second as retired. The phone is then shown only the second. */
+export async function retired_under_held_key_accepted_later(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  const laptop = await linked(world, ann, "laptop");
+  await laptop.verify(bob);
+  await world.delivered(await laptop.say(direct), bob);
+  await ann.chat.encryption.safetyNumber(bob.user_id);
+  ann.close(), laptop.close();
+  await bob.chat.encryption.replaceKeys();
+  await bob.say(direct);
+  const { listing, liar } = await lieAboutStolen(world, ann, bob), third = (await listingOf(bob, bob)).account_key;
+  await bob.say(direct);
+  await laptop.open();
+  await world.settle();
+  const pin = () => laptop.vault().get("pin " + bob.user_id);
+  assert.equal(pin().offered, third, "setup: held");
+  const stated = laptop.vault().get("former keys " + bob.user_id).find(({ account }) => account === third);
+  assert.ok(stated.former_keys.includes(listing.account_key), "setup: stated");
+  laptop.close(), bob.close();
+  world.clock.skipped += 60_000;
+  ann.line.liar = {
+    alter: liar.alter,
+    route: (frame, deliver) => void (frame.conversation_id === direct.id || deliver(frame)),
+    request: ({ path }) => path.includes(direct.id) && refusal("forbidden", 403),
+  };
+  await ann.open();
+  await ann.chat.encryption.verify(bob.user_id, (await ann.chat.encryption.safetyNumber(bob.user_id)).number, false);
+  await world.settle();
+  ann.close();
+  // The node checks that a message names the real devices.
+  const real = (await listingOf(bob, bob)).devices.filter(({ device_id }) => device_id !== "martlet-standby");
+  const devices = [...real, ...listing.devices];
+  laptop.line.liar = { ...liar, alter: listingAs(bob.user_id, { ...listing, devices }) };
+  await laptop.open();
+  const { error } = await world.attempt(() => laptop.say(direct));
+  const isAdded = world.wire.commits.at(-1).proofs.includes(listing.devices[0].signature_key);
+  assert.ok(
+    pin().key !== listing.account_key || pin().offered,
+    `Bob's replaced key counts; stolen device added: ${isAdded}; send error: ${error?.code}; ${await report(
+      laptop,
+      direct,
+      bob,
+    )}`,
+  );
+}

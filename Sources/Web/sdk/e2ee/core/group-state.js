@@ -62,20 +62,32 @@ export const founded = (users, seq) => ({
  * Decisions of earlier releases have no time.
  * @param {Decisions} signed
  * @param {GroupState} known
+ * @param {boolean} isOwn
  * @returns {Decisions}
  */
-function withoutOutdated(signed, { at: latest, former, timerAt, historyAt }) {
+function withoutOutdated(signed, known, isOwn) {
+  const { at: latest, former, timerAt, historyAt } = known;
   const decisions = { ...signed }, limit = Math.max(TIME_MAX, latest) + TIME_STEP;
   for (const name of /** @type {const} */ (["at", "timer_at", "history_at"])) {
     if (Number(decisions[name]) > limit) decisions[name] = limit;
   }
   const { at = Infinity, admit, rejoined, timer, timer_at = at, history, history_at = at } = decisions;
-  const mayReturn = (/** @type {string} */ user) => at > (former.get(user)?.at ?? 0);
+  const isHeldBack = (/** @type {number} */ time, /** @type {number | undefined} */ held) =>
+    !isOwn && time < Number(held);
+  const mayReturn = (/** @type {string} */ user) =>
+    at > (former.get(user)?.at ?? 0) && !isHeldBack(at, former.get(user)?.heldAt);
+  const isTimerHeld = isHeldBack(timer_at, known.heldAt?.timer);
+  /** @param {number} time */
+  const unlessHeld = (time) => (/** @type {Link} */ link) => !isHeldBack(link.at ?? time, known.heldAt?.removal);
   return {
     ...decisions,
+    ...isTimerHeld && { known_timer: known.timer },
+    returns: decisions.returns?.filter((each) => !isHeldBack(each.at, former.get(each.user)?.heldAt)),
+    links: decisions.links?.filter(unlessHeld(at)),
+    known_links: decisions.known_links?.filter(unlessHeld(0)),
     admit: admit?.filter(mayReturn),
     rejoined: rejoined?.filter(mayReturn),
-    timer: timer_at > (timerAt ?? 0) ? timer : undefined,
+    timer: timer_at > (timerAt ?? 0) && !isTimerHeld ? timer : undefined,
     history: history_at > (historyAt ?? 0) ? history : undefined,
   };
 }
@@ -93,25 +105,20 @@ export function reduce(state, self, event) {
   if (isHeld && !keys.some(([, key]) => key === event.account)) {
     keys.push([String(event.author), String(event.account)]);
   }
-  const held = keys.length > AWAITED_MAX ? undefined : { keys, state: ifAccepted };
-  return { ...restricted(next, state, ifAccepted), awaited: held };
+  const restricted = isHeld && event.type === "commit" ? withHeldTimes(next, event.decisions) : next;
+  return { ...restricted, awaited: keys.length > AWAITED_MAX ? undefined : { keys, state: ifAccepted } };
 }
 
-/**
- * The times under a held key do not count, so an earlier decision could undo what that key has taken away.
- * @param {GroupState} next
- * @param {GroupState} before
- * @param {GroupState} ifAccepted
- */
-function restricted(next, before, ifAccepted) {
-  const state = { ...next, members: new Map(next.members), former: new Map(next.former) };
-  state.timer = shortestTimer([next.timer, ifAccepted.timer]);
-  endLinks(state, ({ key }) => ifAccepted.deadInvites.includes(key));
-  for (const [user, departure] of before.former) {
-    if (!ifAccepted.former.has(user) || !state.members.delete(user)) continue;
-    state.former.set(user, departure);
+/** @param {GroupState} state After the narrowed commit. @param {Decisions} [decisions] @returns {GroupState} */
+function withHeldTimes(state, { at = 0, timer, timer_at = at, remove = [], all } = {}) {
+  const former = new Map(state.former), heldAt = { ...state.heldAt };
+  if (timer && timer === state.timer) heldAt.timer = Math.max(heldAt.timer ?? 0, timer_at);
+  if (remove.length && !all) heldAt.removal = Math.max(heldAt.removal ?? 0, at);
+  for (const user of remove) {
+    const departure = former.get(user);
+    if (departure) former.set(user, { ...departure, heldAt: Math.max(departure.heldAt ?? 0, at) });
   }
-  return bounded({ ...state, admittedIn: new Map(next.admittedIn) });
+  return { ...state, former, heldAt };
 }
 
 /**
@@ -221,7 +228,7 @@ function dismiss(state, user, wasRemoved, facts) {
   // Invented names must not push out the users who have really departed.
   if (!wasMember && !earlier && state.former.size >= MEMBERS_MAX) return;
   // A removed member may know any link. A removal that is only restated has ended those already.
-  const isNew = wasRemoved && (wasMember || earlier?.wasRemoved === false);
+  const isNew = wasRemoved && (wasMember || (earlier ? !earlier.wasRemoved : !facts.decisions?.all));
   if (isNew) endLinks(state, () => true);
   if (isNew || wasRemoved && earlier?.reportedAt) {
     state.removedAt = Math.max(state.removedAt ?? 0, facts.decisions?.at ?? 0);
@@ -230,6 +237,7 @@ function dismiss(state, user, wasRemoved, facts) {
   state.former.set(user, {
     wasRemoved: wasRemoved || !!earlier?.wasRemoved,
     at: state.at,
+    ...earlier?.heldAt && { heldAt: earlier.heldAt },
     ...isLater && { reportedAt: earlier?.reportedAt },
   });
 }
@@ -273,7 +281,7 @@ function openLinks(state, links) {
 /** @param {GroupState} state @param {string} self @param {CommitFacts} facts */
 function commit(state, self, facts) {
   const { author, added = [], vouched = [], invited, generation, epoch } = facts;
-  const decisions = facts.decisions && withoutOutdated(facts.decisions, state);
+  const decisions = facts.decisions && withoutOutdated(facts.decisions, state, author === self);
   const isByMember = mayDecide(state, self, author);
   const before = new Set(state.members.keys()), departed = new Set(state.former.keys());
   if (invited && mayUseInvite(state, invited.user, invited.key)) {
@@ -351,7 +359,9 @@ function decideLinks(state, decisions, { author, account, isOwn }) {
   const revoked = revoked_tags.filter((tag) => TAG.test(tag)), earlier = state.revokedTags ?? [];
   state.endedTags = [...ended_tags.filter((tag) => TAG.test(tag)), ...revoked, ...state.endedTags];
   state.revokedTags = isOwn ? [...earlier, ...revoked] : [...revoked, ...earlier];
-  endLinks(state, ({ key, tag }) => ended.has(key) || revoked.includes(tag));
+  const removedAt = Math.min(decisions.removed_at ?? 0, decisions.at ?? 0);
+  if (removedAt) state.removedAt = Math.max(state.removedAt ?? 0, removedAt);
+  endLinks(state, ({ key, tag, at = Infinity }) => ended.has(key) || revoked.includes(tag) || at < removedAt);
   // A link in another's name would outlast its real maker's keys, so only a device without a state takes those.
   if (!state.generation && !state.listedIn) openLinks(state, known_links);
   const signed = [...known_links, ...links].filter((link) => link.by === author && link.account === account);
@@ -374,14 +384,14 @@ function decideSettings(state, { at = state.at, timer, known_timer, timer_at, hi
 }
 
 /** @param {GroupState} state @param {GroupEvent & { type: "entered" }} event */
-function enter(state, { generation, epoch, leafLinks, hasNewKeys, isBack }) {
+function enter(state, { generation, epoch, leafLinks, hasNewKeys, isJoining, isBack }) {
   Object.assign(state, { generation, epoch });
   confirm(state, state.members.keys(), state);
   // Earlier releases only put a link's key into their leaf. Once it is known, a removal ends it wherever it is.
   const known = state.links;
   openLinks(state, leafLinks.filter(({ by }) => state.members.has(by)));
   // A leaf has neither a link's tag nor its time, and the group that this device returns to may lack its decisions.
-  if (isBack && (state.removedAt || state.revokedTags?.length)) endLinks(state, (link) => !known.includes(link));
+  if (isJoining && (state.removedAt || state.revokedTags?.length)) endLinks(state, (link) => !known.includes(link));
   // Devices that join later cannot check the decisions that this user signed with earlier keys.
   if (hasNewKeys) state.listedIn = 0;
   // The branch that this device has left may be the only one with a removal or a revocation.

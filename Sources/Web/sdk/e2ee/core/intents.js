@@ -93,6 +93,7 @@ export function decisionsDue(state, situation) {
     timer_at: state.timerAt,
     known_history: state.history,
     history_at: state.historyAt,
+    removed_at: state.removedAt || undefined,
   };
   const chosen = {
     ...timer !== undefined && { timer, known_timer: undefined, timer_at: timerAt },

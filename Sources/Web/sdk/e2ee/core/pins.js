@@ -54,7 +54,7 @@ function synchronized(pin, { verification, account }) {
   // The decision may be older than the change that this device has seen.
   const otherSeenAt = key === (pin?.offered ?? pin?.key) ? pin?.formerSeenAt : pin?.seenAt;
   const isOvertaken = key === pin?.key && (pin.isOvertaken || (pin.offered ?? key) !== key);
-  const isDoubtful = verification.isCarried && (key !== pin?.key || pin.offered);
+  const isDoubtful = pin?.outdated?.includes(key) || verification.isCarried && (key !== pin?.key || pin.offered);
   if (pin && (isEarlier(pin, key) || isOvertaken || isDoubtful || at < Number(otherSeenAt))) {
     return { ...pin, decidedAt: at, ...isVerified && { isVerified, offered: pin.offered ?? pin.key } };
   }

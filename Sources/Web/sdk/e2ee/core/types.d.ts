@@ -22,6 +22,8 @@ export interface Pin {
   passed?: string[];
   /** The same, by the user's own statements. It is derived from those, and not stored. */
   retired?: string[];
+  /** The same, by the statements of keys that were never pinned here. Only a decision on this device pins one. */
+  outdated?: string[];
   /** When this device first saw the latest key, held or not, and the one before it, unless the user has decided since. */
   seenAt?: number;
   formerSeenAt?: number;
@@ -119,6 +121,7 @@ export interface Decisions {
   invites?: string[];
   ended_tags?: string[];
   revoked_tags?: string[];
+  removed_at?: number;
   timer?: number;
   known_timer?: number;
   timer_at?: number;
@@ -143,6 +146,8 @@ export type Admission = EpochNumber & Admitter & { returnedAt?: number };
 export interface Departure {
   wasRemoved: boolean;
   at?: number;
+  /** Its time under a held key. See `heldAt`. */
+  heldAt?: number;
   /** The seq of the server's event, until a commit has told the others. */
   reportedAt?: number;
 }
@@ -169,6 +174,11 @@ export interface GroupState extends EpochNumber {
   revokedTags?: string[];
   /** The time of the latest removal. It has ended all earlier links, also those that this device learns of later. */
   removedAt?: number;
+  /**
+   * When a held key has shortened the timer, or removed somebody. Such a time may be false, so it only keeps the others'
+   * earlier decisions from undoing that.
+   */
+  heldAt?: { timer?: number; removal?: number };
   timer: number;
   /** How many earlier messages a newcomer gets; undefined until a member has signed that. */
   history?: number;
@@ -208,7 +218,7 @@ export interface CommitFacts extends EpochNumber {
 export type GroupEvent =
   | CommitFacts & { type: "commit" }
   /** `leafLinks` are the invite keys in the epoch's tree. `isBack` means that this device has skipped epochs. */
-  | EpochNumber & { type: "entered"; leafLinks: Link[]; hasNewKeys: boolean; isBack?: boolean }
+  | EpochNumber & { type: "entered"; leafLinks: Link[]; hasNewKeys: boolean; isJoining?: boolean; isBack?: boolean }
   /** The server has reported it, and the user has been shown it. */
   | { type: "departed"; user_ids: string[]; wasRemoved: boolean; seq: number }
   /** The seqs after this one will be used again. */

@@ -37,6 +37,7 @@ const DECISIONS = object({}, {
   invites: names,
   ended_tags: names,
   revoked_tags: names,
+  removed_at: count,
   history: count,
   known_history: count,
   history_at: count,

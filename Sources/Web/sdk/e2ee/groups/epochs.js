@@ -118,7 +118,14 @@ function enter(session, { after_seq }, { generation, group, roster, state, isJoi
   );
   // A pending commit was based on the state before this one. The server could keep it, and accept it later (T15).
   session.replace({ group, roster, state, inUse, pending: undefined });
-  session.apply({ type: "entered", ...entered, leafLinks: leafLinks(leavesOf(group), roster), hasNewKeys, isBack });
+  session.apply({
+    type: "entered",
+    ...entered,
+    leafLinks: leafLinks(leavesOf(group), roster),
+    hasNewKeys,
+    isJoining,
+    isBack,
+  });
   session.amend({
     ...entered,
     ...isJoining && { joinedSeq: after_seq, joinedIn: entered },

@@ -19,7 +19,11 @@ const PINS_MAX = 100_000;
 /** @typedef {{ host: Host, vault: Vault, identity: Identity, choices: AccountRecords }} Parts */
 
 /** @param {Pin | undefined} pin @param {Statement[] | undefined} statements */
-const withRetired = (pin, statements) => pin && statements ? { ...pin, retired: retiredKeys(pin, statements) } : pin;
+function withRetired(pin, statements) {
+  if (!pin || !statements) return pin;
+  const outdated = retiredKeys({ key: pin.offered ?? pin.key, former: pin.passed }, statements);
+  return { ...pin, retired: retiredKeys(pin, statements), outdated };
+}
 
 export class Trust {
   #parts;
@@ -91,8 +95,7 @@ export class Trust {
     const names = users.map((user) => "verification " + user);
     const [found, pins] = await Promise.all([choices.fetch(names, false), this.pins(users)]);
     for (const [at, choice] of found.entries()) {
-      const { key, former = [], borrowedUnder } = pins[at] ?? {}, own = borrowedUnder ? former : [key, ...former];
-      if (!choice?.isVerified || !own.includes(choice.key ?? "")) continue;
+      if (!choice?.isVerified || choice.key !== pins[at]?.key || pins[at]?.borrowedUnder) continue;
       await choices.put(names[at], { ...choice, isCarried: true });
     }
   }

@@ -46,7 +46,12 @@ export function upgradedPin(stored) {
 }
 
 /** @param {Pin} pin */
-export const storedPin = (pin) => ({ ...pin, retired: undefined, needsApproval: pin.offered ? true : undefined });
+export const storedPin = (pin) => ({
+  ...pin,
+  retired: undefined,
+  outdated: undefined,
+  needsApproval: pin.offered ? true : undefined,
+});
 
 /** @param {Json} stored @param {string} self @returns {GroupState | undefined} */
 export function upgradedState(stored, self) {
