@@ -226,3 +226,50 @@ export async function honest_return_keeps_link(world) {
   await world.settle();
   await world.delivered(await bob.say(group), eve, ann);
 }
+
+/** As removal_of_unseen_member, but the removal is in the complete list that starts a new generation. */
+export async function unseen_member_removed_in_list(world) {
+  const [ann, bob, cat, eve] = await world.users("ann", "bob", "cat", "eve"), group = await world.group(ann, bob);
+  const without = (text) => (site, { entries }) => {
+    for (const entry of site.endsWith("/proofs") ? entries : []) {
+      const proofs = JSON.parse(entry.proofs ?? "{}");
+      if (proofs.decisions?.text.match(text)) entry.proofs = JSON.stringify({ ...proofs, decisions: undefined });
+    }
+  };
+  await ann.chat.groups.role(group.id, bob.user_id, "admin");
+  await isolate(world, bob, group);
+  const { code } = await bob.chat.groups.invite(group.id);
+  bob.close();
+  world.clock.skipped += HOUR;
+  await ann.setTimer(group, 90 * DAY);
+  await group.add(ann, cat);
+  await world.delivered(await ann.say(group), cat);
+  cat.close();
+  const forger = new Forger(world, group, ann);
+  await forger.commitGarbage();
+  const end = (await forger.view()).position;
+  await group.remove(ann, cat);
+  const removals = world.wire.commits.map(({ proofs }) => JSON.parse(proofs ?? "{}").decisions?.text)
+    .filter((text) => text?.includes('"remove"')).map((text) => Object.keys(JSON.parse(text)).join());
+  bob.line.liar = {
+    alter(site, view) {
+      without(/"admit"/)(site, view);
+      if (site.endsWith("/encryption")) view.entries &&= view.entries.filter(({ position }) => position > end);
+    },
+  };
+  ann.close();
+  await bob.open();
+  await bob.say(group);
+  assert.ok(stateOf(bob, group).former.get(cat.user_id)?.wasRemoved, "setup: Bob has not seen the removal");
+  const live = stateOf(bob, group).links.length;
+  bob.line.liar = {};
+  eve.line.liar.alter = without(/"remove"/);
+  if ((await world.attempt(() => eve.chat.groups.join(code))).error) {
+    const made = await ann.line.call("POST", `/v1/groups/${group.id}/invites`, {});
+    await world.attempt(() => eve.chat.groups.join(made.code + "#" + code.split("#")[1]));
+  }
+  await world.settle();
+  const writing = await bob.say(group);
+  await world.settle();
+  assert.ok(!eve.received(writing), `Eve reads Bob; live links ${live}; ${removals.join(" | ")}; [${pendingOf(bob)}]`);
+}

@@ -1,7 +1,8 @@
 // T15: a contact's replaced key does not return unasked.
 
 import assert from "node:assert/strict";
-import { isLookup, linked, listingAs, listingOf, refusal } from "../shortcuts.js";
+import { isolate } from "../branches.js";
+import { isLookup, linked, listingAs, listingOf, pendingOf, refusal } from "../shortcuts.js";
 
 /** Bob signs out a stolen device. `listing` has the key that it had, and `packages` its key package. */
 async function signOutStolen(world, ann, bob, before = () => {}) {
@@ -312,5 +313,51 @@ export async function retired_under_held_key_accepted_later(world) {
       direct,
       bob,
     )}`,
+  );
+}
+
+/** Ann holds Bob's third key, which names the second as retired. She accepts his fourth. The server lists the second. */
+export async function outdated_key_is_listed(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  const pin = () => ann.vault().get("pin " + bob.user_id);
+  await ann.verify(bob);
+  await world.settle();
+  ann.close();
+  await bob.chat.encryption.replaceKeys();
+  await bob.say(direct);
+  const stolen = await linked(world, bob, "stolen"), listing = await listingOf(bob, bob);
+  listing.devices = listing.devices.filter(({ device_id }) => device_id === stolen.device_id);
+  const packages = await ann.line.call("POST", "/v1/encryption/key-packages", {
+    devices: [{ user_id: bob.user_id, device_id: stolen.device_id }],
+  });
+  stolen.close();
+  await bob.chat.account.revoke(stolen.device_id);
+  await bob.say(direct);
+  await ann.open();
+  await world.settle();
+  const third = (await listingOf(bob, bob)).account_key;
+  assert.equal(pin().offered, third, "setup: held");
+  const stated = ann.vault().get("former keys " + bob.user_id).find(({ account }) => account === third);
+  assert.ok(stated.former_keys.includes(listing.account_key), "setup: stated");
+  // The server drops Bob's next commit, so Ann gets no statement by the fourth key.
+  await isolate(world, bob, direct);
+  await world.attempt(() => bob.chat.encryption.replaceKeys());
+  const fourth = await listingOf(bob, bob);
+  bob.close();
+  assert.notEqual(fourth.account_key, third, "setup: replaced");
+  await ann.chat.encryption.verify(bob.user_id, (await ann.chat.encryption.safetyNumber(bob.user_id)).number, false);
+  assert.equal(pin().key, fourth.account_key, "setup: accepted");
+  const real = fourth.devices.filter(({ device_id }) => device_id !== "martlet-standby");
+  ann.line.liar = {
+    alter: listingAs(bob.user_id, { ...listing, devices: [...real, ...listing.devices] }),
+    request: ({ site, body }) =>
+      site === "POST /v1/encryption/key-packages" && body.includes(stolen.device_id) && Response.json(packages),
+  };
+  await ann.open();
+  const { error } = await world.attempt(() => ann.say(direct));
+  const isAdded = world.wire.commits.at(-1).proofs.includes(listing.devices[0].signature_key);
+  assert.ok(
+    pin().key !== listing.account_key || pin().offered,
+    `the retired key is pinned; stolen device added: ${isAdded}; error: ${error?.code}; notices [${pendingOf(ann)}]`,
   );
 }

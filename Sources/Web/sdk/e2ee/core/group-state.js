@@ -81,7 +81,7 @@ function withoutOutdated(signed, known, isOwn) {
   const unlessHeld = (time) => (/** @type {Link} */ link) => !isHeldBack(link.at ?? time, known.heldAt?.removal);
   return {
     ...decisions,
-    ...isTimerHeld && { known_timer: known.timer },
+    ...isTimerHeld && { known_timer: shortestTimer([known.timer, timer, decisions.known_timer]) },
     returns: decisions.returns?.filter((each) => !isHeldBack(each.at, former.get(each.user)?.heldAt)),
     links: decisions.links?.filter(unlessHeld(at)),
     known_links: decisions.known_links?.filter(unlessHeld(0)),
@@ -110,15 +110,25 @@ export function reduce(state, self, event) {
 }
 
 /** @param {GroupState} state After the narrowed commit. @param {Decisions} [decisions] @returns {GroupState} */
-function withHeldTimes(state, { at = 0, timer, timer_at = at, remove = [], all } = {}) {
-  const former = new Map(state.former), heldAt = { ...state.heldAt };
+function withHeldTimes(state, { at = 0, timer, timer_at = at, remove = [], leave = [], all, removed_at = 0 } = {}) {
+  const heldAt = { ...state.heldAt }, next = { ...state, former: new Map(state.former), heldAt };
   if (timer && timer === state.timer) heldAt.timer = Math.max(heldAt.timer ?? 0, timer_at);
-  if (remove.length && !all) heldAt.removal = Math.max(heldAt.removal ?? 0, at);
-  for (const user of remove) {
-    const departure = former.get(user);
-    if (departure) former.set(user, { ...departure, heldAt: Math.max(departure.heldAt ?? 0, at) });
+  heldAt.removal = Math.max(heldAt.removal ?? 0, remove.length && !all ? at : Math.min(removed_at, at));
+  endLinks(next, (link) => Number(link.at) < Number(heldAt.removal));
+  for (const user of [...remove, ...leave]) {
+    const departure = next.former.get(user);
+    if (departure) next.former.set(user, { ...departure, heldAt: Math.max(departure.heldAt ?? 0, at) });
   }
-  return { ...state, former, heldAt };
+  return bounded({ ...next, admittedIn: new Map(state.admittedIn) });
+}
+
+/** No true time that this device has seen is later than its own next decision. @param {GroupState} state @param {number} at */
+function limitHeldTimes(state, at) {
+  const limited = (/** @type {number | undefined} */ time) => time && Math.min(time, at);
+  state.heldAt &&= { timer: limited(state.heldAt.timer), removal: limited(state.heldAt.removal) };
+  for (const [user, departure] of state.former) {
+    if (departure.heldAt) state.former.set(user, { ...departure, heldAt: limited(departure.heldAt) });
+  }
 }
 
 /**
@@ -281,7 +291,7 @@ function openLinks(state, links) {
 /** @param {GroupState} state @param {string} self @param {CommitFacts} facts */
 function commit(state, self, facts) {
   const { author, added = [], vouched = [], invited, generation, epoch } = facts;
-  const decisions = facts.decisions && withoutOutdated(facts.decisions, state, author === self);
+  const decisions = facts.decisions && withoutOutdated(facts.decisions, state, !!facts.isOwn);
   const isByMember = mayDecide(state, self, author);
   const before = new Set(state.members.keys()), departed = new Set(state.former.keys());
   if (invited && mayUseInvite(state, invited.user, invited.key)) {
@@ -303,6 +313,7 @@ function commit(state, self, facts) {
     // The decisions of earlier releases have no time.
     const { at = 0, timer_at = 0, history_at = 0 } = decisions;
     state.at = Math.max(state.at + 1, at, timer_at, history_at);
+    if (facts.isOwn) limitHeldTimes(state, state.at);
     decideReaders(state, self, decisions, facts);
     decideLinks(state, decisions, facts);
     decideSettings(state, decisions);
@@ -391,7 +402,9 @@ function enter(state, { generation, epoch, leafLinks, hasNewKeys, isJoining, isB
   const known = state.links;
   openLinks(state, leafLinks.filter(({ by }) => state.members.has(by)));
   // A leaf has neither a link's tag nor its time, and the group that this device returns to may lack its decisions.
-  if (isJoining && (state.removedAt || state.revokedTags?.length)) endLinks(state, (link) => !known.includes(link));
+  if (isJoining && (state.removedAt || state.heldAt?.removal || state.revokedTags?.length)) {
+    endLinks(state, (link) => !known.includes(link));
+  }
   // Devices that join later cannot check the decisions that this user signed with earlier keys.
   if (hasNewKeys) state.listedIn = 0;
   // The branch that this device has left may be the only one with a removal or a revocation.

@@ -1,7 +1,7 @@
 // What this user has chosen for a group, and what the next commit therefore has to say. An intent ends when a commit has
 // carried it, or when a later decision has overtaken it (T13).
 
-import { mayDecide } from "./group-state.js";
+import { mayDecide, shortestTimer } from "./group-state.js";
 
 /** @import { Decisions, GroupEvent, GroupState, Intents } from "./types.d.ts" */
 
@@ -53,7 +53,9 @@ export function remaining(intents, { self, before, event }) {
   const unlessDecided = (name) => {
     const decidedAt = decisions[`${name}_at`] ?? (decisions[name] === undefined ? -1 : decisions.at ?? Infinity);
     const isCarried = decisions[name] === intents[name], isOvertaken = decidedAt >= (intents[`${name}At`] ?? 0);
-    return (isOwn ? isCarried : isOvertaken && !event.isHeld) ? undefined : intents[name];
+    const isShorter = name === "timer" && !!decisions.timer &&
+      shortestTimer([decisions.timer, intents.timer]) === decisions.timer;
+    return (isOwn ? isCarried : isOvertaken && (!event.isHeld || isShorter)) ? undefined : intents[name];
   };
   return {
     admitting: admitting.filter(([user]) => !(isOwn ? admit : remove).includes(user)),
@@ -84,16 +86,18 @@ export function remaining(intents, { self, before, event }) {
 
 /** What this device's next commit must tell the others; an empty object if there is nothing. @param {GroupState} state @param {Situation} situation @returns {Decisions} */
 export function decisionsDue(state, situation) {
-  const { intents: { timer, timerAt, history, historyAt }, now } = situation,
+  const { intents: { timer, timerAt, history, historyAt, removing }, now } = situation,
     all = state.listedIn !== situation.generation;
-  const readers = readersDue(state, situation, all), links = linksDue(state, situation, all, readers);
+  const readers = readersDue(state, situation, all), at = timeAfter(state, now);
+  const isRemoval = readers.remove.some((user) => removing?.includes(user) || state.former.get(user)?.reportedAt);
+  const links = linksDue(state, situation, all, { ...readers, isRemoval });
   const restated = {
     all,
     known_timer: state.timer,
     timer_at: state.timerAt,
     known_history: state.history,
     history_at: state.historyAt,
-    removed_at: state.removedAt || undefined,
+    removed_at: isRemoval ? at : state.removedAt || undefined,
   };
   const chosen = {
     ...timer !== undefined && { timer, known_timer: undefined, timer_at: timerAt },
@@ -101,7 +105,7 @@ export function decisionsDue(state, situation) {
   };
   const due = Object.entries({ ...readers, ...links, ...all && restated, ...chosen })
     .filter(([, value]) => Array.isArray(value) ? value.length : value !== undefined);
-  return Object.fromEntries(due.length ? [...due, ["at", timeAfter(state, now)]] : []);
+  return Object.fromEntries(due.length ? [...due, ["at", at]] : []);
 }
 
 /** A time that follows all known decisions. @param {GroupState | undefined} state @param {number} now */
@@ -134,10 +138,9 @@ function readersDue(state, { self, intents: { removing = [] }, listed, chosen, a
   };
 }
 
-/** @param {GroupState} state @param {Situation} situation @param {boolean} all @param {{ remove: string[] }} readers */
-function linksDue(state, { self, intents, accounts, leafKeys }, all, { remove }) {
-  const { removing = [], opening = [], ending = [], revoking = [] } = intents;
-  const isRemoval = remove.some((user) => removing.includes(user) || state.former.get(user)?.reportedAt);
+/** @param {GroupState} state @param {Situation} situation @param {boolean} all @param {{ remove: string[], isRemoval: boolean }} readers */
+function linksDue(state, { self, intents, accounts, leafKeys }, all, { remove, isRemoval }) {
+  const { opening = [], ending = [], revoking = [] } = intents;
   const known = [...state.endedTags, ...[...state.links, ...opening].map(({ tag }) => tag)];
   // A code without a known key could be that of any link without a tag.
   const revoked = !ending.length && revoking.some((tag) => !known.includes(tag)) ? [...revoking, ""] : revoking;

@@ -14,8 +14,8 @@ const passedBefore = (pin, key) =>
   [...new Set([...pin?.passed ?? [], pin?.offered ?? key])].filter((each) => each !== key).slice(-FORMER_MAX);
 
 /** @param {Pin} pin @param {string} key */
-const isEarlier = ({ key: pinned, former = [], passed = [], retired = [] }, key) =>
-  key !== pinned && [former, passed, retired].some((keys) => keys.includes(key));
+const isEarlier = ({ key: pinned, former = [], passed = [], retired = [], outdated = [] }, key) =>
+  key !== pinned && [former, passed, retired, outdated].some((keys) => keys.includes(key));
 
 /** @param {Pin} pin @param {string} key @param {number} [now] @returns {Pin} */
 function listed(pin, key, now) {
@@ -54,7 +54,7 @@ function synchronized(pin, { verification, account }) {
   // The decision may be older than the change that this device has seen.
   const otherSeenAt = key === (pin?.offered ?? pin?.key) ? pin?.formerSeenAt : pin?.seenAt;
   const isOvertaken = key === pin?.key && (pin.isOvertaken || (pin.offered ?? key) !== key);
-  const isDoubtful = pin?.outdated?.includes(key) || verification.isCarried && (key !== pin?.key || pin.offered);
+  const isDoubtful = verification.isCarried && (key !== pin?.key || pin.offered);
   if (pin && (isEarlier(pin, key) || isOvertaken || isDoubtful || at < Number(otherSeenAt))) {
     return { ...pin, decidedAt: at, ...isVerified && { isVerified, offered: pin.offered ?? pin.key } };
   }
