@@ -120,7 +120,7 @@ property("a new device agrees once it has a complete list", { runs: 200, steps: 
   const before = seqs.reduce((state, seq) => reduce(state, "ann", signedEvent(random, seq)), START);
   const members = new Set(before.members.keys()), intents = { admitting: [] };
   const situation = { self: "ann", generation: 99, intents, listed: members, present: members, accounts: new Map() };
-  const decisions = decisionsDue(before, { ...situation, chosen: [], arriving: [], leafKeys: [] });
+  const decisions = decisionsDue(before, { ...situation, now: 0, chosen: [], arriving: [], leafKeys: [] });
   const event = commit("ann", decisions, { generation: 99, seq: 99 });
   for (const state of [before, founded(["ann"], 99)]) {
     assert.deepEqual(agreed(reduce(state, "bob", event)), agreed(before));

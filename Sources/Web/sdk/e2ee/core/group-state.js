@@ -74,8 +74,9 @@ function withoutOutdated(signed, known, isOwn) {
   const { at = Infinity, admit, rejoined, timer, timer_at = at, history, history_at = at } = decisions;
   const isHeldBack = (/** @type {number} */ time, /** @type {number | undefined} */ held) =>
     !isOwn && time < Number(held);
+  const leftAt = new Map(known.leftAt), isAfterLeaving = (/** @type {string} */ user) => at > (leftAt.get(user) ?? -1);
   const mayReturn = (/** @type {string} */ user) =>
-    at > (former.get(user)?.at ?? 0) && !isHeldBack(at, former.get(user)?.heldAt);
+    isAfterLeaving(user) && at > (former.get(user)?.at ?? 0) && !isHeldBack(at, former.get(user)?.heldAt);
   const isTimerHeld = isHeldBack(timer_at, known.heldAt?.timer);
   /** @param {number} time */
   const unlessHeld = (time) => (/** @type {Link} */ link) => !isHeldBack(link.at ?? time, known.heldAt?.removal);
@@ -85,6 +86,7 @@ function withoutOutdated(signed, known, isOwn) {
     returns: decisions.returns?.filter((each) => !isHeldBack(each.at, former.get(each.user)?.heldAt)),
     links: decisions.links?.filter(unlessHeld(at)),
     known_links: decisions.known_links?.filter(unlessHeld(0)),
+    keep: decisions.keep?.filter(isAfterLeaving),
     admit: admit?.filter(mayReturn),
     rejoined: rejoined?.filter(mayReturn),
     timer: timer_at > (timerAt ?? 0) && !isTimerHeld ? timer : undefined,
@@ -112,7 +114,7 @@ export function reduce(state, self, event) {
 /** @param {GroupState} state After the narrowed commit. @param {Decisions} [decisions] @returns {GroupState} */
 function withHeldTimes(state, { at = 0, timer, timer_at = at, remove = [], leave = [], all, removed_at = 0 } = {}) {
   const heldAt = { ...state.heldAt }, next = { ...state, former: new Map(state.former), heldAt };
-  if (timer && timer === state.timer) heldAt.timer = Math.max(heldAt.timer ?? 0, timer_at);
+  if (timer) heldAt.timer = Math.max(heldAt.timer ?? 0, timer_at);
   heldAt.removal = Math.max(heldAt.removal ?? 0, remove.length && !all ? at : Math.min(removed_at, at));
   endLinks(next, (link) => Number(link.at) < Number(heldAt.removal));
   for (const user of [...remove, ...leave]) {
@@ -313,7 +315,7 @@ function commit(state, self, facts) {
     // The decisions of earlier releases have no time.
     const { at = 0, timer_at = 0, history_at = 0 } = decisions;
     state.at = Math.max(state.at + 1, at, timer_at, history_at);
-    if (facts.isOwn) limitHeldTimes(state, state.at);
+    if (facts.isOwn && at) limitHeldTimes(state, state.at);
     decideReaders(state, self, decisions, facts);
     decideLinks(state, decisions, facts);
     decideSettings(state, decisions);
@@ -427,8 +429,11 @@ function depart(state, self, { user_ids, wasRemoved, seq }) {
 }
 
 /** Admits nobody, but outdates these users' earlier departures. @param {GroupState} state @param {GroupEvent & { type: "readded" }} event */
-function readd({ members, former }, { user_ids, seq = 0 }) {
+function readd(state, { user_ids, seq = 0 }) {
+  const { members, former } = state;
   for (const user of user_ids) {
+    const { at, reportedAt } = former.get(user) ?? {};
+    if (at && !reportedAt) state.leftAt = [...new Map(state.leftAt).set(user, at)].slice(-MEMBERS_MAX);
     former.delete(user);
     if (seq > Number(members.get(user))) members.set(user, seq);
   }

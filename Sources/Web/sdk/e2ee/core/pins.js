@@ -7,11 +7,14 @@ export const FORMER_MAX = 32;
 
 /** @param {Pin | undefined} pin @param {string} key */
 const formerBefore = (pin, key) =>
-  [...new Set([...pin?.former ?? [], ...pin ? [pin.key] : []])].filter((each) => each !== key).slice(-FORMER_MAX);
+  [...new Set([...pin?.former ?? [], ...pin && !pin.isHeldAgain ? [pin.key] : []])].filter((each) => each !== key)
+    .slice(-FORMER_MAX);
 
 /** @param {Pin | undefined} pin @param {string} key The one that has followed. */
 const passedBefore = (pin, key) =>
-  [...new Set([...pin?.passed ?? [], pin?.offered ?? key])].filter((each) => each !== key).slice(-FORMER_MAX);
+  [...new Set([...pin?.passed ?? [], pin?.offered ?? key, ...pin?.isHeldAgain ? [pin.key] : []])].filter((each) =>
+    each !== key
+  ).slice(-FORMER_MAX);
 
 /** @param {Pin} pin @param {string} key */
 const isEarlier = ({ key: pinned, former = [], passed = [], retired = [], outdated = [] }, key) =>
@@ -24,7 +27,7 @@ function listed(pin, key, now) {
   const seen = { passed, seenAt: now, formerSeenAt: pin.seenAt };
   if (isEarlier(pin, key)) return { ...pin, ...seen, offered: key };
   if (pin.isVerified) return { ...pin, ...seen, offered: key, ...key !== pin.key && { isOvertaken: true } };
-  if (key === pin.key) return { ...pin, ...seen, offered: undefined };
+  if (key === pin.key) return { ...pin, ...seen, offered: pin.outdated?.includes(key) ? key : undefined };
   return {
     ...seen,
     key,
@@ -71,7 +74,7 @@ function synchronized(pin, { verification, account }) {
  */
 export const pinUnder = (pin, account) =>
   pin?.borrowedUnder && pin.borrowedUnder !== account
-    ? { ...pin, isVerified: true, offered: pin.offered ?? pin.key, borrowedUnder: undefined }
+    ? { ...pin, isVerified: true, offered: pin.offered ?? pin.key, isHeldAgain: true, borrowedUnder: undefined }
     : pin;
 
 /** Returns the same object if nothing changes. @param {Pin | undefined} pin @param {PinEvent} event @returns {Pin | undefined} */
@@ -95,7 +98,7 @@ export function nextPin(pin, event) {
 /** @param {Pin | undefined} pin @param {string} key @param {KeyInUse} [inUse] @returns {Standing} */
 export function standingOf(pin, key, inUse) {
   if (!pin) return "unknown";
-  if (key === pin.key) return "current";
+  if (key === pin.key) return pin.isHeldAgain ? "held" : "current";
   if (pin.former?.includes(key)) {
     return inUse?.key === key && (pin.isUnconfirmed || pin.isSelf) ? "former" : "retired";
   }
@@ -108,15 +111,20 @@ export function standingOf(pin, key, inUse) {
  * @param {Pin} pin
  * @param {Statement[]} statements
  */
-export function retiredKeys({ key, former = [] }, statements) {
-  const known = new Set([key, ...former]);
+export const retiredKeys = ({ key, former = [] }, statements) =>
+  [...new Set([...former, ...namedBy([key, ...former], statements)])].filter((each) => each !== key);
+
+/** The keys that these have named as former ones, also through one another. @param {string[]} signers @param {Statement[]} statements */
+export function namedBy(signers, statements) {
+  const known = new Set(signers), named = new Set();
   // A set's iterator also visits what is added meanwhile.
   for (const signer of known) {
-    for (const { former_keys } of statements.filter(({ account }) => account === signer)) {
-      for (const each of former_keys) known.add(each);
+    for (const each of statements.flatMap(({ account, former_keys }) => account === signer ? former_keys : [])) {
+      known.add(each);
+      named.add(each);
     }
   }
-  return [...known].filter((each) => each !== key);
+  return /** @type {string[]} */ ([...named]);
 }
 
 /** Returns the same list if it has this already. The pinned key's statement outlasts a flood. @param {Statement[]} statements @param {Statement} statement @param {Pin | undefined} pin */

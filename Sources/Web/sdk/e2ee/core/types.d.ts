@@ -33,6 +33,8 @@ export interface Pin {
   borrowedUnder?: string;
   /** A later key has been seen, and the user has not decided on this device since. */
   isOvertaken?: boolean;
+  /** `key` was borrowed under a secret that has been replaced, and does not count until the user decides. */
+  isHeldAgain?: boolean;
   isSelf?: boolean;
 }
 
@@ -159,6 +161,8 @@ export interface GroupState extends EpochNumber {
   /** The first authenticated epoch in which each user is known to have been admitted, since they last were. */
   admittedIn: Map<string, Admission>;
   former: Map<string, Departure>;
+  /** The times of the signed departures that an admission which this device could not check has outdated. */
+  leftAt?: [user: string, at: number][];
   /** Members whose admission no signed decision shows yet. */
   unsigned: string[];
   /** Those of them who had departed before, and whom a member has brought back or a link has. */

@@ -3,7 +3,7 @@
 
 import { random } from "../../../mls/crypto.js";
 import { encode } from "../base/encoding.js";
-import { nextPin, pinUnder, retiredKeys, withStatement } from "../core/pins.js";
+import { namedBy, nextPin, pinUnder, retiredKeys, withStatement } from "../core/pins.js";
 import { storedPin, upgradedPin } from "../legacy/records.js";
 
 /** @import { Vault } from "../base/vault.js" */
@@ -21,7 +21,7 @@ const PINS_MAX = 100_000;
 /** @param {Pin | undefined} pin @param {Statement[] | undefined} statements */
 function withRetired(pin, statements) {
   if (!pin || !statements) return pin;
-  const outdated = retiredKeys({ key: pin.offered ?? pin.key, former: pin.passed }, statements);
+  const outdated = namedBy([pin.offered ?? pin.key, ...pin.passed ?? []], statements);
   return { ...pin, retired: retiredKeys(pin, statements), outdated };
 }
 
