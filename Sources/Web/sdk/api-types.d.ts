@@ -2380,8 +2380,8 @@ export namespace API {
     };
     /**
      * Adds a WebAuthn credential, up to 20. It needs a challenge from /v1/sessions/challenge, user
-     * verification, attestation none, an ES256, EdDSA or RS256 key, and the host of its origin as relying
-     * party ID.
+     * verification, attestation none or a packed self attestation, an ES256, EdDSA or RS256 key, and the
+     * host of its origin as relying party ID.
      */
     "POST /v1/users/me/passkeys": {
       request: AddPasskeyRequest;

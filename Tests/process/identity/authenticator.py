@@ -54,10 +54,13 @@ class Authenticator:
         count = self.counter if counter is None else counter
         return client_data, hashlib.sha256(host.encode()).digest() + bytes([flags]) + count.to_bytes(4)
 
-    def create(self, challenge, attestation="none", **changes):
+    def create(self, challenge, attestation="none", signer=None, **changes):
+        """With `signer`, the attestation has that authenticator's signature."""
         client_data, data = self._data("webauthn.create", challenge, **changes)
         data += bytes(16) + len(self.id).to_bytes(2) + self.id + cbor(self.cose)
-        attestation_object = cbor({"fmt": attestation, "attStmt": {}, "authData": data})
+        signed = data + hashlib.sha256(client_data).digest()
+        statement = {"alg": signer.cose[3], "sig": signer.sign(signed)} if signer else {}
+        attestation_object = cbor({"fmt": attestation, "attStmt": statement, "authData": data})
         return {"client_data": encode(client_data), "attestation_object": encode(attestation_object), "name": "Phone"}
 
     def get(self, challenge, user_id, **changes):

@@ -118,6 +118,14 @@ async def test_only_a_verified_credential_without_attestation_is_added(node):
     assert (await node.rest(1, "GET", PASSKEYS, user="backend-user")).status == 403
 
 
+async def test_a_packed_self_attestation_is_checked_and_accepted(node):
+    ann = await Account(node).sign_up()
+    for algorithm in ["ES256", "EdDSA", "RS256"]:
+        own = Authenticator(algorithm)
+        assert (await ann.add(own, attestation="packed", signer=Authenticator(algorithm))).status == 400
+        assert (await ann.add(own, attestation="packed", signer=own)).status == 201
+
+
 async def test_the_recovery_code_alone_signs_in_and_unlocks_until_it_is_replaced(node, js):
     ann, bob = await js.sign_up("ann", "bob")
     await js.run(f"ann.encrypt('{bob}').then(() => ann.send('{bob}', 'before')).then(() => 0)")

@@ -840,7 +840,7 @@ paths:
         default: {$ref: '#/components/responses/Refusal'}
     post:
       operationId: addPasskey
-      summary: Adds a WebAuthn credential, up to 20. It needs a challenge from /v1/sessions/challenge, user verification, attestation none, an ES256, EdDSA or RS256 key, and the host of its origin as relying party ID.
+      summary: Adds a WebAuthn credential, up to 20. It needs a challenge from /v1/sessions/challenge, user verification, attestation none or a packed self attestation, an ES256, EdDSA or RS256 key, and the host of its origin as relying party ID.
       requestBody: {required: true, content: {application/json: {schema: {type: object, required: [client_data, attestation_object], properties: {client_data: {$ref: '#/components/schemas/Bytes', description: 'At most 2,048 bytes.'}, attestation_object: {$ref: '#/components/schemas/Bytes', description: 'At most 8,192 bytes.'}, name: {type: string, description: As long as a device name.}}}}}}
       responses:
         '201': {description: Added, content: {application/json: {schema: {$ref: '#/components/schemas/Passkey'}}}}

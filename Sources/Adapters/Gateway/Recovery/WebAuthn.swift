@@ -78,19 +78,36 @@ extension Passkey {
             case .bytes(let bytes)? = object[.text("authData")], let data = AuthenticatorData(bytes),
             let credential = data.credential
         else { throw body.bad(field, "is not an attestation object with a credential") }
-        guard object[.text("fmt")] == .text("none"), object[.text("attStmt")] == .map([:]) else {
-            throw body.bad(field, "has an attestation; create the passkey with attestation \"none\"")
-        }
         guard data.isFor(origin: client.origin) else {
             throw body.bad(
                 field, "must have the host of an HTTPS or localhost origin as its relying party ID")
         }
         guard data.isUserVerified else { throw body.bad(field, "was made without user verification") }
-        guard credential.publicKey.count <= publicKeyBytesMax, VerifyingKey(cose: credential.publicKey) != nil
+        guard credential.publicKey.count <= publicKeyBytesMax,
+            let key = VerifyingKey(cose: credential.publicKey)
         else { throw body.bad(field, "must have an ES256, EdDSA or RS256 key") }
+        let isUnattested = object[.text("fmt")] == .text("none") && object[.text("attStmt")] == .map([:])
+        guard
+            isUnattested
+                || isSelfAttested(object, by: key, cose: credential.publicKey, of: bytes + client.hash)
+        else {
+            throw body.bad(
+                field, "must have the attestation \"none\", or a valid \"packed\" self attestation")
+        }
         return Passkey(
             id: credential.id, publicKey: credential.publicKey, origin: client.origin, name: name,
             counter: data.counter)
+    }
+
+    /// Section 8.2. A browser may keep a self attestation although it was asked for none (section 5.1.3).
+    private static func isSelfAttested(
+        _ object: CBOR, by key: VerifyingKey, cose: [UInt8], of message: [UInt8]
+    ) -> Bool {
+        guard object[.text("fmt")] == .text("packed"), let statement = object[.text("attStmt")],
+            statement[.text("x5c")] == nil, case .bytes(let signature)? = statement[.text("sig")],
+            let algorithm = statement[.text("alg")], algorithm == CBOR.parse(cose)?[.integer(3)]
+        else { return false }
+        return key.hasSigned(message, signature: signature)
     }
 }
 
