@@ -200,7 +200,11 @@ export class Call {
     if (options.relay_only && !(await this.#host.request("GET", "/v1/server")).calls?.relay) {
       throw failure("no_relay", "this cluster has no relay, so the others would see this device's IP address");
     }
-    const [{ peer, members }] = await Promise.all([this.#prepare(options), capture.open(!!options.video)]);
+    // If both fail, the reason is the conversation's, whichever comes first.
+    const opening = capture.open(!!options.video);
+    opening.catch(() => {});
+    const { peer, members } = await this.#prepare(options);
+    await opening;
     for (let attempts = 1;; attempts++) {
       try {
         return await this.#takeSeat(stay, members, this.view ? undefined : peer);
