@@ -177,6 +177,12 @@ export class Device {
     }
   }
 
+  /** Whether the last record whose key begins so has a value. */
+  hasStored(prefix) {
+    const line = fs.readFileSync(this.#store, "utf8").split("\n").findLast((line) => line.startsWith('["' + prefix));
+    return !!JSON.parse(line ?? "[]")[1];
+  }
+
   #storedSession() {
     const lines = fs.readFileSync(this.#store, "utf8").split("\n").filter((line) => line.startsWith('["session"'));
     return JSON.parse(lines.at(-1) ?? "[]")[1];

@@ -17,6 +17,7 @@ import * as devices from "./events/devices.js";
 import * as groups from "./events/groups.js";
 import * as imports from "./events/imports.js";
 import * as messages from "./events/messages.js";
+import * as outbox from "./events/outbox.js";
 import * as phones from "./events/phones.js";
 
 export const EVENTS = {
@@ -30,4 +31,5 @@ export const EVENTS = {
   ...phones,
   ...contacts,
   ...cluster,
+  ...outbox,
 };

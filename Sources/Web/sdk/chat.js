@@ -152,10 +152,12 @@ export class Chat {
     const chat = new Chat(options, nodes, store, session, host);
     try {
       const patience = isResumed || knownNodes ? options.patience ?? 1_000 : undefined;
+      // The outbox calls them as soon as there is a connection.
+      const client = Object.assign(chat, chat.#methods);
       await chat.#start(options.store === null ? undefined : scope, patience);
       // Others can encrypt for a new device as soon as it has connected.
       if (patience === undefined) await briefly(chat.#keysPublished);
-      return Object.assign(chat, chat.#methods);
+      return client;
     } catch (error) {
       // The stored user no longer exists, for example because the cluster was wiped. Sign up again.
       if (isResumed && options.name && chat.state === "signed_out") return Chat.connect(options);
@@ -178,6 +180,7 @@ export class Chat {
       check: (raw) => this.#check(raw),
       onFrame: (frame) => this.#receive(frame),
       onOutgoing: (item, key) => this.#outbox.apply(item, key),
+      onAction: (action) => this.#outbox.actions.apply(action),
       onUnwatched: (ids) => this.#presence.resubscribe(ids),
     });
   }
@@ -336,6 +339,25 @@ export class Chat {
 
   outgoing() {
     return this.#outbox.items();
+  }
+
+  /** @type {T.Chat["queue"]} */
+  async queue(method, target, ...values) {
+    return await this.#outbox.actions.add(method, target, values);
+  }
+
+  actions() {
+    return this.#outbox.actions.items();
+  }
+
+  /** @type {T.Chat["retryAction"]} */
+  retryAction(action_id) {
+    return this.#outbox.actions.retry(action_id);
+  }
+
+  /** @type {T.Chat["discardAction"]} */
+  discardAction(action_id) {
+    return this.#outbox.actions.discard(action_id);
   }
 
   /** @type {T.Chat["retry"]} */

@@ -10,6 +10,8 @@ import { unlessWithoutMLS } from "./encryption.js";
 import { looksLikeUUID } from "./ids.js";
 import { findMessages } from "./search.js";
 
+const OFFLINE_HITS = 50;
+
 /**
  * @param {Parts} parts
  * @returns {Pick<Chat, "conversations" | "conversation" | "history" | "search" | "attachments" | "encrypt" | "allowPlaintext" | "set" | "clear">}
@@ -44,9 +46,13 @@ export function conversationsAPI(parts) {
       return Object.assign(messages, checkPage(page));
     },
 
-    search(text, { conversation, ...options } = {}) {
+    async search(text, { conversation, offline, ...options } = {}) {
       const conversation_id = conversation && places.conversationID(conversation);
       const fields = { query: text, conversation_id, ...options };
+      if (offline) {
+        const found = await encryption.searchStored({ ...fields, limit: fields.limit ?? OFFLINE_HITS });
+        return Object.assign(found.map((message) => people.annotate(message)), { next_cursor: null, partial: true });
+      }
       return findMessages(parts, "/v1/search", fields, { conversation_id: fields.conversation_id });
     },
 

@@ -358,6 +358,13 @@ export class Encryption {
     });
   }
 
+  /** Searches this device's index without a request. @param {Json} fields @returns {Promise<Json[]>} */
+  async searchStored(fields) {
+    const { self: { user_id }, encrypted, host: { storeName } } = this.#parts;
+    if (this.#engine) return this.#engine.reading.searchStored(fields);
+    return encrypted.isEmpty || this.isClosed ? [] : (await loadBundle()).searchStore({ storeName, user_id }, fields);
+  }
+
   diagnostics() {
     const state = `engine=${this.#engineState} option=${this.#parts.options.encryption} default=${this.#isDefault}`;
     return [state, ...this.#engine?.diagnostics() ?? [], this.log.text].join("\n");

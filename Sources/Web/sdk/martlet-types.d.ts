@@ -165,6 +165,26 @@ export interface Outgoing extends Omit<Partial<Message>, "status"> {
   error?: { code: string; message: string };
 }
 
+export type ActionMethod = "react" | "edit" | "editCaption" | "remove" | "pin" | "unpin" | "vote" | "closePoll" | "star" | "set";
+
+/** A call of one of the client's methods, in the outbox. */
+export interface Action {
+  action_id: string;
+  user_id: string;
+  method: ActionMethod;
+  conversation_id: string;
+  /** Missing for `set`. */
+  message_id?: string;
+  poll?: PollQuestion;
+  /** The method's arguments after the message or the place. */
+  values: unknown[];
+  timestamp: number;
+  status: "waiting" | "done" | "failed" | "discarded";
+  /** What the method has returned, once it is `done`. */
+  result?: unknown;
+  error?: { code: string; message: string };
+}
+
 export interface Conversation extends API.Conversation {
   conversation_id: string;
   kind: "direct" | "group";
@@ -288,6 +308,8 @@ export interface Events {
   message: Message;
   /** A message of this device was queued, sent, refused or discarded; in all tabs of a browser. */
   outgoing: Outgoing;
+  /** The same for an action that was given to `queue`. */
+  action: Action;
   receipt: Receipt;
   /** A message was edited, deleted, reacted to, pinned or unpinned. */
   update: Update;
@@ -850,6 +872,17 @@ export interface Chat {
   retry(client_message_id: string): Promise<Message>;
   /** Forgets a refused or waiting message. False when it may have been stored already. */
   discard(client_message_id: string): boolean;
+  /**
+   * Calls a method through the outbox: `queue("vote", message, [1])`. The action waits for a connection, also across a
+   * restart, and keeps its order among the conversation's messages. A message needs its `conversation_id`.
+   */
+  queue<Method extends ActionMethod>(method: Method, ...values: Parameters<Chat[Method]>): Promise<Awaited<ReturnType<Chat[Method]>> | undefined>;
+  /** The actions that wait or were refused, oldest first. A refused one stays until it is retried or discarded. */
+  actions(): Action[];
+  /** False if there is no such action. */
+  retryAction(action_id: string): boolean;
+  /** False if it is under way. */
+  discardAction(action_id: string): boolean;
 
   /** The list: pinned first, then the latest. */
   conversations(options?: PageOptions): Promise<Page<Conversation>>;
@@ -857,8 +890,11 @@ export interface Chat {
   conversation(place: Place): Promise<Conversation>;
   /** Messages of a conversation, newest first. */
   history(place: Place, options?: PageOptions): Promise<Page<Message>>;
-  /** Searches the user's messages, newest first. `text` may be empty if `from` or `has` is given. */
-  search(text: string, options?: SearchOptions & { conversation?: Place; conversation_id?: string }): Promise<SearchPage<Message>>;
+  /**
+   * Searches the user's messages, newest first. `text` may be empty if `from` or `has` is given. With `offline`, the result
+   * is one page from this device's index of encrypted messages, and no request is made.
+   */
+  search(text: string, options?: SearchOptions & { conversation?: Place; conversation_id?: string; offline?: boolean }): Promise<SearchPage<Message>>;
   /** The messages of a conversation that have pictures, videos, recordings or files, newest first. */
   attachments(place: Place, options?: SearchOptions): Promise<SearchPage<Message>>;
   /** Tells that everything up to a message was read. */

@@ -8,6 +8,7 @@
 /** @import { Transport } from "./transport.js" */
 /** @import { Json, OutboxEntry, Request, Self, Store } from "./types.d.ts" */
 
+import { Actions } from "./actions.js";
 import { isBrowser, sleep } from "./clock.js";
 import { toJSON, wellFormed } from "./encoding.js";
 import { failure, isTransient, MartletError } from "./errors.js";
@@ -17,6 +18,9 @@ import { conformJSON } from "./schema.js";
 import { Sender } from "./sender.js";
 
 const KEY_PREFIX = "out ";
+
+/** @param {OutboxEntry} entry */
+const orderOf = ({ key }) => key.slice(KEY_PREFIX.length);
 
 /**
  * @typedef {object} OutboxParts
@@ -59,8 +63,28 @@ export class Outbox {
       places: parts.places,
       request: parts.request,
       encryption: parts.encryption,
+      due: (entries) => {
+        const first = entries[0] && this.actions.firstWaiting(parts.places.target(entries[0].item).id);
+        return first ? entries.filter((entry) => orderOf(entry) < first) : entries;
+      },
       onSettled: ({ item, key }) => this.#publish(item, key),
     });
+    /** @type {Actions} */
+    this.actions = new Actions({
+      ...parts,
+      nextOrder: () => this.#nextOrder() + randomID(),
+      hasMessageBefore: (id, order) =>
+        [...this.#entries.values()].some((entry) =>
+          entry.item.status === "waiting" && !needsUpload(entry.item) && orderOf(entry) < order &&
+          parts.places.target(entry.item).id === id
+        ),
+      onChange: () => this.flush(),
+    });
+  }
+
+  #nextOrder() {
+    this.#lastOrder = Math.max(this.#lastOrder + 1, Date.now() * 1_000);
+    return String(this.#lastOrder).padStart(17, "0");
   }
 
   /** Loads the messages that an earlier run left unsent. */
@@ -69,6 +93,7 @@ export class Outbox {
       if (item.sender_id !== this.#parts.self.user_id || this.#entries.has(item.client_message_id)) continue;
       this.#enqueue(this.#parts.people.annotate(item), key, true);
     }
+    await this.actions.restore();
   }
 
   items() {
@@ -99,8 +124,7 @@ export class Outbox {
       throw Object.assign(error, { field: "extras" });
     }
     const promise = this.#result(id);
-    this.#lastOrder = Math.max(this.#lastOrder + 1, Date.now() * 1_000);
-    this.#publish(item, KEY_PREFIX + String(this.#lastOrder).padStart(17, "0") + id);
+    this.#publish(item, KEY_PREFIX + this.#nextOrder() + id);
     return promise;
   }
 
@@ -151,6 +175,7 @@ export class Outbox {
       if (!this.#uploads.has(entry.item.client_message_id)) this.#upload(entry);
     }
     this.sender.flush();
+    this.actions.flush();
   }
 
   /** Rejects all promises. The messages stay in the store. @param {string} state */
@@ -159,6 +184,7 @@ export class Outbox {
     for (const upload of this.#uploads.values()) upload.abort();
     for (const { reject } of this.#results.values()) reject(this.#ended());
     this.#results.clear();
+    this.actions.close(this.#ended());
   }
 
   #ended() {

@@ -43,6 +43,7 @@ export class Sender {
   #places;
   #request;
   #encryption;
+  #due;
   #onSettled;
   /** @type {Map<string, Lane>} */
   #lanes = new Map();
@@ -66,9 +67,11 @@ export class Sender {
    * @param {Places} parts.places
    * @param {Request} parts.request
    * @param {Encryption} parts.encryption
+   * @param {(entries: OutboxEntry[]) => OutboxEntry[]} parts.due Leaves out those that wait for something else.
    * @param {(entry: OutboxEntry) => void} parts.onSettled Called when a message's status becomes `sent` or `failed`.
    */
-  constructor({ connection, places, request, encryption, onSettled }) {
+  constructor({ connection, places, request, encryption, due, onSettled }) {
+    this.#due = due;
     this.#encryption = encryption;
     this.#connection = connection;
     this.#places = places;
@@ -161,7 +164,7 @@ export class Sender {
     if (!this.#connection.isOpen) return;
     for (const lane of this.#lanes.values()) {
       if (lane.pausedUntil > now()) continue;
-      for (const entry of lane.entries.slice(0, lane.window)) {
+      for (const entry of this.#due(lane.entries).slice(0, lane.window)) {
         const { item } = entry, id = item.client_message_id;
         if (this.#inFlight.has(id)) continue;
         if (!item.recipient_type) {

@@ -1,7 +1,7 @@
 // A device has one connection, so its browser tabs elect a leader. The leader holds the connection and relays frames
 // for the followers. If two tabs connect, the server closes the older connection, and that tab becomes a follower.
 
-/** @import { Outgoing, State } from "./martlet-types.d.ts" */
+/** @import { Action, Outgoing, State } from "./martlet-types.d.ts" */
 /** @import { Connection } from "./connection.js" */
 /** @import { Json } from "./types.d.ts" */
 
@@ -19,6 +19,7 @@ const LEADER_SILENCE_MS = 2_000;
  * @property {Json} [write] A frame for the server.
  * @property {Outgoing} [item] A changed message in the outbox.
  * @property {string} [key] The store key of `item`.
+ * @property {Action} [action] A changed action in the outbox.
  */
 
 /**
@@ -28,6 +29,7 @@ const LEADER_SILENCE_MS = 2_000;
  * @property {(frame: Json) => void} onFrame
  * @property {(frame: Json) => void} onWrite
  * @property {(item: Outgoing, key: string) => void} onOutgoing
+ * @property {(action: Action) => void} onAction
  */
 
 export class Tabs {
@@ -74,7 +76,8 @@ export class Tabs {
   }
 
   /** @param {TabMessage} message */
-  #receive({ hello, here, bye, frame, write, item, key }) {
+  #receive({ hello, here, bye, frame, write, item, key, action }) {
+    if (action) return this.#events.onAction(action);
     if (item && key) return this.#events.onOutgoing(item, key);
     if (write) this.#events.onWrite(write);
     if (this.#connection.isRunning) {

@@ -1,6 +1,6 @@
 // Carries frames to and from the server, over this client's own connection or through the leader tab.
 
-/** @import { Outgoing, State } from "./martlet-types.d.ts" */
+/** @import { Action, Outgoing, State } from "./martlet-types.d.ts" */
 /** @import { Credentials } from "./credentials.js" */
 /** @import { MartletError } from "./errors.js" */
 /** @import { Nodes } from "./nodes.js" */
@@ -28,6 +28,7 @@ const FIRST_ELECTION_MS = 80;
  * @property {(raw: Json) => Json} check Returns the frame to act on; undefined for an invalid one.
  * @property {(frame: Json) => void} onFrame
  * @property {(item: Outgoing, key: string) => void} onOutgoing Another tab changed a message in the outbox.
+ * @property {(action: Action) => void} onAction The same for an action.
  * @property {(user_ids: string[]) => void} onUnwatched Another tab ended a presence subscription.
  */
 
@@ -86,6 +87,7 @@ export class Transport {
       },
       onWrite: (frame) => this.#relay(frame),
       onOutgoing: this.#events.onOutgoing,
+      onAction: this.#events.onAction,
     });
     this.#tabs.elect(FIRST_ELECTION_MS);
   }
@@ -111,7 +113,7 @@ export class Transport {
     if (this.connection.isOpen) this.connection.send(toJSON(frame));
   }
 
-  /** @param {{ item: Json, key: string }} record */
+  /** @param {{ item: Json, key: string } | { action: Action }} record */
   shareOutgoing(record) {
     this.#tabs?.post(record);
   }

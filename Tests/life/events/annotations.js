@@ -1,6 +1,7 @@
 // Votes, reactions and stars. `poll` in messages.js sends the polls.
 
 import { waitForView } from "../checks.js";
+import { EMOJI, indexesOf } from "../choices.js";
 import { Failure } from "../failure.js";
 import { isAdmitted, ownerOf, workingDevices } from "../model.js";
 import { isPromised, originOf } from "../promises.js";
@@ -16,10 +17,6 @@ const readableByAny = (model) =>
 
 /** The released client has neither votes nor stars. */
 const readable = (model) => readableByAny(model).filter(([device]) => !ownerOf(model, device).isReleased);
-
-const EMOJI = { up: "👍", heart: "❤️", none: null };
-
-const indexesOf = (choice) => choice === "none" ? [] : [...choice].map(Number);
 
 export const vote = {
   weight: 8,

@@ -10,6 +10,7 @@ import { Indexer } from "../search/indexer.js";
 import { readLog } from "../groups/log-reader.js";
 import { rewound } from "../core/notices.js";
 import { Search } from "../search/search.js";
+import { searchIndex } from "../search/stored-search.js";
 
 /** @import { Activation } from "../groups/activation.js" */
 /** @import { Conversations } from "../groups/conversations.js" */
@@ -235,6 +236,11 @@ export class Reading {
     const { conversation_id: id } = fields;
     if (!id) return this.#search.everywhere(fields, onServer);
     return await this.#activation.isEncrypted({ id }) ? this.#search.inConversation(id, fields) : undefined;
+  }
+
+  /** @param {Json} fields */
+  searchStored(fields) {
+    return searchIndex(this.indexer.index, fields);
   }
 
   /** The conversation in which this device has seen a message encrypted. @param {string} message_id */

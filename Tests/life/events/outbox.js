@@ -1,0 +1,33 @@
+// Actions that a person takes without a connection, before the app is closed. They happen when it is opened again.
+
+import { waitForView } from "../checks.js";
+import { Failure } from "../failure.js";
+import { EMOJI, indexesOf } from "../choices.js";
+import { react, vote } from "./annotations.js";
+import { edit } from "./messages.js";
+
+/** `valuesOf` gives the arguments after the message. Only the stories in regressions.txt have these events. */
+const whileClosed = (event, method, valuesOf) => ({
+  ...event,
+  weight: 0,
+  mayMeetKill: false,
+  async perform(life, id, message, choice) {
+    const device = life.devices[id], { conversation_id, message_id } = life.sent[message];
+    await waitForView(life, id, life.model.messages[message].chat);
+    device.disconnect();
+    await device.use((client) => {
+      client.queue(method, { conversation_id, message_id }, valuesOf(life, message, choice)).catch(() => {});
+    });
+    await life.until("outbox", () => !device.hasStored("act ") && `${id} has not stored its ${method}`);
+    await device.start();
+    await life.until("outbox", async () => {
+      const [left] = await device.use((client) => client.actions());
+      if (left?.error) throw new Failure("outbox", `${id}'s ${method} was refused: ${left.error.code}`);
+      return left && `${id}'s ${method} still waits`;
+    });
+  },
+});
+
+export const editOffline = whileClosed(edit, "edit", (life, message) => `${message} edited in ${life.model.step}`);
+export const voteOffline = whileClosed(vote, "vote", (_life, _message, choice) => indexesOf(choice));
+export const reactOffline = whileClosed(react, "react", (_life, _message, choice) => EMOJI[choice]);
