@@ -13,12 +13,14 @@ import { NewGroup } from "./features/groups/index.js";
 import { mayBeExport, openImport, recoverImports } from "./features/import/index.js";
 import { incompleteInvite, joinByInvite } from "./features/links/index.js";
 import { followReactions, Notifier, worker } from "./features/notifications/index.js";
+import { followOffline } from "./features/offline/index.js";
 import { ChatSearch } from "./features/search/index.js";
 import { shareProblem } from "./features/share/index.js";
 import { afterSignIn, deviceName, Suspended, Welcome } from "./features/sign-in/index.js";
-import { addChat, applyServer, chatWith, followConnection, followEvents, followNames, followRetention, followView, forgetView, highlight, meet, openConversation, reveal } from "./features/sync/index.js";
+import { addChat, applyServer, chatWith, followActions, followConnection, followEvents, followNames, followRetention, followView, forgetView, highlight, meet, openConversation, reveal, sendMessage } from "./features/sync/index.js";
 import { followUpdates } from "./features/updates/index.js";
 import * as additions from "./kinds.js";
+import { clearDeviceStore, openDeviceStore } from "./lib/device-store.js";
 import { reason } from "./lib/errors.js";
 import { filesOf } from "./lib/file-links.js";
 import { language, loadLanguage, t } from "./lib/i18n.js";
@@ -93,7 +95,10 @@ class App extends Component {
     });
     navigator.serviceWorker?.addEventListener("message", ({ data }) => {
       if (data.type === "subscription_changed") this.repairPush();
-      if (data.type === "open" && data.conversation_id && this.session) meet(this.session, data.conversation_id).then(this.open, () => {});
+      if (data.type !== "open" || !data.conversation_id) return;
+      if (this.session) meet(this.session, data.conversation_id).then(this.open, () => {});
+      // A page that is still starting opens the chat in its address.
+      else history.replaceState(null, "", location.pathname + location.search + "#" + data.conversation_id);
     });
     const token = new URLSearchParams(location.hash.slice(1)).get("token");
     if (token) history.replaceState(null, "", location.pathname + location.search);
@@ -114,7 +119,8 @@ class App extends Component {
     const notifier = this.notifier = new Notifier(chat, this.place.storage, () => this.state.server);
     const session = this.session = new Session(chat, this.place.storage, { onNews: this.news, onRead: (id, seq) => notifier.clear(id, seq) });
     filesOf(chat, this.place.storage);
-    for (const follow of [followNames, followView, followDrafts, followEvents, followEncryption, followJoinRequests, followConnection, followRetention, followCalls]) follow(session);
+    if (!query.has("new")) openDeviceStore(session.signal);
+    for (const follow of [followNames, followView, followDrafts, followEvents, followActions, followEncryption, followJoinRequests, followConnection, followRetention, followCalls]) follow(session);
     followReactions(session, notifier);
     // A reload would lose a backend's token.
     if (!options.token) followUpdates(session);
@@ -136,7 +142,7 @@ class App extends Component {
     this.route();
     afterSignIn(session, options);
     recoverImports(session);
-    preload(loadScreens);
+    preload(() => loadScreens().finally(() => query.has("new") || followOffline(session)).then(loadEmoji));
     if (query.has("invite")) this.join(inviteCode(), !!options.name);
   };
 
@@ -155,7 +161,7 @@ class App extends Component {
     this.removeQuery("invite");
     if (!code) return toast(incompleteInvite(), { isError: true, stays: true });
     // A friend's invite leads to a chat with them, not to a group.
-    if (location.hash.startsWith("#@")) return;
+    if (location.hash.startsWith("#@")) return isNew && this.tellInviter(decodeURIComponent(location.hash.slice(2)));
     try {
       const talk = await joinByInvite(this.session, withKey(code));
       if (talk) this.open(talk);
@@ -163,6 +169,12 @@ class App extends Component {
       // Some invites are only for signing up.
       if (!isNew) toast(reason(error), { isError: true, stays: true });
     }
+  }
+
+  tellInviter(user_id) {
+    const talk = chatWith(this.session, user_id);
+    addChat(this.session, talk);
+    sendMessage(this.session, talk.conversation_id, t("I've joined with your invite."), {});
   }
 
   /** Also after the account was deleted: then there is nothing left to sign out of, and the device forgets it. */
@@ -176,6 +188,7 @@ class App extends Component {
   forget() {
     const { storage } = this.place, tab = storage.getItem("martlet tab");
     storage.clear();
+    if (!tab) clearDeviceStore();
     if (tab) storage.setItem("martlet tab", tab);
   }
 
@@ -184,6 +197,7 @@ class App extends Component {
     this.session = undefined;
     if (mayReturn) forgetView(this.place.storage);
     else this.forget();
+    if (mayReturn && !query.has("new")) clearDeviceStore();
     document.title = serverName(this.state.server);
     this.showBadge(0);
     this.isLeaving = false;
@@ -238,7 +252,7 @@ class App extends Component {
         highlight(this.session, conversation_id, { message_id, query: words, entry });
         return this.open(talk);
       }
-      if (["search", "starred"].includes(panel) && isNarrow()) this.back();
+      if (["search", "starred"].includes(panel) && isNarrow()) this.panel(undefined);
       await reveal(this.session, conversation_id, message_id, words, entry);
     } catch (error) {
       toastError(error);
@@ -314,6 +328,7 @@ class App extends Component {
       new: () => html`<${NewChat} ...${shared} />`,
       group: () => html`<${NewGroup} ...${shared} />`,
       search: open && (() => html`<${ChatSearch} key=${open} id=${open} ...${shared} />`),
+      calls: () => html`<${OnDemand} load=${loadCalls} view="RecentCalls" fallback=${html`<section class="side"></section>`} ...${shared} />`,
       starred: () => html`<${OnDemand} load=${additions.stars} view="Starred" fallback=${html`<section class="side"></section>`} ...${shared} />`,
       settings: () => html`<${Settings} ...${shared} link=${query.get("link")} notifier=${this.notifier} onSignOut=${this.signOut} />`,
     };
@@ -345,6 +360,5 @@ loadLanguage().catch(() => {}).then(() => {
 function preload(load) {
   setTimeout(() => load().catch(() => {}), navigator.serviceWorker?.controller ? 500 : 0);
 }
-preload(loadEmoji);
 // Not while the page is still starting, and not if the worker has just fetched the files.
 if (navigator.serviceWorker?.controller) worker.then((registration) => setTimeout(() => registration?.active.postMessage("renew"), 3_000));

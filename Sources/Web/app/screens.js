@@ -1,6 +1,7 @@
 // The screens that the page does not need to start. They are bundled into one file, which lazy.js loads.
 
 export { ChatInfo } from "./features/chat-info/screens.js";
+export { Outbox, Speaking } from "./features/composer/screens.js";
 export { ChatChoices, Forward, MessageInfo, ReactionList, Report } from "./features/conversation/screens.js";
 export {
   KeepRecoveryCode,
@@ -12,4 +13,5 @@ export {
   WaitingMembers,
 } from "./features/encryption/screens.js";
 export { OpenLink } from "./features/links/screens.js";
+export { Viewer } from "./features/media/screens.js";
 export { LostDevice, Settings } from "./features/settings/screens.js";

@@ -146,6 +146,11 @@ function notify(payload, page) {
 }
 
 const tagged = (tag) => self.registration.getNotifications({ tag }).catch(() => []);
+/** An iPhone does not replace a notification that has the same tag. */
+async function replace(shown, title, options) {
+  if (/iPhone|iPad|Macintosh.*Version\//.test(navigator.userAgent)) for (const notification of shown) notification.close();
+  await self.registration.showNotification(title, options);
+}
 const callTag = (conversation_id) => "call " + conversation_id + SUFFIX;
 /** The state in which each conversation's last call stopped ringing. Pages and pushes can overtake each other. */
 const silenced = new Map();
@@ -156,13 +161,15 @@ async function showCall({ title, conversation_id, call_id, video, state }, page)
   if (last && last.call_id === call_id && state !== "missed") state = last.state;
   if (state !== "ringing") silenced.set(conversation_id, { call_id, state });
   const same = shown.filter(({ data }) => data?.call_id === call_id);
-  if (state === "stopped") return same.forEach((notification) => notification.close());
-  const isRinging = state === "ringing", text = !isRinging ? "Missed call" : video ? "Video call" : "Voice call";
-  await self.registration.showNotification(title || "Martlet", {
+  if (state === "stopped" && page) return same.forEach((notification) => notification.close());
+  const isRinging = state === "ringing", text = state === "missed" ? "Missed call" : video ? "Video call" : "Voice call";
+  await replace(shown, title || "Martlet", {
     body: await translated(text).catch(() => text),
-    tag, renotify: isRinging && !same.length, requireInteraction: isRinging, ...isRinging && { vibrate: [600, 400, 600, 400, 600] },
+    tag, renotify: isRinging && !same.length, silent: state === "stopped" || null, requireInteraction: isRinging, ...isRinging && { vibrate: [600, 400, 600, 400, 600] },
     icon: BASE + "icon-192.png", data: { conversation_id, call_id, isRinging, page: page ?? same[0]?.data.page },
   });
+  // Even a push for a call that has stopped ringing must have shown something.
+  if (state === "stopped") for (const each of await tagged(tag)) each.close();
 }
 
 async function showOrClear(payload, page) {
@@ -180,7 +187,7 @@ async function showOrClear(payload, page) {
   // Without `renotify`, a notification that replaces one with the same tag makes no sound.
   const isRepeat = !!message_id && shown.some(({ data }) => data?.message_id === message_id && data.user_id === user_id);
   const standard = isReaction ? "Reacted to your message" : "New message";
-  await self.registration.showNotification(title || "Martlet", {
+  await replace(shown, title || "Martlet", {
     body: !await hidesText() && body || await translated(standard).catch(() => standard),
     tag, renotify: !isRepeat, icon: BASE + "icon-192.png", data: { conversation_id, message_id, seq, page, ...isReaction && { user_id } },
   });

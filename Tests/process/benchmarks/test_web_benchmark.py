@@ -13,7 +13,8 @@ import pytest
 from checks import say
 from encrypted_clients import Clients, urls
 from javascript import Program
-from page_users import Stage
+from page_steps import sign_up, start_chat
+from page_users import PHONE, Stage
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(1800)]
 
@@ -52,6 +53,10 @@ window.scrollUpTo = async (seq) => {
   return isThere();
 };
 """
+DOWNLOADED = """performance.getEntries().filter((e) => e.encodedBodySize && !e.name.includes("/v1/"))
+  .reduce((sum, e) => sum + e.encodedBodySize, 0)"""
+LISTED_AT = """new MutationObserver(() => document.querySelector(".rows li") && (window.listedAt ??= performance.now()))
+  .observe(document, { subtree: true, childList: true })"""
 
 
 async def measure(page, start, cause):
@@ -108,13 +113,11 @@ async def test_benchmark(start_cluster, browser, is_encrypted):
             heaps.append(f"{await heap_megabytes(page):.1f}")
         say(f"heap after each eighth of {MESSAGES} messages: {', '.join(heaps)} MB")
 
-        # The worst case: every row is rendered, and the window is full and follows new messages.
+        # The worst case: the window is full and follows new messages.
         await page.until("the end is back", TO_END)
         await page.until("the window is full", f"scrollUpTo({MESSAGES - 150})")
         await page.click("Newest message")
-        rows = "(e => (e.scrollTop = e.scrollHeight, chats().length))(document.querySelector('.rows'))"
-        await page.until("all rows are rendered", f"{rows} === {CHATS}")
-        await page.run("document.querySelector('.rows').scrollTop = 0, find('textbox', 'Message').focus()")
+        await page.run("find('textbox', 'Message').focus()")
         await page.call("Emulation.setCPUThrottlingRate", rate=SLOWDOWN)
 
         async def press(_):
@@ -134,4 +137,30 @@ async def test_benchmark(start_cluster, browser, is_encrypted):
             lambda number: others[number % len(others)].send(ann, f"Other {number}."),
         )
         say(f"message in another of {CHATS} chats: {elsewhere}")
+    await stage.close()
+
+
+async def test_signing_up_and_a_second_visit(start_cluster, browser):
+    stage = Stage(await start_cluster(nodes=1, config={"encryption.default": True}), browser)
+    await sign_up(await stage.open("/"), "Bob")
+    page = await stage.open("/", **PHONE)
+    await page.until("the first screen is there", "!!find('textbox', 'Your name')")
+    say(f"first screen: {await page.run(DOWNLOADED) / 1000:.0f} KB")
+    await sign_up(page, "Ann")
+    await start_chat(page, "Bob")
+    say(f"up to the first chat: {await page.run(DOWNLOADED) / 1000:.0f} KB")
+    await page.say("Hello")
+    await page.click("Send")
+    await page.until("the list is saved", "localStorage.getItem('martlet view')?.includes('Hello')")
+    await page.until("the page is cached", "caches.match('/martlet-mls.js').then(Boolean)")
+    await page.call("Page.addScriptToEvaluateOnNewDocument", source=LISTED_AT)
+    await page.call("Emulation.setCPUThrottlingRate", rate=SLOWDOWN)
+    slow = {"offline": False, "latency": 400, "downloadThroughput": 200_000, "uploadThroughput": 100_000}
+    await page.call("Network.emulateNetworkConditions", **slow)
+    times = []
+    for _ in range(5):
+        await page.call("Page.navigate", url="about:blank")
+        await page.go(stage.origin + "/")
+        times.append(await page.until("the list shows", "window.listedAt"))
+    say(f"second visit, until the list shows: p50 {statistics.median(times):.0f} ms")
     await stage.close()

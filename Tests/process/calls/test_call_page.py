@@ -31,7 +31,11 @@ OPTIONS = [
 ]
 # `tone()` is the tone that the page plays, known by its length in seconds.
 OBSERVE = """(() => {
-  const sources = [], start = AudioBufferSourceNode.prototype.start;
+  const sources = [], { start, stop } = AudioBufferSourceNode.prototype;
+  AudioBufferSourceNode.prototype.stop = function () {
+    sources.splice(sources.indexOf(this), 1);
+    stop.call(this);
+  };
   AudioBufferSourceNode.prototype.start = function () {
     sources.push(this);
     start.call(this);

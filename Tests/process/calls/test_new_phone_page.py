@@ -82,6 +82,7 @@ async def test_only_those_who_verified_her_are_asked(stage):  # noqa: F811
     await ann.until("the lost phone is listed", f"!!{LOST}")
     await ann.photograph_sizes("lost-list")
     await ann.run(f"{LOST}.querySelector('button').click()")
+    await ann.tap("dialog .danger", "Sign out")
     new_code = await ann.until("there is a new code", SECRET)
     assert new_code != code
     assert await ann.run("document.querySelectorAll('.secret').length") == 1

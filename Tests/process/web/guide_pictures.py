@@ -222,6 +222,7 @@ async def add_device(stage, ann):
 async def sign_out_lost_phone(page, name):
     row = f"[...document.querySelectorAll('.lines li')].find((e) => e.innerText.includes({json.dumps(name)}))"
     await page.until(f"{name} is listed", f"(e => !!e && (e.click(), true))({row}?.querySelector('button'))")
+    await page.tap("dialog .danger", "Sign out")
 
 
 async def recover(stage, ann, friends, code):

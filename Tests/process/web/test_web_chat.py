@@ -223,10 +223,10 @@ async def test_files_that_the_browser_cannot_handle(stage):
     await page.run("""
       navigator.mediaDevices.getUserMedia = async () => new AudioContext().createMediaStreamDestination().stream;
       window.MediaRecorder = class extends MediaRecorder {
-        constructor(stream, options) { super(stream, options); Object.assign(window, { recorder: this, options }); }
+        constructor(stream, options) { super(stream, options); window.recorder = this; }
       }; 0""")
     await page.click("Voice message")
-    assert "opus" in await page.until("it records", "window.options?.mimeType")
+    await page.until("it records", "window.recorder?.state === 'recording'")
     await page.run("recorder.dispatchEvent(new Event('error'))")
     await page.shows("The recording failed", "[role=alert]")
 

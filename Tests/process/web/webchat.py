@@ -282,7 +282,6 @@ async def first_load(browser, cluster):
     """Everything that a new visitor's browser fetches, as it came over the wire."""
     window = await Window.open(browser, address(cluster, 1))
     await window.until("the first screen is there", "!!find('textbox', 'Your name')")
-    await window.until("the emoji too", "performance.getEntriesByType('resource').some(e => e.name.endsWith('emoji.txt') && e.responseEnd)")
     loaded = await window.run("performance.getEntriesByType('resource').map(e => e.name).concat(location.href)")
     sizes = await window.run("performance.getEntriesByType('resource').concat(performance.getEntriesByType('navigation'))"
                              ".filter(e => !e.name.includes('/v1/')).reduce((sum, e) => sum + e.encodedBodySize, 0)")

@@ -35,6 +35,7 @@ const REASONS = {
   not_encrypted: () => t("Not sent, because this chat can't be end-to-end encrypted after all."),
   not_found: missing,
   not_member: () => t("You're no longer a member of this group."),
+  outbox_full: () => t("Too many changes are waiting for a connection."),
   overloaded: unreachable,
   passkey_cancelled: () => t("No passkey was used. Try again, or choose another way."),
   passkey_cannot_unlock: () => t("This passkey can't unlock encrypted chats in this browser."),

@@ -4,6 +4,7 @@
 /** @import { SiteStorage } from "./site.js" */
 
 import { contentOf } from "./content.js";
+import { dropPictures, storedPicture, storePicture } from "./device-store.js";
 import { offerStream } from "./streams.js";
 
 /** @typedef {{ url: string, expires_at: number, file?: Blob }} Link */
@@ -23,6 +24,8 @@ const local = new WeakMap();
 const plainIDs = new Set();
 /** How to get the files that are parts of others, by their made-up IDs. @type {Map<string, () => Promise<Blob>>} */
 const offered = new Map();
+/** The addresses of the pictures that this device stores, by name. @type {Map<string, string>} */
+const pictures = new Map();
 /** The server must not be able to give another file one of those IDs. */
 const OFFERED = crypto.getRandomValues(new Uint32Array(4)).join("-"), OFFERED_MS = 3_600_000;
 const LINKS = "martlet links", LINKS_MAX = 200;
@@ -36,6 +39,7 @@ export function filesOf(client, place) {
   storage = place;
   links.clear();
   offered.clear();
+  pictures.clear();
   // The same address again, and the browser still has the picture.
   for (const [id, link] of storedLinks()) {
     links.set(id, Promise.resolve(link));
@@ -84,6 +88,31 @@ export async function addressOf(media_id, onProgress) {
   links.set(media_id, asked);
   asked.then((link) => remember(media_id, link), () => links.delete(media_id));
   return (await asked).url;
+}
+
+/** A plain file must never pass for an encrypted one with the same ID. @param {string} media_id @param {boolean} [isEncrypted] */
+const pictureName = (media_id, isEncrypted) => (isEncrypted ? "encrypted " : "plain ") + media_id;
+
+/** Like `addressOf`, but a picture that this device stores needs no connection. @param {string} media_id @param {boolean} [isEncrypted] */
+export async function pictureOf(media_id, isEncrypted) {
+  const name = pictureName(media_id, isEncrypted), stored = !pictures.has(name) && await storedPicture(name);
+  if (stored) pictures.set(name, localURL(stored));
+  return pictures.get(name) ?? await addressOf(media_id);
+}
+
+/** Stores a picture that has been shown. @param {string} media_id @param {boolean} [isEncrypted] */
+export async function keepPicture(media_id, isEncrypted) {
+  const name = pictureName(media_id, isEncrypted);
+  if (pictures.has(name) || offered.has(media_id)) return;
+  const file = await fileOf(media_id).catch(() => undefined);
+  if (file) await storePicture(name, file);
+}
+
+/** @param {readonly string[]} media_ids */
+export function forgetPictures(media_ids) {
+  const names = media_ids.flatMap((media_id) => [pictureName(media_id, true), pictureName(media_id, false)]);
+  for (const name of names) pictures.delete(name);
+  if (names.length) dropPictures(names);
 }
 
 /** An address from which an encrypted file plays at once; undefined if there is none. @param {string} media_id @param {AbortSignal} signal Ends it. */

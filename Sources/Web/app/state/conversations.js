@@ -18,6 +18,7 @@ export const blank = (row) => ({
   pinned: false,
   archived: false,
   waiting: [],
+  actions: [],
   readSeq: 0,
   dismissedSeq: 0,
   mentionSeq: 0,

@@ -3,6 +3,8 @@
 /** @import { GroupEvent, Message, Outgoing, Presence, Receipt, Update } from "../../sdk/martlet-types.d.ts" */
 /** @import { HistoryPage, Row, State } from "./types.d.ts" */
 
+import { withWaitingSettings } from "./actions.js";
+import { callsCut, callsNoticed, callsSeen } from "./calls.js";
 import * as conversations from "./conversations.js";
 import * as drafts from "./drafts.js";
 import { listedText } from "./message.js";
@@ -13,7 +15,7 @@ import * as timelines from "./timeline.js";
 /** @param {State} state @param {Row} row @returns {State} */
 export function rowArrived(state, row) {
   const id = row.conversation_id;
-  state = changeTalk(addTalk(state, row), id, (talk) => conversations.withRow(talk, row));
+  state = changeTalk(addTalk(state, row), id, (talk) => withWaitingSettings(conversations.withRow(talk, row)));
   const { readSeq, last_seq } = talkOf(state, id);
   if (readSeq) state = readUpTo(state, id, readSeq);
   return row.deleted || row.cleared_seq ? messagesGone(state, id, row.cleared_seq ?? last_seq) : state;
@@ -21,22 +23,28 @@ export function rowArrived(state, row) {
 
 /** @param {State} state @param {string} id @param {number} cut The last seq that is gone. */
 export function messagesGone(state, id, cut) {
-  state = changeDraft(state, id, (draft) => drafts.withCut(draft, cut));
+  state = changeDraft(callsCut(state, id, cut), id, (draft) => drafts.withCut(draft, cut));
   const blanked = { last_message: undefined, last_message_preview: "" };
   state = changeTalk(state, id, (talk) => cut < talk.last_seq ? talk : { ...talk, ...blanked });
   return changeTimeline(state, id, (timeline) => timelines.changed(timeline, { cut }));
 }
 
+/** A missed call in the open chat needs no badge. @param {State} state @param {string} id @param {readonly Message[]} messages */
+function withCalls(state, id, messages) {
+  state = callsSeen(state, messages);
+  return id === state.openID ? callsNoticed(state, id) : state;
+}
+
 /** @param {State} state @param {string} id @param {Message} message */
 function placed(state, id, message) {
-  state = changeTalk(state, id, (talk) => conversations.withLast(talk, message));
+  state = changeTalk(withCalls(state, id, [message]), id, (talk) => conversations.withLast(talk, message));
   return changeTimeline(state, id, (timeline) => timelines.changed(timeline, { message }));
 }
 
 /** @param {State} state @param {string} id @param {Message} message @param {number} now @returns {State} */
 export function messageArrived(state, id, message, now) {
   const { me } = state.account;
-  state = changeTalk(state, id, (talk) => conversations.withMessage(talk, message, me, now));
+  state = changeTalk(withCalls(state, id, [message]), id, (talk) => conversations.withMessage(talk, message, me, now));
   state = changeTimeline(state, id, (timeline) => timelines.changed(timeline, { message }));
   return typingChanged(state, id, message.sender_id, false);
 }
@@ -102,7 +110,7 @@ export const presenceChanged = (state, presence) => ({ ...state, presence: withP
 /** Forgets a conversation's messages, so that they are fetched again. @param {State} state @param {string} id @returns {State} */
 export function logDiscarded(state, id) {
   const seqs = { last_seq: 0, readSeq: 0, dismissedSeq: 0, infoSeq: 0 };
-  state = changeTalk(state, id, (talk) => conversations.outdated({ ...talk, ...seqs }));
+  state = changeTalk(callsCut(state, id, Infinity), id, (talk) => conversations.outdated({ ...talk, ...seqs }));
   return changeTimeline(state, id, timelines.reset);
 }
 
@@ -122,13 +130,14 @@ export function pageArrived(state, id, request, page) {
     const missed = pending.missed;
     state = changeTimeline(state, id, (each) => ({ ...timelines.reset(each), request: { id: request.id, missed } }));
   }
+  state = withCalls(state, id, page.messages);
   return changeTimeline(state, id, (timeline) => timelines.pageLoaded(timeline, request.id, page));
 }
 
 /** Closes the open conversation and opens another, if any. @param {State} state @param {string | undefined} id @returns {State} */
 export function conversationOpened(state, id) {
   if (state.openID) state = changeTimeline(state, state.openID, timelines.closed);
-  return { ...id ? unreadCounted(state, id) : state, openID: id };
+  return { ...id ? unreadCounted(callsNoticed(state, id), id) : state, openID: id };
 }
 
 /** Takes the counts from which the divider will be placed. @param {State} state @param {string} id @returns {State} */

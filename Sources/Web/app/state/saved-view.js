@@ -6,7 +6,7 @@
 
 import { listed } from "./conversations.js";
 import { disappears } from "./message.js";
-import { addTalk, changeDraft, changeTimeline, timelineOf } from "./state.js";
+import { addTalk, changeAccount, changeDraft, changeTimeline, timelineOf } from "./state.js";
 import { EMPTY } from "./timeline.js";
 
 const ROWS_MAX = 40, MESSAGES_MAX = 30, TEXT_MAX = 2_000, MEMBERS_MAX = 12;
@@ -14,7 +14,7 @@ const ROWS_MAX = 40, MESSAGES_MAX = 30, TEXT_MAX = 2_000, MEMBERS_MAX = 12;
 const CHARACTERS_MAX = 1_500_000;
 
 /**
- * @typedef {Omit<Talk, "waiting" | "requests"> & Pick<Timeline, "messages"> & Partial<Pick<Timeline, "ticks">>
+ * @typedef {Omit<Talk, "waiting" | "actions" | "requests"> & Pick<Timeline, "messages"> & Partial<Pick<Timeline, "ticks">>
  *   & Partial<Pick<Draft, "replyTo" | "mentioned">>} SavedTalk
  */
 
@@ -31,31 +31,40 @@ export function savedView(state) {
     (room -= (message.content?.length ?? 0) + sizeOfAdditions(message)) < 0;
   const talks = listed(state.conversations).slice(0, ROWS_MAX).map((talk) => {
     const { messages, hasNewer, ticks } = timelineOf(state, talk.conversation_id);
-    const hidesPreview = talk.encrypted && talk.disappearing_ms ||
-      [messages.at(-1), talk.last_message].some(disappears);
     // The saved messages have no gap.
     const last = hasNewer ? [] : messages.slice(-MESSAGES_MAX);
     return {
-      ...talk,
-      waiting: undefined,
-      requests: undefined,
-      group: talk.group && { ...talk.group, members: talk.group.members.slice(0, MEMBERS_MAX) },
-      last_message_preview: hidesPreview ? "" : talk.last_message_preview,
-      last_message: hidesPreview || Number(talk.last_message?.content?.length) > TEXT_MAX
-        ? undefined
-        : talk.last_message,
+      ...savedRow(state, talk),
       messages: last.slice(last.findLastIndex(isOmitted) + 1).map((message) => ({ ...message, sender: undefined })),
       ticks,
     };
   });
-  return JSON.stringify({ me: state.account.me, talks });
+  const { account: { me, callsSince }, calls } = state;
+  return JSON.stringify({ me, talks, calls, callsSince });
+}
+
+/** A row of the list, without what must not or need not be stored. @param {State} state @param {Talk} talk */
+export function savedRow(state, talk) {
+  const hidesPreview = talk.encrypted && talk.disappearing_ms ||
+    [timelineOf(state, talk.conversation_id).messages.at(-1), talk.last_message].some(disappears);
+  return {
+    ...talk,
+    waiting: undefined,
+    actions: undefined,
+    requests: undefined,
+    group: talk.group && { ...talk.group, members: talk.group.members.slice(0, MEMBERS_MAX) },
+    last_message_preview: hidesPreview ? "" : talk.last_message_preview,
+    last_message: hidesPreview || Number(talk.last_message?.content?.length) > TEXT_MAX ? undefined : talk.last_message,
+  };
 }
 
 /** Another user's view is ignored, and so is a damaged one. @param {State} state @param {string | null} json @returns {State} */
 export function withSavedView(state, json) {
   try {
-    const { me, talks } = JSON.parse(json ?? "{}");
-    return me === state.account.me ? talks.reduce(withSavedTalk, state) : state;
+    const { me, talks, calls, callsSince } = JSON.parse(json ?? "{}");
+    if (me !== state.account.me) return state;
+    const withCalls = callsSince && Array.isArray(calls) ? changeAccount({ ...state, calls }, { callsSince }) : state;
+    return talks.reduce(withSavedTalk, withCalls);
   } catch {
     return state;
   }

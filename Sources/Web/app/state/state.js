@@ -22,11 +22,13 @@ export const initialState = (me) => ({
     keyRequests: [],
     blocks: new Set(),
     profileChanges: 0,
+    callsSince: Infinity,
   }),
   conversations: new Map(),
   timelines: new Map(),
   drafts: new Map(),
   presence: NOBODY,
+  calls: [],
 });
 
 /** @param {State} state @param {string} id */

@@ -1,6 +1,7 @@
 // The page's state. It is immutable: a reducer returns a new value, which shares everything that has not changed.
 
 import type {
+  Action,
   Conversation,
   ConversationEncryption,
   Encryption,
@@ -22,6 +23,8 @@ export type State = Readonly<{
   timelines: ReadonlyMap<string, Timeline>;
   drafts: ReadonlyMap<string, Draft>;
   presence: People;
+  /** Newest first. */
+  calls: readonly PastCall[];
   /** The ID of the conversation on the screen. */
   openID?: string;
 }>;
@@ -42,6 +45,9 @@ export type Account = Readonly<{
   calls?: Readonly<{ seats_max: number; relay: boolean }>;
   /** There has been a call since the page loaded, so the call screens are needed. */
   hasCalled?: boolean;
+  isInCall?: boolean;
+  /** When this device began to list calls. */
+  callsSince: number;
   /** The result of `encryption.status`, once it is known. */
   keys?: "ready" | "locked" | "unsupported";
   /** The user has seen or entered the recovery code, or has dismissed the reminder. */
@@ -71,6 +77,8 @@ export type Talk = Readonly<
   Conversation & {
     /** The user's messages that have no seq yet, or were refused. */
     waiting: readonly Unsent[];
+    /** The user's changes that wait in the outbox, or were refused. */
+    actions: readonly Action[];
     /** The user has read up to here. */
     readSeq: number;
     /** The user has seen the chat up to here, but could not read all of it. Nobody else is told. */
@@ -102,6 +110,18 @@ export type Talk = Readonly<
     viewedSeq: number;
   }
 >;
+
+/** A call that has ended. `isNew` is a missed one that the user has not seen yet. */
+export type PastCall = Readonly<{
+  conversation_id: string;
+  seq: number;
+  timestamp: number;
+  video: boolean;
+  isOutgoing: boolean;
+  isMissed: boolean;
+  isNew: boolean;
+  duration_ms?: number;
+}>;
 
 export type Unsent = Outgoing & { mine: true };
 

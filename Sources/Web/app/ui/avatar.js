@@ -5,15 +5,26 @@
 /** @import { Session } from "./session.js" */
 
 import { html, useEffect, useState } from "preact";
-import { addressOf, personOf } from "../lib/file-links.js";
+import { keepPicture, personOf, pictureOf } from "../lib/file-links.js";
 import { plain } from "../lib/text.js";
 import { Icon } from "./icons.js";
 
 /** Somebody's name. It is isolated, so that right-to-left text does not move what stands around it. @param {{ text: string }} props */
 export const Name = ({ text }) => html`<bdi>${plain(text)}</bdi>`;
 
-/** What tells apart two people with the same name. @param {{ person: Person }} props */
-export const Username = ({ person }) => html`<bdi dir="ltr">@${person.username ?? person.user_id}</bdi>`;
+/** The form of the IDs that the server makes up. */
+const RANDOM_ID = /^[0-9a-z]{12}$/;
+/** @param {string} name */
+const folded = (name) => plain(name).normalize("NFKC").toLowerCase();
+
+/** Whether a person's username or ID says something. A random ID does only beside a namesake. @param {Person} person @param {Iterable<Person>} among */
+export const needsUsername = ({ user_id, username, name }, among) =>
+  !!username || !RANDOM_ID.test(user_id) ||
+  [...among].some((other) => other.user_id !== user_id && folded(other.name) === folded(name));
+
+/** What tells apart two people with the same name. Without `among`, it always shows. @param {{ person: Person, among?: Iterable<Person> }} props */
+export const Username = ({ person, among }) =>
+  (!among || needsUsername(person, among)) && html`<bdi dir="ltr">@${person.username ?? person.user_id}</bdi>`;
 
 /** @param {string} name */
 function initials(name) {
@@ -40,14 +51,14 @@ export function Avatar({ id, name, group, avatar, online, size = "" }) {
   const person = group ? undefined : personOf(id), media_id = group ? avatar : person?.avatar;
   const icon = group ? "group" : person?.deleted && "user";
   const [found, setFound] = useState(/** @type {{ media_id?: string, url?: string }} */ ({}));
-  useEffect(() => void (media_id && addressOf(media_id).then((url) => setFound({ media_id, url }), () => {})), [
+  useEffect(() => void (media_id && pictureOf(media_id).then((url) => setFound({ media_id, url }), () => {})), [
     media_id,
   ]);
   const picture = media_id && found.media_id === media_id && found.url;
   return html`
     <span class="avatar ${hue(id)} ${size}" aria-hidden="true" data-letters=${icon || picture ? null : initials(name)}>
       ${picture
-        ? html`<img src=${picture} alt="" onError=${() => setFound({})} />`
+        ? html`<img src=${picture} alt="" onLoad=${() => keepPicture(media_id)} onError=${() => setFound({})} />`
         : icon && html`<${Icon} name=${icon} size=${{ small: 16, large: 44 }[size] ?? 24} />`}
       ${online && html`<i class="online"></i>`}
     </span>

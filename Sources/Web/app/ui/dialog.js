@@ -44,6 +44,8 @@ export function Dialog({ title, kind, onClose, children }) {
     const first = !isTouch && element.current.querySelector("[data-first]");
     (first || element.current.querySelector(".card")).focus();
   }, []);
+  // Android's Back closes the element, also if `onClose` then asks and the user stays.
+  useLayoutEffect(() => void (element.current.open || element.current.showModal()));
   return html`
     <dialog ref=${element} class=${kind} aria-label=${title} onPointerDown=${down} onClick=${click}>
       <header>

@@ -41,6 +41,10 @@ export const sideways = () => isMirrored() ? { ArrowLeft: 1, ArrowRight: -1 } : 
 /** Whether a key belongs to an input method. Safari ends the composition before it reports the Enter that confirms it. @param {KeyboardEvent} event */
 export const isComposing = (event) => event.isComposing || event.keyCode === 229;
 
+/** Whether a key press sends. On a phone, Enter adds a line. @param {KeyboardEvent} event */
+export const isSendKey = (event) =>
+  event.key === "Enter" && !isComposing(event) && (event.ctrlKey || event.metaKey || !isTouch && !event.shiftKey);
+
 /** @param {string} selector */
 export const focusOn = (selector) => /** @type {HTMLElement | null} */ (document.querySelector(selector))?.focus();
 

@@ -9,10 +9,35 @@ import { isNarrow, sideways } from "./input.js";
 /** @typedef {[text: string, icon: string, action: () => unknown, kind?: string]} Item */
 
 /**
- * A menu beside its anchor; on a phone at the bottom of the screen. Falsy items are skipped.
- * @param {{ label: string, anchor: Element, isAtEnd?: boolean, actions: Item[], onClose: () => void, children?: unknown }} props
+ * Shows a picture of an element above a menu and its backdrop, and returns a function that removes it.
+ * @param {Element} element
+ * @param {HTMLElement} menu
  */
-export function Menu({ label, anchor, isAtEnd, actions, onClose, children }) {
+function lift(element, menu) {
+  const { left, top, width, height } = element.getBoundingClientRect(), floor = innerHeight - menu.offsetHeight - 20;
+  // Its parent's classes give it its colours.
+  const copy = Object.assign(document.createElement("div"), {
+    className: element.parentElement?.className,
+    inert: true,
+  });
+  copy.classList.add("lifted");
+  copy.append(element.cloneNode(true));
+  const place = { left, width, top: Math.max(8, Math.min(top, floor - height)), maxHeight: floor - 8 };
+  Object.assign(copy.style, Object.fromEntries(Object.entries(place).map(([name, value]) => [name, value + "px"])));
+  menu.append(copy);
+  element.classList.add("behind");
+  return () => {
+    element.classList.remove("behind");
+    copy.remove();
+  };
+}
+
+/**
+ * A menu beside its anchor; on a phone at the bottom of the screen, where `showsAnchor` lifts the anchor above it.
+ * Falsy items are skipped.
+ * @param {{ label: string, anchor: Element, isAtEnd?: boolean, showsAnchor?: boolean, actions: Item[], onClose: () => void, children?: unknown }} props
+ */
+export function Menu({ label, anchor, isAtEnd, showsAnchor, actions, onClose, children }) {
   const element = useModal(onClose);
   // The finger that opened the menu is still down. Lifting it must neither choose an item nor close the menu.
   const isTouched = useRef(false);
@@ -33,6 +58,7 @@ export function Menu({ label, anchor, isAtEnd, actions, onClose, children }) {
       menu.style.top = Math.max(8, Math.min(y, innerHeight - height - 8)) + "px";
     }
     menu.querySelector("[role=menuitem]").focus({ focusVisible: false });
+    return isNarrow() && showsAnchor ? lift(anchor, menu) : undefined;
   }, []);
   /** @param {KeyboardEvent} event */
   const move = (event) => {

@@ -12,17 +12,20 @@ const depth = () => history.state?.layer ?? 0;
 const position = () => ({ place: `${location.href} ${history.state?.panel}`, depth: depth() });
 let last = position();
 
-/** Closes the calling component when the user goes back. @param {() => void} onBack */
+/** Closes the calling component when the user goes back. If it stays and renders again, so does its entry. @param {() => void} onBack */
 export function useBack(onBack) {
-  const latest = useRef(onBack);
+  const latest = useRef(onBack), close = useRef(() => latest.current()).current;
   latest.current = onBack;
   useLayoutEffect(() => {
-    const close = () => latest.current();
+    if (layers.includes(close)) return;
     if (layers.push(close) > depth()) history.pushState({ ...history.state, layer: layers.length }, "");
     last = position();
-    return () => void (layers.includes(close) && layers.splice(layers.indexOf(close), 1));
-  }, []);
+  });
+  useLayoutEffect(() => () => void (layers.includes(close) && layers.splice(layers.indexOf(close), 1)), []);
 }
+
+/** Makes Back close something that is no dialog. @param {{ onBack: () => void }} props */
+export const Layer = ({ onBack }) => useBack(onBack);
 
 /** Goes to a place. @param {object} state @param {string} url @param {boolean} [replaces] */
 export function navigate(state, url, replaces = false) {

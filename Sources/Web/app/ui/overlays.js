@@ -30,6 +30,14 @@ export const choose = (asked) =>
 /** Like `choose`, for one action. @param {{ title: string, text?: string, action: string }} asked */
 export const confirm = async ({ action, ...asked }) => await choose({ ...asked, actions: [action] }) === 0;
 
+/** Returns an `onClose` that asks first if something would be lost. @param {boolean} hasInput @param {() => void} onClose */
+export function useDiscard(hasInput, onClose) {
+  const [, redraw] = useState({});
+  return async () => !hasInput || await confirmDiscard() ? onClose() : redraw({});
+}
+
+export const confirmDiscard = () => confirm({ title: t("Discard your changes?"), action: t("Discard") });
+
 /**
  * Shows a notice for a few seconds, or with `stays` until the user or the returned function closes it.
  * @param {string} text

@@ -55,3 +55,8 @@ export function rightsIn(session, talk) {
           Date.now() - timestamp < (session.account.limits.delete_window_ms ?? DELETE_WINDOW_MS)),
   };
 }
+
+/** @param {Session} session @param {Talk} talk */
+export const canCall = (session, talk) =>
+  !!session.account.calls && "RTCPeerConnection" in globalThis && talk.peer_id !== session.me &&
+  !rightsIn(session, talk).readOnly;

@@ -17,6 +17,7 @@ const pause = (milliseconds) => new Promise((done) => setTimeout(done, milliseco
 /**
  * @typedef {object} Observers
  * @property {(talk: Talk, message: Message) => void} onNews Somebody else has written.
+ * @property {(message: Message) => void} [onMessage] Any message has arrived.
  * @property {(conversation_id: string, seq: number) => void} onRead The user has read up to a seq, on any device.
  */
 

@@ -1,10 +1,11 @@
 // Messages in a few words: previews, and the sentences for what happened in a chat.
 
-/** @import { Message } from "../../sdk/martlet-types.d.ts" */
+/** @import { Action, Message } from "../../sdk/martlet-types.d.ts" */
 /** @import { Talk } from "../state/types.d.ts" */
 /** @import { Session } from "./session.js" */
 
 import { contentOf, eventOf, NAMED_PEOPLE_MAX, textOf } from "../lib/content.js";
+import { adminsOnly, reason } from "../lib/errors.js";
 import { unformatted } from "../lib/formatting.js";
 import { formatList, formatNumber, plural, t } from "../lib/i18n.js";
 import { plain } from "../lib/text.js";
@@ -97,10 +98,10 @@ function settingText(key, settings) {
 export const callName = (hasVideo) => hasVideo ? t("Video call") : t("Voice call");
 
 /** @param {Record<string, any>} event A `call_ended` event. @param {boolean} byMe The user was the caller. */
-function callOutcome({ video, reason, duration_ms = 0 }, byMe) {
-  if (reason === "missed" && !byMe) return t("Missed call");
+function callOutcome({ video, reason: why, duration_ms = 0 }, byMe) {
+  if (why === "missed" && !byMe) return t("Missed call");
   const length = duration_ms && lengthText(duration_ms / 1_000);
-  const outcome = reason === "missed" ? t("No answer") : reason === "declined" ? t("Declined") : length;
+  const outcome = why === "missed" ? t("No answer") : why === "declined" ? t("Declined") : length;
   return callName(video) + (outcome ? " · " + outcome : "");
 }
 
@@ -180,4 +181,22 @@ export function typingText(session, talk, typists) {
   return typists.length > 1
     ? t("Several people are typing…")
     : t("{name} is typing…", { name: session.name(typists[0]) });
+}
+
+/** What did not happen, and why. @param {Action} action */
+export function refusalText({ method, error }) {
+  const edit = t("Your edit wasn't saved."), other = t("Your change wasn't saved.");
+  /** @type {Record<string, [string, Record<string, string>?]>} */
+  const texts = {
+    edit: [edit, { forbidden: t("This message can no longer be edited.") }],
+    remove: [t("The message wasn't deleted.")],
+    react: [t("Your reaction wasn't sent.")],
+    vote: [t("Your vote wasn't counted."), {
+      annotation_closed: t("This poll is closed."),
+      annotations_full: t("This poll can't take any more votes."),
+    }],
+    pin: [other, adminsOnly()],
+  };
+  const [what = other, reasons] = texts[{ editCaption: "edit", unpin: "pin" }[String(method)] ?? method] ?? [];
+  return `${what} ${reason(error, reasons)}`;
 }

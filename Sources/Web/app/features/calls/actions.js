@@ -60,7 +60,7 @@ export class Calls {
   }
 
   changed() {
-    this.#session.dispatch(changeAccount, { hasCalled: true });
+    this.#session.dispatch(changeAccount, { hasCalled: true, isInCall: !!this.own });
     for (const subscriber of [...this.#subscribers]) subscriber();
   }
 

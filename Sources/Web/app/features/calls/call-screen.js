@@ -9,10 +9,12 @@ import { html, useEffect, useLayoutEffect, useState } from "preact";
 import { formatList, t } from "../../lib/i18n.js";
 import { lengthText } from "../../lib/times.js";
 import { Name } from "../../ui/avatar.js";
+import { useAnswer } from "../../ui/controls.js";
 import { useModal } from "../../ui/dialog.js";
 import { Icon, IconButton } from "../../ui/icons.js";
-import { focusOn } from "../../ui/input.js";
+import { focusOn, isTouch } from "../../ui/input.js";
 import { RoundButton } from "./buttons.js";
+import { otherCamera } from "./cameras.js";
 import { phaseOf } from "./decisions.js";
 import { Holds } from "./holds.js";
 import { CallSettings } from "./settings.js";
@@ -63,6 +65,13 @@ export function CallScreen({ session, calls, call: joining, talk, onOpen }) {
   const call = calls.own?.hasSeat ? joining : undefined, [isChoosing, setChoosing] = useState(false);
   const element = useModal(() => calls.minimise(true));
   useLayoutEffect(() => element.current.querySelector("h2").focus(), []);
+  const [other] = useAnswer(async () => call?.camera ? await otherCamera(call) : undefined, [call?.camera]);
+  const canFlip = isTouch && !!call?.camera && !!other;
+  const flip = () =>
+    calls.attempt(async (each) => {
+      const id = await otherCamera(each);
+      if (id) await each.setDevice("camera", id);
+    });
   const toChat = () => {
     calls.minimise(true);
     onOpen(talk);
@@ -83,7 +92,7 @@ export function CallScreen({ session, calls, call: joining, talk, onOpen }) {
           setChoosing(true)} />
       </header>
       <${Tiles} session=${session} talk=${talk} call=${call} />
-      <p class="call-spoken" role="status">${people && t("In the call: {people}", { people })}</p>
+      <p class="spoken" role="status">${people && t("In the call: {people}", { people })}</p>
       <div class="call-problems" role="alert">
         ${call && problemsIn(session, calls, call).map((text) => html`<p class="call-problem" key=${text}>${text}</p>`)}
       </div>
@@ -94,6 +103,7 @@ export function CallScreen({ session, calls, call: joining, talk, onOpen }) {
         <${RoundButton} icon=${call?.camera ? "video" : "video-off"} kind=${call?.camera ? "lit" : ""} disabled=${!call}
           label=${call?.camera ? t("Turn camera off") : t("Turn camera on")}
           onClick=${() => calls.attempt((each) => each.setCamera(!each.camera))} />
+        ${canFlip && html`<${RoundButton} icon="flip" label=${t("Flip camera")} onClick=${flip} />`}
         ${!!navigator.mediaDevices?.getDisplayMedia && html`
           <${RoundButton} icon="screen" kind=${call?.screen ? "lit" : ""} disabled=${!call}
             label=${call?.screen ? t("Stop sharing") : t("Share screen")}

@@ -4,26 +4,31 @@
 /** @import { Session } from "../../ui/session.js" */
 
 import { html } from "preact";
+import { unlockAudio } from "../../lib/audio.js";
 import { IconButton } from "../../ui/icons.js";
 import { onDemand } from "../../ui/lazy.js";
 import { toastError } from "../../ui/overlays.js";
-import { rightsIn } from "../../ui/rights.js";
+import { canCall } from "../../ui/rights.js";
 import { callName } from "../../ui/wording.js";
 
 export const loadCalls = onDemand(() => import("./screens.js"), "calls");
 
 /** @param {Session} session */
-export const followCalls = (session) =>
+export function followCalls(session) {
+  unlockAudio(session.signal);
   session.chat.on("call", (call) => loadCalls().then(({ callsOf }) => callsOf(session).track(call), () => {}));
+}
+
+/** @param {Session} session @param {Talk} talk @param {boolean} video */
+export const startCall = (session, talk, video) =>
+  loadCalls().then(({ callsOf }) => callsOf(session).join(talk, { video }), toastError);
 
 /** @param {{ session: Session, talk: Talk }} props */
 export function CallButtons({ session, talk }) {
-  const isPossible = session.account.calls && "RTCPeerConnection" in globalThis && talk.peer_id !== session.me &&
-    !rightsIn(session, talk).readOnly;
   /** @param {boolean} video */
   const button = (video) => {
-    const start = () => loadCalls().then(({ callsOf }) => callsOf(session).join(talk, { video }), toastError);
+    const start = () => startCall(session, talk, video);
     return html`<${IconButton} icon=${video ? "video" : "phone"} label=${callName(video)} onClick=${start} />`;
   };
-  return isPossible && [true, false].map(button);
+  return canCall(session, talk) && [true, false].map(button);
 }

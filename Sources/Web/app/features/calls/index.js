@@ -1,3 +1,3 @@
 // Voice and video calls. Everything else in this folder loads with the first call.
 
-export { CallButtons, followCalls, loadCalls } from "./entry.js";
+export { CallButtons, followCalls, loadCalls, startCall } from "./entry.js";

@@ -5,4 +5,5 @@ import "./icons.js";
 export { callsOf } from "./actions.js";
 export { CallBanner } from "./banner.js";
 export { CallLayer } from "./layer.js";
+export { RecentCalls } from "./recent.js";
 export { HideAddress } from "./settings.js";

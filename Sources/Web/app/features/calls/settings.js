@@ -8,6 +8,7 @@ import { html, useEffect, useState } from "preact";
 import { t } from "../../lib/i18n.js";
 import { Choice, Switch, useAction, useAnswer } from "../../ui/controls.js";
 import { Dialog } from "../../ui/dialog.js";
+import { routeSound } from "./players.js";
 import { preferencesOf, savePreferences } from "./preferences.js";
 import { problemText } from "./texts.js";
 
@@ -46,7 +47,8 @@ export function CallSettings({ session, calls, call, onClose }) {
     /** @param {string} id */
     const pick = (id) =>
       calls.attempt(async () => {
-        if (kind !== "speaker") await call.setDevice(kind, id);
+        if (kind === "speaker") routeSound(id);
+        else await call.setDevice(kind, id);
         savePreferences(session, { [kind + "_id"]: id });
       });
     const value = chosen in options ? chosen : found[0]?.deviceId;

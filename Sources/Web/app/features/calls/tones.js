@@ -1,5 +1,7 @@
 // The ringtone, and the tones for a second call and for waiting for an answer. They are computed, not downloaded.
 
+import { startAudio } from "../../lib/audio.js";
+
 /** @typedef {[start: number, length: number, hertz: number]} Note In seconds. */
 
 /** @type {Record<string, { seconds: number, volume: number, notes: Note[] }>} */
@@ -30,6 +32,7 @@ function loop(context, name) {
   const source = new AudioBufferSourceNode(context, { buffer, loop: true });
   source.connect(context.destination);
   source.start();
+  return source;
 }
 
 /**
@@ -41,10 +44,11 @@ function loop(context, name) {
 export function playTone(name, lock) {
   const stopped = new AbortController(), { signal } = stopped;
   if (!globalThis.AudioContext) return () => {};
-  const context = new AudioContext();
+  const [context, rest] = startAudio();
   const play = () => {
     if (signal.aborted) return;
-    loop(context, name);
+    const source = loop(context, name);
+    signal.addEventListener("abort", () => source.stop());
     if (name === "ring" && navigator.userActivation?.hasBeenActive) navigator.vibrate?.([600, 400, 600, 400, 600]);
     return new Promise((release) => signal.addEventListener("abort", release));
   };
@@ -53,7 +57,7 @@ export function playTone(name, lock) {
     .catch(() => {});
   return () => {
     stopped.abort();
-    context.close().catch(() => {});
+    rest();
     if (name === "ring" && navigator.userActivation?.hasBeenActive) navigator.vibrate?.(0);
   };
 }

@@ -7,6 +7,7 @@
 import { html, useEffect, useState } from "preact";
 import { adminsOnly } from "../../lib/errors.js";
 import { plural, t } from "../../lib/i18n.js";
+import { listed } from "../../state/conversations.js";
 import { ChatAvatar, Name, Username } from "../../ui/avatar.js";
 import { Choice, Pending, Section, Switch, useAction } from "../../ui/controls.js";
 import { Dialog } from "../../ui/dialog.js";
@@ -20,7 +21,7 @@ import { ExportButton } from "../export/screens.js";
 import { loadGroup } from "../groups/index.js";
 import { AddPeople, GroupHooks, GroupName, GroupSettings, Invites, JoinRequests, Members } from "../groups/screens.js";
 import { PhotoButtons } from "../media/screens.js";
-import { changeSettings, setBlocked } from "../sync/index.js";
+import { act, changeSettings, setBlocked } from "../sync/index.js";
 import { Gallery } from "./gallery.js";
 
 const HOUR = 3_600_000, DAY = 24 * HOUR;
@@ -89,6 +90,9 @@ function Head({ session, talk }) {
   const [isEditing, setEditing] = useState(false);
   const { group, peer_id } = talk, person = peer_id && !session.isDeleted(peer_id) && session.chat.person(peer_id);
   const canEdit = group && rightsIn(session, talk).canEditInfo, about = person ? person.about : group?.description;
+  const contacts = () =>
+    [session.me, ...listed(session.state.conversations).flatMap(({ peer_id }) => peer_id ?? [])]
+      .map((user_id) => session.chat.person(user_id));
   const setPhoto = (/** @type {string | null} */ avatar) =>
     session.chat.groups.change(talk, { avatar: avatar ?? "" }).then(() => loadGroup(session, talk));
   return html`
@@ -97,7 +101,7 @@ function Head({ session, talk }) {
       <h3><${Name} text=${session.title(talk)} /></h3>
       ${person && html`
         <p class="soft">
-          <${Username} person=${person} />
+          <${Username} person=${person} among=${contacts()} />
         </p>
       `}
       ${about && html`
@@ -134,7 +138,7 @@ function ChatSettings({ session, talk }) {
   const muted = left <= 0 ? 0 : left > 8 * DAY ? ALWAYS_HOURS : left > 9 * HOUR ? 168 : 8;
   const mutes = { 0: t("Off"), 8: durationText(8 * HOUR), 168: durationText(7 * DAY), [ALWAYS_HOURS]: t("Always") };
   const mute = (/** @type {string} */ hours) =>
-    set({ muted_until: Number(hours) ? Date.now() + Number(hours) * HOUR : null });
+    act(session, "set", talk, { muted_until: Number(hours) ? Date.now() + Number(hours) * HOUR : null });
   /** @type {Record<number, string>} */
   const lifetimes = { 0: t("Off"), ...Object.fromEntries(LIFETIMES.map((time) => [time, durationText(time)])) };
   const setLifetime = (/** @type {string} */ time) => set({ disappearing_ms: Number(time) });
@@ -147,9 +151,10 @@ function ChatSettings({ session, talk }) {
       : html`<p class="choice"><${Icon} name="timer" /><span>${t("Disappearing messages")}</span><i class="soft">${
         lifetimes[disappearing_ms]
       }</i></p>`}
-    <${Switch} icon="pin" label=${t("Pin chat")} isOn=${!!pinned} onPick=${() => set({ pinned: !pinned })} />
+    <${Switch} icon="pin" label=${t("Pin chat")} isOn=${!!pinned} onPick=${() =>
+      act(session, "set", talk, { pinned: !pinned })} />
     <${Item} icon="archive" label=${archived ? t("Unarchive") : t("Archive")} onClick=${() =>
-      set({ archived: !archived })} />
+      act(session, "set", talk, { archived: !archived })} />
     ${problem}
   `;
 }

@@ -8,20 +8,37 @@ import { html, useState } from "preact";
 import { textOf } from "../../lib/content.js";
 import { parse, targets } from "../../lib/formatting.js";
 import { formatDate, isolate, t } from "../../lib/i18n.js";
+import { plain } from "../../lib/text.js";
 import { whenText } from "../../lib/times.js";
 import { Dialog } from "../../ui/dialog.js";
 import { IconButton } from "../../ui/icons.js";
+import { loadImport } from "../import/index.js";
 import { Attachment, Viewer } from "../media/index.js";
 import { PagesEnd, usePages } from "../search/index.js";
 import { markOf } from "../../ui/wording.js";
 
 const PAGE = 60;
+/** @type {Record<string, string[]>} */
+const TYPES = { media: ["image", "video"], "file,audio": ["file", "audio"] };
+
+/** Imported attachments come after all others. Among them, the cursor is a number. @param {Session} session @param {Talk} talk @param {string} has @param {any} cursor */
+async function pageOf(session, talk, has, cursor) {
+  const offset = typeof cursor === "number" ? cursor : 0;
+  /** @type {any} */
+  const page = offset ? [] : await session.chat.attachments(talk, { has, cursor, limit: PAGE });
+  if (page.next_cursor || talk.kind !== "group" || !TYPES[has]) return page;
+  const imported =
+    await loadImport().then((module) => module.importedAttachments(session, talk.conversation_id, TYPES[has]))
+      .catch(() => void (page.partial = true)) ?? [];
+  page.push(...imported.slice(offset, offset + PAGE));
+  return Object.assign(page, { next_cursor: imported.length > offset + PAGE ? offset + PAGE : null });
+}
 
 /** @param {{ session: Session, talk: Talk, onShow: (message: Message) => void, onClose: () => void }} props */
 export function Gallery({ session, talk, onShow, onClose }) {
   const [has, setHas] = useState("media");
   const [viewed, setViewed] = useState();
-  const pages = usePages(session, has, (cursor) => session.chat.attachments(talk, { has, cursor, limit: PAGE }));
+  const pages = usePages(session, has, (cursor) => pageOf(session, talk, has, cursor));
   const messages = pages.isDone ? pages.messages : [];
   /** @type {Map<string, Message[]>} */
   const months = new Map();
@@ -31,11 +48,12 @@ export function Gallery({ session, talk, onShow, onClose }) {
   }
   const tab = (/** @type {string[]} */ [key, label]) =>
     html`<button type="button" key=${key} aria-pressed=${has === key} onClick=${() => setHas(key)}>${label}</button>`;
-  /** @param {Message} message */
+  /** @param {Message & { claimed?: string }} message */
   const item = (message) => {
+    const isImported = message.claimed !== undefined, note = isImported ? t("imported") : markOf(message);
     const attachment = has !== "link" &&
       html`<${Attachment} message=${message} chat=${session.chat} onView=${setViewed} />`;
-    const mark = markOf(message) && html`<small class="soft">${markOf(message)}</small>`;
+    const mark = note && html`<small class="soft">${note}</small>`;
     if (has === "media") return html`<li key=${message.message_id}>${attachment}${mark}</li>`;
     const links = () =>
       targets(parse(textOf(message)), "link").map((url) =>
@@ -43,10 +61,11 @@ export function Gallery({ session, talk, onShow, onClose }) {
       );
     return html`
       <li key=${message.message_id}>
-        <span>${attachment || links()}<small>${`${isolate(session.nameOrYou(message.sender_id))} · ${
-          whenText(message.timestamp)
-        }`}</small>${mark}</span>
-        <${IconButton} icon="unread" label=${t("Show in chat")} onClick=${() => onShow(message)} />
+        <span>${attachment || links()}<small>${`${
+          isolate(plain(message.claimed ?? session.nameOrYou(message.sender_id)))
+        } · ${whenText(message.timestamp)}`}</small>${mark}</span>
+        ${!isImported &&
+          html`<${IconButton} icon="unread" label=${t("Show in chat")} onClick=${() => onShow(message)} />`}
       </li>
     `;
   };
@@ -67,6 +86,7 @@ export function Gallery({ session, talk, onShow, onClose }) {
       <${PagesEnd} pages=${pages} />
     <//>
     ${viewed &&
-      html`<${Viewer} messages=${messages} message=${viewed} onShow=${onShow} onClose=${() => setViewed(undefined)} />`}
+      html`<${Viewer} session=${session} messages=${messages} message=${viewed} onShow=${onShow} onClose=${() =>
+        setViewed(undefined)} />`}
   `;
 }

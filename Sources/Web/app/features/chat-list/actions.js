@@ -4,6 +4,7 @@
 /** @import { Session } from "../../ui/session.js" */
 
 import { isCall } from "../../lib/content.js";
+import { callsSeen } from "../../state/calls.js";
 import { applicants, isAdminOf, listed, withListedLast } from "../../state/conversations.js";
 import { changeTalk, talkOf } from "../../state/state.js";
 import { loadSecurity } from "../encryption/index.js";
@@ -19,6 +20,7 @@ export async function loadLastMessage(session, talk) {
   const [last] = await session.chat.history(talk, { limit: 1 }).catch(() => []);
   if (!last || !talk.last_message_preview && !isCall(last)) return;
   session.dispatch(changeTalk, talk.conversation_id, (each) => withListedLast(each, talk, last));
+  session.dispatch(callsSeen, [last]);
 }
 
 /** Keeps the join requests of the listed groups current, one group at a time. The open chat does that itself. @param {Session} session */

@@ -8,6 +8,7 @@ import { html, useEffect, useRef } from "preact";
 import { eventOf, isMissedCall, NAMED_PEOPLE_MAX } from "../../lib/content.js";
 import { formatNumber, isolate, plural, t } from "../../lib/i18n.js";
 import { whenText } from "../../lib/times.js";
+import { missedCalls } from "../../state/calls.js";
 import { applicants, isMuted, lastListed, unreadIn } from "../../state/conversations.js";
 import { typistsIn } from "../../state/presence.js";
 import { draftOf, timelineOf } from "../../state/state.js";
@@ -19,7 +20,7 @@ import { toastError } from "../../ui/overlays.js";
 import { still } from "../../ui/still.js";
 import { useSlice } from "../../ui/use-slice.js";
 import { happened, listedPreview, marked, previewOf, typingText } from "../../ui/wording.js";
-import { changeSettings, markAllRead } from "../sync/index.js";
+import { act, markAllRead } from "../sync/index.js";
 import { loadLastMessage } from "./actions.js";
 
 const MUTE_MS = 8 * 3_600_000;
@@ -63,7 +64,7 @@ function preview(session, talk, loaded) {
  */
 function Row({ session, talk, isOpen, onOpen, onMenu }) {
   const id = talk.conversation_id, link = useRef();
-  const { last, typists, draft, isOnline, isSilent, isListed } = useSlice(session, (state) => {
+  const { last, typists, draft, isOnline, isSilent, isListed, missed } = useSlice(session, (state) => {
     const last = lastMessage(state, talk), typists = typistsIn(state.presence, id);
     return {
       last,
@@ -72,6 +73,7 @@ function Row({ session, talk, isOpen, onOpen, onMenu }) {
       isOnline: talk.peer_id !== session.me && state.presence.users.get(talk.peer_id ?? "")?.status === "online",
       isSilent: isMuted(talk, Date.now()),
       isListed: state.account.isListed,
+      missed: missedCalls(state, id),
       profiles: profilesIn(session, talk, last ?? lastListed(talk, session.me), typists),
     };
   });
@@ -122,6 +124,8 @@ function Row({ session, talk, isOpen, onOpen, onMenu }) {
           ${isSilent && html`<${Icon} name="mute" size="16" />`}
           ${talk.pinned && html`<${Icon} name="pin" size="16" />`}
           ${requests && html`<span class="badge requests" title=${requests}><${Icon} name="user" size="14" /></span>`}
+          ${missed > 0 &&
+            html`<span class="badge requests" title=${t("Missed call")}><${Icon} name="phone" size="14" /></span>`}
           ${isMentioned && html`<span class="badge" title=${t("You were mentioned")}>@</span>`}
           ${(unread > 0 || talk.marked_unread) && html`<span class="badge ${isSilent ? "muted" : ""}">${count}</span>`}
         </span>
@@ -136,8 +140,8 @@ export const ChatRow = still(Row);
 
 /** What can be done with a chat without opening it. @param {{ session: Session, talk: Talk, anchor: Element, onClose: () => void }} props */
 export function RowMenu({ session, talk, anchor, onClose }) {
-  /** @param {Parameters<typeof changeSettings>[2]} settings */
-  const set = (settings) => () => changeSettings(session, talk, settings).catch(toastError);
+  /** @param {object} settings */
+  const set = (settings) => () => act(session, "set", talk, settings);
   const isUnread = unreadIn(talk) > 0 || talk.marked_unread;
   const actions = [
     isUnread

@@ -6,21 +6,24 @@ import { formatNumber, locale, rich, t } from "../../lib/i18n.js";
 import { matchesName } from "../../lib/matching.js";
 import { plain, serverName } from "../../lib/text.js";
 import { dayOf } from "../../lib/times.js";
+import { missedCalls } from "../../state/calls.js";
 import { listed } from "../../state/conversations.js";
 import { IconButton } from "../../ui/icons.js";
+import { isNarrow } from "../../ui/input.js";
+import { Layer } from "../../ui/navigation.js";
 import { ServerLogo } from "../../ui/server-logo.js";
 import { SearchField, walk } from "../../ui/search-field.js";
 import { useSlice } from "../../ui/use-slice.js";
 import { KeysBanner, NewDevicesBanner } from "../encryption/index.js";
+import { OwnJoinRequests } from "../links/index.js";
 import { NotificationsOffer } from "../notifications/index.js";
 import { PersonRow, usePeople, watchPresence } from "../people/index.js";
 import { Hits, useHits } from "../search/index.js";
 import { AccountNotices, HomeScreenOffer, isIOSBrowser, LostPhoneOffer } from "../sign-in/index.js";
 import { chatWith } from "../sync/index.js";
 import { ChatRow, RowMenu } from "./chat-row.js";
+import { useWindow } from "./window.js";
 
-/** Rows on the page at first; more come with scrolling. */
-const ROWS = 60;
 /** More people than this would push the messages that were found out of view. */
 const PEOPLE_BEFORE_HITS = 4;
 
@@ -29,12 +32,11 @@ const isAtHome = /^(localhost|127\.|\[::1\])/.test(location.hostname);
 
 /** The list, with one search box for chats, people and messages. */
 export function Chats({ session, isArchive, onOpen, onHit, onPanel, onClose, server, notifier }) {
-  const { conversations, openID } = useSlice(session, ({ conversations, openID }) => ({ conversations, openID }));
+  const { conversations, openID, missed } = useSlice(session, (state) => ({ conversations: state.conversations, openID: state.openID, missed: missedCalls(state) }));
   const [text, setText] = useState("");
-  const [rows, setRows] = useState(ROWS);
   const [isExpanded, setExpanded] = useState(false);
   const [menu, setMenu] = useState();
-  const found = usePeople(session, text);
+  const found = usePeople(session, text, false, !!text);
   const part = plain(text).toLowerCase();
   const hits = useHits(session, server?.search === false ? "" : text.trim());
   const all = part ? [...listed(conversations), ...listed(conversations, true)] : listed(conversations, isArchive);
@@ -47,6 +49,7 @@ export function Chats({ session, isArchive, onOpen, onHit, onPanel, onClose, ser
     setText("");
     onOpen(talk);
   }, [onOpen]);
+  const { list, from, to, style, onScroll } = useWindow(talks.length), shown = talks.slice(from, to);
   const today = dayOf(Date.now());
   const first = () => {
     if (talks.length) show(talks[0]);
@@ -54,7 +57,7 @@ export function Chats({ session, isArchive, onOpen, onHit, onPanel, onClose, ser
     else if (hits.isDone && hits.messages.length) onHit(hits.messages[0], text.trim());
   };
   const isNothing = part && !talks.length && !people.length && found.isDone && hits.isDone && !hits.messages.length && !hits.hasFailed;
-  useEffect(() => watchPresence(session, [conversations.get(openID)?.peer_id, ...talks.slice(0, ROWS).map((talk) => talk.peer_id)].filter(Boolean)));
+  useEffect(() => watchPresence(session, [conversations.get(openID)?.peer_id, ...shown.map((talk) => talk.peer_id)].filter(Boolean)));
   return html`
     <section class="side" onKeyDown=${walk}>
       <header class="bar">
@@ -62,9 +65,16 @@ export function Chats({ session, isArchive, onOpen, onHit, onPanel, onClose, ser
           ? html`<${IconButton} icon="back" label=${t("Back")} onClick=${onClose} /><h1>${t("Archived")}</h1>`
           : html`<span class="brand"><${ServerLogo} server=${server} size="26" /></span><h1>${serverName(server)}</h1>`}
         <${IconButton} icon="write" label=${t("New chat")} onClick=${() => onPanel("new")} />
+        ${session.account.calls && html`
+          <span class="counted">
+            <${IconButton} icon="phone" label=${t("Calls")} aria-describedby=${missed ? "missed-calls" : null} onClick=${() => onPanel("calls")} />
+            ${missed > 0 && html`<span class="badge" id="missed-calls" title=${t("Missed call")}>${formatNumber(missed)}</span>`}
+          </span>`}
         <${IconButton} icon="star" label=${t("Starred messages")} onClick=${() => onPanel("starred")} />
         <${IconButton} icon="settings" label=${t("Settings")} onClick=${() => onPanel("settings")} />
       </header>
+      ${session.account.isCutOff && html`<p class="cut-off" role="status">${t("Offline")}</p>`}
+      ${part && !openID && isNarrow() && html`<${Layer} onBack=${() => setText("")} />`}
       <${LostPhoneOffer} session=${session} />
       <${AccountNotices} session=${session} server=${server} />
       <${NewDevicesBanner} session=${session} />
@@ -72,22 +82,22 @@ export function Chats({ session, isArchive, onOpen, onHit, onPanel, onClose, ser
       ${isIOSBrowser && all.length > 0 && html`<${HomeScreenOffer} session=${session} />`}
       ${all.some(({ last_seq }) => last_seq > 0) && html`<${NotificationsOffer} notifier=${notifier} />`}
       <${SearchField} value=${text} onText=${setText} onEnter=${first} />
-      <div class="rows" onScroll=${({ target }) => target.scrollTop + target.clientHeight > target.scrollHeight - 400 && rows < talks.length &&
-        setRows(rows + ROWS)}>
+      <div class="rows" onScroll=${onScroll}>
+        ${!part && !isArchive && html`<${OwnJoinRequests} session=${session} />`}
         ${hits.messages.length > 0 && talks.length + people.length > 0 && html`<h2 class="heading">${t("Chats and people")}</h2>`}
-        <ul role="list" aria-label=${t("Chats")}>
-          ${talks.slice(0, rows).map((talk) => html`
+        <ul role="list" aria-label=${t("Chats")} ref=${list} style=${style}>
+          ${shown.map((talk) => html`
             <${ChatRow} key=${talk.conversation_id} talk=${talk} session=${session} isOpen=${talk.conversation_id === openID}
               locale=${locale} today=${today} onOpen=${show} onMenu=${setMenu} />`)}
           ${shownPeople.map((person) => html`
-            <${PersonRow} key=${person.user_id} person=${person} onPick=${() => show(chatWith(session, person.user_id))} />`)}
+            <${PersonRow} key=${person.user_id} person=${person} among=${found.people} onPick=${() => show(chatWith(session, person.user_id))} />`)}
         </ul>
         ${shownPeople.length < people.length && html`
           <div class="pages-end"><button type="button" class="button quiet" onClick=${() => setExpanded(true)}>${t("Show more")}</button></div>`}
         ${part && html`<${Hits} session=${session} hits=${hits} query=${text.trim()} onPick=${onHit} />`}
         ${archived > 0 && html`<button type="button" class="archive" onClick=${() => onPanel("archive")}>${t("Archived")} <span>${formatNumber(archived)}</span></button>`}
         ${isNothing && html`<p class="empty">${t("No results")}</p>`}
-        ${!part && !talks.length && !session.account.isListed && html`<p class="empty late">${t("Loading…")}</p>`}
+        ${!part && !talks.length && !session.account.isListed && !session.account.isCutOff && html`<p class="empty late">${t("Loading…")}</p>`}
         ${!part && !talks.length && isArchive && html`<p class="empty">${t("No archived chats")}</p>`}
         ${!part && !talks.length && !archived && !isArchive && session.account.isListed && html`
           <div class="empty">

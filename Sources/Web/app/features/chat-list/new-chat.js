@@ -56,7 +56,9 @@ export function NewChat({ session, server, onOpen, onPanel, onClose }) {
         </button>
         <${NotesRow} session=${session} text=${text} onOpen=${onOpen} />
         <ul role="list" aria-label=${t("Chats")}>
-          ${people.map((person) => html`<${PersonRow} key=${person.user_id} person=${person} onPick=${pick} />`)}
+          ${people.map((person) =>
+            html`<${PersonRow} key=${person.user_id} person=${person} among=${people} onPick=${pick} />`
+          )}
         </ul>
         ${(!people.length || hasMore) &&
           html`<p class="empty">${text.trim() && isDone ? t("No results") : t("Search by name or username")}</p>`}

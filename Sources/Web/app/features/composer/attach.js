@@ -1,26 +1,19 @@
-// Files and voice messages before they are sent.
+// Files before they are sent.
 
-import { html, useEffect, useRef, useState } from "preact";
-import { reason } from "../../lib/errors.js";
+import { html, useEffect, useState } from "preact";
+import { CAPTION_MAX } from "../../lib/content.js";
 import { localURL } from "../../lib/file-links.js";
 import { plural, t } from "../../lib/i18n.js";
 import { plain } from "../../lib/text.js";
-import { lengthText } from "../../lib/times.js";
 import { Switch } from "../../ui/controls.js";
 import { Dialog } from "../../ui/dialog.js";
 import { Icon, IconButton, SendButton } from "../../ui/icons.js";
-import { isComposing, isTouch } from "../../ui/input.js";
+import { isSendKey } from "../../ui/input.js";
+import { useDiscard } from "../../ui/overlays.js";
 import { asFile, kindOf, prepared, sizeText } from "../media/index.js";
-import { record } from "./recording.js";
-
-export const CAPTION_MAX = 2_000;
 
 /** @typedef {{ message_type: string, content: object, files: File[] }} Prepared */
 /** @typedef {{ file: File, text: string, ready: Promise<Prepared> }} Item */
-
-/** Whether a key press sends. On a phone, Enter adds a line. @param {KeyboardEvent} event */
-export const isSendKey = (event) =>
-  event.key === "Enter" && !isComposing(event) && (event.ctrlKey || event.metaKey || !isTouch && !event.shiftKey);
 
 /** The pictures and videos that this browser cannot decode. @param {Item[]} items */
 async function undecodable(items) {
@@ -40,9 +33,9 @@ function Chosen({ file, isShown }) {
 
 /**
  * Shows what was picked, pasted or dropped, with a caption for each file.
- * @param {{ files: File[], caption: string, limit: number, onSend: (messages: Prepared[]) => void, onClose: () => void }} props
+ * @param {{ files: File[], caption: string, limit: number, isOriginal?: boolean, onSend: (messages: Prepared[]) => void, onClose: () => void }} props
  */
-export function Outbox({ files, caption, limit, onSend, onClose }) {
+export function Outbox({ files, caption, limit, isOriginal, onSend, onClose }) {
   const [items, setItems] = useState(() => {
     // One after the other: thirty photos at once are more than a phone has memory for.
     /** @type {Promise<any>} */
@@ -59,6 +52,8 @@ export function Outbox({ files, caption, limit, onSend, onClose }) {
   const [unreadable, setUnreadable] = useState(/** @type {File[]} */ ([]));
   useEffect(() => void undecodable(items).then(setUnreadable), []);
   const item = items[Math.min(at, items.length - 1)];
+  // A photo that was just taken exists nowhere else.
+  const close = useDiscard(!!isOriginal || items.some(({ text }) => text && text !== caption), onClose);
   const isShrunk = (/** @type {File} */ file) => !isRaw && kindOf(file) === "image" && !unreadable.includes(file);
   const large = items.find(({ file }) => file.size > limit && !isShrunk(file));
   const risky = isRaw ? undefined : items.find(({ file }) => unreadable.includes(file));
@@ -101,7 +96,7 @@ export function Outbox({ files, caption, limit, onSend, onClose }) {
     t("{name} is too large. The limit is {size}.", { name: plain(large.file.name), size: sizeText(limit) });
   const note = isRaw && t("Sent unchanged, including any location data.");
   return html`
-    <${Dialog} title=${plural(items.length, "Send {count} file", "Send {count} files")} onClose=${onClose}>
+    <${Dialog} title=${plural(items.length, "Send {count} file", "Send {count} files")} onClose=${close}>
       <form class="outbox" onSubmit=${send}>
         <div class="chosen"><${Chosen} file=${item.file} isShown=${!unreadable.includes(item.file)} /></div>
         ${items.length > 1 &&
@@ -122,52 +117,5 @@ export function Outbox({ files, caption, limit, onSend, onClose }) {
         </div>
       </form>
       <//>
-  `;
-}
-
-/**
- * Takes the place of the text field while the user records.
- * @param {{ onSend: (message: Prepared) => void, onClose: (problem?: string) => void }} props
- */
-export function Speaking({ onSend, onClose }) {
-  const [levels, setLevels] = useState(/** @type {number[]} */ ([]));
-  const recording = useRef(), line = useRef();
-  /** @param {unknown} error */
-  const failed = (error) => onClose(reason(error));
-  useEffect(() => {
-    let isOver = false;
-    record((/** @type {number[]} */ heard) => setLevels([...heard]), failed).then((begun) => {
-      recording.current = begun;
-      if (isOver) begun.cancel();
-    }, failed);
-    line.current.focus();
-    return () => {
-      isOver = true;
-      recording.current?.cancel();
-    };
-  }, []);
-  const send = () => levels.length > 4 && recording.current.finish().then(onSend, failed);
-  /** @param {KeyboardEvent} event */
-  const pressed = (event) => {
-    if (event.key === "Enter" && event.target === line.current) send();
-    if (event.key !== "Escape") return;
-    event.stopPropagation();
-    onClose();
-  };
-  const bars = levels.slice(-60).map((level, at, { length }) =>
-    `M${242 - 4 * (length - at)} ${14 - level / 11}v${level / 5.5 + 0.1}`
-  );
-  return html`
-    <div class="line speaking" tabindex="-1" role="group" aria-label=${t(
-      "Voice message",
-    )} ref=${line} onKeyDown=${pressed}>
-      <${IconButton} icon="trash" label=${t("Cancel")} onClick=${() => onClose()} />
-      <span class="rate" role="timer">${lengthText(levels.length / 10)}</span>
-      <svg class="live" viewBox="0 0 240 28" preserveAspectRatio="xMaxYMid slice" fill="none" stroke="currentColor"
-        stroke-width="2.4" stroke-linecap="round" aria-hidden="true">
-        <path d=${bars.join("") || "M0 0"} />
-      </svg>
-      <${SendButton} type="button" disabled=${levels.length < 5} onClick=${send} />
-    </div>
   `;
 }

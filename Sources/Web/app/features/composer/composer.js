@@ -2,33 +2,36 @@
 // Where messages are written: it grows with the text, keeps drafts, answers and edits, and takes emoji, files and voice.
 
 import { Component, html } from "preact";
-import { textOf } from "../../lib/content.js";
-import { reason } from "../../lib/errors.js";
+import { CAPTION_MAX, textOf } from "../../lib/content.js";
 import { plural, t } from "../../lib/i18n.js";
 import { draftOf } from "../../state/state.js";
 import { Name } from "../../ui/avatar.js";
 import { Icon, IconButton, SendButton } from "../../ui/icons.js";
-import { isComposing, isTouch, settle } from "../../ui/input.js";
+import { isComposing, isSendKey, isTouch, settle } from "../../ui/input.js";
 import { registry } from "../../ui/kinds.js";
-import { OnDemand } from "../../ui/lazy.js";
+import { lazy, OnDemand } from "../../ui/lazy.js";
 import { Menu } from "../../ui/menu.js";
-import { toast } from "../../ui/overlays.js";
+import { Layer } from "../../ui/navigation.js";
+import { confirmDiscard, toast } from "../../ui/overlays.js";
 import { rightsIn } from "../../ui/rights.js";
 import { previewOf } from "../../ui/wording.js";
 import { EmojiPicker } from "../emoji/index.js";
 import { Thumbnail } from "../media/index.js";
 import { loadPreviews } from "../previews/index.js";
+import { act } from "../sync/index.js";
 import { addMention, clearDraft, saveDraft, sendDraft, setReply } from "./actions.js";
-import { CAPTION_MAX, isSendKey, Outbox, Speaking } from "./attach.js";
 import { EditMentions } from "./edit-mentions.js";
 import { complete, Suggestions } from "./mentions.js";
-import { canRecord } from "./recording.js";
+import { hasVoiceDraft } from "./voice-drafts.js";
+
+const Outbox = lazy("Outbox"), Speaking = lazy("Speaking");
+const canRecord = !!navigator.mediaDevices?.getUserMedia && "MediaRecorder" in globalThis;
 
 const LETTERS_MAX = 65_536;
 export const FILES_MAX = 30;
 
 export class Composer extends Component {
-  state = { edited: undefined, completion: undefined, picks: false, files: undefined, caption: "", isSpeaking: false, hasText: false, problem: "", menu: undefined, item: undefined };
+  state = { edited: undefined, completion: undefined, picks: false, files: undefined, caption: "", isSpeaking: hasVoiceDraft(this.props.session, this.id), hasText: false, problem: "", menu: undefined, item: undefined };
   /** The link preview that the user sees. */
   shown = {};
 
@@ -128,11 +131,11 @@ export class Composer extends Component {
     this.field.focus();
   };
 
-  edit = (message, text = textOf(message), mentions = new EditMentions(this.props.session, message)) => {
+  edit = (message) => {
     this.keepNow();
-    this.editMentions = mentions;
+    this.editMentions = new EditMentions(this.props.session, message);
     this.setState({ edited: message, completion: undefined });
-    this.set(text);
+    this.set(textOf(message));
   };
 
   cancel = () => {
@@ -140,6 +143,12 @@ export class Composer extends Component {
     else this.setReply(undefined);
     this.setState({ edited: undefined, completion: undefined, problem: "" });
     this.field.focus();
+  };
+
+  /** Back ends an edit, but loses no change without asking. */
+  leaveEdit = async () => {
+    if (this.field.value.trim() === textOf(this.state.edited) || await confirmDiscard()) this.cancel();
+    else this.setState({});
   };
 
   clear() {
@@ -161,11 +170,7 @@ export class Composer extends Component {
       this.cancel();
       const { editMentions } = this, options = editMentions.options(text);
       if (text === textOf(edited) && !options.mentions) return;
-      return (isCaption ? session.chat.editCaption(edited, text, options) : session.chat.edit(edited, text, options)).catch((error) => {
-        // What was written is not lost: it can be tried again.
-        this.edit(edited, text, editMentions);
-        this.setState({ problem: reason(error, { forbidden: t("This message can no longer be edited.") }) });
-      });
+      return act(session, isCaption ? "editCaption" : "edit", edited, text, options);
     }
     sendDraft(session, this.id, text, this.shown.preview && { extras: { preview: this.shown.preview } });
     this.setReply(undefined);
@@ -175,11 +180,11 @@ export class Composer extends Component {
   };
 
   /** Shows files before they are sent. The text that was typed becomes the first one's caption, if it fits. */
-  attach = (files) => {
+  attach = (files, isOriginal = false) => {
     if (!files.length || !this.props.limit) return;
     if (files.length > FILES_MAX) toast(t("You can send up to {number} files at a time.", { number: FILES_MAX }));
     const text = this.state.edited ? "" : this.field.value.trim();
-    this.setState({ files: [...files].slice(0, FILES_MAX), caption: text.length <= CAPTION_MAX ? text : "" });
+    this.setState({ isOriginal, files: [...files].slice(0, FILES_MAX), caption: text.length <= CAPTION_MAX ? text : "" });
   };
 
   pasted = (event) => {
@@ -191,19 +196,29 @@ export class Composer extends Component {
   };
 
   /** Each file is a message; the first one answers what is being answered. */
-  sendFiles = (messages) => {
+  sendFiles = (messages, isSpeaking = this.state.isSpeaking) => {
     messages.forEach(({ content, ...options }, at) => sendDraft(this.props.session, this.id, content, { ...options, ...(at && { reply_to: undefined }) }));
     if (this.state.files && this.state.caption) this.clear();
     this.setReply(undefined);
-    this.setState({ files: undefined, isSpeaking: false }, () => isTouch || this.field.focus());
+    this.setState({ files: undefined, isSpeaking }, () => isTouch || this.field.focus());
     this.props.onSent();
   };
+
+  /** With `capture`, a phone opens its camera. */
+  pick(accept, capture) {
+    this.input.accept = accept;
+    if (capture) this.input.setAttribute("capture", capture);
+    else this.input.removeAttribute("capture");
+    this.input.click();
+  }
 
   attachActions() {
     const { session, talk, limit } = this.props;
     const offered = registry.attachItems.filter(({ isOffered }) => !isOffered || isOffered(session, talk));
     return [
-      limit && [t("Attach files"), "file", () => this.input.click()],
+      limit && isTouch && [t("Camera"), "camera", () => this.pick("image/*", "environment")],
+      limit && [t("Photos"), "image", () => this.pick("image/*,video/*")],
+      limit && [t("Attach files"), "file", () => this.pick("")],
       ...offered.map((item) => [item.label(), item.icon, () => this.setState({ item })]),
     ];
   }
@@ -244,7 +259,7 @@ export class Composer extends Component {
   };
 
   render({ session, talk, replyTo, limit }, { edited, completion, picks, files, caption, isSpeaking, hasText, problem, menu, item }) {
-    const isEdit = !!edited, about = edited ?? replyTo;
+    const isInCall = !!session.account.isInCall, isEdit = !!edited, about = edited ?? replyTo;
     return html`
       <form class="composer" onSubmit=${(event) => {
         event.preventDefault();
@@ -254,6 +269,8 @@ export class Composer extends Component {
           this.setState({ picks: false });
           this.field.focus();
         }} />`}
+        ${isEdit && html`<${Layer} onBack=${this.leaveEdit} />`}
+        ${picks && html`<${Layer} onBack=${() => this.setState({ picks: false })} />`}
         ${completion && html`<${Suggestions} completion=${completion} onPick=${this.mention} />`}
         ${about && html`
           <div class="about">
@@ -265,11 +282,11 @@ export class Composer extends Component {
         ${this.state.linked && !isEdit && session.account.hasPreviews && html`
           <${OnDemand} load=${loadPreviews} view="DraftPreview" session=${session} text=${this.state.linked} shown=${this.shown} />`}
         ${problem && html`<p class="problem" role="alert">${problem}</p>`}
-        ${isSpeaking && html`<${Speaking} onSend=${(message) => this.sendFiles([message])} onClose=${(problem = "") => {
+        ${isSpeaking && !isEdit && html`<${Speaking} session=${session} id=${this.id} isInCall=${isInCall} onSend=${(message) => this.sendFiles([message], false)} onClose=${(problem = "") => {
           this.setState({ isSpeaking: false, problem });
           this.field.focus();
         }} />`}
-        <div class="line" hidden=${isSpeaking}>
+        <div class="line" hidden=${isSpeaking && !isEdit}>
           <${IconButton} icon="smile" label=${t("Emoji")} aria-expanded=${picks} onClick=${() => this.setState({ picks: !picks })} />
           <textarea aria-label=${t("Message")} placeholder=${t("Message")} rows="1" dir=${hasText ? "auto" : null} enterkeyhint=${isTouch ? "enter" : "send"} autocomplete="off"
             aria-controls=${completion && "mentions"} aria-activedescendant=${completion && `mention-${completion.chosen}`}
@@ -278,18 +295,18 @@ export class Composer extends Component {
             ref=${(field) => field && (this.field = field)} onInput=${this.typed} onKeyDown=${this.pressed} onPaste=${this.pasted}></textarea>
           ${limit && !isEdit && html`
             <input type="file" multiple hidden ref=${(input) => this.input = input} onChange=${({ target }) => {
-              this.attach(target.files);
+              this.attach(target.files, target.hasAttribute("capture"));
               target.value = "";
             }} />`}
           ${!isEdit && html`
             <${IconButton} icon="attach" label=${t("Attach")} aria-haspopup="menu" onClick=${({ currentTarget }) => this.setState({ menu: currentTarget })} />`}
           ${limit && canRecord && !hasText && html`
-            <${IconButton} icon="mic" label=${t("Voice message")} onClick=${() => this.setState({ isSpeaking: true, picks: false })} />`}
+            <${IconButton} icon="mic" label=${t("Voice message")} disabled=${isInCall} onClick=${() => this.setState({ isSpeaking: true, picks: false })} />`}
           <${SendButton} onMouseDown=${(event) => event.preventDefault()} />
         </div>
       </form>
       ${menu && html`<${Menu} label=${t("Attach")} anchor=${menu} isAtEnd actions=${this.attachActions()} onClose=${() => this.setState({ menu: undefined })} />`}
       ${item && html`<${OnDemand} load=${item.load} view=${item.view} session=${session} talk=${talk} onSend=${this.sendItem} onClose=${() => this.setState({ item: undefined })} />`}
-      ${files && html`<${Outbox} files=${files} caption=${caption} limit=${limit} onSend=${this.sendFiles} onClose=${() => this.setState({ files: undefined })} />`}`;
+      ${files && html`<${Outbox} files=${files} caption=${caption} isOriginal=${this.state.isOriginal} limit=${limit} onSend=${this.sendFiles} onClose=${() => this.setState({ files: undefined })} />`}`;
   }
 }

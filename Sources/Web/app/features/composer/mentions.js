@@ -47,7 +47,7 @@ export function Suggestions({ completion, onPick }) {
         onPick(person)}>
         <${Avatar} id=${person.user_id} name=${person.name} size="small" />
         <b><${Name} text=${person.name} /></b>
-        <small><${Username} person=${person} /></small>
+        <small><${Username} person=${person} among=${completion.people} /></small>
       </li>
     `;
   // The text field keeps the focus, and with it a phone's keyboard.

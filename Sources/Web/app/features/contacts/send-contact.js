@@ -47,7 +47,8 @@ function People({ session, onSend, children }) {
   /** @param {Person} person */
   const row = (person) =>
     html`
-      <${PersonRow} key=${person.user_id} person=${person} isChosen=${person.user_id === chosen?.user_id}
+      <${PersonRow} key=${person
+        .user_id} person=${person} among=${people} isChosen=${person.user_id === chosen?.user_id}
         onPick=${setChosen} />
     `;
   return html`

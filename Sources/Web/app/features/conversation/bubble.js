@@ -1,6 +1,6 @@
 // One message in a conversation.
 
-/** @import { Message } from "../../../sdk/martlet-types.d.ts" */
+/** @import { Action, Message } from "../../../sdk/martlet-types.d.ts" */
 /** @import { Session } from "../../ui/session.js" */
 
 import { html } from "preact";
@@ -10,6 +10,7 @@ import { formatList, formatNumber, t } from "../../lib/i18n.js";
 import { isOnlyEmoji } from "../../lib/text.js";
 import { timeText } from "../../lib/times.js";
 import { hue, Name } from "../../ui/avatar.js";
+import { copy } from "../../ui/controls.js";
 import { Icon, Tick } from "../../ui/icons.js";
 import { held } from "../../ui/input.js";
 import { kindFor } from "../../ui/kinds.js";
@@ -17,8 +18,8 @@ import { OnDemand } from "../../ui/lazy.js";
 import { toastError } from "../../ui/overlays.js";
 import { RichText } from "../../ui/rich-text.js";
 import { Still } from "../../ui/still.js";
-import { doubtMark, doubtText, previewOf } from "../../ui/wording.js";
-import { sendPlain } from "../encryption/index.js";
+import { doubtMark, doubtText, previewOf, refusalText } from "../../ui/wording.js";
+import { actPlain, sendPlain } from "../encryption/index.js";
 import { Attachment, Thumbnail } from "../media/index.js";
 
 /** Longer texts begin folded. */
@@ -41,10 +42,11 @@ const FOLD_LETTERS = 1_500, FOLD_LINES = 24;
  * A bubble is drawn again only when one of these changes. That is why it also gets `names` and `locale`.
  * @typedef {object} BubbleProps
  * @property {Session} session
- * @property {Message & { error?: { code: string } }} message
+ * @property {Message & { error?: { code: string }, pending?: boolean, refused?: Action[] }} message
  * @property {BubbleActions} actions
  * @property {boolean} isJoined Whether it continues the block of the message above.
  * @property {string} sender The name to show, if any.
+ * @property {string} author The name for a screen reader.
  * @property {Message} [quote]
  * @property {boolean} [isPlain] It is not encrypted, although its chat is.
  * @property {{ query?: string }} [found]
@@ -91,7 +93,7 @@ export class Bubble extends Still {
   };
 
   /** @param {BubbleProps} props @param {{ isOpen: boolean }} state */
-  render({ session, message, actions, isJoined, sender, quote, isPlain, found, isSelected }, { isOpen }) {
+  render({ session, message, actions, isJoined, sender, author, quote, isPlain, found, isSelected }, { isOpen }) {
     const { mine, deleted, status, edited_at, reply_to } = message, query = found?.query;
     const kind = kindFor(message), isReplaced = !!kind && !kind.keepsText;
     const hasFile = !isReplaced && isFile(message), hasText = hasFile || !isReplaced && message.message_type === "text";
@@ -99,7 +101,7 @@ export class Bubble extends Still {
     // A match can be in the folded part.
     const shown = isOpen || query ? text : fold(text);
     const isBig = !hasFile && !reply_to && !message.forwarded && isOnlyEmoji(text);
-    const tick = mine && !deleted && status !== "failed" && (status ?? "sent");
+    const tick = message.pending ? "waiting" : mine && !deleted && status !== "failed" && (status ?? "sent");
     const classes = [
       mine ? "mine" : "theirs",
       isJoined && "joined",
@@ -141,6 +143,7 @@ export class Bubble extends Still {
             html`<b class="sender ${hue(message.sender_id)}"><${Name} text=${sender} />${
               message.bot && html`<span class="tag">${t("Bot")}</span>`
             }</b>`}
+          ${(isJoined || !sender) && html`<span class="spoken" data-name=${author}></span>`}
           ${doubt && !deleted && html`<span class="doubt"><${Icon} name="unlocked" size="14" />${doubt}</span>`}
           ${message.forwarded && !deleted &&
             html`<span class="forwarded"><${Icon} name="forward" size="14" />${t("Forwarded")}</span>`}
@@ -166,6 +169,9 @@ export class Bubble extends Still {
         </div>
         <${Reactions} session=${session} message=${message} onOpen=${() => actions.reactions(message)} />
         ${status === "failed" && html`<${Failure} session=${session} message=${message} />`}
+        ${message.refused?.map((action) =>
+          html`<${Refusal} key=${action.action_id} session=${session} action=${action} />`
+        )}
       </article>
     `;
   }
@@ -195,6 +201,21 @@ function Failure({ session, message: { error, client_message_id = "" } }) {
       <span>${reason(error)}</span>
       <button type="button" onClick=${again}>${isPlain ? t("Send without encryption") : t("Retry")}</button>
       <button type="button" onClick=${() => chat.discard(client_message_id)}>${t("Delete")}</button>
+    </p>
+  `;
+}
+
+/** A change that did not happen. An edit's text stays here until it is dismissed. @param {{ session: Session, action: Action }} props */
+function Refusal({ session, action }) {
+  const { method, values: [text], action_id, error } = action, isPlain = error?.code === "plaintext_not_allowed";
+  const edit = method.startsWith("edit") && String(text);
+  const again = () => isPlain ? actPlain(session, action).catch(toastError) : session.chat.retryAction(action_id);
+  return html`
+    <p class="failed" role="alert">
+      <span>${refusalText(action)}</span>
+      ${edit && html`<q dir="auto">${edit}</q><button type="button" onClick=${() => copy(edit)}>${t("Copy")}</button>`}
+      <button type="button" onClick=${again}>${isPlain ? t("Send without encryption") : t("Retry")}</button>
+      <button type="button" onClick=${() => session.chat.discardAction(action_id)}>${t("Dismiss")}</button>
     </p>
   `;
 }

@@ -25,6 +25,7 @@ export function ChatChoices({ session, chosen, onPick }) {
   const all = [...chats, ...people.map(({ user_id }) => chatWith(session, user_id)), ...(text ? [] : chosen ?? [])];
   const talks = [...new Map(all.map((talk) => [talk.conversation_id, talk])).values()]
     .filter((talk) => !rightsIn(session, talk).readOnly).slice(0, ROWS_MAX);
+  const peers = talks.flatMap(({ peer_id }) => peer_id ? session.chat.person(peer_id) : []);
   /** @param {Talk} talk */
   const isChosen = (talk) => chosen?.some(({ conversation_id }) => conversation_id === talk.conversation_id);
   /** @param {Talk} talk */
@@ -34,7 +35,7 @@ export function ChatChoices({ session, chosen, onPick }) {
         <button type="button" class="row" aria-pressed=${isChosen(talk)} onClick=${() => onPick(talk)}>
           <span class="name"><${Name} text=${session.title(talk)} /></span>
           <span class="preview">${talk.peer_id
-            ? html`<${Username} person=${session.chat.person(talk.peer_id)} />`
+            ? html`<${Username} person=${session.chat.person(talk.peer_id)} among=${peers} />`
             : t("Group")}</span>
           <${Check} isOn=${isChosen(talk)} />
           <${ChatAvatar} session=${session} talk=${talk} />

@@ -1,11 +1,11 @@
 // @ts-nocheck
 // An open conversation: who it is with, its messages, what can be done with one, and the field to write in.
 
-import { Component, html } from "preact";
+import { Component, html, useMemo } from "preact";
 import { eventOf, isCall, isFile, textOf } from "../../lib/content.js";
-import { adminsOnly } from "../../lib/errors.js";
 import { save } from "../../lib/file-links.js";
 import { t } from "../../lib/i18n.js";
+import { withActions } from "../../state/actions.js";
 import { draftOf, talkOf, timelineOf } from "../../state/state.js";
 import { Dialog } from "../../ui/dialog.js";
 import { Icon } from "../../ui/icons.js";
@@ -18,11 +18,12 @@ import { useSlice } from "../../ui/use-slice.js";
 import { loadCalls } from "../calls/index.js";
 import { Composer } from "../composer/index.js";
 import { EmojiPicker } from "../emoji/index.js";
-import { EncryptionBanner, PlaintextQuestion, withConsent } from "../encryption/index.js";
+import { actWithConsent, EncryptionBanner, PlaintextQuestion } from "../encryption/index.js";
 import { useGroup } from "../groups/index.js";
 import { offerImport } from "../import/index.js";
 import { Viewer } from "../media/index.js";
-import { refresh, reveal, setBlocked } from "../sync/index.js";
+import { act, refresh, reveal, setBlocked } from "../sync/index.js";
+import { Announcer } from "./announcer.js";
 import { ChatHeader, Pinned, RequestsBanner } from "./chat-header.js";
 import { Messages } from "./messages.js";
 import { copyMessages, deleteMessages, SelectionBar } from "./selection.js";
@@ -37,7 +38,10 @@ const ReactionList = lazy("ReactionList"), Report = lazy("Report");
 export function OpenConversation({ session, id, ...props }) {
   const slice = useSlice(session, (state) => ({ talk: talkOf(state, id), timeline: timelineOf(state, id), replyTo: draftOf(state, id).replyTo }));
   useGroup(session, slice.talk);
-  return html`<${Conversation} session=${session} ...${slice} ...${props} />`;
+  const { timeline, talk: { actions } } = slice;
+  const messages = useMemo(() => withActions(timeline.messages, actions), [timeline.messages, actions]);
+  const shown = useMemo(() => messages === timeline.messages ? timeline : { ...timeline, messages, stored: timeline.messages }, [timeline, messages]);
+  return html`<${Conversation} session=${session} ...${slice} timeline=${shown} ...${props} />`;
 }
 
 class Conversation extends Component {
@@ -52,12 +56,15 @@ class Conversation extends Component {
   // The dialog goes first, or going back would close it instead of the chat.
   leave = () => this.setState({ card: undefined }, this.props.onClose);
   forward = (messages) => this.openCard(Forward, { messages, onSent: this.endSelection });
-  react = (message, emoji) => withConsent(this.props.session, message, () => this.props.session.chat.react(message, emoji)).catch(toastError);
+  react = (message, emoji) => emoji ? actWithConsent(this.props.session, "react", message, emoji) : act(this.props.session, "react", message, null);
 
   bubbleActions = {
     menu: (message, bubble) => this.state.selected || this.setState({ menu: { message, bubble } }),
     reply: (message) => this.composer?.reply(message),
-    view: (message) => this.openCard(Viewer, { message, messages: this.props.timeline.messages }),
+    view: (message) => this.openCard(Viewer, {
+      message, messages: this.props.timeline.messages, onForward: (shown) => this.forward([shown]),
+      onReply: this.composer && ((shown) => this.setState({ card: undefined }, () => this.bubbleActions.reply(shown))),
+    }),
     reactions: (message) => this.openCard(ReactionList, { message }),
     show: (message_id) => reveal(this.props.session, this.props.talk.conversation_id, message_id).catch(toastError),
     card: this.openCard,
@@ -76,8 +83,7 @@ class Conversation extends Component {
     const hide = [t("Delete for me"), "trash", () => deleteMessages(session, [message], ["me"])];
     if (message.deleted) return [select, hide];
     const isPinned = talk.pins?.includes(message.message_id);
-    const pin = () => session.chat[isPinned ? "unpin" : "pin"](message)
-      .then(() => refresh(session, talk.conversation_id)).catch((error) => toastError(error, adminsOnly()));
+    const pin = () => act(session, isPinned ? "unpin" : "pin", message);
     const hasInfo = talk.kind === "group" ? talk.group !== null : message.mine;
     return [
       !rights.readOnly && !rights.needsConsent && [t("Reply"), "reply", () => this.bubbleActions.reply(message)],
@@ -129,6 +135,7 @@ class Conversation extends Component {
         ${talk.pins?.length > 0 && html`<${Pinned} session=${session} talk=${talk} timeline=${timeline} onShow=${this.bubbleActions.show} />`}
         ${session.account.isCutOff && html`<p class="cut-off" role="status">${t("Connecting… Your messages will be sent automatically.")}</p>`}
         <${Messages} key="messages" talk=${talk} timeline=${timeline} session=${session} actions=${this.bubbleActions} selected=${selected} ref=${(list) => this.list = list} />
+        <${Announcer} session=${session} talk=${talk} timeline=${timeline} />
         ${rights.readOnly
           ? html`
             <p class="read-only">${rights.readOnly}${session.account.blocks.has(talk.peer_id) && html`
@@ -138,7 +145,7 @@ class Conversation extends Component {
           : html`<${Composer} key="composer" talk=${talk} timeline=${timeline} replyTo=${replyTo} session=${session} limit=${limit} ref=${this.setComposer} onSent=${() => this.list.toNewest()} />`}
         ${isOver && html`<p class="drop">${t("Drop files here to send them")}</p>`}
         ${menu && html`
-          <${Menu} label=${t("Message menu")} anchor=${menu.bubble.querySelector(".body")} isAtEnd=${menu.message.mine}
+          <${Menu} label=${t("Message menu")} anchor=${menu.bubble.querySelector(".body")} isAtEnd=${menu.message.mine} showsAnchor
             actions=${this.actions(current(menu.message), rights)} onClose=${this.closeMenu}>
             ${rights.isActive && !menu.message.deleted && html`
               <${QuickReactions} message=${menu.message} me=${session.me}

@@ -14,7 +14,7 @@ import { Tick } from "../../ui/icons.js";
 import { toast } from "../../ui/overlays.js";
 import { rightsIn } from "../../ui/rights.js";
 import { previewOf } from "../../ui/wording.js";
-import { withConsent } from "../encryption/index.js";
+import { act } from "../sync/index.js";
 
 /** @typedef {{ session: Session, talk: Talk, message: Message, onClose: () => void }} Props */
 
@@ -58,12 +58,14 @@ export function MessageInfo({ session, message, onClose }) {
 
 /** Who reacted, and how. @param {Props & { timeline: Timeline }} props */
 export function ReactionList({ session, talk, timeline, message, onClose }) {
-  const [run, , problem] = useAction();
   const { reactions = [] } = timeline.messages.find(({ message_id }) => message_id === message.message_id) ?? message;
   const all = reactions.flatMap(({ emoji, user_ids }) =>
     user_ids.toSorted(session.byName()).map((user_id) => ({ emoji, user_id }))
   );
-  const remove = () => run(() => withConsent(session, message, () => session.chat.react(message, null)).then(onClose));
+  const remove = () => {
+    act(session, "react", message, null);
+    onClose();
+  };
   /** @param {{ emoji: string, user_id: string }} reaction */
   const row = ({ emoji, user_id }) =>
     html`<li key=${user_id}>
@@ -76,9 +78,11 @@ export function ReactionList({ session, talk, timeline, message, onClose }) {
       <i class="emoji">${emoji}</i>
     </li>`;
   all.sort((a, b) => Number(b.user_id === session.me) - Number(a.user_id === session.me));
-  return html`<${Dialog} title=${t("Reactions")} onClose=${onClose}><ul class="lines">${
-    all.map(row)
-  }</ul>${problem}<//>`;
+  return html`
+    <${Dialog} title=${t("Reactions")} onClose=${onClose}>
+      <ul class="lines">${all.map(row)}</ul>
+      <//>
+  `;
 }
 
 /** @param {Props} props */

@@ -11,10 +11,13 @@ import { timelineOf } from "../../state/state.js";
 import { findMessage } from "../../state/timeline.js";
 import { Icon } from "../../ui/icons.js";
 import { OnDemand } from "../../ui/lazy.js";
+import { canCall } from "../../ui/rights.js";
 import { happened } from "../../ui/wording.js";
+import { startCall } from "../calls/index.js";
 import { firstLine, keyChangeLine, noticesOf, Unreadable, unreadableText } from "../encryption/index.js";
 import { importIn, loadImport } from "../import/index.js";
 import { highlight, loadMore, loadQuotes, markAllRead, markRead, setReadingUp, showNewest } from "../sync/index.js";
+import { withAlbums } from "./album.js";
 import { Bubble } from "./bubble.js";
 
 /** Messages of one person within this time are drawn as one block. */
@@ -129,7 +132,7 @@ export class Messages extends Component {
   fill() {
     const { talk, timeline, session } = this.props;
     // A page that has arrived but is not rendered yet would be fetched twice.
-    if (timeline.messages !== timelineOf(session.state, talk.conversation_id).messages || !this.box.clientHeight) return;
+    if ((timeline.stored ?? timeline.messages) !== timelineOf(session.state, talk.conversation_id).messages || !this.box.clientHeight) return;
     const left = this.box.scrollHeight - this.box.scrollTop - this.box.clientHeight;
     if (timeline.hasOlder && this.box.scrollTop < AHEAD) loadMore(session, talk.conversation_id, "older");
     else if (timeline.hasNewer && left < AHEAD) loadMore(session, talk.conversation_id, "newer");
@@ -201,7 +204,9 @@ export class Messages extends Component {
         const name = call ? call.video ? "video" : "phone" : { disappearing: "timer", encrypted: "lock" }[eventOf(message).event];
         const icon = name && html`<${Icon} name=${name} size="16" />`, time = call && html` <time>${timeText(message.timestamp)}</time>`;
         const kind = !call ? "" : isMissedCall(call, session.me) ? "call error" : "call";
-        lines.push(html`<div class="notice ${kind}" key=${"notice " + message.seq}><span>${icon}${happened(session, message)}${time}</span></div>`);
+        const callBack = kind === "call error" && canCall(session, talk) &&
+          html`<button type="button" onClick=${() => startCall(session, talk, !!call.video)}>${t("Call back")}</button>`;
+        lines.push(html`<div class="notice ${kind}" key=${"notice " + message.seq}><span>${icon}${happened(session, message)}${time}${callBack}</span></div>`);
         before = undefined;
         continue;
       }
@@ -219,8 +224,9 @@ export class Messages extends Component {
       const isJoined = before?.sender_id === message.sender_id && message.timestamp - before.timestamp < TOGETHER;
       const quote = message.reply_to && answered(message, findMessage(timeline, message.reply_to));
       const named = [quote?.sender_id, message.shared_by, ...namedIn(message), ...(message.reactions ?? []).flatMap(({ user_ids }) => user_ids.slice(0, 5))];
+      const isPlain = !!talk.encrypted && !!message.seq && !message.encrypted;
       lines.push(html`<${Bubble} key=${key} session=${session} message=${message} actions=${actions} isJoined=${isJoined} quote=${quote}
-        isPlain=${!!talk.encrypted && !!message.seq && !message.encrypted}
+        isPlain=${isPlain} author=${session.nameOrYou(message.sender_id)}
         sender=${isGroup && !message.mine ? session.name(message.sender_id) : ""} names=${named.filter(Boolean).map(session.name).join()} locale=${locale}
         found=${timeline.found && timeline.found.message_id === message.message_id ? timeline.found : undefined} isSelected=${selected?.has(message.message_id)} />`);
       before = message;
@@ -232,11 +238,11 @@ export class Messages extends Component {
           ref=${(box) => box && (this.box = box)} onScroll=${this.scrolled} onKeyDown=${this.walk}>
           <div class="column">
             ${isEmpty && html`<p class="empty" key="empty">${t("No messages yet. Say hello!")}</p>`}
-            ${!all.length && !isEmpty && html`<p class="empty late" key="loading">${t("Loading…")}</p>`}
+            ${!all.length && !isEmpty && html`<p class="empty late" key="loading">${session.account.isCutOff ? t("This chat isn't stored on this device. It will load when you're back online.") : t("Loading…")}</p>`}
             ${carriers[0] && html`
               <${OnDemand} key=${carriers[0].media.join()} load=${loadImport} view="Earlier" session=${session} talk=${talk} timeline=${timeline}
                 carriers=${carriers} onCard=${actions.card} onDrawn=${() => this.showFound()} />`}
-            ${lines}
+            ${withAlbums(lines)}
           </div>
         </div>
         ${!isAtEnd && html`

@@ -10,9 +10,10 @@ import { formatDate, plural, t } from "../../lib/i18n.js";
 import { copy } from "../../ui/controls.js";
 import { IconButton } from "../../ui/icons.js";
 import { useBack } from "../../ui/navigation.js";
-import { choose, toast, toastError } from "../../ui/overlays.js";
+import { choose, toast } from "../../ui/overlays.js";
 import { rightsIn } from "../../ui/rights.js";
 import { previewOf } from "../../ui/wording.js";
+import { act } from "../sync/index.js";
 
 /** @param {Session} session @param {Message[]} messages Several are copied with their times and senders. */
 export async function copyMessages(session, messages) {
@@ -39,11 +40,7 @@ export async function deleteMessages(session, messages, scopes) {
   const scope =
     scopes[await choose({ title, text: t("This can't be undone."), actions: scopes.map((each) => labels[each]) })];
   if (!scope) return false;
-  try {
-    for (const message of messages) await session.chat.remove(message, scope);
-  } catch (error) {
-    toastError(error);
-  }
+  for (const message of messages) act(session, "remove", message, scope);
   return true;
 }
 

@@ -1,6 +1,6 @@
 // Asks before anything is sent without encryption. The SDK refuses such a send until the user has agreed.
 
-/** @import { ConversationEncryption } from "../../../sdk/martlet-types.d.ts" */
+/** @import { Action, ActionMethod, ConversationEncryption } from "../../../sdk/martlet-types.d.ts" */
 /** @import { Talk } from "../../state/types.d.ts" */
 /** @import { Session } from "../../ui/session.js" */
 
@@ -10,8 +10,9 @@ import { t } from "../../lib/i18n.js";
 import { placeOf } from "../../state/conversations.js";
 import { talkOf } from "../../state/state.js";
 import { useAction, useAnswer } from "../../ui/controls.js";
-import { confirm } from "../../ui/overlays.js";
+import { confirm, toastError } from "../../ui/overlays.js";
 import { rightsIn } from "../../ui/rights.js";
+import { act } from "../sync/index.js";
 import { allowPlaintext, turnOnEncryption } from "./actions.js";
 import { namesOf } from "./encryption.js";
 
@@ -76,18 +77,24 @@ export const mayWrite = async (session, talk) =>
   await modeIfOnline(session, talk) !== "ask" || confirmPlaintext(session, talk);
 
 /**
- * Changes a message, and asks if that needs consent. Resolves to undefined if the user declines.
- * @template T
+ * For a change that has content. Asks first if the chat is known to need consent; otherwise a refusal asks at the message.
  * @param {Session} session
+ * @param {ActionMethod} method
  * @param {{ conversation_id: string }} message
- * @param {() => Promise<T>} change
- * @returns {Promise<T | undefined>}
+ * @param {unknown[]} values
  */
-export const withConsent = (session, { conversation_id }, change) =>
-  change().catch(async (error) => {
-    if (error?.code !== "plaintext_not_allowed") throw error;
-    return await confirmPlaintext(session, talkOf(session.state, conversation_id)) ? change() : undefined;
-  });
+export async function actWithConsent(session, method, message, ...values) {
+  const talk = talkOf(session.state, message.conversation_id);
+  const isAgreed = !rightsIn(session, talk).needsConsent ||
+    await confirmPlaintext(session, talk).catch(toastError) === true;
+  if (isAgreed) act(session, method, message, ...values);
+}
+
+/** Repeats an action that was refused for want of consent. @param {Session} session @param {Action} action */
+export async function actPlain(session, { conversation_id, action_id }) {
+  await allowPlaintext(session, talkOf(session.state, conversation_id));
+  session.chat.retryAction(action_id);
+}
 
 /** Sends one refused message. The others stay, because the user may have written them for an encrypted chat. @param {Session} session @param {string} client_message_id */
 export async function sendPlain(session, client_message_id) {

@@ -20,7 +20,7 @@ export const namesOf = (session, ids) =>
 export function noticeText(session, { kind, user_ids }) {
   const others = user_ids.filter((id) => id !== session.me), people = namesOf(session, others);
   if (kind === "readers_added") {
-    return t("End-to-end encrypted. New messages can also be read by: {people}", { people });
+    return t("Now in this end-to-end encrypted chat: {people}", { people });
   }
   if (kind === "readers_refused") {
     return t("Joined without being let in, and can't read your messages: {people}", { people });
@@ -41,12 +41,16 @@ const Line = (text, key, icon = "lock") =>
 /** Returns a function that gives the notices after each message. @param {Session} session @param {Talk} talk @param {Timeline} timeline */
 export function noticesOf(session, talk, timeline) {
   const notices = talk.security?.notices ?? [], isKnown = explainedIn(talk, timeline, Date.now());
-  return (/** @type {Message} */ { seq }) =>
-    notices.flatMap((notice, index) => {
-      const isHere = notice.seq === seq ||
-        notice.seq > seq && !timeline.hasNewer && seq === timeline.messages.at(-1)?.seq;
-      return isHere && !isKnown(notice) ? [Line(noticeText(session, notice), "security " + index)] : [];
+  return (/** @type {Message} */ { seq }) => {
+    const isLast = !timeline.hasNewer && seq === timeline.messages.at(-1)?.seq;
+    const here = notices.filter((notice) => (notice.seq === seq || notice.seq > seq && isLast) && !isKnown(notice));
+    // One line says all that stands in one place, and names each person once for each kind.
+    const texts = [...new Set(here.map(({ kind }) => kind))].map((kind) => {
+      const all = here.filter((notice) => notice.kind === kind);
+      return noticeText(session, { ...all[0], user_ids: [...new Set(all.flatMap(({ user_ids }) => user_ids))] });
     });
+    return texts.length ? [Line(texts.join("\n"), "security " + seq)] : [];
+  };
 }
 
 /** Says that a chat is not encrypted, and why if that is known. @param {Session} session @param {{ hooks?: boolean, partly_able?: string[] }} state */

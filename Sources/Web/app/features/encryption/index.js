@@ -11,6 +11,14 @@ export {
   signOutDevice,
 } from "./actions.js";
 export { EncryptionBanner, heldText, useSecurity } from "./chat-banners.js";
-export { confirmPlaintext, mayWrite, modeIfOnline, PlaintextQuestion, sendPlain, withConsent } from "./consent.js";
+export {
+  actPlain,
+  actWithConsent,
+  confirmPlaintext,
+  mayWrite,
+  modeIfOnline,
+  PlaintextQuestion,
+  sendPlain,
+} from "./consent.js";
 export { firstLine, keyChangeLine, noticesOf } from "./encryption.js";
 export { Unreadable, unreadableText } from "./unreadable.js";

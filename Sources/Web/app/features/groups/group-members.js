@@ -26,15 +26,18 @@ const RANKS = { owner: 0, admin: 1, member: 2 };
 
 /** @typedef {Group["members"][number]} Member */
 
-/** @param {{ session: Session, user_id: string, tag?: string, children: unknown }} props */
-const Line = ({ session, user_id, tag, children }) =>
+/** @param {{ session: Session, user_id: string, among: { user_id: string }[], tag?: string, children: unknown }} props */
+const Line = ({ session, user_id, among, tag, children }) =>
   html`<li>
     <${Avatar} id=${user_id} name=${session.name(user_id)} size="medium" />
     <span>
       <b><${Name} text=${session.nameOrYou(user_id)} /></b>
-      <small>${!session.isDeleted(user_id) && html`<${Username} person=${session.chat.person(user_id)} />`}${
-    tag && html`<span class="tag">${tag}</span>`
-  }</small>
+      <small>${
+    !session.isDeleted(user_id) &&
+    html`<${Username} person=${session.chat.person(user_id)} among=${
+      among.map((each) => session.chat.person(each.user_id))
+    } />`
+  }${tag && html`<span class="tag">${tag}</span>`}</small>
     </span>
     ${children}
   </li>`;
@@ -55,7 +58,10 @@ export function JoinRequests({ session, talk }) {
   const byName = session.byName(), requests = talk.requests.toSorted((a, b) => byName(a.user_id, b.user_id));
   const row = (/** @type {{ user_id: string }} */ { user_id }) =>
     html`
-      <${Line} key=${user_id} session=${session} user_id=${user_id}>
+      <${Line} key=${user_id} session=${session} user_id=${user_id} among=${[
+        ...requests,
+        ...talk.group?.members ?? [],
+      ]}>
         <button type="button" class="button bad" disabled=${isBusy} onClick=${decide(user_id, "reject")}>${t(
           "Reject",
         )}</button>
@@ -89,7 +95,7 @@ export function AddPeople({ session, talk, group }) {
     });
   const row = (/** @type {Person} */ person) =>
     html`
-      <${Line} key=${person.user_id} session=${session} user_id=${person.user_id}>
+      <${Line} key=${person.user_id} session=${session} user_id=${person.user_id} among=${people}>
         <button type="button" class="button quiet" disabled=${isBusy} onClick=${() => add(person)}>${t("Add")}</button>
         <//>
     `;
@@ -172,7 +178,7 @@ export function Members({ session, talk, group, onOpen }) {
   const row = (member) => {
     const { user_id, role } = member, shortcut = roleAction(member);
     const open = (/** @type {Event} */ event) => setMenu({ member, anchor: event.currentTarget });
-    return html`<${Line} key=${user_id} session=${session} user_id=${user_id} tag=${
+    return html`<${Line} key=${user_id} session=${session} user_id=${user_id} among=${members} tag=${
       { owner: t("Owner"), admin: t("Admin"), member: "" }[role]
     }>
       ${

@@ -4,17 +4,18 @@
 /** @import { Talk } from "../../state/types.d.ts" */
 /** @import { Session } from "../../ui/session.js" */
 
-import { html, useLayoutEffect, useRef, useState } from "preact";
+import { html, useRef, useState } from "preact";
 import { reason } from "../../lib/errors.js";
 import { formatList, t } from "../../lib/i18n.js";
 import { bind, submitting, Switch } from "../../ui/controls.js";
 import { IconButton } from "../../ui/icons.js";
+import { isTouch } from "../../ui/input.js";
 import { toast } from "../../ui/overlays.js";
 import { SearchField, walk } from "../../ui/search-field.js";
 import { PersonRow, usePeople } from "../people/index.js";
 import { meet } from "../sync/index.js";
 
-/** A group's name and its first members. @param {{ session: Session, onOpen: (talk: Talk) => void, onClose: () => void }} props */
+/** A group's first members, and then its name. @param {{ session: Session, onOpen: (talk: Talk) => void, onClose: () => void }} props */
 export function NewGroup({ session, onOpen, onClose }) {
   const [name, setName] = useState("");
   const [text, setText] = useState("");
@@ -25,7 +26,6 @@ export function NewGroup({ session, onOpen, onClose }) {
   const hasSwitch = session.account.encryptsByDefault, isUnsupported = session.account.keys === "unsupported";
   const isEncrypted = isWanted && !isUnsupported;
   const field = useRef();
-  useLayoutEffect(() => field.current.focus(), []);
   const found = usePeople(session, text);
   const ids = chosen.map(({ user_id }) => user_id);
   const people = [...chosen, ...found.people.filter(({ user_id }) => !ids.includes(user_id))];
@@ -36,7 +36,10 @@ export function NewGroup({ session, onOpen, onClose }) {
     setText("");
   };
   const create = async () => {
-    if (!name.trim()) return setProblem(t("Enter a group name."));
+    if (!name.trim()) {
+      field.current.focus();
+      return setProblem(t("Enter a group name."));
+    }
     setBusy(true);
     try {
       const group = await session.chat.groups.create(name.trim(), ids, hasSwitch ? { encrypted: isEncrypted } : {});
@@ -56,7 +59,7 @@ export function NewGroup({ session, onOpen, onClose }) {
     }
   };
   const note = isEncrypted
-    ? t("Only members can read the messages. Turn it off to use webhooks.")
+    ? t("Only members can read the messages.")
     : t("Whoever runs the server can read the messages. Webhooks and bots will work.");
   return html`
     <section class="side" onKeyDown=${walk}>
@@ -64,6 +67,20 @@ export function NewGroup({ session, onOpen, onClose }) {
         <${IconButton} icon="back" label=${t("Back")} onClick=${onClose} />
         <h1>${t("New group")}</h1>
       </header>
+      <h2 class="heading">${t("Choose people")}</h2>
+      <${SearchField} value=${text} onText=${setText} focus=${!isTouch} onEnter=${() =>
+        people[ids.length] && toggle(people[ids.length])} />
+      <div class="rows">
+        <ul role="list" aria-label=${t("People")}>
+          ${people.map((person) =>
+            html`
+              <${PersonRow} key=${person.user_id} person=${person} among=${people} isChosen=${ids.includes(
+                person.user_id,
+              )} onPick=${toggle} />
+            `
+          )}
+        </ul>
+      </div>
       <form class="group-form" onSubmit=${submitting(create)}>
         <input class="field" type="text" aria-label=${t("Group name")} placeholder=${t(
           "Group name",
@@ -77,19 +94,6 @@ export function NewGroup({ session, onOpen, onClose }) {
         <button type="submit" class="button" disabled=${isBusy}>${t("Create group")}</button>
         ${problem && html`<p class="error" role="alert">${problem}</p>`}
       </form>
-      <${SearchField} value=${text} onText=${setText} onEnter=${() =>
-        people[ids.length] && toggle(people[ids.length])} />
-      <div class="rows">
-        <ul role="list" aria-label=${t("People")}>
-          ${people.map((person) =>
-            html`
-              <${PersonRow} key=${person.user_id} person=${person} isChosen=${ids.includes(
-                person.user_id,
-              )} onPick=${toggle} />
-            `
-          )}
-        </ul>
-      </div>
     </section>
   `;
 }

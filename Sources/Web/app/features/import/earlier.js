@@ -14,6 +14,7 @@ import { rightsIn } from "../../ui/rights.js";
 import { still } from "../../ui/still.js";
 import { Viewer } from "../media/index.js";
 import { ImportedBubble, originText } from "./entry.js";
+import { OwnName, ownName } from "./own-name.js";
 import { attachmentMessage, historyOf } from "./reading.js";
 import { historyID } from "./stored.js";
 
@@ -33,9 +34,9 @@ const Bubble = still(ImportedBubble);
  * @property {() => void} onDrawn The list can now scroll to what a search has found.
  */
 
-/** @extends {Component<Props, { entries?: Entry[], hasFailed?: boolean, from: number, to: number }>} */
+/** @extends {Component<Props, { entries?: Entry[], hasFailed?: boolean, own?: string, from: number, to: number }>} */
 export class Earlier extends Component {
-  /** @override @type {{ entries?: Entry[], hasFailed?: boolean, from: number, to: number }} */
+  /** @override @type {{ entries?: Entry[], hasFailed?: boolean, own?: string, from: number, to: number }} */
   state = { from: 0, to: 0 };
   /** @type {{ current: HTMLElement | null }} */
   section = { current: null };
@@ -63,7 +64,8 @@ export class Earlier extends Component {
     const entries = await historyOf(session, carriers).catch(() => undefined);
     if (historyID(carriers) !== historyID(this.props.carriers)) return;
     const to = entries?.length ?? 0;
-    this.setState({ entries, hasFailed: !entries, from: Math.max(0, to - PAGE), to });
+    const own = entries && ownName(session, this.props.talk.conversation_id, entries);
+    this.setState({ entries, own, hasFailed: !entries, from: Math.max(0, to - PAGE), to });
   };
 
   /** What is being read: the first bubble in view, or else the line below them all. */
@@ -114,9 +116,9 @@ export class Earlier extends Component {
   };
 
   /** @param {number} at @param {Entry} entry */
-  attachment(at, { file, text }) {
+  attachment(at, entry) {
     const { session, carriers } = this.props;
-    if (file && !this.attachments.get(at)) this.attachments.set(at, attachmentMessage(session, carriers, file, text));
+    if (entry.file && !this.attachments.get(at)) this.attachments.set(at, attachmentMessage(session, carriers, entry));
     return this.attachments.get(at);
   }
 
@@ -159,7 +161,8 @@ export class Earlier extends Component {
           fileName=${entry.file?.name} isJoined=${isJoined} found=${found?.entry === at && found === this.found
             ? found
             : undefined}
-          isPlain=${isPlain} onView=${this.view} locale=${locale} />
+          isMine=${!!entry.name && entry.name === this.state.own} isPlain=${isPlain} onView=${this
+            .view} locale=${locale} />
       `;
       return isNewDay
         ? [html`<div class="day" key=${"day " + at}><span>${dayText(day)}</span></div>`, bubble]
@@ -168,7 +171,7 @@ export class Earlier extends Component {
   }
 
   /** @param {Props} props @param {Earlier["state"]} state */
-  render({ session, timeline: { found }, carriers }, { entries, hasFailed }) {
+  render({ session, talk, timeline: { found }, carriers }, { entries, hasFailed, own }) {
     const first = /** @type {Message} */ (carriers[0]);
     const isFound = found?.entry === undefined &&
       carriers.some((each) => each && each.message_id === found?.message_id);
@@ -178,6 +181,10 @@ export class Earlier extends Component {
         ${!entries &&
           html`<p role="status">${hasFailed ? t("Couldn't load this. Try again in a moment.") : t("Loading…")}</p>`}
         ${hasFailed && html`<button type="button" class="button quiet" onClick=${this.load}>${t("Retry")}</button>`}
+        ${entries && html`
+          <${OwnName} session=${session} id=${talk.conversation_id} entries=${entries} name=${own}
+            onPick=${(/** @type {string} */ own) => this.setState({ own })} />
+        `}
         <button type="button" class="button quiet" onClick=${this.remove}>${t("Delete imported messages")}</button>
       </div>
     `;

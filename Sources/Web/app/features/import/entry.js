@@ -1,5 +1,5 @@
-// One imported message. It must never pass for a member's: it has a dashed outline and no side, colour or tick, and it
-// says that it is imported. That holds for WhatsApp's own lines too, which could imitate the page's notices.
+// One imported message. It must never pass for a member's: it has no tick, and it says that it is imported. That holds
+// for WhatsApp's own lines too, which could imitate the page's notices.
 
 /** @import { Session } from "../../ui/session.js" */
 /** @import { Entry } from "./stored.js" */
@@ -8,7 +8,7 @@ import { html } from "preact";
 import { formatList, formatNumber, plural, t } from "../../lib/i18n.js";
 import { plain } from "../../lib/text.js";
 import { timeText } from "../../lib/times.js";
-import { Name } from "../../ui/avatar.js";
+import { hue, Name } from "../../ui/avatar.js";
 import { RichText } from "../../ui/rich-text.js";
 import { markOf } from "../../ui/wording.js";
 import { Attachment } from "../media/index.js";
@@ -21,20 +21,32 @@ import { Attachment } from "../media/index.js";
  * @property {{ message_type: string }} [attachment] From `attachmentMessage`.
  * @property {string} [fileName] Shown in the place of an attachment that is not at hand.
  * @property {boolean} [isJoined]
+ * @property {boolean} [isMine] It has the name that this user goes by in the import.
  * @property {boolean} [isPlain] The chat is encrypted and the import is not, so the server could have written it.
  * @property {{ query?: string }} [found]
  * @property {(attachment: any) => void} [onView]
  */
 
 /** @param {EntryProps} props */
-export function ImportedBubble({ session, entry, index, attachment, fileName, isJoined, isPlain, found, onView }) {
+export function ImportedBubble(
+  { session, entry, index, attachment, fileName, isJoined, isMine, isPlain, found, onView },
+) {
   const { name, text, time, note, edited } = entry, query = found?.query;
-  const classes = ["bubble imported", isJoined && "joined", found && "found", query && "hit"].filter(Boolean).join(" ");
+  const classes = [
+    "bubble imported",
+    isMine ? "mine" : "theirs",
+    isJoined && "joined",
+    found && "found",
+    query && "hit",
+  ].filter(Boolean).join(" ");
   const notes = [t("imported"), isPlain && t("not encrypted"), edited && t("edited")].filter(Boolean).join(" · ");
   return html`
     <article class=${classes} tabindex="-1" data-entry=${index} aria-current=${query ? "true" : null}>
       <div class="body ${attachment?.message_type ?? ""}">
-        ${name && !isJoined && html`<b class="sender"><${Name} text=${name} /></b>`}
+        ${name &&
+          (isJoined || isMine
+            ? html`<span class="spoken" data-name=${plain(name)}></span>`
+            : html`<b class="sender ${hue(name)}"><${Name} text=${name} /></b>`)}
         ${attachment &&
           html`<${Attachment} message=${attachment} chat=${session.chat} query=${query} onView=${onView} />`}
         ${!attachment && fileName && html`<p class="soft small">${t("File")}: <bdi>${plain(fileName)}</bdi></p>`}

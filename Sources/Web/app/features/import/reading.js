@@ -73,14 +73,20 @@ export async function attachmentOf(session, carriers, file) {
  * An entry's attachment in the form that the page's players and viewer take; undefined if its pack is missing.
  * @param {Session} session
  * @param {Carriers} carriers
- * @param {Attached} file
- * @param {string} text
+ * @param {Entry} entry
  */
-export function attachmentMessage(session, carriers, file, text) {
-  const pack = packID(carriers, file);
+export function attachmentMessage(session, carriers, { file, text, name, time }) {
+  const pack = file && packID(carriers, file);
   if (!pack) return undefined;
   const key = JSON.stringify([carriers[0]?.encrypted, pack, file.offset, file.size, file.name]);
   const media_id = offerFile(key, () => attachmentOf(session, carriers, file));
   const content = JSON.stringify({ ...file, text });
-  return { message_id: media_id, message_type: messageTypeOf(file), content, media: [media_id] };
+  return {
+    message_id: media_id,
+    message_type: messageTypeOf(file),
+    content,
+    media: [media_id],
+    claimed: name,
+    timestamp: time,
+  };
 }

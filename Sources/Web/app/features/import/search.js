@@ -7,7 +7,7 @@
 import { contentOf } from "../../lib/content.js";
 import { importIn, SEQ_MAX } from "./carriers.js";
 import { findEntries } from "./matching.js";
-import { conversationsWithImports, historyOf } from "./reading.js";
+import { attachmentMessage, conversationsWithImports, historyOf } from "./reading.js";
 import { FILE_NAME } from "./stored.js";
 
 const DISCOVERY_MS = 60_000, DISCOVERED_MAX = 100;
@@ -30,11 +30,31 @@ async function discover(session) {
   return true;
 }
 
-/** Asks the server each time, because the import may be gone. @param {Session} session @param {string} conversation_id @param {string} query */
-async function hitsIn(session, conversation_id, query) {
+/** Asks the server each time, because the import may be gone. @param {Session} session @param {string} conversation_id */
+async function carriersOf(session, conversation_id) {
   const start = await session.chat.history({ conversation_id }, { order: "asc", limit: SEQ_MAX })
     .catch((error) => ["not_found", "not_member"].includes(error.code) ? [] : Promise.reject(error));
-  const carriers = importIn(start), [first] = carriers;
+  return importIn(start);
+}
+
+/** The IDs of the groups whose history this user has imported. @param {Session} session */
+export async function ownImports(session) {
+  await discover(session);
+  const all = await Promise.all([...conversationsWithImports(session)].map((id) => carriersOf(session, id)));
+  return all.flatMap(([first]) => first?.sender_id === session.me ? first.conversation_id : []);
+}
+
+/** A group's imported attachments of these message types, newest first. @param {Session} session @param {string} conversation_id @param {string[]} types */
+export async function importedAttachments(session, conversation_id, types) {
+  const carriers = await carriersOf(session, conversation_id),
+    entries = carriers[0] ? await historyOf(session, carriers) : [];
+  return entries.flatMap((entry) => attachmentMessage(session, carriers, entry) ?? [])
+    .filter(({ message_type }) => types.includes(message_type)).reverse();
+}
+
+/** @param {Session} session @param {string} conversation_id @param {string} query */
+async function hitsIn(session, conversation_id, query) {
+  const carriers = await carriersOf(session, conversation_id), [first] = carriers;
   if (!first) return [];
   const entries = await historyOf(session, carriers);
   return findEntries(entries, query).map((entry) => ({ first, entry, ...entries[entry] }));

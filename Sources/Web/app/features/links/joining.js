@@ -2,18 +2,24 @@
 
 /** @import { Session } from "../../ui/session.js" */
 
+import { describeInvite } from "martlet";
 import { Problem, reason } from "../../lib/errors.js";
 import { t } from "../../lib/i18n.js";
+import { BASE } from "../../lib/site.js";
 import { toast } from "../../ui/overlays.js";
 import { meet } from "../sync/index.js";
+import { noteRequest } from "./requests.js";
 
 export const incompleteInvite = () => t("This invite link is incomplete or invalid. Ask for a new one.");
 
 /** Returns the group, unless an admin must approve first. @param {Session} session @param {string} code With its key. */
 export async function joinByInvite(session, code) {
+  /** @type {Promise<{ group_name?: string }>} */
+  const described = describeInvite(code.split("#")[0], BASE.href).catch(() => ({}));
   try {
     const group = await session.chat.groups.join(code);
     if (group.status !== "pending") return await meet(session, group.conversation_id ?? group.group_id);
+    noteRequest(session, group.group_id, (await described).group_name ?? "");
     const close = toast(t("Request sent. You'll join the group once an admin approves it."), { stays: true });
     session.chat.on("group", ({ group_id }) => group_id === group.group_id && close());
   } catch (error) {

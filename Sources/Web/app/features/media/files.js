@@ -19,6 +19,8 @@ function loaded(element, file, event) {
     element.addEventListener("error", reject, { once: true });
     setTimeout(reject, 15_000);
     element.src = localURL(file);
+    // An iPhone ignores `preload`.
+    element.load?.();
   });
 }
 

@@ -1,4 +1,8 @@
 // Pictures, videos, voice messages and files.
 
+import { lazy } from "../../ui/lazy.js";
+
 export { asFile, decoded, drawn, encoded, kindOf, prepared, previewOf } from "./files.js";
-export { Attachment, sizeText, Thumbnail, useAddress, useNear, Viewer } from "./media.js";
+export { Attachment, sizeText, Thumbnail, useAddress, useNear } from "./media.js";
+
+export const Viewer = lazy("Viewer");

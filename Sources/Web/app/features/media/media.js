@@ -1,21 +1,19 @@
 // @ts-nocheck
 // Pictures, videos, voice messages and other files: in bubbles and at full size.
 
-import { html, useEffect, useLayoutEffect, useRef, useState } from "preact";
+import { html, useEffect, useRef, useState } from "preact";
 import { contentOf, isFile } from "../../lib/content.js";
-import { addressOf, forget, localURL, save } from "../../lib/file-links.js";
+import { addressOf, forget, keepPicture, localURL, pictureOf, save } from "../../lib/file-links.js";
 import { formatNumber, t } from "../../lib/i18n.js";
 import { plain } from "../../lib/text.js";
 import { lengthText } from "../../lib/times.js";
-import { useModal } from "../../ui/dialog.js";
+import { disappears } from "../../state/message.js";
 import { Icon, IconButton } from "../../ui/icons.js";
-import { sideways } from "../../ui/input.js";
 import { toastError } from "../../ui/overlays.js";
 import { marked } from "../../ui/rich-text.js";
-import { EncryptedVideo } from "./encrypted-video.js";
 
 /** A picture that is this much higher than wide, such as a long screenshot, scrolls instead of shrinking. */
-const TALL = 2.5;
+export const TALL = 2.5;
 const WIDTH_MAX = 320, HEIGHT_MAX = 340;
 
 export function sizeText(bytes) {
@@ -42,7 +40,8 @@ export function useAddress(message, at = 0, isWanted = true) {
   useEffect(() => {
     if (file || !id || !isWanted) return;
     let isOver = false;
-    addressOf(id).then((url) => isOver || setFound(url), (error) => isOver || error.code === "unavailable" && again());
+    const isPicture = message.message_type === "image" || at === 1;
+    (isPicture ? pictureOf(id, message.encrypted) : addressOf(id)).then((url) => isOver || setFound(url), (error) => isOver || error.code === "unavailable" && again());
     return () => {
       isOver = true;
     };
@@ -86,13 +85,18 @@ function Frame({ message, content, onView }) {
   const [element, isNear] = useNear();
   const [url, again] = useAddress(message, isFilm ? 1 : 0, isNear);
   const [isThere, setThere] = useState(false);
+  const loaded = () => {
+    const id = message.media?.[isFilm ? 1 : 0];
+    setThere(true);
+    if (id && !disappears(message) && !message.expires_in_ms) keepPicture(id, message.encrypted);
+  };
   const scale = Math.min(WIDTH_MAX / (content.width || 240), HEIGHT_MAX / (content.height || 180), 1);
   const width = Math.max(160, (content.width || 240) * scale), height = Math.max(80, (content.height || 180) * scale);
   return html`
     <button type="button" class="frame ${content.height > TALL * content.width ? "tall" : ""}" ref=${element} style=${{ width: width + "px", aspectRatio: `${width} / ${height}` }}
       aria-label=${isFilm ? t("Play the video") : t("Open the picture")} onClick=${() => message.media && onView(message)}>
       ${content.preview && !isThere && html`<img class="preview" src=${content.preview} alt="" />`}
-      ${url && html`<img src=${url} alt=${content.text} decoding="async" onLoad=${() => setThere(true)} onError=${again} />`}
+      ${url && html`<img src=${url} alt=${content.text} decoding="async" onLoad=${loaded} onError=${again} />`}
       ${isFilm && html`<span class="play"><${Icon} name="play" size="28" /></span>
         ${content.duration > 0 && html`<span class="length">${lengthText(content.duration)}</span>`}`}
     </button>`;
@@ -149,50 +153,4 @@ function Paper({ message, content, query }) {
       <span><b dir="auto">${marked(name, query)}</b><small>${[content.size && sizeText(content.size), name.split(".").length > 1 && name.split(".").at(-1).slice(0, 6).toUpperCase()]
         .filter(Boolean).join(" · ")}</small></span>
     </button>`;
-}
-
-/** Shows a picture or video at full size, and steps through those among `messages`. */
-export function Viewer({ messages, message, onShow, onClose }) {
-  const [id, setID] = useState(message.message_id);
-  const element = useModal(onClose);
-  const all = messages.filter((item) => isFile(item) && item.media && ["image", "video"].includes(item.message_type));
-  const at = all.findIndex((item) => item.message_id === id);
-  useLayoutEffect(() => element.current.focus(), []);
-  const go = (step) => all[at + step] && setID(all[at + step].message_id);
-  const shown = all[at] ?? message;
-  return html`
-    <dialog class="viewer" tabindex="-1" ref=${element} aria-label=${t("Photo")}
-      onClick=${({ target }) => target.matches(".viewer, .stage") && onClose()}
-      onKeyDown=${(event) => {
-        const step = sideways()[event.key];
-        if (step && event.target.localName !== "video") go(step);
-      }}>
-      <header>
-        ${onShow && html`<${IconButton} icon="unread" label=${t("Show in chat")} onClick=${() => onShow(shown)} />`}
-        <${IconButton} icon="export" label=${t("Save")} onClick=${() => save(shown).catch(toastError)} />
-        <${IconButton} icon="close" label=${t("Close")} onClick=${onClose} />
-      </header>
-      <${Stage} key=${shown.message_id} message=${shown} />
-      ${all[at - 1] && html`<${IconButton} icon="back" label=${t("Previous")} onClick=${() => go(-1)} />`}
-      ${all[at + 1] && html`<${IconButton} icon="next" label=${t("Next")} data-next onClick=${() => go(1)} />`}
-    </dialog>`;
-}
-
-/** A click on a picture switches between fitting the window and its natural size. */
-function Stage({ message }) {
-  const isEncryptedVideo = message.message_type === "video" && message.encrypted && !message.files;
-  const [url, again] = useAddress(message, 0, !isEncryptedVideo);
-  const { text, preview, width, height } = contentOf(message);
-  const isTall = height > TALL * width;
-  const [isZoomed, setZoomed] = useState(isTall && message.message_type === "image");
-  const size = { aspectRatio: width && height ? `${width} / ${height}` : undefined, width: width ? width + "px" : undefined };
-  return html`
-    <div class="stage ${isZoomed ? "zoomed" : ""} ${isTall ? "tall" : ""}" tabindex=${isZoomed ? 0 : null}>
-      ${isEncryptedVideo
-        ? html`<${EncryptedVideo} message=${message} poster=${preview} style=${size} />`
-        : message.message_type === "video"
-        ? html`<video src=${url} poster=${preview} style=${size} controls autoplay playsinline onError=${again}></video>`
-        : html`<img src=${url ?? preview} style=${size} alt=${text} onError=${again} onClick=${() => setZoomed(!isZoomed)} />`}
-      ${text && html`<p dir="auto">${text}</p>`}
-    </div>`;
 }

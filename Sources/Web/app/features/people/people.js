@@ -7,7 +7,7 @@ import { html, useEffect, useState } from "preact";
 import { findPeople, loadMatching, matchesName } from "../../lib/matching.js";
 import { plain } from "../../lib/text.js";
 import { listed } from "../../state/conversations.js";
-import { Avatar, Name, Username } from "../../ui/avatar.js";
+import { Avatar, Name, needsUsername, Username } from "../../ui/avatar.js";
 import { Check } from "../../ui/search-field.js";
 import { useSlice } from "../../ui/use-slice.js";
 
@@ -34,8 +34,9 @@ async function search(session, query) {
  * @param {Session} session
  * @param {string} text
  * @param {boolean} [listsDirectory] Without a text, the first people of the directory follow.
+ * @param {boolean} [isWanted]
  */
-export function usePeople(session, text, listsDirectory = false) {
+export function usePeople(session, text, listsDirectory = false, isWanted = true) {
   const { conversations } = useSlice(session, ({ conversations }) => ({ conversations }));
   const query = text.trim().replace(/^@/, "");
   const [found, setFound] = useState({ query: "", people: /** @type {Person[]} */ ([]) });
@@ -54,7 +55,7 @@ export function usePeople(session, text, listsDirectory = false) {
   const isDone = found.query === query;
   /** @param {Person} person */
   const matches = ({ name, username, user_id }) => matchesName(name, query) || matchesName(username ?? user_id, query);
-  const known = listed(conversations).flatMap(({ peer_id }) => peer_id ?? []).slice(0, KNOWN_MAX)
+  const known = (isWanted ? listed(conversations) : []).flatMap(({ peer_id }) => peer_id ?? []).slice(0, KNOWN_MAX)
     .map((user_id) => session.chat.person(user_id))
     .map((person) => person.version === undefined ? { ...person, name: session.name(person.user_id) } : person);
   const isOffered = query ? matches : (/** @type {Person} */ { user_id }) => !session.account.blocks.has(user_id);
@@ -67,14 +68,14 @@ export function usePeople(session, text, listsDirectory = false) {
   };
 }
 
-/** @param {{ person: Person, isChosen?: boolean, onPick: (person: Person) => void }} props */
-export const PersonRow = ({ person, isChosen, onPick }) =>
+/** `among` are the other people in its list. @param {{ person: Person, among: Person[], isChosen?: boolean, onPick: (person: Person) => void }} props */
+export const PersonRow = ({ person, among, isChosen, onPick }) =>
   html`
     <li aria-label=${plain(person.name)}>
       <button type="button" class="row" aria-pressed=${isChosen} onClick=${() => onPick(person)}>
         <span class="name"><${Name} text=${person.name} /></span>
-        <span class="preview"><${Username} person=${person} />${person.about &&
-          [" · ", html`<${Name} text=${person.about} />`]}</span>
+        <span class="preview"><${Username} person=${person} among=${among} />${person.about &&
+          [needsUsername(person, among) && " · ", html`<${Name} text=${person.about} />`]}</span>
         <${Check} isOn=${isChosen} />
         <${Avatar} id=${person.user_id} name=${person.name} />
       </button>

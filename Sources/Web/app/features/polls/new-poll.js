@@ -7,6 +7,7 @@ import { formatNumber, t } from "../../lib/i18n.js";
 import { bind, submitting, Switch } from "../../ui/controls.js";
 import { Dialog } from "../../ui/dialog.js";
 import { isComposing } from "../../ui/input.js";
+import { useDiscard } from "../../ui/overlays.js";
 
 /** The SDK's limits. */
 const QUESTION_MAX = 300, OPTION_MAX = 100, OPTIONS_MAX = 12;
@@ -25,6 +26,7 @@ export function NewPoll({ onSend, onClose }) {
   const [fields, setFields] = useState(["", ""]);
   const [multiple, setMultiple] = useState(false);
   const question = text.trim(), options = fields.map((each) => each.trim()).filter(Boolean);
+  const close = useDiscard(!!question || options.length > 0, onClose);
   const hasRepeats = new Set(options).size < options.length;
   const isComplete = !!question && options.length > 1 && !hasRepeats;
   /** Filling the last field adds another. @param {number} index @param {string} value */
@@ -47,7 +49,7 @@ export function NewPoll({ onSend, onClose }) {
     `;
   };
   return html`
-    <${Dialog} title=${t("New poll")} kind="sheet" onClose=${onClose}>
+    <${Dialog} title=${t("New poll")} kind="sheet" onClose=${close}>
       <form class="new-poll" autocomplete="off" onSubmit=${submitting(send)} onKeyDown=${advance}>
         <input class="field" type="text" data-first dir=${text ? "auto" : null} aria-label=${t("Question")}
           placeholder=${t("Question")} maxlength=${QUESTION_MAX} enterkeyhint="next" ...${bind(text, setText)} />

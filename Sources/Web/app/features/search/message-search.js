@@ -18,6 +18,7 @@ import { marked } from "../../ui/rich-text.js";
 import { SearchField, walk } from "../../ui/search-field.js";
 import { markOf, previewOf } from "../../ui/wording.js";
 import { loadImport } from "../import/index.js";
+import { loadOffline } from "../offline/index.js";
 
 const PAGE = 30;
 const DEBOUNCE_MS = 200;
@@ -74,6 +75,7 @@ export function usePages(session, key, request, delay = 0) {
 
 /** Imported messages come after all others. Among them, the cursor is a number. @param {Session} session @param {string} query @param {Talk | undefined} talk @param {any} cursor */
 async function hitsPage(session, query, talk, cursor) {
+  if (session.account.isCutOff) return (await loadOffline()).searchOffline(session, query, talk);
   const offset = typeof cursor === "number" ? cursor : 0;
   const imported = loadImport().then((module) => module.searchImports(session, query, { talk, offset, limit: PAGE }))
     .catch(() => ({ hits: [], isPartial: true }));
@@ -87,7 +89,12 @@ async function hitsPage(session, query, talk, cursor) {
 
 /** @param {Session} session @param {string} query @param {Talk} [talk] */
 export const useHits = (session, query, talk) =>
-  usePages(session, query, (cursor) => loadMatching().then(() => hitsPage(session, query, talk, cursor)), DEBOUNCE_MS);
+  usePages(
+    session,
+    query && `${session.account.isCutOff} ${query}`,
+    (cursor) => loadMatching().then(() => hitsPage(session, query, talk, cursor)),
+    DEBOUNCE_MS,
+  );
 
 /** What follows a list of pages: a note about missing results, and the button for the next page. @param {{ pages: Pages }} props */
 export const PagesEnd = ({ pages }) =>
@@ -164,8 +171,14 @@ export function Hits({ session, hits, query, isOneChat, onPick }) {
 /** @param {{ session: Session, id: string, onHit: (message: Message, query: string) => void, onClose: () => void }} props */
 export function ChatSearch({ session, id, onHit, onClose }) {
   const open = talkOf(session.state, id);
-  const [text, setText] = useState("");
+  // The history's entry has the words, so that Back from a result leads to the same results.
+  const [text, setText] = useState(/** @type {string} */ (history.state?.words ?? ""));
   const query = text.trim(), hits = useHits(session, query, open);
+  /** @param {Message} message */
+  const pick = (message) => {
+    history.replaceState({ ...history.state, words: text }, "");
+    onHit(message, query);
+  };
   const isEmpty = hits.isDone && !hits.messages.length && !hits.hasFailed;
   return html`
     <section class="side" onKeyDown=${walk}>
@@ -174,9 +187,9 @@ export function ChatSearch({ session, id, onHit, onClose }) {
         <h1>${t("Search in chat")}</h1>
       </header>
       <${SearchField} value=${text} onText=${setText} focus onEnter=${() =>
-        hits.isDone && hits.messages[0] && onHit(hits.messages[0], query)} />
+        hits.isDone && hits.messages[0] && pick(hits.messages[0])} />
       <div class="rows">
-        <${Hits} session=${session} hits=${hits} query=${query} isOneChat onPick=${onHit} />
+        <${Hits} session=${session} hits=${hits} query=${query} isOneChat onPick=${pick} />
         ${isEmpty &&
           html`<p class="empty">${
             query ? t("No results") : t("Search for messages in {name}", { name: session.title(open) })

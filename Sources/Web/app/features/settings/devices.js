@@ -31,14 +31,15 @@ function DeviceList({ session, changes }) {
   const [response, load] = useAnswer(() => chat.account.devices(), [session.account.newDevices.length, changes]);
   const [run, isBusy, problem] = useAction();
   const [isExposed, setExposed] = useState(false);
-  /** @param {string} device_id */
-  const revoke = async (device_id) => {
+  /** @param {Device} device */
+  const revoke = async ({ device_id, name }) => {
     const unlocked = hasEncryptedChats(session.state.conversations) ? await devicesWithKeys(chat) : [],
       hadKeys = unlocked.includes(device_id);
     const text = t("It's the only device that has your encrypted chats. Without your recovery code, you'll lose them.");
-    if (
-      hadKeys && unlocked.length === 1 && !await confirm({ title: t("Sign out anyway?"), text, action: t("Sign out") })
-    ) return;
+    const question = hadKeys && unlocked.length === 1
+      ? { title: t("Sign out anyway?"), text }
+      : { title: t("Sign out this device?"), text: name };
+    if (!await confirm({ ...question, action: t("Sign out") })) return;
     const isReplaced = await signOutDevice(session, device_id);
     setExposed(hadKeys && !isReplaced);
     await load();
@@ -64,8 +65,7 @@ function DeviceList({ session, changes }) {
         <span><b><${Name} text=${device.name || device.device_id} /></b><small>${[stateText(device), addedText(device)]
           .filter(Boolean).join(" · ")}</small></span>
         ${!device.current && html`
-          <button type="button" class="button bad" disabled=${isBusy} onClick=${() =>
-            run(() => revoke(device.device_id))}>
+          <button type="button" class="button bad" disabled=${isBusy} onClick=${() => run(() => revoke(device))}>
             ${t("Sign out")}
           </button>
         `}

@@ -3,10 +3,13 @@
 /** @import { Session } from "../../ui/session.js" */
 
 import { html, useState } from "preact";
-import { rich, t } from "../../lib/i18n.js";
+import { formatList, rich, t } from "../../lib/i18n.js";
+import { talkOf } from "../../state/state.js";
 import { Avatar, Username } from "../../ui/avatar.js";
 import { bind, submitting, useAction } from "../../ui/controls.js";
+import { confirm } from "../../ui/overlays.js";
 import { ExportButton } from "../export/screens.js";
+import { loadImport } from "../import/index.js";
 import { PhotoButtons } from "../media/screens.js";
 import { changeProfile } from "./actions.js";
 
@@ -51,6 +54,13 @@ export function Data({ session, onSignOut }) {
   const [run, isBusy, problem] = useAction();
   const [typed, setTyped] = useState("");
   const erase = async () => {
+    /** @type {string[]} */
+    const ids = await (await loadImport()).ownImports(session);
+    const groups = formatList(ids.map((id) => session.title(talkOf(session.state, id))));
+    const text = t("Everybody will also lose the WhatsApp history that you imported into: {groups}", { groups });
+    if (ids.length && !await confirm({ title: t("Delete your account?"), text, action: t("Delete my account") })) {
+      return;
+    }
     await chat.account.delete();
     await onSignOut(t("Your account has been deleted."));
   };

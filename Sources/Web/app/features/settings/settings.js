@@ -134,7 +134,9 @@ function Blocked({ session }) {
       <li key=${user_id}>
         <${Avatar} id=${user_id} name=${session.name(user_id)} size="small" />
         <span><b><${Name} text=${session.name(user_id)} /></b>${!session.isDeleted(user_id) &&
-          html`<small><${Username} person=${session.chat.person(user_id)} /></small>`}</span>
+          html`<small><${Username} person=${session.chat.person(user_id)} among=${
+            [...session.account.blocks].map((id) => session.chat.person(id))
+          } /></small>`}</span>
         <button type="button" class="button quiet" onClick=${() => run(() => setBlocked(session, user_id, false))}>${t(
           "Unblock",
         )}</button>

@@ -5,6 +5,7 @@
 /** @import { Session } from "../../ui/session.js" */
 
 import { html, useEffect, useState } from "preact";
+import { CAPTION_MAX } from "../../lib/content.js";
 import { Problem, reason } from "../../lib/errors.js";
 import { t } from "../../lib/i18n.js";
 import { takeShare } from "../../lib/shares.js";
@@ -14,7 +15,8 @@ import { draftOf } from "../../state/state.js";
 import { Dialog } from "../../ui/dialog.js";
 import { lazy, OnDemand, onDemand } from "../../ui/lazy.js";
 import { toast } from "../../ui/overlays.js";
-import { CAPTION_MAX, FILES_MAX, Outbox, saveDraft } from "../composer/index.js";
+import { FILES_MAX, saveDraft } from "../composer/index.js";
+import { Outbox } from "../composer/screens.js";
 import { mayWrite } from "../encryption/index.js";
 import { offerImport } from "../import/index.js";
 import { sendMessage } from "../sync/index.js";

@@ -14,10 +14,23 @@ function sentence({ inviter_name, group_name, admin }) {
   return name && rich("{name} invites you.", { name });
 }
 
-/** Who invites, and to which group. Shows nothing for an invalid invite, because using it says why. @param {{ code: string }} props */
-export function Invitation({ code }) {
-  const [details, setDetails] = useState(/** @type {Details} */ ({}));
-  useEffect(() => void describeInvite(code, BASE.href).then(setDetails, () => {}), [code]);
+/** What the server says about an invite. `problem` is why it cannot be used. @param {string | undefined} code */
+export function useInvite(code) {
+  const [details, setDetails] = useState(/** @type {Details & { problem?: string }} */ ({}));
+  /** @param {{ code: string }} error */
+  const refused = ({ code }) => setDetails({ problem: /** @type {Record<string, string>} */ (inviteErrors())[code] });
+  useEffect(() => void (code && describeInvite(code, BASE.href).then(setDetails, refused)), [code]);
+  return details;
+}
+
+export const inviteErrors = () => ({
+  gone: t("This invite has expired. Ask for a new one."),
+  not_found: t("This invite link isn't valid. Ask for a new one."),
+  suspended: t("This invite link isn't valid. Ask for a new one."),
+});
+
+/** Who invites, and to which group. @param {{ details: Details }} props */
+export function Invitation({ details }) {
   const text = sentence(details);
   return text ? html`<p class="invitation">${text}</p>` : null;
 }

@@ -15,7 +15,7 @@ import { ServerLogo } from "../../ui/server-logo.js";
 import { PasswordField, signOnErrors } from "./account.js";
 import { departTo, takeArrival, welcomeCode } from "./arrival.js";
 import { InviteForApp, isIOSApp, isIOSBrowser } from "./home-screen.js";
-import { Invitation } from "./invitation.js";
+import { Invitation, inviteErrors, useInvite } from "./invitation.js";
 import { CodeSignIn, PasskeySignIn } from "./recovery.js";
 
 /** @typedef {(options: ConnectOptions) => Promise<void>} SignIn */
@@ -25,6 +25,7 @@ const OpenLink = lazy("OpenLink");
 /** @param {{ server: Server, invite?: string, notice?: string, onSignIn: SignIn }} props */
 export function Welcome({ server, invite, notice, onSignIn }) {
   const [way, setWay] = useState(isIOSApp && !invite ? "moved" : "name");
+  const invited = useInvite(invite);
   const [arrival] = useState(takeArrival);
   const [isArriving, setArriving] = useState(!!arrival && !arrival.isLinking);
   const [problem, setProblem] = useState("");
@@ -76,10 +77,11 @@ export function Welcome({ server, invite, notice, onSignIn }) {
       `,
     name: () =>
       html`
+        ${invite && html`<p class="returning">${t("Already joined?")} ${to("link", t("I have an account"))}</p>`}
         ${signOn} ${isClosed
           ? !oidc && html`<p class="soft">${closed}</p>`
-          : html`<${SignUp} invite=${invite} isAlternative=${!!oidc} onSignIn=${onSignIn} />`}
-        ${to("link", t("I have an account"), isClosed && !oidc ? "" : "quiet")}
+          : html`<${SignUp} invite=${invite} refusal=${invited.problem} isAlternative=${!!oidc} onSignIn=${onSignIn} />`}
+        ${!invite && to("link", t("I have an account"), isClosed && !oidc ? "" : "quiet")}
         ${server?.sign_up === "invite" && !invite &&
           html`<button type="button" class="button quiet" onClick=${() => setScanning(true)}>${t("Scan or paste a link")}</button>`}
         ${invite && isIOSBrowser && html`<${InviteForApp} invite=${invite} />`}
@@ -99,7 +101,7 @@ export function Welcome({ server, invite, notice, onSignIn }) {
       <div class="card">
         <span class="mark"><${ServerLogo} server=${server} size="56" /></span>
         <h1 dir="auto">${serverName(server)}</h1>
-        ${invite && html`<${Invitation} code=${invite} />`}
+        ${invite && html`<${Invitation} details=${invited} />`}
         ${notice && !arrival && html`<p class="soft" role="alert">${notice}</p>`}
         ${problem && html`<p class="error" role="alert">${problem}</p>`}
         ${isArriving ? html`<p class="soft" role="status">${t("Signing in…")}</p>` : ways[way]()}
@@ -131,13 +133,11 @@ function useFocus() {
   return field;
 }
 
-/** @param {{ invite?: string, isAlternative: boolean, onSignIn: SignIn }} props */
-function SignUp({ invite, isAlternative, onSignIn }) {
+/** @param {{ invite?: string, refusal?: string, isAlternative: boolean, onSignIn: SignIn }} props */
+function SignUp({ invite, refusal, isAlternative, onSignIn }) {
   const [name, setName] = useState("");
   const [run, isBusy, problem] = useAction({
-    gone: t("This invite has expired. Ask for a new one."),
-    not_found: t("This invite link isn't valid. Ask for a new one."),
-    suspended: t("This invite link isn't valid. Ask for a new one."),
+    ...inviteErrors(),
     ...isAlternative && { sign_up_closed: t("Use single sign-on to join this server.") },
   });
   const field = useFocus();
@@ -148,7 +148,8 @@ function SignUp({ invite, isAlternative, onSignIn }) {
     else field.current?.focus();
   };
   return html`
-    <p class="soft">${invite && t("You've been invited.") + " "}${t("What's your name?")}</p>
+    ${refusal && !problem && html`<p class="error" role="alert">${refusal}</p>`}
+    <p class="soft">${invite && !refusal && t("You've been invited.") + " "}${t("What's your name?")}</p>
     <form onSubmit=${submit}>
       <input class="field" type="text" dir="auto" aria-label=${t("Your name")} placeholder=${t("Your name")}
         maxlength="64" autocomplete="name" ref=${field} value=${name}

@@ -8,13 +8,12 @@ import { t } from "../../lib/i18n.js";
 import { IconButton } from "../../ui/icons.js";
 import { walk } from "../../ui/search-field.js";
 import { Hits, usePages } from "../search/index.js";
-import { applyAnnotations } from "../sync/index.js";
+import { act } from "../sync/index.js";
 
 const PAGE = 30;
 
 /** @param {Session} session @param {Message} message */
-export const toggleStar = async (session, message) =>
-  applyAnnotations(session, await session.chat.star(message, !message.starred));
+export const toggleStar = (session, message) => act(session, "star", message, !message.starred);
 
 /** Counts the events that can change the list. @param {Session} session */
 function useChanges({ chat }) {

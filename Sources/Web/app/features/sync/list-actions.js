@@ -5,6 +5,7 @@
 /** @import { Session } from "../../ui/session.js" */
 
 import { directConversation } from "martlet";
+import { callsNoticed } from "../../state/calls.js";
 import { blank, owesReceipt } from "../../state/conversations.js";
 import { readUpTo, rowArrived } from "../../state/reducers.js";
 import { addTalk, changeTalk, talkOf, timelineOf } from "../../state/state.js";
@@ -39,6 +40,9 @@ export function chatWith(session, user_id) {
 
 /** @param {Session} session @param {Talk} talk The result of `chatWith`. */
 export const addChat = (session, talk) => session.dispatch(addTalk, talk);
+
+/** The user has looked at the list of calls. @param {Session} session */
+export const noticeCalls = (session) => session.dispatch(callsNoticed);
 
 /** Mutes, pins, archives and the like. @param {Session} session @param {Talk} talk @param {Parameters<Chat["set"]>[1]} settings */
 export const changeSettings = async (session, talk, settings) =>

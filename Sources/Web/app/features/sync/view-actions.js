@@ -5,6 +5,7 @@
 
 import { forgetPlain } from "../../lib/file-links.js";
 import { savedView, withSavedView } from "../../state/saved-view.js";
+import { changeAccount } from "../../state/state.js";
 
 const KEY = "martlet view";
 const SAVE_DELAY_MS = 400;
@@ -15,6 +16,7 @@ export const forgetView = (storage) => storage.removeItem(KEY);
 /** Starts from the saved view, and saves it again after changes. @param {Session} session */
 export function followView(session) {
   const { storage, signal } = session;
+  session.dispatch(changeAccount, { callsSince: Date.now() });
   session.dispatch(withSavedView, storage.getItem(KEY));
   for (const { messages } of session.state.timelines.values()) messages.forEach(forgetPlain);
   /** @type {ReturnType<typeof setTimeout> | undefined} */

@@ -1,0 +1,97 @@
+// A picture or a video at full size.
+
+/** @import { Message } from "../../../sdk/martlet-types.d.ts" */
+/** @import { Session } from "../../ui/session.js" */
+
+import { html, useLayoutEffect, useRef, useState } from "preact";
+import { contentOf, isFile } from "../../lib/content.js";
+import { save } from "../../lib/file-links.js";
+import { isMirrored, t } from "../../lib/i18n.js";
+import { momentText } from "../../lib/times.js";
+import { Name } from "../../ui/avatar.js";
+import { useModal } from "../../ui/dialog.js";
+import { IconButton } from "../../ui/icons.js";
+import { sideways } from "../../ui/input.js";
+import { toastError } from "../../ui/overlays.js";
+import { markOf } from "../../ui/wording.js";
+import { EncryptedVideo } from "./encrypted-video.js";
+import { followGestures } from "./gestures.js";
+import { TALL, useAddress } from "./media.js";
+
+/** An imported picture has `claimed` in place of a sender. @typedef {Message & { claimed?: string }} Shown */
+/** @typedef {(message: Message) => void} Handler */
+
+/**
+ * Steps through the pictures and videos among `messages`.
+ * @param {{ session: Session, messages: Shown[], message: Shown, onShow?: Handler, onReply?: Handler, onForward?: Handler, onClose: () => void }} props
+ */
+export function Viewer({ session, messages, message, onShow, onReply, onForward, onClose }) {
+  const [id, setID] = useState(message.message_id);
+  const element = useModal(onClose);
+  const all = messages.filter((item) => isFile(item) && item.media && ["image", "video"].includes(item.message_type));
+  const at = all.findIndex((item) => item.message_id === id), shown = all[at] ?? message;
+  useLayoutEffect(() => element.current.focus(), []);
+  const go = (/** @type {number} */ step) => void (all[at + step] && setID(all[at + step].message_id));
+  /** @param {KeyboardEvent & { target: Element }} event */
+  const pressed = ({ key, target }) => void (sideways()[key] && target.localName !== "video" && go(sideways()[key]));
+  /** After a gesture, a finger can be lifted anywhere. @param {PointerEvent & { target: Element }} event */
+  const clicked = ({ target, pointerType }) =>
+    pointerType !== "touch" && target.matches(".viewer, .stage") && onClose();
+  /** @param {string} icon @param {string} label @param {Handler | false | undefined} action */
+  const button = (icon, label, action) =>
+    action && html`<${IconButton} icon=${icon} label=${label} onClick=${() => action(shown)} />`;
+  const isImported = shown.claimed !== undefined, mark = isImported ? t("imported") : markOf(shown);
+  return html`
+    <dialog class="viewer" tabindex="-1" ref=${element} aria-label=${t(
+      "Photo",
+    )} onClick=${clicked} onKeyDown=${pressed}>
+      <header>
+        <p>
+          <b><${Name} text=${shown.claimed ?? session.nameOrYou(shown.sender_id)} /></b>
+          <small>${[momentText(shown.timestamp), mark].filter(Boolean).join(" · ")}</small>
+        </p>
+        ${button("unread", t("Show in chat"), !isImported && onShow)} ${button("reply", t("Reply"), onReply)}
+        ${button("forward", t("Forward"), onForward)}
+        ${button("export", t("Save"), (each) => void save(each).catch(toastError))} ${button(
+          "close",
+          t("Close"),
+          onClose,
+        )}
+      </header>
+      <${Stage} key=${shown.message_id} message=${shown} onClose=${onClose}
+        onSwipe=${(/** @type {number} */ direction) => go(isMirrored() ? -direction : direction)} />
+      ${all[at - 1] && html`<${IconButton} icon="back" label=${t("Previous")} onClick=${() => go(-1)} />`}
+      ${all[at + 1] && html`<${IconButton} icon="next" label=${t("Next")} data-next onClick=${() => go(1)} />`}
+    </dialog>
+  `;
+}
+
+/** A mouse click switches between fitting the window and the natural size. @param {{ message: Message, onSwipe: (direction: number) => void, onClose: () => void }} props */
+function Stage(props) {
+  const { message } = props, stage = useRef(), latest = useRef();
+  const isEncryptedVideo = message.message_type === "video" && message.encrypted &&
+    !("files" in message && message.files);
+  const [url, again] = useAddress(message, 0, !isEncryptedVideo);
+  const { text, preview, width, height } = contentOf(message), isTall = height > TALL * width;
+  const [isZoomed, setZoomed] = useState(isTall && message.message_type === "image");
+  latest.current = props;
+  const onSwipe = (/** @type {number} */ direction) => latest.current.onSwipe(direction);
+  useLayoutEffect(() => followGestures(stage.current, { onSwipe, onClose: () => latest.current.onClose() }), []);
+  const size = {
+    aspectRatio: width && height ? `${width} / ${height}` : undefined,
+    width: width ? width + "px" : undefined,
+  };
+  const toggle = (/** @type {PointerEvent} */ { pointerType }) => pointerType !== "touch" && setZoomed(!isZoomed);
+  return html`
+    <div class="stage ${isZoomed ? "zoomed" : ""} ${isTall ? "tall" : ""}" tabindex=${isZoomed ? 0 : null} ref=${stage}>
+      ${isEncryptedVideo
+        ? html`<${EncryptedVideo} message=${message} poster=${preview} style=${size} />`
+        : message.message_type === "video"
+        ? html`<video src=${url} poster=${preview} style=${size} controls autoplay playsinline onError=${again}></video>`
+        : html`<img src=${
+          url ?? preview
+        } style=${size} alt=${text} draggable=${false} onError=${again} onClick=${toggle} />`}
+      ${text && html`<p dir="auto">${text}</p>`}
+    </div>
+  `;
+}

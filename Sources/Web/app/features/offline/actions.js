@@ -1,0 +1,160 @@
+// Keeps the list and the latest messages of all chats on this device, and shows them while there is no connection.
+
+/** @import { Message } from "../../../sdk/martlet-types.d.ts" */
+/** @import { Change, Talk } from "../../state/types.d.ts" */
+/** @import { Session } from "../../ui/session.js" */
+/** @import { Copy } from "./copies.js" */
+
+import { storedValue, storeValue } from "../../lib/device-store.js";
+import { forgetPictures, forgetPlain } from "../../lib/file-links.js";
+import { callsSeen } from "../../state/calls.js";
+import { listed } from "../../state/conversations.js";
+import { savedRow } from "../../state/saved-view.js";
+import { addTalk, changeTimeline, timelineOf } from "../../state/state.js";
+import { settled } from "../../state/timeline.js";
+import { CHATS_MAX, copyOf, isDue, MESSAGES_MAX, withChange } from "./copies.js";
+
+const ROUND_MS = 2_000;
+/** A chat whose copy keeps falling behind is fetched at most this often. */
+const REFETCH_MS = 60_000;
+const LIST = "list", INDEX = "index";
+
+/** @param {string} id @returns {Promise<Copy | undefined>} */
+export const storedCopy = (id) => storedValue("chat " + id);
+
+/** @param {Session} session */
+export const keptChats = ({ state: { conversations } }) =>
+  [...listed(conversations), ...listed(conversations, true)].slice(0, CHATS_MAX);
+
+/** @param {Session} session */
+export function keepCopies(session) {
+  const copies = new Copies(session), { chat, signal } = session;
+  chat.on("update", (update) => copies.note(update.conversation_id, { update }));
+  chat.on("gone", ({ conversation_id, up_to_seq }) => copies.note(conversation_id, { cut: up_to_seq }));
+  chat.on("restored", ({ conversation_id }) => copies.forget(conversation_id));
+  chat.on("encryption", (event) => void (event.kind === "readable" && copies.outdate(event.conversation_id)));
+  chat.on("conversation", ({ conversation_id, cleared_seq, deleted }) => {
+    if (cleared_seq || deleted) copies.note(conversation_id, { cut: cleared_seq ?? Infinity });
+  });
+  chat.on("annotations", (change) => {
+    const revise = (/** @type {Message} */ message) => chat.withAnnotations(message, change);
+    copies.note(change.conversation_id, { message_id: change.message_id, revise });
+  });
+  // A listener for messages would have to be there from the start, and this code loads later.
+  session.observers.onMessage = (message) => copies.note(message.conversation_id, { message });
+  const timer = setInterval(() => session.refetch("offline copies", () => copies.round()), ROUND_MS);
+  signal.addEventListener("abort", () => clearInterval(timer));
+  session.subscribe(() => copies.show());
+  copies.show();
+}
+
+class Copies {
+  #session;
+  /** What has happened since the last round, by conversation. @type {Map<string, Change[]>} */
+  #changes = new Map();
+  /** How far each stored copy goes. @type {Map<string, Omit<Copy, "messages">> | undefined} */
+  #index;
+  #isIndexChanged = false;
+  /** @type {Map<string, number>} */
+  #fetchedAt = new Map();
+  /** @type {unknown} */
+  #savedList;
+  /** The chat whose copy was looked for since the connection was lost; empty for the list. @type {string | undefined} */
+  #shown;
+
+  /** @param {Session} session */
+  constructor(session) {
+    this.#session = session;
+  }
+
+  /** @param {string} id @param {Change} change */
+  note(id, change) {
+    if (!this.#changes.get(id)?.push(change)) this.#changes.set(id, [change]);
+  }
+
+  /** @param {string} id */
+  forget(id) {
+    this.note(id, { cut: Infinity });
+    this.outdate(id);
+  }
+
+  /** @param {string | undefined} id Undefined for all chats. */
+  outdate(id) {
+    for (const [each, copy] of this.#index ?? []) if (each === (id ?? each)) copy.at = 0;
+    this.#isIndexChanged = true;
+  }
+
+  async round() {
+    const session = this.#session, end = performance.now() + ROUND_MS / 2;
+    const index = this.#index ??= new Map(await storedValue(INDEX) ?? []);
+    for (const [id, changes] of [...this.#changes]) {
+      this.#changes.delete(id);
+      const copy = await storedCopy(id);
+      if (copy) await this.#store(id, { ...changes.reduce(withChange, copy), at: index.get(id)?.at ?? 0 }, copy);
+    }
+    if (session.account.isListed && session.account.connection === "online") {
+      const talks = keptChats(session), ids = new Set(talks.map(({ conversation_id }) => conversation_id));
+      for (const id of index.keys()) if (!ids.has(id)) await this.#store(id, undefined, await storedCopy(id));
+      await this.#storeList(talks);
+      for (const talk of talks.filter((talk) => isDue(index.get(talk.conversation_id), talk, Date.now()))) {
+        if (performance.now() < end && !document.hidden) await this.#renew(talk);
+      }
+    }
+    if (this.#isIndexChanged) await storeValue(INDEX, [...index]);
+    this.#isIndexChanged = false;
+  }
+
+  /** @param {Talk[]} talks */
+  async #storeList(talks) {
+    const { state } = this.#session;
+    if (state.conversations === this.#savedList) return;
+    this.#savedList = state.conversations;
+    await storeValue(LIST, talks.map((talk) => savedRow(state, talk)));
+  }
+
+  /** @param {Talk} talk */
+  async #renew(talk) {
+    const session = this.#session, id = talk.conversation_id, timeline = timelineOf(session.state, id);
+    let { messages } = timeline;
+    if (!timeline.isFresh || timeline.hasNewer) {
+      if (Date.now() - Number(this.#fetchedAt.get(id)) < REFETCH_MS) return;
+      this.#fetchedAt.set(id, Date.now());
+      const page = await session.chat.history(talk, { limit: MESSAGES_MAX }).catch(() => undefined);
+      if (!page) return;
+      messages = page.toReversed();
+      session.dispatch(callsSeen, messages);
+    }
+    await this.#store(id, copyOf(messages, Math.max(talk.last_seq, messages.at(-1)?.seq ?? 0), Date.now()));
+  }
+
+  /** @param {string} id @param {Copy | undefined} copy @param {Copy} [before] The pictures of its deleted messages go too. */
+  async #store(id, copy, before) {
+    const first = copy?.messages[0]?.seq ?? 0, kept = new Set(copy?.messages.flatMap(({ media = [] }) => media));
+    const gone = before?.messages.filter(({ seq }) => seq >= first).flatMap(({ media = [] }) => media) ?? [];
+    forgetPictures(gone.filter((media_id) => !kept.has(media_id)));
+    await storeValue("chat " + id, copy);
+    if (copy) this.#index?.set(id, { last_seq: copy.last_seq, at: copy.at });
+    else this.#index?.delete(id);
+    this.#isIndexChanged = true;
+  }
+
+  /** Without a connection, completes the list and the open chat from the copies. */
+  async show() {
+    const session = this.#session, { account: { isCutOff, isListed }, openID: id = "" } = session.state;
+    const before = this.#shown;
+    this.#shown = isCutOff ? id : undefined;
+    if (!isCutOff || id === before) return;
+    if (before === undefined && !isListed) {
+      for (const row of await storedValue(LIST) ?? []) if (!session.account.isListed) session.dispatch(addTalk, row);
+    }
+    if (!id || timelineOf(session.state, id).isFresh) return;
+    const { messages = [] } = await storedCopy(id) ?? {};
+    messages.forEach(forgetPlain);
+    session.dispatch(changeTimeline, id, (timeline) => {
+      if (timeline.isFresh) return timeline;
+      const isBetter = messages.length > timeline.messages.length &&
+        messages[messages.length - 1].seq >= (timeline.messages.at(-1)?.seq ?? 0);
+      return settled(isBetter ? { ...timeline, messages, hasOlder: messages[0].seq > 1 } : timeline);
+    });
+  }
+}

@@ -1,0 +1,266 @@
+"""The web chat on a phone with touch, under WebKit's rules, in encrypted chats."""
+
+import asyncio
+import json
+import pathlib
+import shutil
+
+import pytest
+
+from call_support import CHROMIUM_OPTIONS
+from chromium import Browser
+from notifications import notifications
+from page_steps import create_group, send_picture, shows_messages, shows_picture, shows_results, sign_up, start_chat
+from page_users import PHONE, Stage, picture
+from test_call_page import OBSERVE, permit, sounds
+from webchat import CAMERA
+
+pytestmark = pytest.mark.cluster(nodes=1, config={"encryption.default": True})
+
+RULES = pathlib.Path(__file__).with_name("webkit_rules.js").read_text()
+HAS_COPY = """caches.open('martlet offline').then(async (cache) => {
+  const all = await Promise.all((await cache.matchAll()).map((each) => each.text()));
+  return all.some((text) => text.includes('"messages"') && text.includes(TEXT));
+})"""
+
+
+@pytest.fixture(scope="module")
+async def browser(tmp_path_factory):
+    chromium = Browser(tmp_path_factory.mktemp("chromium"), list(CHROMIUM_OPTIONS))
+    await chromium.start()
+    yield chromium
+    await chromium.stop()
+    shutil.rmtree(chromium.directory, ignore_errors=True)
+
+
+@pytest.fixture
+async def stage(cluster, browser):
+    stage = Stage(cluster, browser)
+    yield stage
+    await stage.close()
+
+
+async def phone(stage, name, path="/"):
+    page = await stage.open(path, **PHONE)
+    for script in (RULES, OBSERVE):
+        await page.call("Page.addScriptToEvaluateOnNewDocument", source=script, runImmediately=True)
+    await sign_up(page, name)
+    return page
+
+
+async def pair(stage):
+    ann, bob = await phone(stage, "Ann"), await phone(stage, "Bob")
+    await start_chat(ann, "Bob")
+    await ann.fill("Message", "Hello")
+    await ann.click("Send")
+    await bob.chat("Ann")
+    await shows_messages(bob, "Hello")
+    return ann, bob
+
+
+async def touch(page, kind, *points):
+    await page.call("Input.dispatchTouchEvent", type=kind, touchPoints=[{"x": x, "y": y} for x, y in points])
+
+
+async def drag(page, *steps):
+    """Each step has the places of all fingers."""
+    for number, step in enumerate(steps):
+        await touch(page, "touchMove" if number else "touchStart", *step)
+    await touch(page, "touchEnd")
+
+
+async def photograph(page, name):
+    for scheme in ("dark", "light"):
+        await page.call("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": scheme}])
+        await page.photograph(f"phone-{name}-{scheme}")
+
+
+async def test_what_is_done_offline_outlasts_a_closed_page(stage):
+    ann, bob = await pair(stage)
+    await send_picture(ann, 300, "The lake")
+    await shows_picture(bob, 300)
+    await bob.back()
+    await create_group(bob, "Club", "Ann")
+    await bob.click("Attach")
+    await bob.tap("[role=menuitem]", "Poll")
+    for label, text in [("Question", "When?"), ("Option 1", "Monday"), ("Option 2", "Friday")]:
+        await bob.fill(label, text)
+    await bob.back()
+    await bob.shows("Discard your changes?", "dialog")
+    await bob.click("Cancel")
+    await bob.tap("dialog button[type=submit]")
+    for text in ("Bring tea", "Wrong chat"):
+        await bob.fill("Message", text)
+        await bob.click("Send")
+    await ann.back()
+    await ann.chat("Club")
+    await shows_messages(ann, "When?", "Bring tea", "Wrong chat")
+    for text in ("The lake", "Wrong chat"):
+        await bob.until(f"{text!r} is stored", HAS_COPY.replace("TEXT", json.dumps(text)))
+    await bob.until("the later code is cached", "caches.match('/martlet-mls.js').then(Boolean)")
+
+    await stage.cluster.kill(1)
+    await bob.tap(".poll-option", "Friday")
+    await bob.menu("Bring tea")
+    await bob.tap("[role=menuitem]", "Edit")
+    await bob.fill("Message", "Bring cake")
+    await bob.click("Send")
+    await bob.menu("Wrong chat")
+    await bob.tap("[role=menuitem]", "Delete for everyone")
+    await bob.tap("dialog .danger")
+    await bob.tick("Bring cake", "waiting")
+    await photograph(bob, "pending")
+    # The saved view would show the chats even without the stored copies.
+    await bob.run("addEventListener('pagehide', () => localStorage.removeItem('martlet view'))")
+    await bob.go(stage.origin + "/")
+    await bob.shows("Offline", ".side")
+    await bob.fill("Search", "lake")
+    await bob.shows("The lake", ".hit")
+    await photograph(bob, "offline-search")
+    await bob.tap(".hit")
+    await shows_picture(bob, 300)
+
+    await stage.cluster.start(1)
+    await shows_results(ann, "0,1")
+    await shows_messages(ann, "When?", "Bring cake", "deleted")
+
+
+async def test_pictures_form_an_album_and_a_video_loads(stage):
+    ann, bob = await pair(stage)
+    await ann.click("Attach")
+    await ann.shows("Camera", "[role=menuitem]")
+    await photograph(ann, "attach")
+    await ann.back()
+    await ann.run(CAMERA)
+    await ann.run(f"""Promise.all([{picture(400, 300)}, {picture(401, 300)}, {picture(402, 300)}]).then((files) => {{
+      const data = new DataTransfer(), input = document.querySelector('.composer input[type=file]');
+      for (const file of files) data.items.add(file);
+      input.files = data.files;
+      input.dispatchEvent(new Event('change'));
+    }})""")
+    await ann.tap(".outbox button[type=submit]")
+    await bob.until("there is one album", "document.querySelectorAll('.album article img:not(.preview)').length === 3")
+    await photograph(bob, "album")
+    await bob.tap(".album .frame")
+    await bob.shows("Ann", ".viewer header")
+    width = "document.querySelector('.stage img').naturalWidth"
+    await bob.until("the last picture shows", f"{width} === 402")
+    await drag(bob, [(100, 400)], [(200, 400)], [(300, 400)])
+    await bob.until("a swipe shows the one before", f"{width} === 401")
+    await drag(bob, [(170, 400), (220, 400)], [(100, 400), (290, 400)])
+    await bob.until("a pinch zooms", "document.querySelector('.stage img').getBoundingClientRect().width > 600")
+    await photograph(bob, "viewer")
+    await bob.click("Reply")
+    await bob.has(".composer .about .thumbnail")
+
+    await ann.attach("film()")
+    await ann.tap(".outbox button[type=submit]")
+    await bob.has('.frame[aria-label="Play the video"]')
+    await bob.run("articles()[0].scrollIntoView()")
+    x, y = await bob.run("(({x, y}) => [x + 20, y + 10])(articles()[0].firstElementChild.getBoundingClientRect())")
+    await touch(bob, "touchStart", (x, y))
+    await bob.shows("Hello", ".menu .lifted")
+    await touch(bob, "touchEnd")
+    await photograph(bob, "long-press")
+
+
+async def test_a_call_rings_and_pauses_a_recording(stage):
+    ann, bob = await pair(stage)
+    await bob.click("Emoji")
+    await bob.has(".composer .picker")
+    await bob.back()
+    await bob.has(".composer .picker", False)
+    await drag(bob, [(200, 300)])
+    await bob.click("Voice message")
+    await bob.shows("0:01", ".speaking [role=timer]")
+    await ann.click("Voice call")
+    await sounds(bob, "ring")
+    await bob.click("Answer")
+    await bob.has(".speaking .voice")
+    await bob.has(".call-screen [role=timer]")
+    await bob.click("Hang up")
+    await bob.call("Page.reload")
+    await bob.until("the draft can be heard", "document.querySelector('.speaking audio')?.duration > 0.5")
+    await photograph(bob, "voice-draft")
+    await bob.click("Resume recording")
+    await bob.has(".speaking [role=timer]")
+    await bob.back()
+    await bob.has(".speaking .voice")
+    await bob.tap(".speaking [aria-label=Send]")
+    await ann.until("it can be played", "document.querySelector('article audio')?.duration > 0.5")
+
+    await bob.back()
+    await ann.click("Video call")
+    await bob.has(".incoming")
+    await ann.click("Hang up")
+    await bob.shows("1", "#missed-calls")
+    await photograph(bob, "missed-call")
+    await bob.click("Calls")
+    await bob.shows("Incoming", ".side .row")
+    await photograph(bob, "calls")
+    await bob.tap(".side .row", "Missed call")
+    await ann.shows("Incoming video call", ".incoming")
+
+
+async def test_a_push_for_a_call_that_has_stopped_still_shows_something(stage):
+    page = await phone(stage, "Bob")
+    await permit(page, "granted", "notifications")
+    registrations = asyncio.Queue()
+
+    def on_event(method, parameters):
+        if method == "ServiceWorker.workerRegistrationUpdated":
+            for registration in parameters["registrations"]:
+                registrations.put_nowait(registration["registrationId"])
+
+    stage.browser.handlers[page.session] = on_event
+    await notifications(page)
+    await page.run("navigator.serviceWorker.ready.then(() => 0)")
+    await page.call("ServiceWorker.enable")
+    worker = {"origin": stage.origin, "registrationId": await registrations.get()}
+    targets = (await stage.browser.call("Target.getTargets", filter=[{"type": "service_worker"}]))["targetInfos"]
+    target = next(each["targetId"] for each in targets if each["browserContextId"] == page.context)
+    session = (await stage.browser.call("Target.attachToTarget", targetId=target, flatten=True))["sessionId"]
+    count = """((show) => registration.showNotification = (...values) => {
+      new BroadcastChannel('shown').postMessage(0);
+      return show.apply(registration, values);
+    })(registration.showNotification)"""
+    await stage.browser.call("Runtime.evaluate", session, expression=count)
+    await page.run("window.shown = 0; (window.channel = new BroadcastChannel('shown')).onmessage = () => shown++; 0")
+    for number, state in enumerate(["stopped", "ringing"], 1):
+        payload = {"type": "call", "conversation_id": "c", "call_id": "late", "state": state, "title": "Ann"}
+        await page.call("ServiceWorker.deliverPushMessage", **worker, data=json.dumps(payload))
+        await page.until(f"the push {state!r} has shown a notification", f"shown === {number}")
+
+
+async def test_an_invited_friend_greets_and_the_used_link_says_so(stage):
+    ann = await phone(stage, "Ann")
+    await ann.click("New chat")
+    await ann.tap(".row.action", "Invite a friend")
+    link = await ann.until("there is a link", "document.querySelector('.invite input')?.value")
+    path = "/" + link[link.index("?") :]
+    await phone(stage, "Jon", path)
+    await ann.back()
+    await ann.back()
+    await ann.shows("I've joined with your invite.", ".preview")
+    again = await stage.open(path, **PHONE)
+    await again.shows("This invite has expired.")
+    assert "You've been invited" not in await again.run("document.body.innerText")
+    await again.shows("Already joined?")
+    await photograph(again, "used-link")
+    await ann.click("New chat")
+    await ann.click("New group")
+    await ann.shows("Jon", ".side li")
+    assert "@" not in await ann.run("document.querySelector('.side').innerText")
+    await photograph(ann, "new-group")
+
+
+async def test_a_long_list_has_only_the_rows_near_the_view(stage):
+    ann, *others = await stage.users("Ann", *(f"Person {number}" for number in range(80)))
+    for other in others:
+        await other.send(ann, "Hello")
+    page = await ann.open(**PHONE)
+    await page.until("the newest is first", "chats()[0] === 'Person 79'")
+    assert await page.run("chats().length") < 50
+    to_end = "(e => e.scrollTop = e.scrollHeight)(document.querySelector('.rows'))"
+    await page.until("scrolling reaches the oldest", f"{to_end}, chats().at(-1) === 'Person 0'")
+    assert await page.run("chats().length") < 50
