@@ -114,12 +114,16 @@ class App extends Component {
     const encryption = this.state.server?.encryption?.default ? "required" : "adaptive";
     const chat = await connect({ ...options, url: BASE.href, store: this.place.store, patience, encryption, search_index: true, device_name: deviceName() });
     // A session that has only ended leaves drafts and settings for its user.
-    if ((this.place.storage.getItem("martlet user") ?? chat.user_id) !== chat.user_id) this.forget();
+    const before = this.place.storage.getItem("martlet user");
+    if ((before ?? chat.user_id) !== chat.user_id) this.forget();
+    // A page of an earlier release signs out without clearing this.
+    if (!before && !query.has("new")) clearDeviceStore();
     this.place.storage.setItem("martlet user", chat.user_id);
     const notifier = this.notifier = new Notifier(chat, this.place.storage, () => this.state.server);
     const session = this.session = new Session(chat, this.place.storage, { onNews: this.news, onRead: (id, seq) => notifier.clear(id, seq) });
     filesOf(chat, this.place.storage);
     if (!query.has("new")) openDeviceStore(session.signal);
+    const keepCopies = query.has("new") ? undefined : followOffline(session);
     for (const follow of [followNames, followView, followDrafts, followEvents, followActions, followEncryption, followJoinRequests, followConnection, followRetention, followCalls]) follow(session);
     followReactions(session, notifier);
     // A reload would lose a backend's token.
@@ -142,7 +146,7 @@ class App extends Component {
     this.route();
     afterSignIn(session, options);
     recoverImports(session);
-    preload(() => loadScreens().finally(() => query.has("new") || followOffline(session)).then(loadEmoji));
+    preload(() => loadScreens().finally(keepCopies).then(loadEmoji));
     if (query.has("invite")) this.join(inviteCode(), !!options.name);
   };
 
@@ -197,7 +201,7 @@ class App extends Component {
     this.session = undefined;
     if (mayReturn) forgetView(this.place.storage);
     else this.forget();
-    if (mayReturn && !query.has("new")) clearDeviceStore();
+    if (mayReturn && !query.has("new")) clearDeviceStore({ keepsDrafts: true });
     document.title = serverName(this.state.server);
     this.showBadge(0);
     this.isLeaving = false;
@@ -231,7 +235,9 @@ class App extends Component {
   go(id, panel, replaces = false) {
     const hash = id ? "#" + id : "";
     // Whether the list is the previous entry of the history.
-    const isAboveList = !history.state?.layer && (replaces ? history.state?.isAboveList : !this.openID && !this.state.panel);
+    // The new entry takes the place of the topmost layer's.
+    const layers = history.state?.layer ?? 0;
+    const isAboveList = replaces ? !layers && history.state?.isAboveList : layers <= 1 && !this.openID && !this.state.panel;
     navigate({ panel, isOurs: true, isAboveList }, location.pathname + location.search + hash, replaces);
     this.route();
   }

@@ -124,6 +124,19 @@ async def test_what_is_done_offline_outlasts_a_closed_page(stage):
     await shows_results(ann, "0,1")
     await shows_messages(ann, "When?", "Bring cake", "deleted")
 
+    # A deletion that arrives while the page starts must reach the stored copy too.
+    await bob.call("Page.navigate", url="about:blank")
+    await ann.back()
+    await ann.chat("Bob")
+    await ann.menu("The lake")
+    await ann.tap("[role=menuitem]", "Delete for everyone")
+    await ann.tap("dialog .danger")
+    await ann.tick("This message was deleted.", None)
+    await bob.go(stage.origin + "/")
+    await bob.until("its text is gone", HAS_COPY.replace("TEXT", '"The lake"') + ".then((has) => !has)")
+    stored = "caches.open('martlet pictures').then((cache) => cache.keys())"
+    await bob.until("its picture is gone", stored + ".then((keys) => !keys.length)")
+
 
 async def test_pictures_form_an_album_and_a_video_loads(stage):
     ann, bob = await pair(stage)

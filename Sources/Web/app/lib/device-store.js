@@ -8,6 +8,7 @@ const PICTURES_BYTES_MAX = 100_000_000, PICTURE_BYTES_MAX = 5_000_000;
 /** A `blob:` URL has the page's origin, so no type that can run scripts is kept. */
 const PICTURE_TYPE = /^image\/(jpeg|png|gif|webp|avif)$/;
 const VALUES = "martlet offline" + SUFFIX, PICTURES = "martlet pictures" + SUFFIX;
+const DRAFTS = "martlet drafts" + SUFFIX;
 
 /** Aborted unless a user who may store things is signed in. */
 let lifetime = AbortSignal.abort();
@@ -17,9 +18,12 @@ let pictureBytes;
 /** @param {AbortSignal} signal Ends with the session. */
 export const openDeviceStore = (signal) => void (lifetime = signal);
 
-export async function clearDeviceStore() {
+/** @param {{ keepsDrafts?: boolean }} [options] */
+export async function clearDeviceStore({ keepsDrafts } = {}) {
   pictureBytes = undefined;
-  await Promise.all([VALUES, PICTURES].map((name) => globalThis.caches?.delete(name).catch(() => {})));
+  await Promise.all(
+    [VALUES, PICTURES, ...keepsDrafts ? [] : [DRAFTS]].map((name) => globalThis.caches?.delete(name).catch(() => {})),
+  );
 }
 
 /** @param {string} name */
@@ -46,24 +50,34 @@ export const storeValue = (name, value) =>
   );
 
 /** @param {string} name */
-export const storedForm = (name) => using(VALUES, async (cache) => (await cache.match(keyOf(name)))?.formData());
+export const storedForm = (name) => using(DRAFTS, async (cache) => (await cache.match(keyOf(name)))?.formData());
 
-/** @param {string} name @param {FormData} form */
-export const storeForm = (name, form) => using(VALUES, (cache) => cache.put(keyOf(name), new Response(form)));
+/** Undefined deletes it. @param {string} name @param {FormData | undefined} form */
+export const storeForm = (name, form) =>
+  using(
+    DRAFTS,
+    async (cache) => void await (form ? cache.put(keyOf(name), new Response(form)) : cache.delete(keyOf(name))),
+  );
 
 /** @param {string} name */
 export const storedPicture = (name) => using(PICTURES, async (cache) => (await cache.match(keyOf(name)))?.blob());
 
-/** @param {string[]} names */
-export const dropPictures = (names) =>
-  using(PICTURES, (cache) => Promise.all(names.map((name) => cache.delete(keyOf(name)))));
+/** Drops a conversation's pictures in a range of seqs. @param {string} conversation_id @param {number} from @param {number} to */
+export const dropPictures = (conversation_id, from, to) =>
+  using(PICTURES, async (cache) => {
+    for (const key of await cache.keys()) {
+      const [id, seq] = key.headers.get("place")?.split(" ") ?? [];
+      if (id === conversation_id && Number(seq) >= from && Number(seq) <= to) await cache.delete(key);
+    }
+  });
 
-/** The pictures that were stored first make room. @param {string} name @param {Blob} file */
-export const storePicture = (name, file) =>
+/** The pictures that were stored first make room. @param {string} name @param {Blob} file @param {{ conversation_id: string, seq: number }} [message] */
+export const storePicture = (name, file, message) =>
   using(PICTURES, async (cache) => {
     if (file.size > PICTURE_BYTES_MAX || !PICTURE_TYPE.test(file.type)) return;
-    // The size is a header of the key, so that counting reads no picture.
-    await cache.put(new Request(keyOf(name), { headers: { size: String(file.size) } }), new Response(file));
+    // These are headers of the key, so that counting and deleting read no picture.
+    const headers = { size: String(file.size), place: message ? `${message.conversation_id} ${message.seq}` : "" };
+    await cache.put(new Request(keyOf(name), { headers }), new Response(file));
     if (pictureBytes !== undefined && (pictureBytes += file.size) <= PICTURES_BYTES_MAX) return;
     const keys = await cache.keys(), sizeOf = (/** @type {Request} */ key) => Number(key.headers.get("size"));
     pictureBytes = keys.reduce((sum, key) => sum + sizeOf(key), 0);

@@ -100,19 +100,18 @@ export async function pictureOf(media_id, isEncrypted) {
   return pictures.get(name) ?? await addressOf(media_id);
 }
 
-/** Stores a picture that has been shown. @param {string} media_id @param {boolean} [isEncrypted] */
-export async function keepPicture(media_id, isEncrypted) {
-  const name = pictureName(media_id, isEncrypted);
+/** Stores a picture that has been shown. @param {string} media_id @param {Message} [message] Missing for an avatar. */
+export async function keepPicture(media_id, message) {
+  const name = pictureName(media_id, message?.encrypted);
   if (pictures.has(name) || offered.has(media_id)) return;
   const file = await fileOf(media_id).catch(() => undefined);
-  if (file) await storePicture(name, file);
+  if (file) await storePicture(name, file, message);
 }
 
-/** @param {readonly string[]} media_ids */
-export function forgetPictures(media_ids) {
-  const names = media_ids.flatMap((media_id) => [pictureName(media_id, true), pictureName(media_id, false)]);
-  for (const name of names) pictures.delete(name);
-  if (names.length) dropPictures(names);
+/** Forgets a conversation's pictures in a range of seqs. @param {string} conversation_id @param {number} from @param {number} to */
+export function forgetPictures(conversation_id, from, to) {
+  pictures.clear();
+  dropPictures(conversation_id, from, to);
 }
 
 /** An address from which an encrypted file plays at once; undefined if there is none. @param {string} media_id @param {AbortSignal} signal Ends it. */

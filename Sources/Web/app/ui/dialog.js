@@ -4,7 +4,7 @@ import { html, useLayoutEffect, useRef } from "preact";
 import { t } from "../lib/i18n.js";
 import { IconButton } from "./icons.js";
 import { isComposing, isTouch } from "./input.js";
-import { useBack } from "./navigation.js";
+import { isAsking, useBack } from "./navigation.js";
 
 /** Returns the ref for a `dialog`, which is modal while it is mounted. Escape and Back close it, and focus returns. @param {() => void} onClose */
 export function useModal(onClose) {
@@ -45,7 +45,7 @@ export function Dialog({ title, kind, onClose, children }) {
     (first || element.current.querySelector(".card")).focus();
   }, []);
   // Android's Back closes the element, also if `onClose` then asks and the user stays.
-  useLayoutEffect(() => void (element.current.open || element.current.showModal()));
+  useLayoutEffect(() => void (element.current.open || isAsking || element.current.showModal()));
   return html`
     <dialog ref=${element} class=${kind} aria-label=${title} onPointerDown=${down} onClick=${click}>
       <header>

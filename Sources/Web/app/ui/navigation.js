@@ -11,13 +11,23 @@ const layers = [];
 const depth = () => history.state?.layer ?? 0;
 const position = () => ({ place: `${location.href} ${history.state?.panel}`, depth: depth() });
 let last = position();
+/** A layer that Back has closed stays closed while it asks whether it may be. */
+export let isAsking = false;
+
+/** @template T @param {Promise<T>} question */
+export function whileAsking(question) {
+  isAsking = true;
+  return question.finally(() => isAsking = false);
+}
 
 /** Closes the calling component when the user goes back. If it stays and renders again, so does its entry. @param {() => void} onBack */
 export function useBack(onBack) {
   const latest = useRef(onBack), close = useRef(() => latest.current()).current;
+  const isMounted = useRef(false);
   latest.current = onBack;
   useLayoutEffect(() => {
-    if (layers.includes(close)) return;
+    if (layers.includes(close) || isAsking && isMounted.current) return;
+    isMounted.current = true;
     if (layers.push(close) > depth()) history.pushState({ ...history.state, layer: layers.length }, "");
     last = position();
   });

@@ -5,6 +5,7 @@ import { reason } from "../lib/errors.js";
 import { t } from "../lib/i18n.js";
 import { Dialog } from "./dialog.js";
 import { IconButton } from "./icons.js";
+import { whileAsking } from "./navigation.js";
 
 const TOAST_MS = 6_000;
 
@@ -36,7 +37,7 @@ export function useDiscard(hasInput, onClose) {
   return async () => !hasInput || await confirmDiscard() ? onClose() : redraw({});
 }
 
-export const confirmDiscard = () => confirm({ title: t("Discard your changes?"), action: t("Discard") });
+export const confirmDiscard = () => whileAsking(confirm({ title: t("Discard your changes?"), action: t("Discard") }));
 
 /**
  * Shows a notice for a few seconds, or with `stays` until the user or the returned function closes it.

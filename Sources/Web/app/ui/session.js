@@ -2,7 +2,7 @@
 
 /** @import { Chat, Message } from "../../sdk/martlet-types.d.ts" */
 /** @import { SiteStorage } from "../lib/site.js" */
-/** @import { State, Talk } from "../state/types.d.ts" */
+/** @import { Change, State, Talk } from "../state/types.d.ts" */
 
 import { locale, t } from "../lib/i18n.js";
 import { plain } from "../lib/text.js";
@@ -17,7 +17,7 @@ const pause = (milliseconds) => new Promise((done) => setTimeout(done, milliseco
 /**
  * @typedef {object} Observers
  * @property {(talk: Talk, message: Message) => void} onNews Somebody else has written.
- * @property {(message: Message) => void} [onMessage] Any message has arrived.
+ * @property {(conversation_id: string, change: Change) => void} [onChange] A message has arrived, or a chat was cleared.
  * @property {(conversation_id: string, seq: number) => void} onRead The user has read up to a seq, on any device.
  */
 

@@ -3,7 +3,7 @@
 /** @import { Session } from "../../ui/session.js" */
 /** @import { Recording } from "./recording.js" */
 
-import { storedForm, storeForm, storeValue } from "../../lib/device-store.js";
+import { storedForm, storeForm } from "../../lib/device-store.js";
 
 const PREFIX = "martlet voice ";
 
@@ -43,5 +43,5 @@ export async function keepVoiceDraft(session, id, pending) {
 export function dropVoiceDraft(session, id) {
   drafts.get(session)?.delete(id);
   session.storage.removeItem(PREFIX + id);
-  storeValue(PREFIX + id, undefined);
+  storeForm(PREFIX + id, undefined);
 }

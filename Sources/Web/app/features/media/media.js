@@ -88,7 +88,8 @@ function Frame({ message, content, onView }) {
   const loaded = () => {
     const id = message.media?.[isFilm ? 1 : 0];
     setThere(true);
-    if (id && !disappears(message) && !message.expires_in_ms) keepPicture(id, message.encrypted);
+    // Whether a message disappears is known only once it is sent.
+    if (id && message.seq && !disappears(message) && !message.expires_in_ms) keepPicture(id, message);
   };
   const scale = Math.min(WIDTH_MAX / (content.width || 240), HEIGHT_MAX / (content.height || 180), 1);
   const width = Math.max(160, (content.width || 240) * scale), height = Math.max(80, (content.height || 180) * scale);

@@ -1,6 +1,5 @@
 // Keeps the list and the latest messages of all chats on this device, and shows them while there is no connection.
 
-/** @import { Message } from "../../../sdk/martlet-types.d.ts" */
 /** @import { Change, Talk } from "../../state/types.d.ts" */
 /** @import { Session } from "../../ui/session.js" */
 /** @import { Copy } from "./copies.js" */
@@ -12,6 +11,7 @@ import { listed } from "../../state/conversations.js";
 import { savedRow } from "../../state/saved-view.js";
 import { addTalk, changeTimeline, timelineOf } from "../../state/state.js";
 import { settled } from "../../state/timeline.js";
+import { STALE_PREFIX } from "./changes.js";
 import { CHATS_MAX, copyOf, isDue, MESSAGES_MAX, withChange } from "./copies.js";
 
 const ROUND_MS = 2_000;
@@ -20,28 +20,21 @@ const REFETCH_MS = 60_000;
 const LIST = "list", INDEX = "index";
 
 /** @param {string} id @returns {Promise<Copy | undefined>} */
-export const storedCopy = (id) => storedValue("chat " + id);
+const storedCopy = (id) => storedValue("chat " + id);
+
+/** None while the copy lacks an edit or a deletion. @param {Session} session @param {string} id */
+export const storedMessages = async ({ storage }, id) =>
+  storage.getItem(STALE_PREFIX + id) ? [] : (await storedCopy(id))?.messages ?? [];
 
 /** @param {Session} session */
 export const keptChats = ({ state: { conversations } }) =>
   [...listed(conversations), ...listed(conversations, true)].slice(0, CHATS_MAX);
 
-/** @param {Session} session */
-export function keepCopies(session) {
-  const copies = new Copies(session), { chat, signal } = session;
-  chat.on("update", (update) => copies.note(update.conversation_id, { update }));
-  chat.on("gone", ({ conversation_id, up_to_seq }) => copies.note(conversation_id, { cut: up_to_seq }));
-  chat.on("restored", ({ conversation_id }) => copies.forget(conversation_id));
+/** @param {Session} session @param {Map<string, Change[]>} changes */
+export function keepCopies(session, changes) {
+  const copies = new Copies(session, changes), { chat, signal } = session;
+  if (signal.aborted) return;
   chat.on("encryption", (event) => void (event.kind === "readable" && copies.outdate(event.conversation_id)));
-  chat.on("conversation", ({ conversation_id, cleared_seq, deleted }) => {
-    if (cleared_seq || deleted) copies.note(conversation_id, { cut: cleared_seq ?? Infinity });
-  });
-  chat.on("annotations", (change) => {
-    const revise = (/** @type {Message} */ message) => chat.withAnnotations(message, change);
-    copies.note(change.conversation_id, { message_id: change.message_id, revise });
-  });
-  // A listener for messages would have to be there from the start, and this code loads later.
-  session.observers.onMessage = (message) => copies.note(message.conversation_id, { message });
   const timer = setInterval(() => session.refetch("offline copies", () => copies.round()), ROUND_MS);
   signal.addEventListener("abort", () => clearInterval(timer));
   session.subscribe(() => copies.show());
@@ -51,7 +44,7 @@ export function keepCopies(session) {
 class Copies {
   #session;
   /** What has happened since the last round, by conversation. @type {Map<string, Change[]>} */
-  #changes = new Map();
+  #changes;
   /** How far each stored copy goes. @type {Map<string, Omit<Copy, "messages">> | undefined} */
   #index;
   #isIndexChanged = false;
@@ -62,20 +55,10 @@ class Copies {
   /** The chat whose copy was looked for since the connection was lost; empty for the list. @type {string | undefined} */
   #shown;
 
-  /** @param {Session} session */
-  constructor(session) {
+  /** @param {Session} session @param {Map<string, Change[]>} changes */
+  constructor(session, changes) {
     this.#session = session;
-  }
-
-  /** @param {string} id @param {Change} change */
-  note(id, change) {
-    if (!this.#changes.get(id)?.push(change)) this.#changes.set(id, [change]);
-  }
-
-  /** @param {string} id */
-  forget(id) {
-    this.note(id, { cut: Infinity });
-    this.outdate(id);
+    this.#changes = changes;
   }
 
   /** @param {string | undefined} id Undefined for all chats. */
@@ -90,18 +73,25 @@ class Copies {
     for (const [id, changes] of [...this.#changes]) {
       this.#changes.delete(id);
       const copy = await storedCopy(id);
-      if (copy) await this.#store(id, { ...changes.reduce(withChange, copy), at: index.get(id)?.at ?? 0 }, copy);
+      const isVoid = changes.some((change) => "cut" in change && change.cut === Infinity);
+      if (copy) await this.#store(id, { ...changes.reduce(withChange, copy), at: isVoid ? 0 : index.get(id)?.at ?? 0 });
+      if (!this.#changes.has(id)) session.storage.removeItem(STALE_PREFIX + id);
     }
     if (session.account.isListed && session.account.connection === "online") {
       const talks = keptChats(session), ids = new Set(talks.map(({ conversation_id }) => conversation_id));
-      for (const id of index.keys()) if (!ids.has(id)) await this.#store(id, undefined, await storedCopy(id));
+      for (const id of index.keys()) if (!ids.has(id)) await this.#store(id, undefined);
       await this.#storeList(talks);
       for (const talk of talks.filter((talk) => isDue(index.get(talk.conversation_id), talk, Date.now()))) {
         if (performance.now() < end && !document.hidden) await this.#renew(talk);
       }
     }
-    if (this.#isIndexChanged) await storeValue(INDEX, [...index]);
+    if (!this.#isIndexChanged) return;
     this.#isIndexChanged = false;
+    // Another tab may have stored further copies.
+    for (const [id, entry] of await storedValue(INDEX) ?? []) {
+      if (!index.has(id) && await storedCopy(id)) index.set(id, entry);
+    }
+    await storeValue(INDEX, [...index]);
   }
 
   /** @param {Talk[]} talks */
@@ -127,11 +117,9 @@ class Copies {
     await this.#store(id, copyOf(messages, Math.max(talk.last_seq, messages.at(-1)?.seq ?? 0), Date.now()));
   }
 
-  /** @param {string} id @param {Copy | undefined} copy @param {Copy} [before] The pictures of its deleted messages go too. */
-  async #store(id, copy, before) {
-    const first = copy?.messages[0]?.seq ?? 0, kept = new Set(copy?.messages.flatMap(({ media = [] }) => media));
-    const gone = before?.messages.filter(({ seq }) => seq >= first).flatMap(({ media = [] }) => media) ?? [];
-    forgetPictures(gone.filter((media_id) => !kept.has(media_id)));
+  /** @param {string} id @param {Copy | undefined} copy */
+  async #store(id, copy) {
+    if (!copy) forgetPictures(id, 0, Infinity);
     await storeValue("chat " + id, copy);
     if (copy) this.#index?.set(id, { last_seq: copy.last_seq, at: copy.at });
     else this.#index?.delete(id);
@@ -148,7 +136,7 @@ class Copies {
       for (const row of await storedValue(LIST) ?? []) if (!session.account.isListed) session.dispatch(addTalk, row);
     }
     if (!id || timelineOf(session.state, id).isFresh) return;
-    const { messages = [] } = await storedCopy(id) ?? {};
+    const messages = await storedMessages(session, id);
     messages.forEach(forgetPlain);
     session.dispatch(changeTimeline, id, (timeline) => {
       if (timeline.isFresh) return timeline;

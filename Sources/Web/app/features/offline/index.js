@@ -3,12 +3,16 @@
 /** @import { Session } from "../../ui/session.js" */
 
 import { onDemand } from "../../ui/lazy.js";
+import { collectChanges } from "./changes.js";
 
 export const loadOffline = onDemand(() => import("./screens.js"));
 
-/** @param {Session} session */
+/** Call it before the first event. Returns the function that loads the rest. @param {Session} session */
 export function followOffline(session) {
-  loadOffline().then(({ keepCopies }) => keepCopies(session), () => {
-    if (!session.signal.aborted) addEventListener("online", () => followOffline(session), { once: true });
-  });
+  const changes = collectChanges(session);
+  const start = () =>
+    loadOffline().then(({ keepCopies }) => keepCopies(session, changes), () => {
+      if (!session.signal.aborted) addEventListener("online", start, { once: true });
+    });
+  return start;
 }

@@ -7,7 +7,7 @@
 import { termsOf } from "../../../sdk/text/search-line.js";
 import { patternsOf } from "../../../sdk/text/search-query.js";
 import { contentOf, textOf } from "../../lib/content.js";
-import { keptChats, storedCopy } from "./actions.js";
+import { keptChats, storedMessages } from "./actions.js";
 
 const HITS_MAX = 100;
 
@@ -16,7 +16,7 @@ export async function searchOffline(session, query, talk) {
   const patterns = patternsOf(query), talks = talk ? [talk] : keptChats(session);
   const [indexed, ...copies] = await Promise.all([
     session.chat.search(query, { conversation: talk, offline: true, limit: HITS_MAX }).catch(() => []),
-    ...talks.map(async ({ conversation_id }) => (await storedCopy(conversation_id))?.messages ?? []),
+    ...talks.map(({ conversation_id }) => storedMessages(session, conversation_id)),
   ]);
   /** @param {Message} message */
   const matches = (message) => {

@@ -25,6 +25,9 @@ const DEBOUNCE_MS = 200;
 /** The characters that a snippet shows before the first match, and in all. */
 const LEAD = 24, SNIPPET = 160;
 
+/** The browser's history would keep them after a sign-out. @type {WeakMap<Session, string>} */
+const lastWords = new WeakMap();
+
 /** @typedef {{ messages: Message[], cursor?: string | null, isPartial?: boolean, isIndexing?: boolean, hasFailed?: boolean }} Results */
 /** @typedef {Results & { isDone: boolean, more: () => void }} Pages */
 
@@ -171,12 +174,13 @@ export function Hits({ session, hits, query, isOneChat, onPick }) {
 /** @param {{ session: Session, id: string, onHit: (message: Message, query: string) => void, onClose: () => void }} props */
 export function ChatSearch({ session, id, onHit, onClose }) {
   const open = talkOf(session.state, id);
-  // The history's entry has the words, so that Back from a result leads to the same results.
-  const [text, setText] = useState(/** @type {string} */ (history.state?.words ?? ""));
+  // Back from a result leads to the same results.
+  const [text, setText] = useState(history.state?.hasWords && lastWords.get(session) || "");
   const query = text.trim(), hits = useHits(session, query, open);
   /** @param {Message} message */
   const pick = (message) => {
-    history.replaceState({ ...history.state, words: text }, "");
+    lastWords.set(session, text);
+    history.replaceState({ ...history.state, hasWords: true }, "");
     onHit(message, query);
   };
   const isEmpty = hits.isDone && !hits.messages.length && !hits.hasFailed;

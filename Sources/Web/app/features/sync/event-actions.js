@@ -4,7 +4,7 @@
 /** @import { Session } from "../../ui/session.js" */
 
 import { directConversation } from "martlet";
-import { forgetPictures, forgetPlain, keepFiles } from "../../lib/file-links.js";
+import { forgetPlain, keepFiles } from "../../lib/file-links.js";
 import { isNews } from "../../state/conversations.js";
 import { suggestsBlockChange } from "../../state/presence.js";
 import * as reducers from "../../state/reducers.js";
@@ -74,7 +74,7 @@ function onMessage(session, message) {
   const id = conversationOf(session, message), isNew = isNews(talkOf(session.state, id), message);
   forgetPlain(message);
   session.dispatch(reducers.messageArrived, id, message, Date.now());
-  session.observers.onMessage?.(message);
+  session.observers.onChange?.(id, { message });
   if (isNew) session.observers.onNews(talkOf(session.state, id), message);
 }
 
@@ -88,7 +88,6 @@ function onOutgoing(session, item) {
 function onUpdate(session, update) {
   const { conversation_id: id, change } = update, talk = session.state.conversations.get(id);
   if (!talk) return;
-  if (change === "deleted") forgetPictures(findMessage(timelineOf(session.state, id), update.message_id)?.media ?? []);
   if (["edited", "reaction", "deleted"].includes(change)) session.dispatch(reducers.updateArrived, update);
   // Only the server knows the new preview, unread count or pins.
   const isPreviewUnknown = update.seq === talk.last_seq &&

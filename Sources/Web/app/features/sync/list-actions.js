@@ -16,6 +16,9 @@ import { loadBlocks } from "./block-actions.js";
 export function applyRow(session, row) {
   session.dispatch(rowArrived, row);
   const talk = talkOf(session.state, row.conversation_id);
+  if (row.deleted || row.cleared_seq) {
+    session.observers.onChange?.(row.conversation_id, { cut: row.cleared_seq ?? talk.last_seq });
+  }
   // The user may have blocked or unblocked the person on another device.
   const isBlocked = session.account.blocks.has(talk.peer_id ?? "");
   if ("pins" in row && !!row.blocked !== isBlocked) loadBlocks(session).catch(() => {});

@@ -4,14 +4,19 @@
 /** @import { Row } from "../../state/types.d.ts" */
 /** @import { Session } from "../../ui/session.js" */
 
+import { t } from "../../lib/i18n.js";
 import { updateOf, withAction } from "../../state/actions.js";
 import { rowArrived, updateArrived } from "../../state/reducers.js";
 import { changeTalk, timelineOf } from "../../state/state.js";
 import { findMessage } from "../../state/timeline.js";
+import { copy } from "../../ui/controls.js";
 import { toast, toastError } from "../../ui/overlays.js";
 import { refusalText } from "../../ui/wording.js";
 import { applyAnnotations } from "./event-actions.js";
 import { meet, refresh } from "./list-actions.js";
+
+/** A refusal that nobody has dismissed goes after this time, because its message may be gone. */
+const REFUSAL_MS = 7 * 86_400_000;
 
 /**
  * Returns at once. The chat shows the change as pending, and then a refusal if there is one.
@@ -28,15 +33,21 @@ export function act({ chat }, method, target, ...values) {
 /** @param {Session} session */
 export function followActions(session) {
   session.chat.on("action", (action) => changed(session, action));
-  for (const action of session.chat.actions()) changed(session, action);
+  for (const action of session.chat.actions()) {
+    if (action.status !== "failed" || Date.now() - action.timestamp < REFUSAL_MS) changed(session, action, true);
+    else session.chat.discardAction(action.action_id);
+  }
 }
 
-/** @param {Session} session @param {Action} action */
-function changed(session, action) {
+/** @param {Session} session @param {Action} action @param {boolean} [isRestored] */
+function changed(session, action, isRestored) {
   const { conversation_id: id, method, status, action_id } = action, { chat } = session;
   if (!session.state.conversations.has(id)) {
     const latest = () => chat.actions().find((each) => each.action_id === action_id);
-    return void meet(session, id).then(latest).then((action) => action && changed(session, action), () => {});
+    return void meet(session, id).then(latest).then(
+      (action) => action && changed(session, action, isRestored),
+      () => {},
+    );
   }
   session.dispatch(changeTalk, id, (talk) => withAction(talk, action));
   if (status === "done") done(session, action);
@@ -47,8 +58,12 @@ function changed(session, action) {
   // A message shows its refusals until the user dismisses them.
   const isShown = id === session.state.openID &&
     timelineOf(session.state, id).messages.some((message) => message.message_id === action.message_id);
-  if (!isShown) toast(refusalText(action), { isError: true, stays: true });
-  if (method === "set") chat.discardAction(action_id);
+  const isOver = method === "set" || ["gone", "not_found", "not_member"].includes(action.error?.code ?? "");
+  const rescue = method.startsWith("edit")
+    ? { label: t("Copy"), run: () => copy(String(action.values[0])) }
+    : undefined;
+  if (isOver || !isShown && !isRestored) toast(refusalText(action), { isError: true, stays: true, action: rescue });
+  if (isOver) chat.discardAction(action_id);
 }
 
 /** The server's own event can come later than its response. @param {Session} session @param {Action} action */
