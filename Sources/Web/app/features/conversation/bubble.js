@@ -45,6 +45,7 @@ const FOLD_LETTERS = 1_500, FOLD_LINES = 24;
  * @property {Message & { error?: { code: string }, pending?: boolean, refused?: Action[] }} message
  * @property {BubbleActions} actions
  * @property {boolean} isJoined Whether it continues the block of the message above.
+ * @property {boolean} [isContinued] The same for the one below. A sibling selector would restyle all bubbles for each new one.
  * @property {string} sender The name to show, if any.
  * @property {string} author The name for a screen reader.
  * @property {Message} [quote]
@@ -93,7 +94,10 @@ export class Bubble extends Still {
   };
 
   /** @param {BubbleProps} props @param {{ isOpen: boolean }} state */
-  render({ session, message, actions, isJoined, sender, author, quote, isPlain, found, isSelected }, { isOpen }) {
+  render(
+    { session, message, actions, isJoined, isContinued, sender, author, quote, isPlain, found, isSelected },
+    { isOpen },
+  ) {
     const { mine, deleted, status, edited_at, reply_to } = message, query = found?.query;
     const kind = kindFor(message), isReplaced = !!kind && !kind.keepsText;
     const hasFile = !isReplaced && isFile(message), hasText = hasFile || !isReplaced && message.message_type === "text";
@@ -105,6 +109,7 @@ export class Bubble extends Still {
     const classes = [
       mine ? "mine" : "theirs",
       isJoined && "joined",
+      isContinued && "continued",
       isBig && "big",
       kind && "kind-" + kind.name,
       found && "found",

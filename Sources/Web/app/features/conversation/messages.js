@@ -224,6 +224,7 @@ export class Messages extends Component {
       const isJoined = before?.sender_id === message.sender_id && message.timestamp - before.timestamp < TOGETHER;
       const quote = message.reply_to && answered(message, findMessage(timeline, message.reply_to));
       const named = [quote?.sender_id, message.shared_by, ...namedIn(message), ...(message.reactions ?? []).flatMap(({ user_ids }) => user_ids.slice(0, 5))];
+      if (isJoined) lines.at(-1).props.isContinued = true;
       const isPlain = !!talk.encrypted && !!message.seq && !message.encrypted;
       lines.push(html`<${Bubble} key=${key} session=${session} message=${message} actions=${actions} isJoined=${isJoined} quote=${quote}
         isPlain=${isPlain} author=${session.nameOrYou(message.sender_id)}
