@@ -161,11 +161,17 @@ let package = Package(
         hot(
             "Machines/Chat",
             ["Vocabulary", "Codec", "Sealing", "Model", "PeerProtocol", "PeerFrames", "Placement", heap]),
+        hot("Machines/Snapshots", ["Vocabulary", "PeerProtocol"]),
+        hot(
+            "Machines/Shard",
+            ["Vocabulary", "Consensus", "Chat", "Snapshots", "Codec", "Model", "PeerProtocol", "PeerFrames"]),
         hot("Machines/ClientSession", ["Vocabulary", "Model", "ClientProtocol"]),
 
         // Adapters: disks, sockets, files.
-        hot("Adapters/Storage", ["Vocabulary", "Codec", "Sealing", "PeerProtocol", "CLZ4", "CCRC32C"]),
-        hot("Adapters/RocksStorage", ["Vocabulary", "Storage", "CRocksDB"]),
+        hot(
+            "Adapters/Storage",
+            ["Vocabulary", "Codec", "Sealing", "PeerProtocol", "Snapshots", "CLZ4", "CCRC32C"]),
+        hot("Adapters/RocksStorage", ["Vocabulary", "PeerProtocol", "Storage", "CRocksDB"]),
         hot("Adapters/SearchIndex", ["Vocabulary", "Codec", "Model", "Chat", "CSQLite"]),
         hot("Adapters/Observability", ["Vocabulary", log]),
         cold(
@@ -208,8 +214,9 @@ let package = Package(
             "Node",
             [
                 "Vocabulary", "Codec", "Sealing", "Model", "ClientProtocol", "PeerProtocol", "PeerFrames",
-                "Membership", "Placement", "Consensus", "Chat", "ClientSession", "Storage", "RocksStorage",
-                "SearchIndex",
+                "Membership", "Placement", "Consensus", "Chat", "ClientSession", "Snapshots", "Shard",
+                "Storage",
+                "RocksStorage", "SearchIndex",
                 "Observability", "NodeConfig", "PeerTransport", "Push", "Gateway", "Admin", "Backup",
                 "PortSecurity", log, lifecycle,
             ] + nio + hummingbird),
@@ -267,10 +274,10 @@ let package = Package(
             name: "SimulationKit",
             dependencies: [
                 "Vocabulary", "Membership", "Placement", "Consensus", "Chat", "ClientSession", "Storage",
-                heap,
+                "Snapshots", "Shard", heap,
             ] + wire,
             path: "Tests/SimulationKit", swiftSettings: strict),
-        tests("SimulationTests", ["Vocabulary", "Storage", "Consensus", "SimulationKit"] + wire),
+        tests("SimulationTests", ["Vocabulary", "Storage", "Consensus", "Shard", "SimulationKit"] + wire),
         tests("WireTests", ["Vocabulary", "GoldenKit"] + wire),
         tests("SealingTests", ["Vocabulary", "Sealing"]),
         tests(
@@ -280,9 +287,10 @@ let package = Package(
             "ConsensusTests", ["Vocabulary", "Codec", "PeerProtocol", "Placement", "Consensus", "GoldenKit"]),
         tests(
             "ChatTests", ["Vocabulary", "Sealing", "Placement", "Chat", "SearchIndex", "GoldenKit"] + wire),
+        tests("ShardTests", ["Vocabulary", "Shard"]),
         tests("ClientSessionTests", ["Vocabulary", "Codec", "Model", "ClientProtocol", "ClientSession"]),
-        tests("StorageTests", ["Vocabulary", "Codec", "PeerProtocol", "Storage", "GoldenKit"]),
-        tests("RocksStorageTests", ["Vocabulary", "Storage", "RocksStorage"]),
+        tests("StorageTests", ["Vocabulary", "Codec", "PeerProtocol", "Snapshots", "Storage", "GoldenKit"]),
+        tests("RocksStorageTests", ["Vocabulary", "PeerProtocol", "Storage", "RocksStorage"]),
         tests("PeerTransportTests", ["Vocabulary", "Sealing", "PeerTransport", log] + wire + nio),
         tests(
             "NodeTests",

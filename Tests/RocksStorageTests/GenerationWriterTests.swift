@@ -1,4 +1,5 @@
 import Foundation
+import PeerProtocol
 import RocksStorage
 import Storage
 import Testing
@@ -18,6 +19,7 @@ import Vocabulary
     private func open(_ name: String, free: UInt64 = .max) throws -> RocksStateStore {
         var settings = RocksStateStore.Settings()
         settings.tableBytes = 20_000...40_000
+        settings.sentTableBytes = 300_000
         settings.freeBytes = { _ in free }
         return try RocksStateStore(path: root + "/" + name, settings: settings)
     }
@@ -70,6 +72,32 @@ import Vocabulary
         }
         try writer.finish(applied: mark.index)
         try afterStep()
+    }
+
+    @Test func tablesThatASenderWritesBecomeAnotherGeneration() throws {
+        let (sender, receiver) = (try open("sender"), try storeWithOldState())
+        let sent = chunks(100)
+        for chunk in sent { try sender.ingest(chunk, group: group, generation: 3) }
+        let source = sender.snapshot(group: group, generation: 3)
+        let writer = RocksGenerationWriter(store: receiver, group: group, generation: 5)
+        try writer.add(source.next(maxBytes: 5_000))
+        var tables = 0
+        while let (piece, _) = try source.nextTablePiece(generation: 5, maxBytes: 4_096) {
+            #expect(piece.bytes.count <= 4_096)
+            #expect(files("sender/incoming") == [])
+            if piece.isLast { tables += 1 }
+            try writer.add(piece)
+        }
+        #expect(tables > 2)
+        try writer.add(source.next(maxBytes: 5_000))
+        #expect(source.next(maxBytes: 5_000) == [])
+        try writer.seal()
+        while writer.hasTables { try writer.adoptTable() }
+        try writer.finish(applied: mark.index)
+        #expect(rows(receiver, 5) == sent.dropLast().flatMap { $0 })
+        #expect(receiver.digest(group: group, generation: 5) == mark.digest)
+        #expect(rows(receiver, 0) == [old])
+        #expect(files("db/incoming") == [])
     }
 
     /// The store is copied after each step. Tables that are not adopted are cut short, as a power cut may leave them.

@@ -16,6 +16,7 @@ package enum FaultKind: String, CaseIterable, Sendable {
     case lostDirectories = "lost_directories", failedWrites = "failed_writes"
     case joins, drains, decommissions, coordinatorKills = "coordinator_kills"
     case clockJumps = "clock_jumps"
+    case slowCPUs = "slow_cpus", overloadRefusals = "overload_refusals", tablePieces = "table_pieces"
     case resumedSnapshots = "resumed_snapshots", backlogPages = "backlog_pages", undoneMoves = "undone_moves"
 }
 
@@ -26,7 +27,12 @@ struct FaultPlan {
     static let seedsWithAllFeatures: Range<UInt64> = 1_000_000..<1_000_000_000_000
     /// The even ones of these also have an operator who sets up people and a group. The noted seeds are outside this range.
     static let seedsWithProvisioning: Range<UInt64> = 2_000_000..<1_000_000_000_000
-    var featureMax: UInt32 = 1
+    /// Wrong clocks are survived from the second level on, where nodes compare them.
+    var featureMax: UInt32 {
+        get { max(chosenLevel, hasWrongClocks ? Feature.release2.level : 1) }
+        set { chosenLevel = newValue }
+    }
+    private var chosenLevel: UInt32 = 1
     /// Nodes that form the cluster, and hosts on which more may join.
     var nodes = 3
     var hosts = 3
@@ -45,6 +51,10 @@ struct FaultPlan {
     var slowPercent = 0.0
     /// How often, in percent, a change is asked for while another is in flight.
     var hastePercent = 0.0
+    /// How often, in percent, a plan takes seconds.
+    var slowPlanPercent = 0.0
+    /// With a slow CPU, a turn of so much work still takes less than a tenth of a second or so.
+    var workPerTurn = 2
     /// Raft's messages keep their order on links; otherwise they go as datagrams do.
     var isStreamed = true
     /// Frames pass their codec.
@@ -68,8 +78,7 @@ struct FaultPlan {
 
     var chat = ChatPlan()
 
-    /// Leaders take the time that their voters agree on; where no clock is wrong, runs are as they were before.
-    var comparesClocks: Bool { kinds.contains(.clockJumps) }
+    var hasWrongClocks: Bool { kinds.contains(.clockJumps) }
 
     func zone(of host: Int) -> String? { zones > 0 ? "zone\(host % zones)" : nil }
 
@@ -88,6 +97,18 @@ struct FaultPlan {
                 in: 1_000...(chat.retention > 0 ? chat.retention : 15_000), using: &random)
         }
         chat.provisioning = random
+    }
+
+    /// Devices use what the later releases have added. Draws from a generator of its own, too.
+    mutating func useAllFeatures(seed: UInt64) {
+        var random = SeededGenerator(seed: seed &* 31)
+        featureMax = FeatureLevel.supported
+        chat.usesLinks = true
+        chat.annotates = seed.isMultiple(of: 3)
+        chat.encrypts = random.chance(percent: 20)
+        chat.makesCalls = random.chance(percent: 20)
+        chat.sendsEvents = random.chance(percent: 20)
+        chat.keepsImports = random.chance(percent: 50)
     }
 
     /// How many nodes a run may ever have.
@@ -180,5 +201,9 @@ struct FaultPlan {
             kinds.append(.clockJumps)
             if chat.retention == 0 { chat.retention = UInt64.random(in: 2_000...15_000, using: &clocks) }
         }
+        var load = later.split()
+        if load.chance(percent: 35) { kinds.append(.slowCPUs) }
+        workPerTurn = [1, 2, 8, 256].randomElement(using: &load) ?? 2
+        if load.chance(percent: 50) { slowPlanPercent = Double.random(in: 0...50, using: &load) }
     }
 }

@@ -32,6 +32,10 @@ package enum FrequentScenario: String, CaseIterable, Sendable {
     case annotations = "many-annotations"
     /// Devices start, answer and leave calls at the same time, while leaders crash and members change.
     case calls = "many-calls"
+    /// Nodes get too little CPU for their load. They must refuse sends in order, and keep their leaderships.
+    case overloads = "many-overloads"
+    /// Plans take seconds, while nodes join, crash and return.
+    case slowPlans = "many-slow-plans"
 
     /// Runs it; once more if something is violated, with its history.
     package func run(seed: UInt64) -> SimulationResult {
@@ -51,6 +55,14 @@ package enum FrequentScenario: String, CaseIterable, Sendable {
         adjust(&plan)
         let simulation = Simulation(
             plan: plan, random: random, seed: seed, milliseconds: 25_000, isTraced: isTraced)
+        if self == .overloads {
+            simulation.scenario = Scenario()
+            simulation.scenario?.elected = { simulation, node, group in
+                // The first leaders are evened out by transfers.
+                guard simulation.areFaultsOn, simulation.now > 8_000_000 else { return }
+                simulation.checker.fail("overload has made node \(node.number) the leader of group \(group)")
+            }
+        }
         simulation.run()
         var result = simulation.result(seed: seed)
         if self == .annotations {
@@ -123,6 +135,17 @@ package enum FrequentScenario: String, CaseIterable, Sendable {
             plan.meanInterval = 1_500
             plan.chat.makesCalls = true
             plan.chat.privacyChanges = 1
+        case .overloads:
+            plan.featureMax = FeatureLevel.supported
+            plan.kinds = [.slowCPUs]
+            plan.chat.pace = 60
+        case .slowPlans:
+            plan.featureMax = FeatureLevel.supported
+            plan.hosts = 5
+            plan.partitions = 8
+            plan.kinds = [.joins, .moves, .crashes, .partitions]
+            plan.replaceAfterMilliseconds = 1_000
+            plan.slowPlanPercent = 80
         case .mutes:
             plan.chat.wakesDevices = true
             plan.chat.rowChanges = 15

@@ -1,5 +1,6 @@
 import Consensus
 import PeerProtocol
+import Shard
 import Vocabulary
 
 /// Moves in a cluster with every feature: ones that outlast the log, and ones whose new voters are lost.
@@ -7,6 +8,8 @@ package enum LargeMoveScenario: String, CaseIterable, Sendable {
     /// Snapshots take many times longer than the log is kept, and links to the newcomer break meanwhile. No partition may
     /// be copied twice.
     case slowCopy = "slow-copy"
+    /// Snapshots take as long, and their groups change leaders meanwhile. No partition may be copied twice.
+    case slowCopyOverLeaders = "slow-copy-over-leaders"
     /// With one or two replicas, the newcomer's disk is lost just as its group becomes joint. With some seeds the leader
     /// restarts as well.
     case newcomerLostInJoint = "newcomer-lost-in-joint"
@@ -21,7 +24,7 @@ package enum LargeMoveScenario: String, CaseIterable, Sendable {
         plan.featureMax = featureMax
         plan.hosts = 4
         switch self {
-        case .slowCopy:
+        case .slowCopy, .slowCopyOverLeaders:
             plan.entriesKept = 0
             plan.raft.replayEntriesMax = 16
             plan.chunkBytes = 1 << 10
@@ -35,12 +38,15 @@ package enum LargeMoveScenario: String, CaseIterable, Sendable {
         }
         let simulation = Simulation(
             plan: plan, random: SeededGenerator(seed: seed), seed: seed,
-            milliseconds: self == .slowCopy ? 25_000 : 12_000, isTraced: false)
+            milliseconds: [.slowCopy, .slowCopyOverLeaders].contains(self) ? 25_000 : 12_000, isTraced: false)
         simulation.scenario = Scenario()
         switch self {
         case .slowCopy:
             simulation.schedule(.settle(host: 4), after: 8_000_000)
-            simulation.scenario?.upkeep = Self.disturbCopies
+            simulation.scenario?.upkeep = Self.whileCopying(every: 30, Self.breakLinks)
+        case .slowCopyOverLeaders:
+            simulation.schedule(.settle(host: 4), after: 8_000_000)
+            simulation.scenario?.upkeep = Self.whileCopying(every: 15, Self.changeLeaders)
         case .newcomerLostInJoint:
             simulation.schedule(.settle(host: 4), after: 5_000_000)
             Self.loseVoter(in: simulation, restartsLeader: seed % 4 >= 2) { $0.incoming.first?.node }
@@ -55,24 +61,43 @@ package enum LargeMoveScenario: String, CaseIterable, Sendable {
             }
         }
         simulation.run()
-        let expected: [FaultKind] = self == .slowCopy ? [.backlogPages, .resumedSnapshots] : [.wipes]
+        let expected: [FaultKind] =
+            switch self {
+            case .slowCopy: [.backlogPages, .resumedSnapshots]
+            case .slowCopyOverLeaders: [.backlogPages, .transfers]
+            case .newcomerLostInJoint, .voterLostWhileShrinking: [.wipes]
+            }
         return (simulation.result(seed: seed), expected.allSatisfy { simulation.faults[$0] != nil })
     }
 
-    private static func disturbCopies(_ simulation: Simulation) {
-        guard simulation.areFaultsOn, simulation.nodes.count == 4 else { return }
-        let newcomer = simulation.node(4)
-        for (group, count) in newcomer.copies.sorted(by: { $0.key < $1.key }) where count > 1 {
-            // A later leader has no backlog, and this scenario keeps no log for followers.
-            guard group.partition.flatMap(simulation.checker.metadata.assignment)?.move != nil else {
-                continue
+    /// Checks that nothing is copied twice, and disturbs the copies every so many tenths of a second.
+    private static func whileCopying(every tenths: UInt64, _ disturb: @escaping (Simulation) -> Void) -> (
+        Simulation
+    ) -> Void {
+        { simulation in
+            guard simulation.areFaultsOn, simulation.nodes.count == 4 else { return }
+            // This scenario keeps no log for followers, so a voter may need another copy later.
+            for (group, count) in simulation.node(4).copies.sorted(by: { $0.key < $1.key })
+            where count > 1 && simulation.isMoving(group) {
+                simulation.checker.fail("group \(group) is copied \(count) times")
             }
-            simulation.checker.fail("group \(group) is copied \(count) times")
+            if simulation.now / 100_000 % tenths == 0 { disturb(simulation) }
         }
-        guard simulation.now / 100_000 % 30 == 0 else { return }
-        for link in simulation.network.openLinks(of: newcomer.number) {
+    }
+
+    private static func breakLinks(_ simulation: Simulation) {
+        for link in simulation.network.openLinks(of: 4) {
             simulation.network.breakDown(link)
             simulation.schedule(.linkEnds(link), after: 400_000)
+        }
+    }
+
+    private static func changeLeaders(_ simulation: Simulation) {
+        for node in simulation.nodes.prefix(3) {
+            for group in node.led.keys.sorted() where simulation.isMoving(group) {
+                node.inputs.append(.transfer(group, to: SimulatedNode.id(of: node.number % 3 + 1)))
+                simulation.count(.transfers)
+            }
         }
     }
 
@@ -92,5 +117,12 @@ package enum LargeMoveScenario: String, CaseIterable, Sendable {
             simulation.lose(simulation.node(victim))
             if restartsLeader { simulation.schedule(.crash(node: leader.number), after: 50_000) }
         }
+    }
+}
+
+extension Simulation {
+    /// Whether a partition is being moved.
+    fileprivate func isMoving(_ group: RaftGroupID) -> Bool {
+        group.partition.flatMap(checker.metadata.assignment)?.move != nil
     }
 }

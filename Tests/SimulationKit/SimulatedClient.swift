@@ -26,6 +26,13 @@ struct ClientTicket {
     var conversation: ConversationID
 }
 
+/// A request that is answered when a leader has applied an entry.
+struct WaitingClient {
+    var ticket: ClientTicket
+    var index: LogIndex
+    var isSend: Bool
+}
+
 /// One client that proposes straight to the leaders of groups: one operation at a time, repeated under the same
 /// id until it is answered. What users and their devices see is simulated elsewhere.
 struct SimulatedClient {

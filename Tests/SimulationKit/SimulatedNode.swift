@@ -3,24 +3,9 @@ import Consensus
 import Membership
 import PeerFrames
 import PeerProtocol
+import Shard
 import Storage
 import Vocabulary
-
-/// A replica's state beside its Raft machine.
-struct SimulatedReplica {
-    var generation: UInt32
-    var applied: LogIndex
-    /// Of every write since the first entry.
-    var stateHash: UInt64
-    var term: Term = .zero
-    var isLeader = false
-    /// The entry that opens the leader's term is applied here.
-    var isTermOpen = false
-    /// The chat side was told that this node leads.
-    var isLeading = false
-    /// Clients by the log index of their proposal.
-    var waiting: [LogIndex: (term: Term, ticket: ClientTicket)] = [:]
-}
 
 /// What the identity file of a node says; written durably in one step.
 struct SimulatedIdentity {
@@ -32,35 +17,6 @@ struct SimulatedIdentity {
     var metadataReplica: ReplicaID?
     /// The last start of every other node that was let in.
     var boots = BootLedger()
-}
-
-/// A generation of a group's state that is not the current one any more.
-struct RetiredGeneration {
-    var group: RaftGroupID
-    var generation: UInt32
-    /// The whole replica is gone, not only an older state of it.
-    var isReplicaGone = false
-    /// The log batch after which nothing refers to it.
-    var after: UInt64?
-}
-
-/// A confirmed or waiting read.
-enum SimulatedRead {
-    /// `floor`: what was applied anywhere when it came (rule Q1).
-    case client(ClientTicket, group: RaftGroupID, floor: LogIndex)
-    /// The chat side's own, under its number.
-    case chat(UInt64, group: RaftGroupID, floor: LogIndex)
-
-    var group: RaftGroupID {
-        switch self {
-        case .client(_, let group, _), .chat(_, let group, _): group
-        }
-    }
-    var floor: LogIndex {
-        switch self {
-        case .client(_, _, let floor), .chat(_, _, let floor): floor
-        }
-    }
 }
 
 /// One node: the machines that ship around a simulated disk and a simulated network. It lives as long as its
@@ -87,8 +43,6 @@ final class SimulatedNode {
     var hasLostState = false
     /// Its disk is an older copy of itself: nobody may let it in.
     var isRolledBack = false
-    /// It has been told that its state of a group is not that of the others.
-    var hasDiverged = false
 
     var life = Life.down
     /// Counts starts: events of an earlier life are dropped.
@@ -97,59 +51,53 @@ final class SimulatedNode {
     var pausedEvents: [SimulationEvent]?
     var syncFactor: UInt64 = 1
     var isStalled = false
+    var slowCPU: SlowCPU?
 
     // What a process has in memory; `forget` empties it.
-    var raft: MultiRaft
+    private(set) var ports: SimulatedShardPorts!
+    var shard: ShardHost<SimulatedShardPorts>!
+    /// What the shard gets in its next turn.
+    var inputs: [ShardInput] = []
     var swim: SWIM?
-    var replicas: [RaftGroupID: SimulatedReplica] = [:]
-    var buried: [RaftGroupID: Set<ReplicaID>] = [:]
     /// The applied state of group 0.
     var metadata = ClusterMetadata()
-    var metadataRows = MetadataRows()
-    var coordinatorPending: Set<LogIndex> = []
-    /// Nodes that wait for their admission, by the log index of the proposal.
-    var admissions: [LogIndex: JoinRequest] = [:]
     var liveness: [NodeID: Coordinator.Liveness] = [:]
-    var startedAt = Tick.zero
     /// The latest of every member that gossip has told of.
     var incarnations: [NodeID: Incarnation] = [:]
     var leaders = LeaderHints()
+    /// The leaderships that it has announced.
+    var led: [RaftGroupID: Term] = [:]
     var clocks: PeerClocks
     /// Nodes that it dials.
     var peers: Set<Int> = []
-    var retired: [RetiredGeneration] = []
-    /// As in `ShardActor`.
-    var unsettled: Set<RaftGroupID> = []
-    /// Groups whose former replica's state is being removed.
-    var removing: Set<RaftGroupID> = []
-    var snapshotsOut: [UInt64: SnapshotSender] = [:]
-    var snapshotsIn = SnapshotInbox(seed: 0)
-    var snapshotPace = SnapshotPace(bytesPerSecond: 1 << 20)
     /// How many snapshots of each group it has begun to receive.
     var copies: [RaftGroupID: Int] = [:]
-    var nextTransfer: UInt64 = 1
-    var reads: [UInt64: SimulatedRead] = [:]
-    /// Confirmed, but not applied that far.
-    var readsAwaitingApply: [(token: UInt64, index: LogIndex)] = []
-    var nextRead: UInt64 = 1
+    /// For each read that is not answered yet, what was applied anywhere when it came (rule Q1).
+    var readFloors: [Caller: (RaftGroupID, LogIndex)] = [:]
+    /// The `SimulatedClient`s that wait for an entry to be applied here.
+    var waiting: [RaftGroupID: [WaitingClient]] = [:]
     var nextCall: UInt64 = 1
     var ticks: UInt64 = 0
-    var isFlushing = false
     var chat = SimulatedChat()
 
-    init(
-        number: Int, host: Int, cluster: ClusterID, plan: FaultPlan, settings: RaftSettings,
-        random: inout SeededGenerator
-    ) {
+    init(number: Int, host: Int, in simulation: Simulation) {
         self.number = number
         self.host = host
         id = SimulatedNode.id(of: number)
+        let plan = simulation.plan
         disk = SimulatedDisk(
-            cluster: cluster, node: id, segmentBytes: plan.segmentBytes, purgeBytes: plan.purgeBytes)
-        raft = MultiRaft(node: id, settings: settings, generator: random.split())
+            cluster: simulation.cluster, node: id, segmentBytes: plan.segmentBytes,
+            purgeBytes: plan.purgeBytes)
         clocks = PeerClocks(node: id)
-        skew = Int64.random(in: -5_000...5_000, using: &random)
+        skew = Int64.random(in: -5_000...5_000, using: &simulation.random)
+        forget(in: simulation)
     }
+
+    var raft: MultiRaft {
+        _read { yield shard.raft }
+        _modify { yield &shard.raft }
+    }
+    var replicas: [RaftGroupID: HostedGroup] { shard.replicas.groups }
 
     static func id(of number: Int) -> NodeID { NodeID(high: 0, low: UInt64(number)) }
     static func number(of node: NodeID) -> Int { Int(node.raw.low) }
@@ -165,45 +113,26 @@ final class SimulatedNode {
     var name: String { "node\(number)" }
 
     /// The process is new: nothing in memory.
-    func forget(settings: RaftSettings, random: inout SeededGenerator) {
-        raft = MultiRaft(node: id, settings: settings, generator: random.split())
+    func forget(in simulation: Simulation) {
+        ports = SimulatedShardPorts(simulation, self)
+        shard = ShardHost(
+            simulation.shardSettings(of: id), ports: ports, home: MachinesInPlace(),
+            seed: simulation.random.next(),
+            now: simulation.tick)
+        inputs = []
         swim = nil
-        replicas = [:]
-        buried = [:]
         metadata = ClusterMetadata()
-        metadataRows = MetadataRows()
-        coordinatorPending = []
-        admissions = [:]
         liveness = [id: Coordinator.Liveness(isAlive: true, since: .zero)]
         incarnations = [:]
         leaders = LeaderHints()
+        led = [:]
         clocks = PeerClocks(node: id)
         peers = []
-        retired = []
-        unsettled = []
-        removing = []
-        snapshotsOut = [:]
-        nextTransfer = random.next() >> 20 | 1
-        snapshotsIn = SnapshotInbox(seed: nextTransfer)
-        reads = [:]
-        readsAwaitingApply = []
+        readFloors = [:]
+        waiting = [:]
         ticks = 0
-        isFlushing = false
         chat = SimulatedChat()
         syncFactor = 1
         isStalled = false
-    }
-
-    /// Drops what the state store has persisted from the logs (rule R2). True when something went.
-    func compact(kept: UInt64) -> Bool {
-        var hasCompacted = false
-        for (group, replica) in replicas.sorted(by: { $0.key < $1.key }) {
-            guard let status = raft.status(of: group) else { continue }
-            let persisted = store.persistedApplied(group: group, generation: replica.generation)
-            guard persisted.raw > kept, persisted.raw - kept >= status.firstIndex.raw else { continue }
-            raft.compact(group: group, through: LogIndex(persisted.raw - kept))
-            hasCompacted = true
-        }
-        return hasCompacted
     }
 }

@@ -2,6 +2,7 @@ import Chat
 import Consensus
 import Model
 import PeerProtocol
+import Shard
 import Vocabulary
 
 extension Simulation {
@@ -46,19 +47,53 @@ extension Simulation {
         guard node.replicas[group] != nil else { return .notLeader(hint) }
         switch request {
         case .send(var command):
-            guard canDate(group, on: node) else { return .notLeader(hint) }
-            command.at = moment(of: group, on: node).wall
+            guard node.shard.partitions.leads(group) else { return .notLeader(hint) }
+            node.shard.setTime(tick, wall: wallClock(of: node))
+            command.at = node.shard.replicas.moment(in: group).wall
             switch node.raft.propose(group: group, command: Command.encode([.sendMessage(command)])) {
             case .success(let position):
-                node.replicas[group]?.waiting[position.index] = (position.term, ticket)
+                node.waiting[group, default: []].append(
+                    WaitingClient(ticket: ticket, index: position.index, isSend: true))
                 return nil
             case .failure(.notLeader): return .notLeader(hint)
             case .failure: return .interrupted
             }
         case .readHead:
-            let read = SimulatedRead.client(ticket, group: group, floor: checker.appliedIndex(group))
-            return register(read, on: node) == nil ? .notLeader(hint) : nil
+            let floor = checker.appliedIndex(group)
+            let answer = node.ports.answer { [unowned self, unowned node] (index: LogIndex?) in
+                guard let index else { return reply(.notLeader(hint), ticket) }
+                if index < floor {
+                    checker.fail(
+                        "group \(group): node \(node.number) serves a read at \(index), "
+                            + "\(floor) was applied before it came (rule Q1)")
+                }
+                node.waiting[group, default: []].append(
+                    WaitingClient(ticket: ticket, index: index, isSend: false))
+                answerClients(of: group, through: node.replicas[group]?.applied ?? .zero, on: node)
+            }
+            node.inputs.append(.confirmIndex(group, answer: answer))
+            return nil
         }
+    }
+
+    /// Answers those whose entry the leader has applied.
+    func answerClients(of group: RaftGroupID, through applied: LogIndex, on node: SimulatedNode) {
+        guard let all = node.waiting[group] else { return }
+        node.waiting[group] = all.filter { $0.index > applied }
+        let reader = node.shard.replicas.reader(group)
+        for client in all where client.index <= applied {
+            let conversation = client.ticket.conversation
+            guard client.isSend else {
+                reply(.head(reader.conversation(conversation)?.head ?? .zero), client.ticket)
+                continue
+            }
+            let seq = reference.seqs[group]?[client.index]
+            reply(seq.map { .sent($0) } ?? .refused, client.ticket)
+        }
+    }
+
+    func interruptClients(of group: RaftGroupID, on node: SimulatedNode) {
+        for client in node.waiting.removeValue(forKey: group) ?? [] { reply(.interrupted, client.ticket) }
     }
 
     func reply(_ answer: ClientAnswer, _ ticket: ClientTicket) {

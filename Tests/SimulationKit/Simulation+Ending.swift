@@ -4,6 +4,7 @@ import Membership
 import Model
 import PeerProtocol
 import Placement
+import Shard
 import Storage
 import Vocabulary
 

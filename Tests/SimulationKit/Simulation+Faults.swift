@@ -22,6 +22,7 @@ extension Simulation {
         case .oneWayPartitions: cutOneWay()
         case .linkBreaks: breakLink()
         case .pauses: pause(victim)
+        case .slowCPUs: slowDown(victim)
         case .slowDisks, .stalledDisks, .fullDisks, .failedSyncs, .failedWrites, .bitFlips, .wipes,
             .lostDirectories:
             strikeDisk(of: victim, kind)
@@ -204,6 +205,21 @@ extension Simulation {
             }
         }
         pump(node)
+    }
+
+    /// Asks a leader for the next change of a move out of turn: Raft must refuse what would be unsafe.
+    func hasten(_ node: SimulatedNode) {
+        guard areFaultsOn, random.chance(percent: plan.hastePercent) else { return }
+        for group in node.led.keys.sorted() {
+            guard let partition = group.partition, var status = node.raft.status(of: group),
+                status.isConfigurationInFlight
+            else { continue }
+            status.isConfigurationInFlight = false
+            let step = node.metadata.nextStep(of: partition, status: status, files: .everybody)
+            if case .change(let voters, let learners)? = step {
+                _ = node.raft.changeConfiguration(group: group, to: voters, learners: learners)
+            }
+        }
     }
 
     /// What the outside does now and then.

@@ -2,6 +2,7 @@ import Codec
 import Consensus
 import Membership
 import PeerProtocol
+import Shard
 import Vocabulary
 
 /// The membership machine of every node, over datagrams that get lost, and what its word leads to.
@@ -25,7 +26,10 @@ extension Simulation {
     func tickGossip(_ node: SimulatedNode) {
         guard let orders = node.swim?.tick(now: tick) else { return }
         carryOut(orders, of: node)
-        node.raft.roundTripMilliseconds = node.swim?.roundTripMilliseconds ?? 0
+        let roundTrip = node.swim?.roundTripMilliseconds ?? 0
+        if roundTrip != node.raft.roundTripMilliseconds {
+            node.inputs.append(.roundTrip(milliseconds: roundTrip))
+        }
     }
 
     func linkBroken(to other: NodeID, on node: SimulatedNode) {
@@ -86,7 +90,7 @@ extension Simulation {
         note("\(node.number) holds \(other) \(record.status)")
         if record.status == .suspect { count(.suspicions) }
         if record.status == .dead { count(.deaths) }
-        node.raft.suspect(node: record.node, record.status != .alive, now: tick)
+        node.inputs.append(.suspicion(record.node, record.status != .alive))
     }
 
     // MARK: Receiving

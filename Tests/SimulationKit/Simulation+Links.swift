@@ -3,6 +3,7 @@ import Codec
 import Consensus
 import PeerFrames
 import PeerProtocol
+import Shard
 import Vocabulary
 
 /// Links between nodes: each dials every other that gossip has named, and again when a link ends.
@@ -67,18 +68,15 @@ extension Simulation {
     func receive(_ frame: PeerFrame, from number: Int, on node: SimulatedNode) {
         let sender = SimulatedNode.id(of: number)
         switch frame {
-        case .raft(let messages): receive(messages, from: sender, on: node)
-        case .heartbeat(let beat): node.raft.receive(beat, from: sender, now: tick)
-        case .heartbeatAck(let ack): node.raft.receive(ack, from: sender, now: tick)
-        case .snapshot(let snapshot): receive(snapshot, from: sender, on: node)
+        case .raft(let messages): node.inputs.append(.raft(messages, from: sender))
+        case .heartbeat(let beat): node.inputs.append(.heartbeat(beat, from: sender))
+        case .heartbeatAck(let ack): node.inputs.append(.heartbeatAck(ack, from: sender))
+        case .snapshot(let snapshot): node.inputs.append(.snapshot(snapshot, from: sender))
         case .leading(let groups):
             for led in groups where node.leaders.announce(led, by: sender) {
                 leaderChanged(of: led.group, on: node)
             }
-        case .control(_, .metadata(let command)):
-            if node.raft.isLeader(of: .metadata) {
-                _ = node.raft.propose(group: .metadata, command: command)
-            }
+        case .control(_, .metadata(let command)): node.inputs.append(.metadataCommand(command) { _ in })
         case .request, .response, .fanout, .fanoutAcks, .memberQueries, .memberSnapshots, .push, .typing,
             .lease, .calls:
             receive(chat: frame, from: sender, on: node)
@@ -87,35 +85,13 @@ extension Simulation {
         }
     }
 
-    /// I7: a message for another replica changes nothing.
-    private func receive(_ messages: [RaftMessage], from sender: NodeID, on node: SimulatedNode) {
-        for message in messages {
-            let before = node.raft.status(of: message.group)
-            node.raft.receive([message], from: sender, now: tick)
-            guard let before, before.replica != message.to, let after = node.raft.status(of: message.group),
-                before.isDifferent(from: after)
-            else { continue }
-            checker.fail(
-                "group \(message.group): replica \(before.replica) takes a message for \(message.to) (rule M3)"
-            )
-        }
-    }
-
     /// Tells everybody that this node leads the group.
     func announce(_ group: RaftGroupID, term: Term, on node: SimulatedNode) {
+        node.led[group] = term
         let led = GroupLeadership(group: group, term: term)
         if node.leaders.announce(led, by: node.id) { leaderChanged(of: group, on: node) }
         for other in node.peers.sorted() {
             send([.leading([led])], from: node, to: SimulatedNode.id(of: other))
-        }
-    }
-
-    private func leaderships(of node: SimulatedNode) -> [GroupLeadership] {
-        node.replicas.keys.sorted().compactMap { group in
-            guard let replica = node.replicas[group], replica.isLeader,
-                replica.isLeading || group == .metadata
-            else { return nil }
-            return GroupLeadership(group: group, term: replica.term)
         }
     }
 
@@ -141,9 +117,13 @@ extension Simulation {
             }
             node.identity.unseen = nil
             network.open(link)
-            let led = leaderships(of: node)
+            let led = node.led.sorted { $0.key < $1.key }.map {
+                GroupLeadership(group: $0.key, term: $0.value)
+            }
             send([.leading(led)], from: node, to: other.id)
-            askClock(of: other.id, from: node)
+            if Feature.release2.isEnabled(at: node.metadata.featureLevel) {
+                askClock(of: other.id, from: node)
+            }
             linkOpened(to: other.id, on: node)
         }
     }
@@ -157,7 +137,7 @@ extension Simulation {
         let other = SimulatedNode.id(of: link.to)
         linkClosed(to: other, on: node)
         linkBroken(to: other, on: node)
-        pump(node)
+        if node.isRunning { pump(node) }
     }
 
     /// The node's process is gone, and so are its links; the others notice a little later.
@@ -198,13 +178,5 @@ extension PeerFrame {
         case .lease: true
         default: false
         }
-    }
-}
-
-extension RaftStatus {
-    /// Whether something has changed what the replica holds or follows.
-    func isDifferent(from other: RaftStatus) -> Bool {
-        (term, lastIndex, commit) != (other.term, other.lastIndex, other.commit) || role != other.role
-            || leader != other.leader
     }
 }

@@ -27,9 +27,7 @@ extension Simulation {
 
     @discardableResult
     private func makeNode(on host: Int) -> SimulatedNode {
-        let node = SimulatedNode(
-            number: nodes.count + 1, host: host, cluster: cluster, plan: plan, settings: settings,
-            random: &random)
+        let node = SimulatedNode(number: nodes.count + 1, host: host, in: self)
         nodes.append(node)
         hosts[host] = node.number
         return node

@@ -2,6 +2,7 @@ import Codec
 import Consensus
 import Model
 import PeerProtocol
+import Shard
 import Vocabulary
 
 /// Between the faults and the healing: nothing changes any more, but some paths stay cut, in one direction or

@@ -2,6 +2,7 @@ import Codec
 import Consensus
 import Model
 import PeerProtocol
+import Shard
 import Storage
 import Vocabulary
 
@@ -151,6 +152,6 @@ extension Simulation {
         }
         note("node \(node.number): \(divergence)")
         states.planted = nil
-        node.hasDiverged = true
+        lose(node)
     }
 }

@@ -1,6 +1,7 @@
 import Chat
 import Consensus
 import PeerFrames
+import Shard
 import Vocabulary
 
 /// What happens in a simulation, each at its virtual time.
@@ -15,9 +16,9 @@ enum SimulationEvent {
     /// What was cut a while ago: links over it are given up.
     case silence([SimulatedNetwork.Link])
     case synced(node: Int, boot: Int)
-    case flushed(node: Int, boot: Int)
-    case ingested(node: Int, boot: Int, group: RaftGroupID, generation: UInt32)
-    case removed(node: Int, boot: Int, group: RaftGroupID)
+    /// What a shard's background work reports, with the flush of the state store that ends it.
+    case input(ShardInput, node: Int, boot: Int, flushes: Bool)
+    case slowTurn(node: Int, boot: Int, until: UInt64)
     case tryJoin(node: Int, boot: Int)
     /// A node with an older copy of its disk asks the others whether they take it.
     case tryComingBack(node: Int, boot: Int)
@@ -49,7 +50,6 @@ final class Simulation {
     var events = EventQueue<SimulationEvent>()
     var random: SeededGenerator
     let plan: FaultPlan
-    var settings: RaftSettings { plan.raft }
     let coordinator: Coordinator
     let cluster: ClusterID
     var network: SimulatedNetwork
@@ -59,6 +59,7 @@ final class Simulation {
     let hostOfAddress: [String: Int]
     var clients: [SimulatedClient] = []
     let checker = InvariantChecker()
+    var reference = ReferenceStates()
     var scenario: Scenario?
     var faults: [FaultKind: Int] = [:]
     /// What an operator wants of members, until group 0 has it.
@@ -103,6 +104,21 @@ final class Simulation {
     /// Every group, group 0 first.
     var groups: [RaftGroupID] { (0...UInt32(plan.partitions)).map { RaftGroupID($0) } }
 
+    func shardSettings(of node: NodeID) -> ShardSettings {
+        var settings = ShardSettings(node: node, limits: plan.chat.limits, coordinator: coordinator)
+        if plan.chat.wakesDevices {
+            settings.push = PushMachine.Rules(
+                isEnabled: true, graceMilliseconds: 2_000, lifetimeMilliseconds: 24 * 3_600_000)
+        }
+        settings.sendsEvents = plan.chat.sendsEvents
+        settings.raft = plan.raft
+        settings.keptOfGroup.entries = Int(plan.entriesKept)
+        settings.flushMilliseconds = 0...4_000
+        settings.markEntries = plan.markEntries
+        settings.workPerTurn = plan.workPerTurn
+        return settings
+    }
+
     /// Runs to the end; stops at the first violation.
     func run() {
         formCluster()
@@ -138,7 +154,7 @@ final class Simulation {
 
     func note(_ text: @autoclosure () -> String) { trace.add(now, text()) }
 
-    private func run(_ event: SimulationEvent) {
+    func run(_ event: SimulationEvent) {
         switch event {
         case .tick(let number, let boot):
             guard node(number).boots == boot, node(number).isUp else { return }
@@ -163,11 +179,17 @@ final class Simulation {
                 }
             }
         case .synced(let number, let boot): onNode(number, event, boot: boot) { synced($0) }
-        case .flushed(let number, let boot): onNode(number, event, boot: boot) { flushed($0) }
-        case .ingested(let number, let boot, let group, let generation):
-            onNode(number, event, boot: boot) { snapshotIsDurable(group, generation: generation, on: $0) }
-        case .removed(let number, let boot, let group):
-            onNode(number, event, boot: boot) { removed(group, on: $0) }
+        case .input(let input, let number, let boot, let flushes):
+            // Nothing is to change during the standstill.
+            if case .planned = input, standstill != nil { return schedule(event, after: 100_000) }
+            onNode(number, event, boot: boot) { node in
+                if flushes { flushStore(of: node) }
+                node.inputs.append(input)
+            }
+        case .slowTurn(let number, let boot, let end):
+            let node = node(number)
+            guard node.isUp, node.boots == boot else { return }
+            if node.isRunning { takeSlowTurn(node, until: end) } else { schedule(event, after: 20_000) }
         case .tryComingBack(let number, let boot):
             if node(number).boots == boot, node(number).isUp { askToComeBack(node(number)) }
         case .tryJoin(let number, let boot): onNode(number, event, boot: boot) { tryJoin($0) }
@@ -211,9 +233,10 @@ final class Simulation {
     ) {
         let node = node(number)
         guard node.isUp, boot == nil || boot == node.boots else { return }
-        if node.pausedEvents != nil {
+        if node.pausedEvents != nil || node.slowCPU?.isInTurn == false {
             switch event {
             case .tick, .gossip: return
+            case _ where node.slowCPU != nil: node.slowCPU?.waiting.append(event)
             default: node.pausedEvents?.append(event)
             }
             return
@@ -240,7 +263,9 @@ struct Scenario {
     var chatSends: (Simulation, SimulatedNode, PeerFrame, NodeID) -> Bool = { _, _, _, _ in true }
     /// A replica's burial is on the disk of the node's log.
     var buried: (Simulation, SimulatedNode) -> Void = { _, _ in }
-    /// A leader is about to take a step of a move.
+    /// A node has won an election.
+    var elected: (Simulation, SimulatedNode, RaftGroupID) -> Void = { _, _, _ in }
+    /// A leader takes a step of a move; nothing of it has left the node.
     var takesStep: (Simulation, SimulatedNode, PartitionAssignment, ReplicaStep) -> Void = { _, _, _, _ in }
     /// Called every 100 ms.
     var upkeep: (Simulation) -> Void = { _ in }

@@ -24,11 +24,7 @@ package enum SimulationRun {
     ) -> SimulationResult {
         var random = SeededGenerator(seed: seed)
         var plan = FaultPlan(&random)
-        if FaultPlan.seedsWithAllFeatures.contains(seed) {
-            plan.featureMax = FeatureLevel.supported
-            plan.chat.usesLinks = true
-            plan.chat.annotates = seed.isMultiple(of: 3)
-        }
+        if FaultPlan.seedsWithAllFeatures.contains(seed) { plan.useAllFeatures(seed: seed) }
         plan.drawProvisioning(seed: seed)
         if let nodes {
             plan.hosts += nodes - plan.nodes

@@ -1,5 +1,6 @@
 import Consensus
 import PeerProtocol
+import Shard
 import Vocabulary
 
 /// A cluster in three zones that are 80 ms apart. Nodes crash, pause and join, and then a whole zone loses power.

@@ -1,4 +1,5 @@
 import PeerProtocol
+import Snapshots
 import Storage
 import Testing
 import Vocabulary
@@ -7,7 +8,7 @@ import Vocabulary
 private struct Shard {
     static let sender = NodeID(high: 1, low: 2)
 
-    var inbox = SnapshotInbox(seed: 1)
+    var inbox = SnapshotInbox(unpack: \.pairs)
     var now = Tick.zero
     var need = SnapshotInbox.Need.needed(inUse: [0])
     private(set) var copies: [UInt32: SnapshotInbox.Copy] = [:]
@@ -43,7 +44,7 @@ private struct Shard {
         return exchange(&answers, with: [])
     }
 
-    private mutating func receive(_ frame: SnapshotFrame) {
+    mutating func receive(_ frame: SnapshotFrame) {
         inbox.receive(frame, from: Self.sender, now: now) { [need] _ in need }
         collect()
     }
@@ -62,6 +63,21 @@ private struct Shard {
 }
 
 struct SnapshotInboxTests {
+    /// The next leader's offer replaces a copy only if that has gone silent, or is too old for the leader's log.
+    @Test(arguments: [(0, 0, true), (3_000, 0, false), (0, 1, false)] as [(UInt64, UInt64, Bool)])
+    func aCopyOutlastsAChangeOfLeader(silence: UInt64, logStart: UInt64, goesOn: Bool) {
+        var shard = Shard()
+        shard.begin(1)
+        shard.chunk(1, number: 0)
+        _ = shard.sent()
+        shard.now = shard.now + silence
+        var next = shard.offer(1)
+        next.transfer = 9
+        shard.receive(.offer(next, logStart: LogIndex(logStart)))
+        #expect(shard.sent() == (goesOn ? [.underway(transfer: 9, index: .zero, bytes: 10)] : []))
+        #expect(shard.discarded.isEmpty == goesOn)
+    }
+
     @Test func aLaggingDiskHoldsTheSenderUp() {
         var shard = Shard()
         shard.begin(1)

@@ -1,6 +1,7 @@
 import Codec
 import GoldenKit
 import PeerProtocol
+import Snapshots
 import Storage
 import Testing
 import Vocabulary
@@ -22,6 +23,8 @@ private final class Rows: SnapshotSource, @unchecked Sendable {
             (0..<bytes / 2).map { _ in UInt8.random(in: 0...255, using: &random) }
             + repeatElement(7, count: bytes / 2)
     }
+
+    func nextTablePiece(generation: UInt32, maxBytes: Int) -> (piece: TablePiece, rowBytes: Int)? { nil }
 
     func next(maxBytes: Int) -> [StatePair] {
         guard left > 0 else { return [] }
@@ -49,7 +52,8 @@ private struct Transfer {
         chunks: Int, bytes: Int = 64, roundTrip: UInt64 = 2, isResumable: Bool = true,
         pace: SnapshotPace = SnapshotPace(bytesPerSecond: 1 << 40)
     ) {
-        let cutter = SnapshotCutter(offer, source: Rows(chunks: chunks, bytes: bytes), isPacking: isResumable)
+        let cutter = SnapshotCutter(
+            offer, source: Rows(chunks: chunks, bytes: bytes), format: isResumable ? .packed : .rows)
         sender = SnapshotSender(
             offer, to: node, supply: cutter, isResumable: isResumable, now: .zero)
         self.pace = pace
@@ -92,12 +96,12 @@ private struct Transfer {
         case .rewind(_, let received, let attempt):
             _ = sender.rewind(to: received, attempt: attempt, now: now)
             send()
-        case .begin, .finished: Issue.record("unexpected \(frame)")
+        case .begin, .finished, .offer, .underway, .table: Issue.record("unexpected \(frame)")
         }
     }
 
     private mutating func take(_ pairs: [StatePair]?, _ number: UInt32, isPacked: Bool) {
-        switch receiver.take(pairs, number: number, isPacked: isPacked, now: now) {
+        switch receiver.take(pairs.map { .rows($0) }, number: number, isPacked: isPacked, now: now) {
         case .accept:
             arriving[now + oneWay, default: []].append(.progress(transfer: 1, received: receiver.received))
         case .ignore: break
@@ -166,7 +170,7 @@ struct SnapshotTransferTests {
     @Test func damagedRowsFailTheTransfer() {
         var receiver = Transfer(chunks: 1).receiver
         let damaged = PackedRows(plainCount: 100, bytes: [0xFF, 1, 2])
-        let verdict = receiver.take(damaged.pairs, number: 0, isPacked: true, now: .zero)
+        let verdict = receiver.take(damaged.pairs.map { .rows($0) }, number: 0, isPacked: true, now: .zero)
         #expect(verdict == .fail)
     }
 
@@ -195,6 +199,8 @@ struct SnapshotTransferTests {
                 transfer: 1, group: offer.group, number: 3, rows: PackedRows(plainCount: 9, bytes: [4, 5])),
             .query(offer, attempt: 5, chunks: 6, hasEnded: true),
             .rewind(transfer: 1, received: 2, attempt: 3),
+            .offer(offer, logStart: LogIndex(5)), .underway(transfer: 1, index: LogIndex(2), bytes: 3),
+            .table(transfer: 1, group: RaftGroupID(2), number: 3, TablePiece(bytes: [4, 5], isLast: true)),
         ]
         let joint = Configuration(
             voters: [Replica(node: node, id: ReplicaID(3))],

@@ -272,6 +272,7 @@ struct PeerFrameTests {
             + results.map { .response(id: 8, .result($0)) }
             + [
                 .response(id: 1, .notLeader(hint: node)), .response(id: 1, .interrupted(hint: nil)),
+                .response(id: 1, .overloaded),
                 .leading([GroupLeadership(group: RaftGroupID(4), term: Term(9))]), .keepAlive, .accepted,
                 .refused(.staleBoot), .provenRefusal(.staleBoot, proof: [1, 2]),
                 .signed([6], proof: [3]), .proof([1, 2, 3]),

@@ -34,14 +34,13 @@ package final class LoopMailbox<Message: Sendable>: Sendable {
         if wasEmpty { wake() }
     }
 
+    /// Takes what is waiting, so that the receiver is not called with it. Call this on `loop`.
+    package func takeAll() -> [Message] { waiting.withLockedValue { exchange(&$0, with: []) } }
+
     private func wake() {
         loop.execute {
-            let batch = self.waiting.withLockedValue { queue in
-                let batch = queue
-                queue = []
-                return batch
-            }
-            self.receiver(batch)
+            let batch = self.takeAll()
+            if !batch.isEmpty { self.receiver(batch) }
         }
     }
 }

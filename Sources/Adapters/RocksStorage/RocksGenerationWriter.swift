@@ -1,11 +1,12 @@
 import Glibc
+import PeerProtocol
 import Storage
 import Vocabulary
 
 /// Fills a generation that the store has never had with the rows of a snapshot. Every call may block on the disk, and only
 /// one thread may use it at a time.
 ///
-/// A large snapshot is written to table files in `incoming/`, which the database then adopts without copying them. A small
+/// A large snapshot is written to table files in `incoming/`, here or by its sender, which the database then adopts. A small
 /// one goes through the memtable, so that thousands of small partitions share a few files. Call `add` for each chunk, `seal`,
 /// `adoptTable` while `hasTables`, and `finish`; then flush the store.
 ///
@@ -20,6 +21,7 @@ package final class RocksGenerationWriter {
     /// The row with the applied index. It arrives last but sorts first, so it cannot be part of a table.
     private var mark: [StatePair] = []
     private var table: RocksTableFile?
+    private var received: IncomingTable?
     /// The files in `incoming/`, including the open one.
     private var paths: [String] = []
     private var hasWrittenToStore = false
@@ -47,6 +49,14 @@ package final class RocksGenerationWriter {
         if table.bytes >= store.settings.tableBytes.upperBound { try seal() }
     }
 
+    /// Adds a piece of a table that the sender has written. If this throws, the store is unharmed: call `discard`.
+    package func add(_ piece: TablePiece) throws(StorageFailure) {
+        try seal()
+        if received == nil { received = try IncomingTable(path: nextPath()) }
+        try received?.append(piece.bytes, isLast: piece.isLast)
+        if piece.isLast { received = nil }
+    }
+
     /// Completes the open file. If this throws, the store is unharmed: call `discard`.
     package func seal() throws(StorageFailure) { try table.take()?.finish() }
 
@@ -72,23 +82,25 @@ package final class RocksGenerationWriter {
     package func discard() {
         rows = []
         table = nil
+        received = nil
         for path in exchange(&paths, with: []) { unlink(path) }
         if hasWrittenToStore { store.removeGeneration(group: keys.group, generation: keys.generation) }
     }
 
     private func openTable() throws(StorageFailure) -> RocksTableFile {
         if let table { return table }
-        let directory = Self.directory(in: store.path)
-        mkdir(directory, 0o750)
-        let path = "\(directory)/\(keys.group.raw)-\(keys.generation)-\(paths.count).sst"
-        paths.append(path)
-        let table = try RocksTableFile(path: path, like: store.database)
+        let table = try RocksTableFile(path: nextPath(), like: store.database)
         self.table = table
         return table
     }
 
+    private func nextPath() -> String {
+        paths.append(store.temporaryPath("\(keys.group.raw)-\(keys.generation)-\(paths.count).sst"))
+        return paths[paths.count - 1]
+    }
+
     /// Inside the store's directory, because adopting a file makes a hard link.
-    private static func directory(in store: String) -> String { store + "/incoming" }
+    fileprivate static func directory(in store: String) -> String { store + "/incoming" }
 
     /// Deletes the files of an earlier process.
     static func removeLeftovers(in store: String) {
@@ -99,6 +111,18 @@ package final class RocksGenerationWriter {
 }
 
 extension RocksStateStore {
+    /// A path for a file that the next start deletes.
+    func temporaryPath(_ name: String) -> String {
+        let directory = RocksGenerationWriter.directory(in: path)
+        mkdir(directory, 0o750)
+        return directory + "/" + name
+    }
+
+    /// Whether the disk has room for the tables of several outgoing snapshots.
+    package var hasRoomForSentTable: Bool {
+        settings.freeBytes(path) ?? .max >= 16 * UInt64(settings.sentTableBytes)
+    }
+
     /// An adopted table usually begins in level 0, and too many tables there stall all writes. So it must wait until
     /// compaction has caught up.
     package var hasRoomForTable: Bool { database.unmergedTables < RocksDatabase.unmergedTablesMax * 2 / 3 }

@@ -102,6 +102,13 @@ struct RocksIterator: ~Copyable {
         return [UInt8](UnsafeRawBufferPointer(start: bytes, count: length))
     }
 
+    /// Valid only until the iterator moves.
+    var unsafePair: (key: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer) {
+        var (keyCount, valueCount) = (0, 0)
+        let (key, value) = (rocksdb_iter_key(handle, &keyCount), rocksdb_iter_value(handle, &valueCount))
+        return (.init(start: key, count: keyCount), .init(start: value, count: valueCount))
+    }
+
     /// Throws when the walk ended because of a failure and not because of the end.
     func check() throws(StorageFailure) {
         try rocks("iterate") { rocksdb_iter_get_error(handle, &$0) }

@@ -1,4 +1,5 @@
 import CRocksDB
+import PeerProtocol
 import Storage
 import Synchronization
 import Vocabulary
@@ -18,10 +19,13 @@ package final class RocksSnapshot: SnapshotSource, @unchecked Sendable {
     private let snapshot: OpaquePointer
     /// Touched by whoever holds `progress`; ended before the snapshot is.
     private var iterator: RocksIterator?
+    private var table: OutgoingTable?
+    private let group: RaftGroupID
     private let progress = Mutex(Progress.pairs)
 
     init(store: RocksStateStore, keys: StateKeys) {
         self.store = store
+        group = keys.group
         database = store.database
         snapshot = database.use { rocksdb_create_snapshot($0) }
         let index = store.storedValue(
@@ -55,6 +59,22 @@ package final class RocksSnapshot: SnapshotSource, @unchecked Sendable {
         }
     }
 
+    package func nextTablePiece(
+        generation: UInt32, maxBytes: Int
+    ) throws(StorageFailure) -> (piece: TablePiece, rowBytes: Int)? {
+        try progress.withLock { _ throws(StorageFailure) in
+            // `next` finds out whether the rows have ended because of a failure.
+            if table == nil, iterator?.isValid == true {
+                table = try OutgoingTable(in: store, keys: StateKeys(group: group, generation: generation))
+            }
+            let next = try table.flatMap { (table) throws(StorageFailure) in
+                try iterator?.fill(table, maxBytes: maxBytes)
+            }
+            if next?.piece.isLast == true { table = nil }
+            return next
+        }
+    }
+
     private func nextPairs(maxBytes: Int) -> [StatePair] {
         var pairs: [StatePair] = []
         var bytes = 0
@@ -77,5 +97,13 @@ package final class RocksSnapshot: SnapshotSource, @unchecked Sendable {
             iterator?.next()
             return StatePair(key: key, value: value)
         }
+    }
+}
+
+extension RocksIterator {
+    fileprivate func fill(
+        _ table: OutgoingTable, maxBytes: Int
+    ) throws(StorageFailure) -> (piece: TablePiece, rowBytes: Int) {
+        try table.nextPiece(maxBytes: maxBytes, from: self)
     }
 }

@@ -26,6 +26,8 @@ package final class RocksStateStore: StateStore, @unchecked Sendable {
         /// A snapshot below the lower bound gets no table file of its own. At the upper bound, its next file begins: a
         /// file's index and filter stay in memory until it is complete.
         package var tableBytes = 4 << 20...512 << 20
+        /// The size of the tables that a snapshot is sent in. Each transfer takes this much space on the sender's disk.
+        package var sentTableBytes = 128 << 20
         /// Bytes that are free on the disk of a path; `nil` if unknown.
         package var freeBytes: @Sendable (String) -> UInt64? = DiskSpace.free
         /// Called when a read or a removal fails; must not return.

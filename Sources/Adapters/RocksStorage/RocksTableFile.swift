@@ -34,6 +34,20 @@ final class RocksTableFile {
         }
     }
 
+    /// Adds the iterator's row under another generation's key, and returns its size.
+    func add(_ row: borrowing RocksIterator, in keys: StateKeys) throws(StorageFailure) -> Int {
+        let (stored, value) = row.unsafePair
+        let key = UnsafeRawBufferPointer(rebasing: stored[StateKeys.prefixBytes...])
+        try rocks("write a table") { failure in
+            keys.withStoredKey(key) {
+                rocksdb_sstfilewriter_put(
+                    handle, $0, $1, value.assumingMemoryBound(to: CChar.self).baseAddress, value.count,
+                    &failure)
+            }
+        }
+        return key.count + value.count
+    }
+
     /// Completes and syncs the file.
     func finish() throws(StorageFailure) {
         try rocks("finish a table") { rocksdb_sstfilewriter_finish(handle, &$0) }

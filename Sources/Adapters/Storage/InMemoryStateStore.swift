@@ -1,3 +1,5 @@
+import Codec
+import PeerProtocol
 import Synchronization
 import Vocabulary
 
@@ -117,6 +119,13 @@ package final class InMemorySnapshot: SnapshotSource {
     fileprivate init(_ table: OrderedTable) {
         self.table = table
         applied = table.applied
+    }
+
+    /// Each piece is a whole table here: a list of pairs.
+    package func nextTablePiece(generation: UInt32, maxBytes: Int) -> (piece: TablePiece, rowBytes: Int)? {
+        guard last.withLock({ $0.flatMap(table.first) }) != nil else { return nil }
+        let bytes = next(maxBytes: maxBytes).encoded()
+        return (TablePiece(bytes: bytes, isLast: true), bytes.count)
     }
 
     package func next(maxBytes: Int) -> [StatePair] {

@@ -1,64 +1,81 @@
 import Codec
 import PeerProtocol
+import Snapshots
 import Synchronization
 import Vocabulary
 
-/// What a `SnapshotSender` sends next.
-package enum SnapshotPart: Sendable {
-    /// `bytes` counts the rows, and `wireBytes` what is left of them after compression.
-    case chunk(SnapshotFrame, bytes: Int, wireBytes: Int)
-    /// With the digest of all rows.
-    case end(StateDigest)
-}
-
-/// The parts of one snapshot, in order.
-package protocol SnapshotSupply: AnyObject, Sendable {
-    /// `nil` if the next part has not been read yet. Do not call this again after the end.
-    func next() -> SnapshotPart?
-}
-
 /// Reads a snapshot and cuts it into frames. It blocks on the disk, and so always has a part.
+///
+/// A snapshot begins with rows, so that thousands of small partitions need no files. The rest of a large one goes as table
+/// files, if the receiver knows them. The applied index is always a row, and comes last.
 package final class SnapshotCutter: SnapshotSupply {
     /// Small, because chunks share a connection with Raft's messages.
     package static let chunkBytes = 32 * 1_024
+    /// Chunks of rows before the first table.
+    package static let rowChunks: UInt32 = 32
+
+    private struct Progress {
+        var chunks: UInt32 = 0
+        var digest = StateDigest()
+    }
 
     private let offer: SnapshotOffer
     private let source: any SnapshotSource
-    private let isPacking: Bool
+    private let format: SnapshotFormat
     private let chunkBytes: Int
-    private let read = Mutex((chunks: UInt32(0), digest: StateDigest()))
+    private let onFailure: @Sendable (StorageFailure) -> Void
+    private let progress = Mutex(Progress())
 
-    /// - Parameter isPacking: the receiver knows compressed chunks.
+    /// - Parameter onFailure: a table could not be written, so the transfer ends.
     package init(
-        _ offer: SnapshotOffer, source: any SnapshotSource, isPacking: Bool,
-        chunkBytes: Int = SnapshotCutter.chunkBytes
+        _ offer: SnapshotOffer, source: any SnapshotSource, format: SnapshotFormat,
+        chunkBytes: Int = SnapshotCutter.chunkBytes,
+        onFailure: @escaping @Sendable (StorageFailure) -> Void = { _ in }
     ) {
         self.offer = offer
         self.source = source
-        self.isPacking = isPacking
+        self.format = format
         self.chunkBytes = chunkBytes
+        self.onFailure = onFailure
     }
 
     package func next() -> SnapshotPart? {
-        read.withLock { read in
-            let pairs = source.next(maxBytes: chunkBytes)
-            if pairs.isEmpty { return .end(read.digest) }
-            var bytes = 0
-            for pair in pairs {
-                read.digest.add(pair.key, pair.value)
-                bytes += pair.key.count + pair.value.count
+        progress.withLock { progress in
+            defer { progress.chunks += 1 }
+            do throws(StorageFailure) {
+                return try nextTable(&progress) ?? nextRows(&progress)
+            } catch {
+                onFailure(error)
+                return .failure
             }
-            let number = read.chunks
-            read.chunks += 1
-            guard isPacking else {
-                let frame = SnapshotFrame.chunk(transfer: offer.transfer, number: number, pairs: pairs)
-                return .chunk(frame, bytes: bytes, wireBytes: bytes)
-            }
-            let rows = PackedRows(pairs)
-            return .chunk(
-                .packed(transfer: offer.transfer, group: offer.group, number: number, rows: rows),
-                bytes: bytes, wireBytes: rows.bytes.count)
         }
+    }
+
+    private func nextTable(_ progress: inout Progress) throws(StorageFailure) -> SnapshotPart? {
+        guard format == .tables, progress.chunks >= Self.rowChunks,
+            let (piece, rowBytes) = try source.nextTablePiece(
+                generation: offer.generation, maxBytes: chunkBytes)
+        else { return nil }
+        SnapshotContent.table(piece).add(to: &progress.digest)
+        return .chunk(
+            .table(transfer: offer.transfer, group: offer.group, number: progress.chunks, piece),
+            bytes: rowBytes, wireBytes: piece.bytes.count)
+    }
+
+    private func nextRows(_ progress: inout Progress) -> SnapshotPart {
+        let pairs = source.next(maxBytes: chunkBytes)
+        if pairs.isEmpty { return .end(progress.digest) }
+        let (content, number) = (SnapshotContent.rows(pairs), progress.chunks)
+        content.add(to: &progress.digest)
+        let bytes = content.byteCount
+        guard format >= .packed else {
+            let frame = SnapshotFrame.chunk(transfer: offer.transfer, number: number, pairs: pairs)
+            return .chunk(frame, bytes: bytes, wireBytes: bytes)
+        }
+        let rows = PackedRows(pairs)
+        return .chunk(
+            .packed(transfer: offer.transfer, group: offer.group, number: number, rows: rows),
+            bytes: bytes, wireBytes: rows.bytes.count)
     }
 }
 

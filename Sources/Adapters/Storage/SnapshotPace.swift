@@ -1,3 +1,4 @@
+import Snapshots
 import Synchronization
 import Vocabulary
 
@@ -5,7 +6,7 @@ import Vocabulary
 ///
 /// All event loops share one. A transfer pays for each chunk after sending it and is told when it may send the next. So
 /// one transfer can use the whole rate, and several take turns.
-package final class SnapshotPace: Sendable {
+package final class SnapshotPace: SnapshotRateLimit {
     /// Unused time is saved up to this much, because transfers are resumed only every 20 ms.
     private static let burstMilliseconds: UInt64 = 50
 
@@ -15,7 +16,6 @@ package final class SnapshotPace: Sendable {
 
     package init(bytesPerSecond: UInt64) { self.bytesPerSecond = max(1, bytesPerSecond) }
 
-    /// Pays for `bytes`, counted before compression. Returns when the caller may send again.
     package func spend(_ bytes: Int, now: Tick) -> Tick {
         paidUntil.withLock { paid in
             let earliest = now.since(Tick(Self.burstMilliseconds)) * 1_000

@@ -1,3 +1,4 @@
+import PeerProtocol
 import Vocabulary
 
 /// Stores the applied state of groups: ordered keys and values for each group and generation.
@@ -55,6 +56,14 @@ package protocol SnapshotSource: AnyObject, Sendable {
     /// The next pairs, at least one and about `maxBytes`; empty at the end. They are ordered by key, except the last
     /// one, which has the empty key and contains the applied index.
     func next(maxBytes: Int) -> [StatePair]
+
+    /// Instead of `next`: a piece of the table files with all remaining pairs, and how many bytes of pairs were read for
+    /// it. After the last piece it returns `nil`, and `next` returns the applied index.
+    ///
+    /// - Parameter generation: that the tables become at their receiver.
+    func nextTablePiece(
+        generation: UInt32, maxBytes: Int
+    ) throws(StorageFailure) -> (piece: TablePiece, rowBytes: Int)?
 }
 
 /// The key and value under which a store keeps the applied index of a generation, and the digest at it.

@@ -63,6 +63,8 @@ package enum PeerAnswer: Hashable, Sendable {
     case notLeader(hint: NodeID?)
     /// The node proposed the operation, but lost its leadership before the outcome was known. Ask the next leader.
     case interrupted(hint: NodeID?)
+    /// The leader has too much to do, and has proposed nothing. Ask it again later. Sent from `Feature.release5` on.
+    case overloaded
 }
 
 /// Requests between nodes that do not come from clients.

@@ -8,6 +8,7 @@ extension PeerAnswer: BinaryCodable {
         case .result(let result): writer.write(tag: 0, result)
         case .notLeader(let hint): writer.write(tag: 1, hint)
         case .interrupted(let hint): writer.write(tag: 2, hint)
+        case .overloaded: writer.write(tag: 3)
         }
     }
 
@@ -16,6 +17,7 @@ extension PeerAnswer: BinaryCodable {
         case 0: self = try .result(reader.read())
         case 1: self = try .notLeader(hint: reader.read())
         case 2: self = try .interrupted(hint: reader.read())
+        case 3: self = .overloaded
         case let tag: throw .unknown(field: "peer answer", value: UInt64(tag))
         }
     }

@@ -113,6 +113,21 @@ public enum Mutant: String, CaseIterable, Sendable {
     case sendsSwapped = "SENDS_SWAPPED"
     case answerMisdirected = "ANSWER_MISDIRECTED"
     case leadershipEndMissed = "LEADERSHIP_END_MISSED"
+    case ridersDropped = "RIDERS_DROPPED"
+    // The shard.
+    case stalePlanProposed = "STALE_PLAN_PROPOSED"
+    case settledPlanKept = "SETTLED_PLAN_KEPT"
+    case changedPartitionSkipped = "CHANGED_PARTITION_SKIPPED"
+    case leadsBeforeTermOpens = "LEADS_BEFORE_TERM_OPENS"
+    case readBeforeApply = "READ_BEFORE_APPLY"
+    case stateRemovedEarly = "STATE_REMOVED_EARLY"
+    case snapshotDigestKept = "SNAPSHOT_DIGEST_KEPT"
+    case copyEndsWithTerm = "COPY_ENDS_WITH_TERM"
+    case followerKeepsNoBacklog = "FOLLOWER_KEEPS_NO_BACKLOG"
+    // Overload.
+    case turnUnbounded = "TURN_UNBOUNDED"
+    case overloadKeepsStream = "OVERLOAD_KEEPS_STREAM"
+    case refusedSendOvertaken = "REFUSED_SEND_OVERTAKEN"
 
     #if MUTANTS
     /// The one that is planted in this process. Only the simulator sets it, before its first run.

@@ -73,8 +73,9 @@ extension ClientSession {
             return out.append(.refuse(RefusedFrame(refusal: refusal, ref: ref, clientMessageID: id.text)))
         }
         guard admits(isSend: true, now: now, ref: ref, id: id.text, out: &out) else { return }
-        let request = body.request(
+        var request = body.request(
             sender: sender, device: isOwn ? identity.device : nil, isUnlimited: identity.isServer)
+        request.pipeline = identity.session.number
         perform(.send(request), .send(ref: ref, id, isOwn: isOwn), out: &out)
         updateReading(out: &out)
     }

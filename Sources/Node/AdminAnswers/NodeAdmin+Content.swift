@@ -1,6 +1,7 @@
 import Admin
 import NIOPosix
 import RocksStorage
+import Shard
 import Storage
 import Vocabulary
 

@@ -13,6 +13,7 @@ import Observability
 import PeerProtocol
 import PeerTransport
 import RocksStorage
+import Shard
 import Storage
 import Vocabulary
 

@@ -7,6 +7,7 @@ import Observability
 import PeerProtocol
 import PeerTransport
 import Placement
+import Shard
 import Storage
 import Vocabulary
 

@@ -9,6 +9,7 @@ import PeerFrames
 import PeerProtocol
 import PeerTransport
 import RocksStorage
+import Shard
 import Storage
 import Vocabulary
 

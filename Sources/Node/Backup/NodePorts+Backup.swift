@@ -1,6 +1,7 @@
 import NIOConcurrencyHelpers
 import PeerFrames
 import PeerTransport
+import Shard
 import Vocabulary
 
 extension NodePorts {

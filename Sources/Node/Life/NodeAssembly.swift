@@ -16,6 +16,7 @@ import Push
 import RocksStorage
 import Sealing
 import SearchIndex
+import Shard
 import Storage
 import Vocabulary
 
@@ -200,8 +201,7 @@ final class NodeAssembly: Sendable {
         let state = NodeState()
         let ports = NodePorts(
             node: node, state: state, transport: transport,
-            sessions: SessionHub(bootEpoch: identity.bootEpoch), clock: clock, metrics: metrics,
-            pushRules: PushMachine.Rules(configuration.push), sendsEvents: configuration.events != nil)
+            sessions: SessionHub(bootEpoch: identity.bootEpoch), clock: clock, metrics: metrics)
         if configuration.hasSearch { ports.written.startCollecting() }
         let roster = MemberRoster(node: node, clock: clock)
         let handover = PartitionHandover(
@@ -216,7 +216,7 @@ final class NodeAssembly: Sendable {
         log.onPinned { groups in
             for shard in ports.shards { shard.post(.restate(groups)) }
         }
-        try await restore(shards, storage, identity: identity, state: state, ports: ports)
+        try await restore(shards, storage, identity: identity)
         if state.metadata.members[node]?.state == .left { throw NodeFailure.removed }
         let seeds = try await SeedResolver.expand(configuration.seeds, on: pool)
         let gossip = try await NodePeers(
@@ -329,23 +329,28 @@ final class NodeAssembly: Sendable {
     private func makeShards(
         ports: NodePorts, storage: NodeStorage, roster: MemberRoster
     ) -> [ShardActor] {
-        var generator = SystemRandomNumberGenerator()
         let flusher = StoreFlusher(store: storage.store, pool: pool, loop: loops[0], ending: storage.ending)
         let pace = SnapshotPace(bytesPerSecond: configuration.thresholds.moveBytesPerSecond)
+        let accountKey = AccountKeyFile(directory: directory.path)
+        var settings = ShardSettings(
+            node: ports.node, limits: configuration.limits,
+            coordinator: Coordinator(
+                replaceAfterMilliseconds: configuration.thresholds.replaceAfterMilliseconds))
+        settings.count = loops.count
+        settings.push = PushMachine.Rules(configuration.push)
+        settings.sendsEvents = configuration.events != nil
+        settings.recovered = recoveries.events
         return loops.enumerated().map { index, loop in
-            ShardActor(
-                ShardParts(
-                    index: index, loop: loop, ports: ports, store: storage.store, flusher: flusher,
-                    log: storage.log,
-                    readPool: pool,
-                    limits: configuration.limits, logger: logger, clock: clock, metrics: metrics,
-                    coordinator: Coordinator(
-                        replaceAfterMilliseconds: configuration.thresholds.replaceAfterMilliseconds),
-                    liveness: { roster.liveness() }, raftSettings: RaftSettings(),
-                    ending: storage.ending,
-                    seed: generator.next(),
-                    snapshotPace: pace,
-                    recovered: recoveries.events))
+            settings.index = index
+            let parts = ShardParts(
+                loop: loop, ports: ports, storage: storage, flusher: flusher, logger: logger, clock: clock,
+                metrics: metrics, roster: roster, snapshotPace: pace
+            ) { metadata in
+                ports.state.adopt(metadata)
+                ports.transport.allowsQuietLinks = Feature.release3.isEnabled(at: metadata.featureLevel)
+                accountKey.keep(metadata.accountKey)
+            }
+            return ShardActor(settings, parts)
         }
     }
 
@@ -360,30 +365,19 @@ final class NodeAssembly: Sendable {
     }
 
     private func restore(
-        _ shards: [ShardActor], _ storage: NodeStorage, identity: NodeIdentity,
-        state: NodeState, ports: NodePorts
+        _ shards: [ShardActor], _ storage: NodeStorage, identity: NodeIdentity
     ) async throws {
         for shard in shards {
             let mine = storage.recovered.values.filter { Int($0.group.raw) % shards.count == shard.index }
             try await shard.loop.submit {
-                shard.assumeIsolated { $0.restore(mine, buried: storage.buried) }
+                shard.assumeIsolated { $0.host.restore(mine, buried: storage.buried) }
             }.get()
         }
         // The metadata must not be published earlier. A shard that does not know its replicas yet would create new
         // ones in their place.
         let joining = identity.metadataReplica.map { ReplicaID($0) }
         let first = shards[0]
-        let accountKey = AccountKeyFile(directory: directory.path)
-        try await first.loop.submit {
-            first.assumeIsolated { shard in
-                shard.hostMetadata(joining: joining) { metadata in
-                    state.adopt(metadata)
-                    ports.transport.allowsQuietLinks = Feature.release3.isEnabled(at: metadata.featureLevel)
-                    accountKey.keep(metadata.accountKey)
-                    for shard in ports.shards { shard.post(.metadata(metadata)) }
-                }
-            }
-        }.get()
+        try await first.loop.submit { first.assumeIsolated { $0.host.hostMetadata(joining: joining) } }.get()
     }
 
     /// Reads the gossip key file again and uses its keys from now on. Open connections stay. If the file is invalid,

@@ -5,6 +5,7 @@ import NIOCore
 import PeerFrames
 import PeerProtocol
 import PeerTransport
+import Shard
 import Vocabulary
 
 /// Passes frames from peers to the event loops that handle them.
@@ -81,9 +82,11 @@ final class NodeLinks: PeerTransportDelegate {
     /// transfer takes them.
     private func snapshotShards(_ frame: SnapshotFrame, count: Int) -> [Int] {
         switch frame {
-        case .begin(_, let group, _, _, _, _), .packed(_, let group, _, _): [Int(group.raw) % count]
-        case .query(let offer, _, _, _): [Int(offer.group.raw) % count]
-        case .progress(let transfer, _), .finished(let transfer, _), .rewind(let transfer, _, _):
+        case .begin(_, let group, _, _, _, _), .packed(_, let group, _, _), .table(_, let group, _, _):
+            [Int(group.raw) % count]
+        case .query(let offer, _, _, _), .offer(let offer, _): [Int(offer.group.raw) % count]
+        case .progress(let transfer, _), .finished(let transfer, _), .rewind(let transfer, _, _),
+            .underway(let transfer, _, _):
             [Int(transfer >> 48) % count]
         case .chunk, .end: Array(0..<count)
         }

@@ -6,6 +6,7 @@ import PeerFrames
 import PeerProtocol
 import PeerTransport
 import Sealing
+import Shard
 import Vocabulary
 
 /// Opens a node's peer port, and connects it with the rest of the node: TCP for frames, UDP for gossip.

@@ -6,6 +6,7 @@ import Observability
 import PeerFrames
 import PeerProtocol
 import PeerTransport
+import Shard
 import Vocabulary
 
 /// Passes messages between this node's event loops and to its peers, always in batches. `NodeAssembly` connects it
@@ -34,16 +35,11 @@ package final class NodePorts: Sendable {
     /// The groups that this node leads. Peers are told when a connection to them opens.
     private let led = NIOLockedValueBox<[RaftGroupID: Term]>([:])
     private let handlers = NIOLockedValueBox(Handlers())
-    let pushRules: PushMachine.Rules
-    let sendsEvents: Bool
 
     init(
         node: NodeID, state: NodeState, transport: PeerTransport, sessions: SessionHub, clock: NodeClock,
-        metrics: NodeMetrics,
-        pushRules: PushMachine.Rules = .off, sendsEvents: Bool = false
+        metrics: NodeMetrics
     ) {
-        self.pushRules = pushRules
-        self.sendsEvents = sendsEvents
         self.clock = clock
         self.metrics = metrics
         self.node = node
@@ -72,7 +68,7 @@ package final class NodePorts: Sendable {
     ) {
         if peer == node {
             let group = RaftGroupID(partition)
-            shard(of: group).post(.request(Caller(node: node, request: id), place, group, operation))
+            shard(of: group).post(.work(.request(.arriving(from: node, id), place, group, operation)))
         } else {
             transport.send(.request(id: id, place: place, partition: partition, operation), to: peer)
         }
@@ -80,7 +76,7 @@ package final class NodePorts: Sendable {
 
     /// Asks this node's own replica, even if it does not lead the group. The answer comes like that of any request.
     func readStale(id: UInt64, group: RaftGroupID, _ query: HistoryQuery) {
-        shard(of: group).post(.staleRead(Caller(node: node, request: id), group, query))
+        shard(of: group).post(.work(.staleRead(.arriving(from: node, id), group, query)))
     }
 
     func answer(_ answers: [PartitionOutput.Answer]) {
@@ -237,14 +233,14 @@ package final class NodePorts: Sendable {
 
     /// Makes the sessions of a peer's sockets register again, because pushes to it may have been lost.
     func peerLost(_ peer: NodeID) {
-        for shard in shards { shard.post(.peerLost(peer)) }
+        for shard in shards { shard.post(.work(.peerLost(peer))) }
     }
 
     /// Handles another node's announcement that it leads a group.
     func learned(_ announcement: GroupLeadership, from leader: NodeID) {
         guard leaders.announce(announcement, by: leader) else { return }
         tellHosts(.leaderChanged(announcement.group))
-        for shard in shards { shard.post(.leaderChanged(announcement.group)) }
+        for shard in shards { shard.post(.work(.leaderChanged(announcement.group))) }
     }
 
     /// Sends a command to the leader of group 0 and does not wait for the result. Callers repeat it if needed.

@@ -3,6 +3,7 @@ import Gateway
 import Logging
 import NIOCore
 import NodeConfig
+import PeerFrames
 import Vocabulary
 
 /// Sets up single sign-on, and runs its background work.
@@ -34,9 +35,9 @@ struct NodeSignOn: Sendable {
         while (try? await Task.sleep(for: .seconds(2))) != nil {
             guard let node = running(), node.clusterAccess.isReady else { continue }
             let renewals = SignOnRenewals(provider: provider, cluster: node.clusterAccess, loop: loop)
-            let leaders = node.ports.leaders.ofPartitions(count: node.state.partitionCount)
-            for (number, leader) in leaders.enumerated() where leader == node.clusterAccess.nodeID {
-                await renewals.renew(PartitionID(UInt32(number)))
+            let led = node.ports.ownLeaderships()
+            for partition in led.compactMap(\.group.partition) {
+                await renewals.renew(partition)
             }
         }
         try await discovery

@@ -7,6 +7,7 @@ import NIOPosix
 import NodeConfig
 import PeerTransport
 import RocksStorage
+import Shard
 import Storage
 import Vocabulary
 

@@ -4,6 +4,7 @@ import NIOConcurrencyHelpers
 import PeerFrames
 import PeerProtocol
 import PeerTransport
+import Shard
 import Vocabulary
 
 /// Copies the files of partitions that are led here to the replicas that a move brings in.

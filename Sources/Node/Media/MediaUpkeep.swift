@@ -7,6 +7,7 @@ import NIOCore
 import Observability
 import PeerFrames
 import PeerTransport
+import Shard
 import Storage
 import Vocabulary
 

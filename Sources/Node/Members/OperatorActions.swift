@@ -7,6 +7,7 @@ import NIOConcurrencyHelpers
 import NIOCore
 import PeerFrames
 import PeerTransport
+import Shard
 import Vocabulary
 
 /// Carries out what operators ask for: draining the node, and changes of membership through group 0.

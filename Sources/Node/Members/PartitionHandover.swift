@@ -2,6 +2,7 @@ import Consensus
 import NIOCore
 import PeerFrames
 import PeerTransport
+import Shard
 import Vocabulary
 
 /// Hands over the leadership of a partition when an operator asks for it, whichever node leads the partition.

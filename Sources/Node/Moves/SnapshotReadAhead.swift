@@ -1,5 +1,6 @@
 import Dispatch
 import NIOConcurrencyHelpers
+import Snapshots
 import Storage
 
 /// Reads and compresses a snapshot on a background queue, a little ahead of the event loop that sends it.
@@ -51,7 +52,10 @@ final class SnapshotReadAhead: SnapshotSupply {
         guard let part = cutter.next() else { return }
         let (isAwaited, isReading) = state.withLockedValue { state in
             state.parts.append(part)
-            if case .end = part { state.isOver = true }
+            switch part {
+            case .chunk: break
+            case .end, .failure: state.isOver = true
+            }
             state.isReading = !state.isOver && state.parts.count < state.wanted
             return (exchange(&state.isAwaited, with: false), state.isReading)
         }

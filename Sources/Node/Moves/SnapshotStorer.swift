@@ -2,8 +2,13 @@ import Dispatch
 import Glibc
 import Logging
 import RocksStorage
+import Shard
+import Snapshots
 import Storage
 import Vocabulary
+
+/// Tells a shard of a `SnapshotEvent`, from any thread.
+typealias SnapshotReport = @Sendable (SnapshotEvent) -> Void
 
 /// Writes the snapshots that one shard receives to the state store, on a queue of its own. Calls take effect in order.
 final class SnapshotStorer: @unchecked Sendable {
@@ -18,12 +23,12 @@ final class SnapshotStorer: @unchecked Sendable {
     private let logger: Logger
     private let report: SnapshotReport
 
-    init(_ parts: ShardParts) {
-        store = parts.store
+    init(_ parts: ShardParts, report: @escaping SnapshotReport) {
+        store = parts.storage.store
         flusher = parts.flusher
-        ending = parts.ending
+        ending = parts.storage.ending
         logger = parts.logger
-        report = parts.snapshotReport
+        self.report = report
     }
 
     func open(_ copy: Copy) {
@@ -34,9 +39,14 @@ final class SnapshotStorer: @unchecked Sendable {
     }
 
     /// Reports `.stored`.
-    func add(_ pairs: [StatePair], bytes: Int, to copy: Copy) {
+    func add(_ content: SnapshotContent, bytes: Int, to copy: Copy) {
         queue.async { [self] in
-            do throws(StorageFailure) { try writers[copy]?.add(pairs) } catch { fail(copy, error) }
+            do throws(StorageFailure) {
+                switch content {
+                case .rows(let pairs): try writers[copy]?.add(pairs)
+                case .table(let piece): try writers[copy]?.add(piece)
+                }
+            } catch { fail(copy, error) }
             report(.stored(bytes: bytes))
         }
     }

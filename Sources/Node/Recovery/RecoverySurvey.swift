@@ -55,7 +55,8 @@ package struct RecoverySurvey: Codable, Hashable, Sendable {
     ) throws -> ClusterMetadata {
         guard let replica else { return ClusterMetadata() }
         let store = try RocksStateStore(path: directory.storePath)
-        var state = try MetadataHost.load(from: store, generation: replica.generation).state
+        var state = try MetadataRows(reading: store.view(group: .metadata, generation: replica.generation))
+            .state
         let applied = store.applied(group: .metadata, generation: replica.generation)
         for entry in replica.entries where entry.index > applied {
             if case .command(let command) = entry.payload { _ = try state.apply(command) }

@@ -1,6 +1,7 @@
 import NIOCore
 import PeerFrames
 import PeerTransport
+import Shard
 import Vocabulary
 
 /// Sends questions for group 0 to its leader, on this node or another.

@@ -1,5 +1,6 @@
 import NIOConcurrencyHelpers
 import PeerProtocol
+import Shard
 import Vocabulary
 
 /// Shares a heartbeat between the shards of this node, and gathers their acknowledgements into one: the sender's

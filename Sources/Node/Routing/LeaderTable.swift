@@ -11,18 +11,11 @@ package final class LeaderTable: Sendable {
 
     package func leader(of group: RaftGroupID) -> NodeID? { hints.withLockedValue { $0.leader(of: group) } }
 
-    /// Changes with every other leader.
-    package var version: UInt64 { hints.withLockedValue { $0.version } }
+    /// A copy, because every request needs the lock.
+    var known: LeaderHints { hints.withLockedValue { $0 } }
 
     /// The known leader of every group.
     package func all() -> [RaftGroupID: NodeID] { hints.withLockedValue { $0 }.all }
-
-    /// Element p is the known leader of partition p.
-    func ofPartitions(count: Int) -> [NodeID?] {
-        // Works on a copy, because every request needs the lock.
-        let hints = hints.withLockedValue { $0 }
-        return (0..<UInt32(count)).map { hints.leader(of: RaftGroupID(PartitionID($0))) }
-    }
 
     /// Takes an announcement; true when the leader changed.
     package func announce(_ led: GroupLeadership, by node: NodeID) -> Bool {

@@ -1,7 +1,9 @@
 import Chat
 import Model
+import NIOCore
 import PeerFrames
 import PeerTransport
+import Shard
 import Vocabulary
 
 /// Sends frames between partitions to the nodes that host them, or to the shards of this node.
@@ -24,17 +26,17 @@ extension NodePorts {
     func sort(_ frame: PeerFrame, from sender: NodeID, into inputs: inout [[ShardInput]]) {
         let (count, partitions) = (inputs.count, partitionCount)
         func shard(_ group: RaftGroupID) -> Int { Int(group.raw) % count }
-        func deal<Item>(_ items: [Item], _ group: (Item) -> RaftGroupID, _ input: ([Item]) -> ShardInput) {
-            if count == 1 { return inputs[0].append(input(items)) }
+        func deal<Item>(_ items: [Item], _ group: (Item) -> RaftGroupID, _ input: ([Item]) -> PartitionInput)
+        {
+            if count == 1 { return inputs[0].append(.work(input(items))) }
             for (index, items) in Self.split(items, count: count, by: { shard(group($0)) }) {
-                inputs[index].append(input(items))
+                inputs[index].append(.work(input(items)))
             }
         }
         switch frame {
         case .request(let id, let place, let partition, let operation):
             let group = RaftGroupID(partition)
-            let caller = Caller(node: sender, request: id)
-            inputs[shard(group)].append(.request(caller, place, group, operation))
+            inputs[shard(group)].append(.work(.request(.arriving(from: sender, id), place, group, operation)))
         case .response(let id, let answer): deliver(answer, id: id, from: sender)
         case .push(let pushes): deliver(pushes)
         case .fanout(let items): deal(items, { RaftGroupID($0.partition) }, { .fanout($0) })
@@ -51,7 +53,7 @@ extension NodePorts {
             for index in inputs.indices {
                 var share = renewal
                 share.claims.removeAll { shard($0.group) != index }
-                inputs[index].append(.lease(share, from: sender))
+                inputs[index].append(.work(.lease(share, from: sender)))
             }
         case .lease(let response): tellHosts(.lease(response, from: sender))
         default: break
@@ -71,5 +73,12 @@ extension NodePorts {
 extension RaftGroupID {
     static func of(_ conversation: ConversationID, _ count: Int) -> RaftGroupID {
         RaftGroupID(.of(conversation, count: count))
+    }
+}
+
+extension Caller {
+    /// Of a request that arrives now.
+    static func arriving(from node: NodeID, _ request: UInt64) -> Caller {
+        Caller(node: node, request: request, since: NIODeadline.now().uptimeNanoseconds)
     }
 }

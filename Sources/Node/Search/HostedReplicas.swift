@@ -3,6 +3,7 @@ import Consensus
 import NIOCore
 import RocksStorage
 import SearchIndex
+import Shard
 import Vocabulary
 
 /// The replicas that this node had at one moment, for reading their state outside the event loops.
@@ -51,8 +52,10 @@ struct HostedReplicas: IndexSource {
 
 extension ShardActor {
     fileprivate var replicaVersions: [(PartitionID, ReplicaVersion)] {
-        groups.compactMap { group, hosted in
-            guard let partition = group.partition, let replica = raft.replicaID(of: group) else { return nil }
+        host.replicas.groups.compactMap { group, hosted in
+            guard let partition = group.partition, let replica = host.raft.replicaID(of: group) else {
+                return nil
+            }
             return (
                 partition,
                 ReplicaVersion(replica: replica, generation: hosted.generation, applied: hosted.applied)

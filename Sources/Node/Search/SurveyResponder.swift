@@ -5,6 +5,7 @@ import NIOPosix
 import PeerFrames
 import RocksStorage
 import SearchIndex
+import Shard
 import Vocabulary
 
 /// Answers surveys for the partitions that this node leads. It reads their state on threads of its own, so that a search
@@ -159,10 +160,12 @@ extension ShardActor {
     fileprivate func ledReaders(_ indexes: [ConfirmedIndex]) -> [(PartitionID, Reader)] {
         indexes.compactMap { wanted in
             let group = RaftGroupID(wanted.partition)
-            guard partitions.leads(group), let hosted = groups[group], hosted.applied >= wanted.index else {
+            guard host.partitions.leads(group), let hosted = host.replicas[group],
+                hosted.applied >= wanted.index
+            else {
                 return nil
             }
-            return (wanted.partition, reader(group))
+            return (wanted.partition, host.replicas.reader(group))
         }
     }
 }

@@ -6,6 +6,7 @@ import NIOPosix
 import NodeConfig
 import Observability
 import PeerTransport
+import Shard
 import Storage
 import Vocabulary
 
@@ -84,7 +85,7 @@ final class DiskWatch: Sendable {
                 level == .normal ? "disk space is available again" : "disk space is running low",
                 metadata: ["disk.level": "\(level)"])
             log.setHeldBack(level == .full)
-            for shard in ports.shards { shard.post(.disk(level)) }
+            for shard in ports.shards { shard.post(.disk(isLow: level >= .low, isFull: level == .full)) }
         case .shedLeaders:
             let targets = targets()
             for shard in ports.shards { shard.post(.transferLeaders(to: targets)) }

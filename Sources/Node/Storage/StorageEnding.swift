@@ -1,4 +1,5 @@
 import Codec
+import Consensus
 import Foundation
 import Glibc
 import NodeConfig
@@ -44,17 +45,15 @@ package struct StorageEnding: Sendable {
         corrupt(reason)
     }
 
-    /// Ends the process if the stored metadata cannot be read.
-    func orUnreadable<R>(_ body: () throws(DecodingFailure) -> R) -> R {
-        do { return try body() } catch {
-            var isOfNewerBuild = false
-            if case .unknown = error { isOfNewerBuild = true }
-            failed(
-                StorageFailure(
-                    UnreadableRow(
-                        table: "metadata", key: MetadataHost.stateKey, reason: "\(error)",
-                        isOfNewerBuild: isOfNewerBuild)))
-        }
+    /// The stored metadata cannot be read.
+    func unreadableMetadata(_ failure: DecodingFailure) -> Never {
+        var isOfNewerBuild = false
+        if case .unknown = failure { isOfNewerBuild = true }
+        failed(
+            StorageFailure(
+                UnreadableRow(
+                    table: "metadata", key: MetadataRows.headKey, reason: "\(failure)",
+                    isOfNewerBuild: isOfNewerBuild)))
     }
 
     private func end(_ failure: NodeFailure) -> Never {

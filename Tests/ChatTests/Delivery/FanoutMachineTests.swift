@@ -26,15 +26,15 @@ struct FanoutMachineTests {
         #expect(items[0].targets.map(\.user) == [ann, bob])
         #expect(items[0].targets.map(\.markOrdinal) == [Ordinal(2), .zero])
         #expect(machine.takeItems(now: Tick(1_000)) == [])
-        // Again after 1 s, 2 s, 4 s, 8 s, 8 s; without bodies.
+        // Again whenever the target has held its rows for too long; without bodies.
         var times: [UInt64] = []
         for time in stride(from: UInt64(1_000), through: 32_000, by: 500) {
             let resent = machine.takeResends(now: Tick(time))
             if !resent.isEmpty { times.append(time) }
             #expect(resent.allSatisfy { $0.messages.isEmpty && $0.rev == Rev(2) })
         }
-        #expect(times == [2_000, 4_000, 8_000, 16_000, 24_000, 32_000])
-        machine.leaderChanged(of: PartitionID(0))
+        #expect(times == [8_000, 15_000, 22_000, 29_000])
+        machine.resend { $0 == PartitionID(0) }
         #expect(machine.takeResends(now: Tick(32_001)).count == 1)
     }
 

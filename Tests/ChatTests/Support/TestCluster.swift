@@ -21,16 +21,16 @@ final class TestCluster {
         var reads: [UInt64] = []
         /// Why nothing can be proposed.
         var refusal: NotAppended?
-        private var last: LogIndex = .zero
+        private(set) var last: LogIndex = .zero
 
-        mutating func append(_ command: Command, to group: RaftGroupID) -> Result<LogIndex, NotAppended> {
+        mutating func append(_ commands: [Command], to group: RaftGroupID) -> Result<LogIndex, NotAppended> {
             if let refusal { return .failure(refusal) }
             last = last.next
-            proposals[group, default: []].append((last, command))
+            proposals[group, default: []] += commands.map { (last, $0) }
             return .success(last)
         }
 
-        mutating func confirm(_ read: UInt64, of group: RaftGroupID, now: Tick) -> Bool {
+        mutating func confirm(_ read: UInt64, of group: RaftGroupID) -> Bool {
             reads.append(read)
             return true
         }
@@ -69,10 +69,12 @@ final class TestCluster {
     private var errands: [UInt64: Errand] = [:]
     private var nextNumber: UInt64 = 1
 
-    init(partitions count: Int = 4, seed: UInt64 = 1, limits: Limits = Limits()) {
+    init(
+        partitions count: Int = 4, seed: UInt64 = 1, limits: Limits = Limits(), push: PushMachine.Rules = .off
+    ) {
         self.limits = limits
         chance = SeededGenerator(seed: seed)
-        host = PartitionHost(node: node, limits: limits, push: .off, home: MachinesInPlace())
+        host = PartitionHost(node: node, limits: limits, push: push, home: MachinesInPlace())
         partitions = (0..<count).map { _ in Partition() }
         for place in 0..<count { startLeading(place) }
     }

@@ -3,6 +3,7 @@ import Consensus
 import Model
 import PeerFrames
 import PeerProtocol
+import Shard
 import Vocabulary
 
 /// The failure cases of fan-out and sync (F1 to F12): each strikes at its moment, again and again, while devices

@@ -1,5 +1,6 @@
 import Chat
 import Model
+import Shard
 import Vocabulary
 
 /// A push job that is under way.
@@ -38,7 +39,8 @@ extension ChatShell {
         lastPush += 1
         let id = lastPush
         pushes[id] = RunningPush(
-            job: job, group: group, term: term, applied: host.applied(group), at: moment(of: group).wall,
+            job: job, group: group, term: term, applied: host.replicas[group]?.applied ?? .zero,
+            at: host.shard.replicas.moment(in: group).wall,
             through: job.through)
         if job.isClear {
             pushes[id]?.left = job.devices.map { ($0, nil) }
@@ -123,7 +125,6 @@ extension ChatShell {
                     id: device.id, registeredAt: device.registration.registeredAt, ending: ending,
                     told: told)
             })
-        partitions.pushed(
-            result, group: push.group, term: push.term, now: moment(of: push.group), logs: &logs)
+        tellShard(.pushed(result, push.group, push.term))
     }
 }

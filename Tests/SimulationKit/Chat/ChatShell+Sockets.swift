@@ -3,6 +3,7 @@ import ClientProtocol
 import ClientSession
 import Model
 import PeerFrames
+import Shard
 import Vocabulary
 
 /// What goes down a socket.
@@ -159,9 +160,7 @@ extension ChatShell {
         case .send(let id, let place, let partition, let operation, let peer):
             post(.request(id: id, place: place, partition: partition, operation), to: peer)
         case .readHere(let id, let group, let query):
-            let page = host.reader(of: group).staleHistory(query)
-            let answer = page.map { PeerAnswer.result(.history($0)) } ?? .notLeader(hint: nil)
-            clients.answered(id, answer, by: node, now: now.tick, view: self)
+            tellShard(.staleRead(Caller(node: node, request: id), group, query))
         case .complete(let id, let result):
             if let completion = completions.removeValue(forKey: id) { finished(completion, result) }
         case .lease(let renewal, let peer): post(.lease(.renewal(renewal)), to: peer)
@@ -178,8 +177,7 @@ extension ChatShell {
         case .nobody: break
         case .push(let id): readForPush(id, result)
         case .pushSights(let id, let messages): sawForPush(id, messages, result)
-        case .errand(let errand):
-            partitions.answered(errand, result, now: moment(of: errand.group), logs: &logs)
+        case .errand(let errand): tellShard(.answered(errand, result))
         case .call(let connection, let ticket): toDevices.append((connection, .answer(ticket, result)))
         }
     }

@@ -1,24 +1,19 @@
 import Chat
 import ClientSession
+import Model
 import PeerFrames
-import Storage
+import Shard
 import Vocabulary
 
-/// The chat side of one simulated node: the shell of `PartitionHost` and `NodeHost`, and the sessions of its sockets.
-/// Lost with the process.
+/// The client side of one simulated node: the shell of `NodeHost`, and the sessions of its sockets. Lost with the process.
 final class ChatShell {
     let node: NodeID
-    let host: any ChatHost
-    /// The same, as `PartitionHost` takes it.
-    var logs: any PartitionLogs
-    let limits: Limits
+    unowned let host: SimulatedNode
+    let checker: InvariantChecker
     let partitionCount: Int
     let bootEpoch: UInt64
     /// Of what is being handled.
     var now = Moment(tick: .zero, wall: .zero)
-
-    /// What it leads.
-    var partitions: PartitionHost<MachinesInPlace>
 
     /// What its clients and partitions ask of others.
     var clients: NodeHost
@@ -45,59 +40,26 @@ final class ChatShell {
     var eventJobs: [EventJob] = []
     private var ownFrames: [PeerFrame] = []
 
-    init(
-        node: NodeID, host: any ChatHost, partitionCount: Int, plan: ChatPlan, bootEpoch: Int, now: Tick
-    ) {
-        self.node = node
+    init(_ host: SimulatedNode, plan: FaultPlan, checker: InvariantChecker) {
+        node = host.id
         self.host = host
-        logs = host
-        losesCloses = plan.losesCloses
-        self.partitionCount = partitionCount
-        self.bootEpoch = UInt64(bootEpoch)
-        var limits = Limits()
-        limits.fanoutDirectMax = plan.directMax
-        limits.missedRowsMax = 4
-        limits.retentionMilliseconds = plan.retention
-        self.limits = limits
-        let pushRules =
-            plan.wakesDevices
-            ? PushMachine.Rules(
-                isEnabled: true, graceMilliseconds: 2_000, lifetimeMilliseconds: 24 * 3_600_000) : .off
-        partitions = PartitionHost(node: node, limits: limits, push: pushRules, home: MachinesInPlace())
-        partitions.sendsEvents = plan.sendsEvents
-        rules = SessionRules(limits: limits)
-        clients = NodeHost(limits: limits, index: 0, bootEpoch: self.bootEpoch)
+        self.checker = checker
+        losesCloses = plan.chat.losesCloses
+        partitionCount = plan.partitions
+        bootEpoch = UInt64(host.boots)
+        rules = SessionRules(limits: plan.chat.limits)
+        clients = NodeHost(limits: plan.chat.limits, index: 0, bootEpoch: bootEpoch)
     }
 
-    func moment(of group: RaftGroupID) -> Moment { host.moment(of: group) ?? now }
+    /// What its shard leads.
+    var partitions: PartitionHost<MachinesInPlace> { host.shard.partitions }
 
-    func state(of group: RaftGroupID) -> PartitionState<InMemoryStateStore.View> {
-        PartitionState(now: moment(of: group), reader: host.reader(of: group))
-    }
-
-    // MARK: Leadership
-
-    /// The entry that opens this leader's term is applied: everything of earlier terms is in the state.
-    func startLeading(_ group: RaftGroupID, term: Term) {
-        partitions.startLeading(group, term: term, partitionCount: partitionCount, state(of: group))
-    }
-
-    func stopLeading(_ group: RaftGroupID) { partitions.stopLeading(group) }
+    func tellShard(_ input: PartitionInput) { host.inputs.append(.work(input)) }
 
     /// Another node leads the group now.
     func leaderChanged(of group: RaftGroupID) {
         clients.leaderChanged(of: group, now: now.tick, view: self)
-        partitions.leaderChanged(of: group)
-    }
-
-    /// Leadership is confirmed for a read, and the state is as new as it must be; or it was lost.
-    func confirmed(_ read: UInt64, isLeader: Bool) {
-        partitions.confirmed(read, isLeader: isLeader, logs: &logs) { state(of: $0) }
-    }
-
-    /// Outcomes of entries, in the order of their commands.
-    func applied(_ outcomes: [AppliedCommand], group: RaftGroupID) {
-        partitions.applied(outcomes, group: group, state(of: group), logs: &logs)
+        tellShard(.leaderChanged(group))
     }
 
     // MARK: Frames
@@ -109,24 +71,38 @@ final class ChatShell {
     func receive(_ frame: PeerFrame, from peer: NodeID) {
         switch frame {
         case .request(let id, let place, let partition, let operation):
-            partitions.take(
-                operation, group: RaftGroupID(partition), from: Caller(node: peer, request: id), at: place,
-                logs: &logs
-            ) { state(of: $0) }
+            let (caller, group) = (Caller(node: peer, request: id), RaftGroupID(partition))
+            if isRead(operation, of: group) { host.readFloors[caller] = (group, checker.appliedIndex(group)) }
+            tellShard(.request(caller, place, group, operation))
         case .response(let id, let answer):
             clients.answered(id, answer, by: peer, now: now.tick, view: self)
-        case .fanout(let items): partitions.receive(items, logs: &logs) { state(of: $0) }
-        case .fanoutAcks(let acks): partitions.receive(acks)
-        case .memberQueries(let queries): partitions.receive(queries, from: peer) { state(of: $0) }
-        case .memberSnapshots(let snapshots): partitions.receive(snapshots, logs: &logs) { state(of: $0) }
+        case .fanout(let items): tellShard(.fanout(items))
+        case .fanoutAcks(let acks): tellShard(.fanoutAcks(acks))
+        case .memberQueries(let queries): tellShard(.memberQueries(queries, from: peer))
+        case .memberSnapshots(let snapshots): tellShard(.memberSnapshots(snapshots))
         case .push(let pushes): deliver(pushes)
-        case .typing(let items): partitions.receive(items, logs: &logs) { state(of: $0) }
-        case .calls(let items):
-            partitions.receive(items, logs: &logs, states: { state(of: $0) }, isQuiet: { _, _ in true })
-        case .lease(.renewal(let renewal)): partitions.receive(renewal, from: peer, now: now.tick)
+        case .typing(let items): tellShard(.typing(items))
+        case .calls(let items): tellShard(.calls(items))
+        case .lease(.renewal(let renewal)): tellShard(.lease(renewal, from: peer))
         case .lease(let response): clients.receive(response, from: peer, view: self)
         default: break
         }
+    }
+
+    /// A write that names a message is confirmed only while that message is missing.
+    private func isRead(_ operation: Operation, of group: RaftGroupID) -> Bool {
+        if case .message(_, .write) = operation { return false }
+        return operation.mustConfirm(host.shard.replicas.reader(group))
+    }
+
+    func send(_ output: PartitionOutput) {
+        for (caller, answer) in output.answers {
+            post(.response(id: caller.request, answer), to: caller.node)
+        }
+        for order in output.pushJobs { self.order(order) }
+        eventJobs += output.eventJobs
+        for errand in output.errands { perform(errand.operation, .errand(errand)) }
+        for (peer, frame) in output.frames(to: leader) { post(frame, to: peer) }
     }
 
     /// Sends what the last steps made; call after each, until it returns false.
@@ -134,41 +110,25 @@ final class ChatShell {
         if clients.hasBacklog { clients.workOffBacklog(now: now.tick, view: self) }
         let orders = clients.takeOrders()
         for order in orders { carryOut(order) }
-        let output = partitions.takeOutput(now: now.tick)
-        for (caller, answer) in output.answers {
-            post(.response(id: caller.request, answer), to: caller.node)
-        }
-        for order in output.pushJobs { self.order(order) }
-        eventJobs += output.eventJobs
-        for errand in output.errands { perform(errand.operation, .errand(errand)) }
-        for (peer, frame) in output.frames(to: { host.leaders.leader(of: $0) }) { post(frame, to: peer) }
         let own = ownFrames
         ownFrames.removeAll(keepingCapacity: true)
         for frame in own { receive(frame, from: node) }
-        return !own.isEmpty || !output.isEmpty || !orders.isEmpty
+        return !own.isEmpty || !orders.isEmpty
     }
 
-    // MARK: Links and time
+    // MARK: Links
 
     /// The link to a peer is new: what it must know, and who may have missed something.
     func linkOpened(to peer: NodeID) {
         reachable.insert(peer)
-        partitions.peerLost(peer) { moment(of: $0) }
+        tellShard(.peerLost(peer))
         clients.linkOpened(to: peer, now: now.tick, view: self)
     }
 
     func linkClosed(to peer: NodeID) {
         reachable.remove(peer)
-        partitions.peerLost(peer) { moment(of: $0) }
+        tellShard(.peerLost(peer))
         clients.linkClosed(peer, now: now.tick, view: self)
-    }
-
-    func tick() {
-        for group in partitions.takeDue(now: now.tick) {
-            // Whoever has quiet hours has them all the time here.
-            partitions.tick(group, state(of: group), logs: &logs) { _, _ in true }
-        }
-        tickServing()
     }
 }
 

@@ -18,6 +18,10 @@ struct SimulatedSend {
     var lastConnection: UInt64 = 0
     var attempts = 0
     var writtenAt: UInt64 = 0
+    /// When the attempt before the last was written.
+    var earlierWrittenAt: UInt64?
+    /// So far it was refused only as `overloaded`, and repeated in time: it keeps its place in the pipeline (G5).
+    var keepsPlace = true
     /// Not before this moment again.
     var retryAt: UInt64?
 }
@@ -85,6 +89,8 @@ struct SimulatedDevice {
     /// The last one it was given.
     var cursor: String?
     var sends: [SimulatedSend] = []
+    /// The last connection on which it did not repeat a send that was refused for overload, which ends their order.
+    var gaveUpOn: UInt64?
     var calls: [UInt64: DeviceCall] = [:]
     var histories: [String: SimulatedHistory] = [:]
     /// Receipts that wait for their `ok`, by ref.
@@ -167,6 +173,8 @@ struct ChatPlan {
     var hasRetention: Bool { retention > 0 || groupRetention > 0 }
     /// A user ends its account.
     var erasesAccounts = false
+    /// It leaves its imports to their groups.
+    var keepsImports = false
     /// Devices create invite links and join with them.
     var usesLinks = false
     /// Leaders send outgoing events to an unreliable receiver.
@@ -181,6 +189,14 @@ struct ChatPlan {
     var makesCalls = false
     /// Groups with more members are fanned out by their epoch.
     var directMax = 100
+
+    var limits: Limits {
+        var limits = Limits()
+        limits.fanoutDirectMax = directMax
+        limits.missedRowsMax = 4
+        limits.retentionMilliseconds = retention
+        return limits
+    }
 
     /// Nobody.
     init() {}

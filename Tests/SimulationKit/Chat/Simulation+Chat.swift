@@ -6,8 +6,7 @@ import PeerProtocol
 import Storage
 import Vocabulary
 
-// The chat side of a simulated node: what the leaders of partitions run beside the replicated state, sessions,
-// devices. The rest of the simulation calls these at the moments at which a real shard does.
+// The chat side of a simulated node: its sessions, and the devices behind them.
 
 /// What a process has of the chat side in memory; a start begins with a new one.
 struct SimulatedChat {
@@ -84,36 +83,6 @@ final class ChatSide {
     }
 }
 
-/// A node's replicas, for its chat side.
-final class SimulatedChatHost: ChatHost {
-    private unowned let simulation: Simulation
-    private unowned let node: SimulatedNode
-
-    init(_ simulation: Simulation, _ node: SimulatedNode) {
-        self.simulation = simulation
-        self.node = node
-    }
-
-    var leaders: LeaderHints { node.leaders }
-
-    func append(_ command: Command, to group: RaftGroupID) -> Result<LogIndex, NotAppended> {
-        node.raft.propose(group: group, command: Command.encode([command])).map(\.index)
-            .mapError { $0 == .overloaded ? .overloaded : .notLeader }
-    }
-
-    func confirm(_ read: UInt64, of group: RaftGroupID, now: Tick) -> Bool {
-        simulation.confirm(read, of: group, on: node)
-    }
-
-    func applied(_ group: RaftGroupID) -> LogIndex { node.replicas[group]?.applied ?? .zero }
-
-    func reader(of group: RaftGroupID) -> ChatReader<InMemoryStateStore.View> {
-        ChatReader(node.store.view(group: group, generation: node.replicas[group]?.generation ?? 0))
-    }
-
-    func moment(of group: RaftGroupID) -> Moment? { simulation.moment(of: group, on: node) }
-}
-
 extension Simulation {
     /// The cluster is about to be formed: devices come soon.
     func beginChat() {
@@ -171,35 +140,16 @@ extension Simulation {
 
     private func shell(of node: SimulatedNode) -> ChatShell {
         if let shell = node.chat.shell { return shell }
-        let shell = ChatShell(
-            node: node.id, host: SimulatedChatHost(self, node), partitionCount: plan.partitions,
-            plan: chat.plan, bootEpoch: node.boots, now: tick)
+        let shell = ChatShell(node, plan: plan, checker: checker)
         node.chat.shell = shell
         return shell
     }
 
     // MARK: From the node
 
-    func startLeading(_ group: RaftGroupID, term: Term, on node: SimulatedNode) {
-        step(node) { $0.startLeading(group, term: term) }
-    }
-
-    func stopLeading(_ group: RaftGroupID, on node: SimulatedNode) { step(node) { $0.stopLeading(group) } }
-
-    /// Outcomes of entries that were just applied on the leader of the group.
-    func chatApplied(_ outcomes: [AppliedCommand], group: RaftGroupID, on node: SimulatedNode) {
-        step(node) { $0.applied(outcomes, group: group) }
-        scenario?.chatApplied(self, node, group, outcomes.map(\.outcome))
-    }
-
     /// A frame of the chat side came over a link: `request`, `response`, `fanout`, `fanoutAcks`, `push`.
     func receive(chat frame: PeerFrame, from sender: NodeID, on node: SimulatedNode) {
         step(node) { $0.receive(frame, from: sender) }
-    }
-
-    /// A read that the chat side registered with `confirm` may be served; not confirmed: leadership was lost.
-    func serveChatRead(_ read: UInt64, isConfirmed: Bool, on node: SimulatedNode) {
-        step(node) { $0.confirmed(read, isLeader: isConfirmed) }
     }
 
     /// Another node leads the group now, as `node.leaders` says.
@@ -211,7 +161,7 @@ extension Simulation {
     func linkClosed(to other: NodeID, on node: SimulatedNode) { step(node) { $0.linkClosed(to: other) } }
 
     /// Every 20 ms.
-    func tickChat(_ node: SimulatedNode) { step(node) { $0.tick() } }
+    func tickChat(_ node: SimulatedNode) { step(node) { $0.tickServing() } }
 
     /// The last step of a turn: what leaders and sessions have to send. True when the machines may have ordered
     /// more.
@@ -272,7 +222,7 @@ extension Simulation {
         if let missing = missingEvents() { return missing }
         if let missing = missingProvision() { return missing }
         if let left = chat.checker.ledger.remembers() { return left }
-        if plan.comparesClocks,
+        if plan.hasWrongClocks,
             let kept = chat.checker.isKeptTooLong(
                 chat.plan.retention,
                 where: { knowsTime(RaftGroupID(PartitionID.of($0, count: plan.partitions))) })

@@ -88,7 +88,9 @@ extension Simulation {
         chat.checker.acknowledged(
             send, by: chat.devices[number].viewer, seq: Seq(seq), in: conversation)
         chat.checker.noteSent(send, seq: seq, by: chat.devices[number].viewer)
-        guard send.attempts == 1, send.connection == id else { return }
+        guard send.connection == id, send.keepsPlace, isRepeatedInTime(send),
+            send.attempts == 1 || chat.devices[number].gaveUpOn != id
+        else { return }
         chat.devices[number].stored.append((send.id, send.recipient))
         if chat.devices[number].stored.count > 8 { chat.devices[number].stored.removeFirst() }
         let user = chat.devices[number].viewer.user
@@ -113,6 +115,11 @@ extension Simulation {
             known.suffix(16) + [(id, send.number, send.floor, Seq(seq))]
     }
 
+    /// Whether the node has certainly got the last attempt while it still waited for it.
+    private func isRepeatedInTime(_ send: SimulatedSend) -> Bool {
+        send.earlierWrittenAt.map { now - $0 < 10_000_000 } ?? true
+    }
+
     private func refused(_ object: JSONObject, _ number: Int) {
         guard let code = object.text("code") else {
             return chat.checker.fail("an error lacks its code: \(object)")
@@ -122,7 +129,12 @@ extension Simulation {
             if chat.devices[number].histories.removeValue(forKey: ref) != nil { return }
         }
         guard let name = object.text("client_message_id") else { return }
-        if chat.devices[number].mismatches.remove(name) != nil { return }
+        if chat.devices[number].mismatches.remove(name) != nil {
+            if ["overloaded", "unknown"].contains(code) {
+                chat.devices[number].gaveUpOn = chat.devices[number].connection
+            }
+            return
+        }
         guard let place = chat.devices[number].sends.firstIndex(where: { $0.id.text == name }) else {
             return
         }
@@ -131,6 +143,10 @@ extension Simulation {
         case "unknown", "unavailable", "overloaded", "draining", "rate_limited", "storage_full":
             if code != "unknown" && send.attempts == 1 {
                 chat.checker.refused(send, code, user: chat.devices[number].viewer.user)
+            }
+            if code == "overloaded" { count(.overloadRefusals) }
+            if code != "overloaded" || !isRepeatedInTime(send) {
+                chat.devices[number].sends[place].keepsPlace = false
             }
             chat.devices[number].sends[place].retryAt =
                 now + UInt64.random(in: 50_000...600_000, using: &chat.devices[number].random)

@@ -113,6 +113,8 @@ extension Simulation {
     }
 
     private func write(_ place: Int, of number: Int, on id: UInt64) {
+        let earlier = chat.devices[number].sends[place]
+        if earlier.attempts > 0 { chat.devices[number].sends[place].earlierWrittenAt = earlier.writtenAt }
         chat.devices[number].sends[place].attempts += 1
         chat.devices[number].sends[place].lastConnection = id
         chat.devices[number].sends[place].writtenAt = now

@@ -1,4 +1,5 @@
 import Model
+import Shard
 import Storage
 import Vocabulary
 
@@ -11,7 +12,9 @@ extension Simulation {
             chat.devices[number].random.chance(percent: chat.erasing == nil ? 1 : 20)
         else { return false }
         chat.erasing = user
-        call(.account(user, .erase), .erase, floor: .zero, number, on: id)
+        call(
+            .account(user, chat.plan.keepsImports ? .eraseKeepingImports : .erase), .erase, floor: .zero,
+            number, on: id)
         return true
     }
 

@@ -1,5 +1,6 @@
 import Chat
 import Model
+import Shard
 import Vocabulary
 
 /// The operator's backend. While faults are on it has outages, rejects events, and accepts some whose response is lost.
@@ -33,11 +34,7 @@ extension Simulation {
         case .response(let job, let accepted, let goesOn):
             onNode(number, .chat(.event(eventStep, node: number, boot: boot)), boot: boot) { node in
                 if goesOn { return schedule(.request(job, index: accepted), node: number, boot: boot) }
-                step(node) { shell in
-                    shell.partitions.delivered(job.result(accepted: accepted), logs: &shell.logs) {
-                        shell.state(of: $0)
-                    }
-                }
+                node.inputs.append(.work(.eventsSent(job.result(accepted: accepted))))
             }
         }
     }

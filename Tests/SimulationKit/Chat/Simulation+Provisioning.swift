@@ -97,7 +97,7 @@ extension Simulation {
         }
         let partition = RaftGroupID(PartitionID.of(group, count: plan.partitions))
         return chat.checker.isKeptTooLong(ledger.provisions.retentions[group] ?? 0) {
-            $0 == group && (!plan.comparesClocks || knowsTime(partition))
+            $0 == group && (!plan.hasWrongClocks || knowsTime(partition))
         }
     }
 }

@@ -1,5 +1,6 @@
 import Consensus
 import PeerProtocol
+import Shard
 import Storage
 import Vocabulary
 

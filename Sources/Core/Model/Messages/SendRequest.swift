@@ -24,6 +24,8 @@ package struct SendRequest: Hashable, Sendable {
     package var extras = ""
     /// Sent by a trusted backend: no rate limit applies. Not stored in the log.
     package var isUnlimited = false
+    /// The session that pipelines it, whose sends keep their order (guarantee G5). Known only on that session's node.
+    package var pipeline: UInt64?
 
     package init(
         sender: UserID, device: DeviceID?, clientMessageID: ClientMessageID, recipient: Recipient,

@@ -21,6 +21,27 @@ package enum SnapshotFrame: Hashable, Sendable {
     case query(SnapshotOffer, attempt: UInt32, chunks: UInt32, hasEnded: Bool)
     /// Answers `query` if something was lost: the receiver needs everything from chunk `received` on.
     case rewind(transfer: UInt64, received: UInt32, attempt: UInt32)
+
+    // Sent from `Feature.release5` on.
+
+    /// Like `begin`, from a leader that has all entries after `logStart`.
+    case offer(SnapshotOffer, logStart: LogIndex)
+    /// Answers `offer`: an earlier leader's copy of the state at `index` is still arriving, and will do.
+    case underway(transfer: UInt64, index: LogIndex, bytes: UInt64)
+    /// A chunk that is a piece of a table file.
+    case table(transfer: UInt64, group: RaftGroupID, number: UInt32, TablePiece)
+}
+
+/// Consecutive bytes of one of the state store's table files, which the receiver adopts without reading its rows.
+package struct TablePiece: Hashable, Sendable {
+    package var bytes: [UInt8]
+    /// The file is complete. The next piece begins another.
+    package var isLast: Bool
+
+    package init(bytes: [UInt8], isLast: Bool) {
+        self.bytes = bytes
+        self.isLast = isLast
+    }
 }
 
 /// What a transfer brings, and to which replica.
@@ -38,6 +59,10 @@ package struct SnapshotOffer: Hashable, Sendable {
         self.term = term
         self.point = point
     }
+
+    /// The generation that the receiver fills. The keys in table files contain it, so both sides derive it from the
+    /// transfer's number, which starts at random. Zero is a replica's first state, and the log's backlog is above these.
+    package var generation: UInt32 { UInt32(transfer % (1 << 30 - 1)) + 1 }
 
     /// The first frame of the transfer.
     package func begin(from sender: ReplicaID) -> SnapshotFrame {
@@ -74,6 +99,12 @@ extension SnapshotFrame: BinaryCodable {
             writer.write(attempt, chunks, hasEnded)
         case .rewind(let transfer, let received, let attempt):
             writer.write(tag: 202, transfer, received, attempt)
+        case .offer(let offer, let logStart):
+            writer.write(tag: 203, offer.transfer, offer.group, offer.to, offer.term, offer.point, logStart)
+        case .underway(let transfer, let index, let bytes): writer.write(tag: 204, transfer, index, bytes)
+        case .table(let transfer, let group, let number, let piece):
+            writer.write(tag: 205, transfer, group, number, piece.isLast)
+            writer.blob(piece.bytes)
         }
     }
 
@@ -98,6 +129,19 @@ extension SnapshotFrame: BinaryCodable {
                 point: reader.read())
             self = try .query(offer, attempt: reader.read(), chunks: reader.read(), hasEnded: reader.read())
         case 202: self = try .rewind(transfer: reader.read(), received: reader.read(), attempt: reader.read())
+        case 203:
+            let offer = try SnapshotOffer(
+                transfer: reader.read(), group: reader.read(), to: reader.read(), term: reader.read(),
+                point: reader.read())
+            self = try .offer(offer, logStart: reader.read())
+        case 204: self = try .underway(transfer: reader.read(), index: reader.read(), bytes: reader.read())
+        case 205:
+            let (transfer, group, number, isLast): (UInt64, RaftGroupID, UInt32, Bool) = try (
+                reader.read(), reader.read(), reader.read(), reader.read()
+            )
+            self = try .table(
+                transfer: transfer, group: group, number: number,
+                TablePiece(bytes: reader.blob(), isLast: isLast))
         case let tag: throw .unknown(field: "snapshot frame", value: UInt64(tag))
         }
     }

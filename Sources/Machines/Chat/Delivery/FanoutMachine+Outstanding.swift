@@ -126,7 +126,6 @@ extension FanoutMachine {
         /// The partition is in the queue, or in `unqueued`.
         var isQueued = false
         var dueAt: Tick = .zero
-        var attempts: UInt64 = 0
 
         mutating func add(_ target: FanoutItem.Target, _ change: ConversationChange) {
             merge(target)
@@ -154,7 +153,6 @@ extension FanoutMachine {
         /// Adds the counts for one sender, as of `rev`.
         mutating func add(_ target: FanoutItem.Target, asOf rev: Rev) {
             merge(target)
-            attempts = 0
             self.rev = max(self.rev, rev)
         }
 
@@ -185,7 +183,6 @@ extension FanoutMachine {
         }
 
         private mutating func note(_ change: ConversationChange) {
-            attempts = 0
             // Several targets of one change may be in the same partition. A new leader may also have read later
             // changes already.
             if rev >= change.rev { return }
@@ -223,8 +220,7 @@ extension FanoutMachine {
                 textBytes -= messages.reduce(0) { $0 + $1.textBytes }
                 messages = []
                 isQueued = false
-                dueAt = now + (1_000 << min(attempts, 3))
-                attempts += 1
+                dueAt = now + FanoutMachine.resendMilliseconds
             }
             var item = FanoutItem(
                 partition: partition, conversation: conversation, kind: header.kind, pair: header.pair,

@@ -24,6 +24,8 @@ package struct FanoutMachine: Sendable {
     /// Conversations whose targets have all acknowledged; written down lazily.
     var finished: [ConversationID: Rev] = [:]
 
+    private var nextResends = Tick.zero
+
     /// The rest of what an earlier leader may not have finished.
     private var inherited: Inherited?
 
@@ -37,6 +39,8 @@ package struct FanoutMachine: Sendable {
         var after: ConversationID?
     }
 
+    /// Longer than a target holds its rows. A new leader or a new link does not wait for this.
+    package static let resendMilliseconds = InboxMerger.holdMilliseconds + 1_500
     /// Rows of the state that are read in one turn (rule H12).
     package static let rowsRead = 1_000
 
@@ -135,13 +139,18 @@ package struct FanoutMachine: Sendable {
         return 3 + members.count
     }
 
-    /// Another node leads a target partition now: what it has not acknowledged goes out again at the next
-    /// tick. Returns whether there is any.
+    /// What these target partitions have not acknowledged goes out again at the next tick. Returns whether there is any.
     @discardableResult
-    package mutating func leaderChanged(of partition: PartitionID) -> Bool {
-        let owing = outstanding.keys.filter { outstanding[$0]?.pending[partition] != nil }
-        for id in owing { outstanding[id]?.pending[partition]?.dueAt = .zero }
-        return !owing.isEmpty
+    package mutating func resend(to isConcerned: (PartitionID) -> Bool) -> Bool {
+        var owed: [Place] = []
+        for (id, entry) in outstanding {
+            for partition in entry.pending.keys where isConcerned(partition) {
+                owed.append(Place(conversation: id, partition: partition))
+            }
+        }
+        for place in owed { outstanding[place.conversation]?.pending[place.partition]?.dueAt = .zero }
+        if !owed.isEmpty { nextResends = .zero }
+        return !owed.isEmpty
     }
 
     /// A target partition has committed its rows.
@@ -171,9 +180,10 @@ package struct FanoutMachine: Sendable {
         fresh.removeAll(keepingCapacity: true)
     }
 
-    /// What nobody acknowledged in time: after 1 s, then twice as long, at most 8 s.
+    /// What nobody has acknowledged for `resendMilliseconds`.
     package mutating func takeResends(now: Tick) -> [FanoutItem] {
-        if Mutant.plants(.resendSkipped) { return [] }
+        guard now >= nextResends, !Mutant.plants(.resendSkipped) else { return [] }
+        nextResends = now + 1_000
         var due: [Place] = []
         for (id, entry) in outstanding {
             for (partition, pending) in entry.pending where !pending.isQueued && pending.dueAt <= now {

@@ -142,7 +142,7 @@ extension LiveConversation {
 
 extension FanoutItem {
     /// The item only repairs rows, and it is not known what sessions are missing. Such an item contains no counts.
-    fileprivate var isBare: Bool {
+    var isBare: Bool {
         messages.isEmpty && statuses.isEmpty && updates.isEmpty && !targets.contains { $0.counts != nil }
     }
 }

@@ -44,7 +44,7 @@ extension UserPartition {
         }
         live.add(pushes, of: item)
         if !item.updates.isEmpty { noteReactions(item, now, reader) }
-        inbox.merge(item, now: now.tick)
+        inbox.merge(item, now: now.tick, isHeld: inbox.couldHold(item) && !isUrgent(item, reader))
         privacy.met(item, reader)
         if Mutant.plants(.rowsAckedEarly) {
             let ack = FanoutAck(
@@ -52,6 +52,25 @@ extension UserPartition {
             return [.acknowledge(ack)]
         }
         return []
+    }
+
+    /// Whether anything waits for the commit of the item's rows. Lists and unread counts do not: they see waiting rows.
+    private func isUrgent<View: StateView>(_ item: FanoutItem, _ reader: ChatReader<View>) -> Bool {
+        // Deleted text must leave the previews, and a repair replaces rows that a former leader had held.
+        guard item.updates.isEmpty, !item.isBare else { return true }
+        return item.targets.contains { target in
+            guard let before = inbox.row(of: target.user, in: item.conversation, over: reader) else {
+                return true
+            }
+            var after = before
+            after.merge(InboxRow(item, target))
+            // Devices hear of settings, and notifications are sent and cleared, when the row is committed.
+            return after.settings != before.settings || after.cleared != before.cleared
+                || after.memberEpoch != before.memberEpoch || after.isMember != before.isMember
+                || push.isEnabled && (after.unread > 0 || before.unread > 0)
+                    && (after.headOrdinal, after.markOrdinal) != (before.headOrdinal, before.markOrdinal)
+                    && reader.user(target.user)?.hasPush == true
+        }
     }
 
     /// Somebody is typing in a conversation of these users. Only live sessions are told, and nobody who is blocked.

@@ -11,9 +11,6 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
     /// Read receipts of one partition that come within this time of the last ones wait for the next tick.
     private static var mergeMilliseconds: UInt64 { 50 }
 
-    /// How often what nobody has acknowledged is looked at.
-    private static var resendMilliseconds: UInt64 { 250 }
-
     private let home: Home
     private let limits: Limits
     private let partitionCount: Int
@@ -24,8 +21,8 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
     private var fanout: FanoutMachine
     private let typing: TypingMachine
     var calls: CallMachine
-    private var nextResends: Tick = .zero
-    private var nextProgress: Tick = .zero
+    private var progress = LazyWrite()
+    private var nextAging: Tick = .zero
     private var nextEviction: Tick = .zero
     private var expiry = ExpiryMachine()
     private var retention: RetentionMachine
@@ -293,11 +290,16 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
         }
     }
 
-    /// Another node leads a users' partition now. Returns whether it is to get something again, with the next tick.
-    package mutating func leaderChanged(of partition: PartitionID) -> Bool {
-        guard fanout.leaderChanged(of: partition) else { return false }
-        nextResends = .zero
-        return true
+    /// What these users' partitions have not acknowledged may be lost. Returns whether the next tick sends anything again.
+    package mutating func resend(to isConcerned: (PartitionID) -> Bool) -> Bool {
+        fanout.resend(to: isConcerned)
+    }
+
+    /// Adds the marks of conversations whose fan-out is complete.
+    mutating func takeBookkeeping(now: Tick, isForced: Bool, into commands: inout [Command]) {
+        guard !fanout.finished.isEmpty, isForced || progress.mayJoin(now: now) else { return }
+        progress.written(now: now)
+        commands.append(.fanoutProgress(fanout.takeProgress()))
     }
 
     /// Does what is due; call every 50 ms. Returns what to order, and fan-out to send again.
@@ -305,19 +307,17 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
         now: Moment, reader: ChatReader<View>
     ) -> (directives: [ChatDirective], resends: [FanoutItem]) {
         var directives = flushReceipts(now, reader) + tickCalls(now, reader)
-        var resends: [FanoutItem] = []
-        if now.tick >= nextResends {
-            nextResends = now.tick + Self.resendMilliseconds
-            resends = fanout.takeResends(now: now.tick)
-        }
+        var resends = fanout.takeResends(now: now.tick)
         fanout.readOn(reader)
         for group in fanout.dueCounts(now: now.tick) { fanout.count(group, roster(of: group, now, reader)) }
         fanout.takeItems(now: now.tick, into: &resends)
-        if now.tick >= nextProgress {
-            nextProgress = now.tick + 1_000
+        if now.tick >= nextAging {
+            nextAging = now.tick + 1_000
             directives += takeAged(now, reader).map { .propose($0) }
-            let marks = fanout.takeProgress()
-            if !marks.isEmpty { directives.append(.propose(.fanoutProgress(marks))) }
+        }
+        if progress.isDue(now: now.tick, isWaiting: !fanout.finished.isEmpty) {
+            progress.written(now: now.tick)
+            directives.append(.propose(.fanoutProgress(fanout.takeProgress())))
         }
         if now.tick >= nextEviction {
             nextEviction = now.tick + 1_000
@@ -338,10 +338,9 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
     /// For how many milliseconds `tick` has nothing to do, unless something happens.
     func pause(now: Moment) -> UInt64 {
         guard withReceipts.isEmpty, fanout.isWaiting else { return 0 }
-        guard fanout.isAtRest else { return Self.resendMilliseconds }
         guard calls.isIdle else { return CallMachine.stepMilliseconds }
-        // Idle actors go, about once a second.
-        guard conversations.isEmpty, groups.isEmpty else { return 1_000 }
+        // Resends, marks and idle actors are looked at about once a second.
+        guard fanout.isAtRest, conversations.isEmpty, groups.isEmpty else { return 1_000 }
         let aged = min(expiry.pause(now: now.wall), retention.pause(now: now.wall), redates.pause(now: now))
         return max(1_000, aged)
     }

@@ -147,6 +147,17 @@ package struct NodeHost: Sendable {
         step(now, view) { $0.perform(number, operation, group: group, now: now, view: view, out: &$1) }
     }
 
+    /// Refuses a send that has not reached the router, because something that it waited for was refused.
+    mutating func refuse(_ request: SendRequest, _ client: UInt64, with result: OperationResult, _ now: Tick)
+    {
+        if case .refused(let refusal) = result, refusal.code == .overloaded,
+            let send = RefusedSends.Send(.send(request))
+        {
+            router.refusedSends.refusedBeforeAdmission(send, now: now)
+        }
+        out.append(.complete(client, result))
+    }
+
     /// Passes one fact to the router, and handles the operations that have ended.
     private mutating func step(
         _ now: Tick, _ view: some HostView, _ fact: (inout OperationRouter, inout [NodeOrder]) -> Void
@@ -241,7 +252,7 @@ package struct NodeHost: Sendable {
 
     /// Does everything that is due. Call this every 50 ms while there are operations, otherwise every second.
     package mutating func tick(now: Tick, view: some HostView) {
-        if !router.isIdle { step(now, view) { $0.tick(now: now, view: view, out: &$1) } }
+        if router.needsTicks { step(now, view) { $0.tick(now: now, view: view, out: &$1) } }
         tickRecipients(now, view)
         tickGatherings(now, view)
         tickSessions(now, view)

@@ -17,7 +17,7 @@ extension PartitionHost {
             let state = states(group)
             let directives = led[group]?.value.machines.users.received(
                 item, now: state.now, reader: state.reader, live: &live)
-            perform(directives ?? [], group, now: state.now.tick, &logs)
+            perform(directives ?? [], group, now: state.now, &logs)
             tellConversations(group, state)
             look(at: group, now: state.now.tick) { $0.users.pause(now: state.now.tick) }
         }
@@ -35,7 +35,7 @@ extension PartitionHost {
             stir(group, now: state.now.tick)
             let directives = led[group]?.value.machines.users.received(
                 snapshot, now: state.now, reader: state.reader)
-            perform(directives ?? [], group, now: state.now.tick, &logs)
+            perform(directives ?? [], group, now: state.now, &logs)
             tellConversations(group, state)
         }
     }
@@ -63,7 +63,7 @@ extension PartitionHost {
             guard led[group] != nil else { continue }
             let state = states(group)
             let directives = led[group]?.value.machines.users.received(item, reader: state.reader)
-            perform(directives ?? [], group, now: state.now.tick, &logs)
+            perform(directives ?? [], group, now: state.now, &logs)
         }
     }
 
@@ -78,7 +78,7 @@ extension PartitionHost {
             let state = states(group)
             let directives = led[group]?.value.machines.users.received(
                 item, now: state.now, reader: state.reader, isQuiet: isQuiet)
-            perform(directives ?? [], group, now: state.now.tick, &logs)
+            perform(directives ?? [], group, now: state.now, &logs)
         }
     }
 
@@ -111,7 +111,7 @@ extension PartitionHost {
         case .autoJoin(let step):
             directives = led[group]?.value.machines.users.autoJoins.answered(step, result, now: now)
         }
-        perform(directives ?? [], group, now: now.tick, &logs)
+        perform(directives ?? [], group, now: now, &logs)
     }
 
     /// The result of a push job; it counts only if the leadership that ordered it still lasts.
@@ -120,21 +120,23 @@ extension PartitionHost {
     ) {
         guard led[group]?.value.term == term else { return }
         stir(group, now: now.tick)
-        perform(led[group]?.value.machines.users.pushed(result, now: now) ?? [], group, now: now.tick, &logs)
+        perform(led[group]?.value.machines.users.pushed(result, now: now) ?? [], group, now: now, &logs)
     }
 
     // MARK: News of the cluster
 
     /// A partition has a new leader: what the old one has not acknowledged goes there.
     package mutating func leaderChanged(of group: RaftGroupID) {
-        guard let partition = group.partition else { return }
+        if let partition = group.partition { resendFanout { $0 == partition } }
+    }
+
+    /// Sends again at once what these partitions have not acknowledged, because it may be lost.
+    package mutating func resendFanout(to isConcerned: (PartitionID) -> Bool) {
         mayOwe.formUnion(withFanout)
         mayOwe = mayOwe.filter { led[$0]?.value.machines.conversations.isOwing == true }
-        for other in mayOwe {
-            // What the old leader had is sent again now, not when there would have been a look anyway.
-            if led[other]?.value.machines.conversations.leaderChanged(of: partition) == true {
-                look(at: other, by: .zero)
-            }
+        for other in mayOwe.sorted()
+        where led[other]?.value.machines.conversations.resend(to: isConcerned) == true {
+            look(at: other, by: .zero)
         }
     }
 
@@ -205,7 +207,7 @@ extension PartitionHost {
     ) {
         let due = led[group]?.value.machines.tick(now: state.now, reader: state.reader, isQuiet: isQuiet)
         guard let due else { return }
-        perform(due.directives, group, now: state.now.tick, &logs)
+        perform(due.directives, group, now: state.now, &logs)
         out.fanout += due.resends
         if hasEvents { driveEvents(group, state, &logs) }
         tellConversations(group, state)

@@ -43,6 +43,8 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
     var out = PartitionOutput()
     /// Refuses new messages while this node's disk is nearly full.
     package var isDiskLow = false
+    /// The cluster's feature level.
+    package var featureLevel = FeatureLevel.supported
     /// Whether this node has a receiver for outgoing events. Set it before any partition is led.
     package var sendsEvents = false
     /// Whether any led partition has had an `EventMachine`.
@@ -92,23 +94,21 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
     // MARK: Requests
 
     /// One operation for a partition, unless one before it was declined.
+    ///
+    /// - Parameter isOverdue: it has waited too long for its turn, and is refused.
     package mutating func take<View: StateView>(
         _ operation: Operation, group: RaftGroupID, from caller: Caller, at place: StreamPlace,
-        logs: inout some PartitionLogs, states: States<View>
+        isOverdue: Bool = false, logs: inout some PartitionLogs, states: States<View>
     ) {
         guard gate.admits(place, from: source(caller, group)), let waiting = led[group]?.value.callerCount
         else {
             return decline(caller, group)
         }
-        guard waiting + reads.count < limits.proposalsMax else {
-            return answer(caller, .result(.refused(Self.overloaded)))
-        }
+        guard !isOverdue, waiting + reads.count < limits.proposalsMax else { return shed(caller, group) }
         let state = states(group)
         if operation.mustConfirm(state.reader) {
             lastRead += 1
-            guard logs.confirm(lastRead, of: group, now: state.now.tick) else {
-                return decline(caller, group)
-            }
+            guard logs.confirm(lastRead, of: group) else { return decline(caller, group) }
             reads[lastRead] = WaitingRead(group: group, caller: caller, operation: operation)
             return
         }
@@ -138,7 +138,7 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
         if hasEvents { startEvents(group, now: state.now, &logs) }
         let directives = led[group]?.value.machines.handle(
             token, operation, now: state.now, reader: state.reader)
-        perform(directives ?? [], group, now: state.now.tick, &logs)
+        perform(directives ?? [], group, now: state.now, &logs)
         // The frequent ones change only one of the machines.
         switch operation {
         case .conversation(_, .write(.send)):
@@ -153,7 +153,8 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
         StreamGate.Source(node: caller.node, request: caller.request, group: group)
     }
 
-    private mutating func answer(_ caller: Caller, _ answer: PeerAnswer) {
+    /// Adds an answer to the output.
+    package mutating func answer(_ caller: Caller, _ answer: PeerAnswer) {
         out.answers.append((caller, answer))
     }
 
@@ -164,6 +165,13 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
     private mutating func decline(_ caller: Caller, _ group: RaftGroupID, isInterrupted: Bool = false) {
         gate.declined(source(caller, group))
         answer(caller, isInterrupted ? .interrupted(hint: nil) : .notLeader(hint: nil))
+    }
+
+    /// Refuses a request for overload. Those behind it are declined, or they would overtake it (guarantee G5).
+    private mutating func shed(_ caller: Caller, _ group: RaftGroupID) {
+        if !Mutant.plants(.overloadKeepsStream) { gate.declined(source(caller, group)) }
+        // Routers of earlier releases only know to ask again.
+        answer(caller, Feature.release5.isEnabled(at: featureLevel) ? .overloaded : .notLeader(hint: nil))
     }
 
     // MARK: The log
@@ -178,7 +186,7 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
             let tokens = led[group]?.value.takeWaiting(at: index) ?? []
             let directives = led[group]?.value.machines.applied(
                 outcome, for: tokens, now: state.now, reader: state.reader)
-            perform(directives ?? [], group, now: state.now.tick, &logs)
+            perform(directives ?? [], group, now: state.now, &logs)
             // The frequent ones change only one of the machines.
             switch outcome {
             case .message, .receipts, .fanoutProgressed:
@@ -196,7 +204,7 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
     // MARK: Orders of the machines
 
     mutating func perform(
-        _ directives: [ChatDirective], _ group: RaftGroupID, now: Tick, _ logs: inout some PartitionLogs
+        _ directives: [ChatDirective], _ group: RaftGroupID, now: Moment, _ logs: inout some PartitionLogs
     ) {
         for directive in directives {
             switch directive {
@@ -220,20 +228,42 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
         }
     }
 
+    /// Bookkeeping that waits shares the entry. The command comes first, because its outcome answers the requests.
     private mutating func propose(
-        _ command: Command, for tokens: [UInt64], _ group: RaftGroupID, now: Tick,
+        _ command: Command, for tokens: [UInt64], _ group: RaftGroupID, now: Moment,
+        _ logs: inout some PartitionLogs
+    ) {
+        var commands = [command]
+        led[group]?.value.machines.takeBookkeeping(now: now, isForced: false, into: &commands)
+        append(commands, for: tokens, group, now: now.tick, &logs)
+    }
+
+    /// Writes all bookkeeping that waits. Call this before the leadership is handed over, or the next leader would repeat
+    /// deliveries.
+    package mutating func writeBookkeeping(of group: RaftGroupID, now: Moment, logs: inout some PartitionLogs)
+    {
+        var commands: [Command] = []
+        led[group]?.value.machines.takeBookkeeping(now: now, isForced: true, into: &commands)
+        if !commands.isEmpty { append(commands, for: [], group, now: now.tick, &logs) }
+    }
+
+    private mutating func append(
+        _ commands: [Command], for tokens: [UInt64], _ group: RaftGroupID, now: Tick,
         _ logs: inout some PartitionLogs
     ) {
         let refusal: NotAppended
-        switch logs.append(command, to: group) {
+        switch logs.append(commands, to: group) {
         case .success(let index): return led[group]?.value.proposed(at: index, for: tokens) ?? ()
         case .failure(let reason): refusal = reason
         }
-        for token in tokens + (led[group]?.value.machines.refused(command, now: now) ?? []) {
-            switch refusal {
-            case .overloaded: reply(token, .refused(Self.overloaded), group)
-            case .notLeader:
-                for caller in led[group]?.value.takeCallers(token) ?? [] { decline(caller, group) }
+        var tokens = tokens
+        for command in commands.prefix(Mutant.plants(.ridersDropped) ? 1 : .max) {
+            tokens += led[group]?.value.machines.refused(command, now: now) ?? []
+        }
+        stir(group, now: now)
+        for token in tokens {
+            for caller in led[group]?.value.takeCallers(token) ?? [] {
+                if refusal == .overloaded { shed(caller, group) } else { decline(caller, group) }
             }
         }
     }
@@ -244,10 +274,6 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
 
     func group(of conversation: ConversationID) -> RaftGroupID {
         RaftGroupID(.of(conversation, count: partitionCount))
-    }
-
-    private static var overloaded: Refusal {
-        Refusal(.overloaded, "Partition overloaded; retry later.", retryAfterMilliseconds: 100)
     }
 
     private static var diskLow: Refusal {

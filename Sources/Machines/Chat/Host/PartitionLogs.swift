@@ -3,12 +3,12 @@ import Vocabulary
 
 /// Gives `PartitionHost` access to the logs of its partitions.
 package protocol PartitionLogs {
-    /// Appends a command to the group's log and returns its index. As long as this leadership lasts, the entry that
-    /// is committed at that index is this command.
-    mutating func append(_ command: Command, to group: RaftGroupID) -> Result<LogIndex, NotAppended>
+    /// Appends one entry with these commands to the group's log and returns its index. As long as this leadership
+    /// lasts, the entry that is committed at that index is this one.
+    mutating func append(_ commands: [Command], to group: RaftGroupID) -> Result<LogIndex, NotAppended>
     /// Asks a majority whether this node still leads the group (rule Q1). `PartitionHost.confirmed` is then called
     /// with the answer. Returns false if this node does not lead.
-    mutating func confirm(_ read: UInt64, of group: RaftGroupID, now: Tick) -> Bool
+    mutating func confirm(_ read: UInt64, of group: RaftGroupID) -> Bool
 }
 
 /// Why a command was not appended.

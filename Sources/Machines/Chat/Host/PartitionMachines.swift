@@ -86,6 +86,14 @@ package struct PartitionMachines<Home: MachineHome>: Sendable {
         return users.refused(command, now: now)
     }
 
+    /// Adds the commands that may wait, and would rather share an entry than have their own.
+    ///
+    /// - Parameter isForced: also those that would wait for more to merge with.
+    mutating func takeBookkeeping(now: Moment, isForced: Bool, into commands: inout [Command]) {
+        users.takeBookkeeping(now: now, isForced: isForced, into: &commands)
+        conversations.takeBookkeeping(now: now.tick, isForced: isForced, into: &commands)
+    }
+
     /// For how many milliseconds `tick` has nothing to do, unless something happens. Zero: it has.
     func pause(now: Moment) -> UInt64 { min(conversations.pause(now: now), users.pause(now: now.tick)) }
 

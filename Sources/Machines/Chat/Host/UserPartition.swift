@@ -30,7 +30,8 @@ package struct UserPartition<Home: MachineHome>: Sendable {
     /// Attempts to sign users in from addresses that never did.
     var strangers = RecentAttempts<UserID>(perMinute: 5, keysMax: 10_000)
     var keys = KeyBudget()
-    private var nextAcks: Tick = .zero
+    private var positionsWrite = LazyWrite()
+    private var nextSeen: Tick = .zero
     private var nextExpiry: Tick = .zero
     private var nextQueries: Tick = .zero
 
@@ -62,9 +63,9 @@ package struct UserPartition<Home: MachineHome>: Sendable {
     func pause(now: Tick) -> UInt64 {
         guard push.isIdle, privacy.isQuiet, erasure.isQuiet, autoJoins.isQuiet, names.isDone else { return 0 }
         guard reactions.isIdle else { return 0 }
-        let writes = min(inbox.pause(now: now), acks.pause(next: nextAcks.since(now)))
-        return min(
-            writes, min(rounds.pause, board.pause), snapshots.isEmpty && !attendance.isOwed ? .max : 1_000)
+        let writes = min(inbox.pause(now: now), acks.hasPositions ? positionsWrite.pause(now: now) : .max)
+        let isQuiet = snapshots.isEmpty && !attendance.isOwed && !acks.hasSeen
+        return min(writes, min(rounds.pause, board.pause), isQuiet ? .max : 1_000)
     }
 
     /// Whether the end of another node would concern somebody here.
@@ -102,6 +103,8 @@ package struct UserPartition<Home: MachineHome>: Sendable {
         case .ensure: return ensure(token, user, now, reader)
         case .closeSession(let session):
             let directives = users[user]?.change { $0.close(session, now: now) } ?? []
+            // The device may return without a cursor, and must then not get again what it has acknowledged.
+            positionsWrite.hurry(now: now.tick)
             return [.reply(token, .ok)] + lazily(directives)
         case .deviceAcks(let batch):
             for ack in batch { acks.acknowledge(ack) }
@@ -264,11 +267,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
             directives += board.tick(now: now.tick, states: states(reader), reader: reader)
         }
         directives += takePushes(now, reader, isQuiet)
-        if let updates = inbox.takeBatch(now: now.tick) {
-            directives.append(.propose(.inboxBatch(updates)))
-            // Devices' positions cost next to nothing on the way to the same disks.
-            nextAcks = now.tick
-        }
+        if let updates = inbox.takeBatch(now: now.tick) { directives.append(.propose(.inboxBatch(updates))) }
         if now.tick >= nextQueries {
             nextQueries = now.tick + 1_000
             directives += snapshots.tick(now: now.tick).map { .askMembers($0) }
@@ -282,13 +281,33 @@ package struct UserPartition<Home: MachineHome>: Sendable {
         }
         directives += names.take(now: now, reader: reader)
         directives += expireSome(now)
-        if now.tick >= nextAcks {
-            directives += [acks.takePositions(now: now.wall), takeLastSeen(now)].compactMap {
-                $0.map { .propose($0) }
-            }
-            nextAcks = acks.isWaiting ? now.tick : now.tick + inbox.intervalMilliseconds
+        if now.tick >= nextSeen {
+            nextSeen = now.tick + inbox.intervalMilliseconds
+            if let command = takeLastSeen(now) { directives.append(.propose(command)) }
+        }
+        if positionsWrite.isDue(now: now.tick, isWaiting: acks.hasUnwritten), let command = takePositions(now)
+        {
+            directives.append(.propose(command))
         }
         return directives
+    }
+
+    /// Adds inbox rows that have been held for half their time, and devices' positions.
+    mutating func takeBookkeeping(now: Moment, isForced: Bool, into commands: inout [Command]) {
+        let early = InboxMerger.holdMilliseconds / (isForced ? 1 : 2)
+        if let updates = inbox.takeBatch(now: now.tick, early: early) {
+            commands.append(.inboxBatch(updates))
+        }
+        if isForced || positionsWrite.mayJoin(now: now.tick), let command = takePositions(now) {
+            commands.append(command)
+        }
+    }
+
+    private mutating func takePositions(_ now: Moment) -> Command? {
+        guard let command = acks.takePositions(now: now.wall) else { return nil }
+        positionsWrite.written(now: now.tick)
+        if acks.isWaiting { positionsWrite.hurry(now: now.tick) }
+        return command
     }
 
     /// A conversation's answer to `ChatDirective.eraseMember`.

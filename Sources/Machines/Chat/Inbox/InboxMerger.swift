@@ -4,14 +4,18 @@ import Vocabulary
 /// Combines the inbox rows that conversations send to one partition, and proposes them in one batch at a time.
 /// Queries see combined rows at once. The conversations get an acknowledgement only when the rows are committed.
 ///
-/// Normally they are written once or twice a second: the more of them share a log entry, the less each costs, and later
-/// rows of a conversation replace earlier ones. A new conversation does not wait, because others may soon ask whether
-/// these users know each other.
+/// Rows are held for a few seconds, so that a message, its `delivered` and its `read` make one write. If one is urgent, all
+/// are written at once, but at most twice a second. A new conversation does not even wait for that, because others may soon
+/// ask whether these users know each other.
 package struct InboxMerger: Sendable {
+    package static let holdMilliseconds: UInt64 = 5_000
     /// Between two batches. Partitions differ, or all would write at the same moment.
     package var intervalMilliseconds: UInt64 { (batchesInARow < Self.busyBatches ? 500 : 800) - shortening }
-    /// After so many batches without a pause, they are further apart. Conversations send their rows again after a second.
+    /// After so many batches without a pause, they are further apart.
     private static let busyBatches = 4
+    /// A conversation with more items than a message and its two receipts is busy. It is not held, because each item repeats
+    /// what is not acknowledged.
+    private static let heldItemsMax = 3
     /// Rows of one batch at most.
     package static let batchRowsMax = 4_096
 
@@ -19,6 +23,8 @@ package struct InboxMerger: Sendable {
     /// Proposed, but not committed yet.
     private var inFlight: [ConversationID: Rows] = [:]
     private var nextBatchAt: Tick = .zero
+    /// When the oldest waiting row came; `nil` if they are not held.
+    private var heldSince: Tick?
     private let shortening: UInt64
     private var batchesInARow = 0
     private var byUser: [UserID: Set<ConversationID>] = [:]
@@ -30,10 +36,12 @@ package struct InboxMerger: Sendable {
         var rev: Rev = .zero
         /// When the oldest of them came.
         var since: Tick
+        var items = 0
 
         /// Calls `added` for each user who had no row here.
         mutating func merge(_ item: FanoutItem, added: (UserID) -> Void) {
             rev = max(rev, item.rev)
+            items += 1
             for target in item.targets {
                 if let place = rows.index(forKey: target.user) {
                     rows.values[place].merge(InboxRow(item, target))
@@ -51,8 +59,16 @@ package struct InboxMerger: Sendable {
 
     package var isEmpty: Bool { waiting.isEmpty && inFlight.isEmpty }
 
+    /// Whether the item could be held, unless one of its rows is urgent.
+    func couldHold(_ item: FanoutItem) -> Bool {
+        (waiting.isEmpty || heldSince != nil) && waiting[item.conversation]?.items ?? 0 < Self.heldItemsMax
+    }
+
     /// Adds the rows of one item.
-    package mutating func merge(_ item: FanoutItem, now: Tick) {
+    ///
+    /// - Parameter isHeld: nobody waits for their commit. Ask `couldHold` first.
+    package mutating func merge(_ item: FanoutItem, now: Tick, isHeld: Bool = false) {
+        heldSince = isHeld ? heldSince ?? now : nil
         waiting[item.conversation, default: Rows(partition: item.partition, since: now)].merge(item) {
             byUser[$0, default: []].insert(item.conversation)
         }
@@ -84,8 +100,11 @@ package struct InboxMerger: Sendable {
     }
 
     /// The rows to write now, the oldest first, unless a batch is still in progress.
-    package mutating func takeBatch(now: Tick) -> [InboxUpdate]? {
-        guard inFlight.isEmpty, !waiting.isEmpty, now >= nextBatchAt else { return nil }
+    ///
+    /// - Parameter early: by how many milliseconds held rows may be early.
+    package mutating func takeBatch(now: Tick, early: UInt64 = 0) -> [InboxUpdate]? {
+        guard now >= nextBatchAt, pause(now: now) <= early else { return nil }
+        heldSince = nil
         batchesInARow = now < nextBatchAt + intervalMilliseconds ? batchesInARow + 1 : 0
         nextBatchAt = now + intervalMilliseconds
         let oldest = waiting.map { (since: $0.value.since, id: $0.key) }
@@ -103,7 +122,11 @@ package struct InboxMerger: Sendable {
     }
 
     /// For how many milliseconds `takeBatch` returns nothing, unless something happens.
-    func pause(now: Tick) -> UInt64 { inFlight.isEmpty && !waiting.isEmpty ? nextBatchAt.since(now) : .max }
+    func pause(now: Tick) -> UInt64 {
+        guard inFlight.isEmpty, !waiting.isEmpty else { return .max }
+        return max(nextBatchAt, heldSince.map { $0 + (Self.holdMilliseconds - shortening) } ?? .zero).since(
+            now)
+    }
 
     /// The batch was committed. Returns the acknowledgements for its conversations.
     package mutating func committed() -> [FanoutAck] {
@@ -125,6 +148,7 @@ package struct InboxMerger: Sendable {
         let back = inFlight
         inFlight = [:]
         nextBatchAt = .zero
+        heldSince = nil
         for (id, rows) in back {
             var merged = rows
             if let newer = waiting[id] {

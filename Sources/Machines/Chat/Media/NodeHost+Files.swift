@@ -49,7 +49,7 @@ extension NodeHost {
         case .refused(let refusal) where refusal.code == .mediaUnknown: sendNext(to: recipient, now, view)
         default:
             guard let first = waitingForFiles[recipient]?.removeFirst() else { return }
-            out.append(.complete(first.client, result.asRefusal))
+            refuse(first.request, first.client, with: result.asRefusal, now)
         }
         claimNext(recipient, now, view)
     }

@@ -95,8 +95,8 @@ extension NodeHost {
             checked(recipient, question, .account(difference), now, view)
         case .refused(let refusal) where refusal == .accountErased || refusal == .noSuchUser:
             sendToNobody(recipient, now, view)
-        case .refused(let refusal): refuseWaiting(for: recipient, refusal)
-        default: refuseWaiting(for: recipient, .unexpectedAnswer)
+        case .refused(let refusal): refuseWaiting(for: recipient, refusal, now)
+        default: refuseWaiting(for: recipient, .unexpectedAnswer, now)
         }
     }
 
@@ -110,9 +110,9 @@ extension NodeHost {
         }
     }
 
-    private mutating func refuseWaiting(for recipient: UserID, _ refusal: Refusal) {
+    private mutating func refuseWaiting(for recipient: UserID, _ refusal: Refusal, _ now: Tick) {
         for send in recipients.removeValue(forKey: recipient)?.sends ?? [] {
-            out.append(.complete(send.client, .refused(refusal)))
+            refuse(send.request, send.client, with: .refused(refusal), now)
         }
     }
 

@@ -92,6 +92,7 @@ package struct PushMachine: Sendable {
         self.rules = rules
     }
 
+    var isEnabled: Bool { rules.isEnabled }
     package var isIdle: Bool { waiting.isEmpty && !hasLeftOut && unread == nil }
     package var count: Int { waiting.count + inFlight.count }
 

@@ -8,11 +8,16 @@ import Vocabulary
 /// same client message id. After `sendHoldMilliseconds` the result is `unknown` if the operation may have been
 /// proposed, otherwise `unavailable`. All operations of one Raft group go to one node at a time. They are numbered in
 /// their order (`StreamGate`), so that pipelined sends never overtake each other.
+///
+/// An overloaded leader is asked again after growing pauses. Only an operation that has waited for
+/// `overloadMilliseconds` is refused as `overloaded`, so a short burst stays invisible to clients.
 package struct OperationRouter: Sendable {
     private struct Pending: Sendable {
         let operation: Operation
         let group: RaftGroupID
-        let deadline: Tick
+        let since: Tick
+        /// Counts the operations as they join their queues.
+        let order: UInt64
         var sentAt: Tick?
         /// The operation may have been proposed, so its outcome may be unknown.
         var isInDoubt = false
@@ -22,28 +27,36 @@ package struct OperationRouter: Sendable {
 
     /// The operations of one Raft group that have not been answered yet.
     private struct GroupQueue: Sendable {
-        /// Ascending, which is the order in which they came.
+        /// In the order in which they came.
         var ids: [UInt64] = []
         /// The node that they were sent to; `nil` while they wait.
         var target: NodeID?
         /// The last node was not the leader. Nothing is sent before this time, unless a leader announces itself.
         var heldUntil: Tick = .zero
-        /// The first operation that was not sent to `target`, because another node seemed to be the leader when it
+        /// The `order` of the first operation that was not sent to `target`, because another node seemed to be the leader when it
         /// came. All later ones wait as well.
         var firstUnsent: UInt64?
         /// The place of the next request.
         var place = StreamPlace(stream: 0, position: 0)
+        /// How often in a row the leader was silent or overloaded. Each time doubles the wait, or the repeats would add to
+        /// its load.
+        var setbacks: UInt64 = 0
     }
 
     /// How often `tick` must be called while operations are waiting.
     package static let tickMilliseconds: UInt64 = 50
     private static let resendMilliseconds: UInt64 = 2_000
+    private static let backoffMilliseconds: UInt64 = 200
+    private static let setbacksMax: UInt64 = 3
+    package static let overloadMilliseconds: UInt64 = 2_000
 
     private let holdMilliseconds: UInt64
     private var pending: [UInt64: Pending] = [:]
     private var queues: [RaftGroupID: GroupQueue] = [:]
+    var refusedSends = RefusedSends()
 
     private var lastStream: UInt64
+    private var lastOrder: UInt64 = 0
 
     /// - Parameter bootEpoch: of this process; streams of a later one have higher numbers.
     package init(limits: Limits, bootEpoch: UInt64) {
@@ -67,14 +80,35 @@ package struct OperationRouter: Sendable {
         id | (number << attemptShift & attemptMask)
     }
 
-    package var isIdle: Bool { pending.isEmpty }
+    package var isIdle: Bool { pending.isEmpty && !refusedSends.hasParked }
+    /// Whether `tick` has anything to do.
+    var needsTicks: Bool { !pending.isEmpty || !refusedSends.isEmpty }
 
-    /// Takes an operation. Its number must be higher than all before.
+    /// Takes an operation, under a new number.
     package mutating func perform(
         _ id: UInt64, _ operation: Operation, group: RaftGroupID, now: Tick, view: some RouteView,
         out: inout [NodeOrder]
     ) {
-        pending[id] = Pending(operation: operation, group: group, deadline: now + holdMilliseconds)
+        let arrival = RefusedSends.Arrival(number: id, operation: operation, group: group, since: now)
+        guard !refusedSends.isEmpty, let send = RefusedSends.Send(operation) else {
+            return enqueue(arrival, now: now, view: view, out: &out)
+        }
+        carryOut(refusedSends.take(arrival, send, now: now), now: now, view: view, out: &out)
+    }
+
+    private mutating func carryOut(
+        _ verdicts: RefusedSends.Verdicts, now: Tick, view: some RouteView, out: inout [NodeOrder]
+    ) {
+        for arrival in verdicts.admitted { enqueue(arrival, now: now, view: view, out: &out) }
+        for (id, place) in verdicts.refused { out.append(.complete(id, .refused(Self.behindRefused(place)))) }
+    }
+
+    private mutating func enqueue(
+        _ arrival: RefusedSends.Arrival, now: Tick, view: some RouteView, out: inout [NodeOrder]
+    ) {
+        let (id, group) = (arrival.number, arrival.group)
+        lastOrder += 1
+        pending[id] = Pending(operation: arrival.operation, group: group, since: now, order: lastOrder)
         if queues[group] == nil, let leader = view.leader(of: group), view.isReachable(leader) {
             // The usual case: nothing else is on its way to this group.
             lastStream += 1
@@ -89,7 +123,7 @@ package struct OperationRouter: Sendable {
             // one together.
             let leads = target == view.leader(of: group)
             guard queue.firstUnsent != nil || !leads else { return send(id, to: target, now: now, out: &out) }
-            queues[group]?.firstUnsent = queue.firstUnsent ?? id
+            queues[group]?.firstUnsent = queue.firstUnsent ?? lastOrder
             if leads { sendUnsent(of: group, to: target, now: now, out: &out) }
         } else if queue.heldUntil <= now {
             redirect(group, now: now, view: view, out: &out)
@@ -108,9 +142,13 @@ package struct OperationRouter: Sendable {
         guard let entry = pending[id] else { return }
         let isOfLast = request == Self.attempt(max(entry.attempts, 1) - 1, of: id)
         switch answer {
-        case .result(.refused) where !isOfLast, .notLeader where !isOfLast, .interrupted where !isOfLast:
+        case .result(.refused) where !isOfLast, .notLeader where !isOfLast, .interrupted where !isOfLast,
+            .overloaded where !isOfLast:
             pending[id]?.isInDoubt = true
-        case .result(let result): complete(id, result, out: &out)
+        case .result(let result):
+            if entry.attempts > 1 { queues[entry.group]?.setbacks = 0 }
+            complete(id, result, out: &out)
+        case .overloaded: overloaded(id, at: node, now: now, out: &out)
         case .notLeader: declined(id, by: node, isInDoubt: false, now: now)
         case .interrupted: declined(id, by: node, isInDoubt: true, now: now)
         }
@@ -120,7 +158,8 @@ package struct OperationRouter: Sendable {
     package mutating func leaderChanged(
         of group: RaftGroupID, now: Tick, view: some RouteView, out: inout [NodeOrder]
     ) {
-        if queues[group] != nil { redirect(group, now: now, view: view, out: &out) }
+        queues[group]?.setbacks = 0
+        redirect(group, now: now, view: view, out: &out)
     }
 
     /// The connection to a node broke, so its answers may be lost.
@@ -129,6 +168,7 @@ package struct OperationRouter: Sendable {
     ) {
         for group in queues.keys.sorted() where queues[group]?.target == node {
             queues[group]?.target = nil
+            queues[group]?.setbacks = 0
             redirect(group, now: now, view: view, out: &out)
         }
     }
@@ -170,6 +210,31 @@ package struct OperationRouter: Sendable {
         queues[group]?.heldUntil = now + Self.tickMilliseconds
     }
 
+    /// The leader has refused the operation, and will decline all that were sent after it.
+    private mutating func overloaded(_ id: UInt64, at node: NodeID, now: Tick, out: inout [NodeOrder]) {
+        pending[id]?.sentAt = nil
+        guard let entry = pending[id], let queue = queues[entry.group] else { return }
+        if queue.target == node {
+            queues[entry.group]?.target = nil
+            queues[entry.group]?.heldUntil = now + Self.backoffMilliseconds << queue.setbacks
+            queues[entry.group]?.setbacks = min(queue.setbacks + 1, Self.setbacksMax)
+        }
+        guard now.since(entry.since) >= Self.overloadMilliseconds else { return }
+        var refused = [id]
+        if let pipeline = RefusedSends.Send(entry.operation)?.pipeline {
+            // Its later sends must not be repeated without it.
+            let sends = queue.ids.drop { $0 != id }.compactMap { id in
+                pending[id].flatMap { RefusedSends.Send($0.operation) }.map { (number: id, send: $0) }
+            }.filter { $0.send.pipeline == pipeline }
+            refused = sends.map(\.number)
+            refusedSends.refusedAfterAdmission(sends.map(\.send.id), of: pipeline, now: now)
+        }
+        for id in refused {
+            let isUnknown = pending[id].map { $0.isInDoubt && $0.operation.changesState } ?? false
+            complete(id, .refused(isUnknown ? Self.unknown : Self.overloaded), out: &out)
+        }
+    }
+
     /// Sends all operations of a group to its leader, in order. That includes those that another node may never
     /// answer.
     private mutating func redirect(
@@ -190,7 +255,7 @@ package struct OperationRouter: Sendable {
     ) {
         guard let queue = queues[group], let first = queue.firstUnsent else { return }
         queues[group]?.firstUnsent = nil
-        let start = queue.ids.firstIndex { $0 >= first } ?? queue.ids.endIndex
+        let start = queue.ids.firstIndex { pending[$0]?.order ?? 0 >= first } ?? queue.ids.endIndex
         for id in queue.ids[start...] { send(id, to: node, now: now, out: &out) }
     }
 
@@ -233,16 +298,18 @@ package struct OperationRouter: Sendable {
 
     /// Does everything that is due.
     package mutating func tick(now: Tick, view: some RouteView, out: inout [NodeOrder]) {
+        if !refusedSends.isEmpty { carryOut(refusedSends.tick(now: now), now: now, view: view, out: &out) }
         for group in queues.keys.sorted() {
             for id in queues[group]?.ids ?? [] {
-                guard let entry = pending[id], entry.deadline <= now else { continue }
+                guard let entry = pending[id], entry.since + holdMilliseconds <= now else { continue }
                 complete(id, .refused(Self.expiry(entry)), out: &out)
             }
             guard let queue = queues[group] else { continue }
             if let target = queue.target {
                 // The answers may be lost, so everything is sent to the same node again, in order.
                 let oldest = queue.ids.first.flatMap { pending[$0]?.sentAt } ?? now
-                if now.since(oldest) > Self.resendMilliseconds {
+                if now.since(oldest) > Self.resendMilliseconds << queue.setbacks {
+                    queues[group]?.setbacks = min(queue.setbacks + 1, Self.setbacksMax)
                     resendAll(of: group, to: target, now: now, out: &out)
                 }
                 if target != view.leader(of: group) || queue.firstUnsent != nil {
@@ -258,6 +325,17 @@ package struct OperationRouter: Sendable {
         .unknown,
         "The request timed out and may have been applied; retry with the same client_message_id or request_id.",
         retryAfterMilliseconds: 1_000)
+
+    private static let overloaded = Refusal(
+        .overloaded, "The partition is overloaded; retry later.", retryAfterMilliseconds: 500)
+
+    /// The pauses grow with the place in the line, so that retries arrive in about the right order.
+    private static func behindRefused(_ place: Int) -> Refusal {
+        Refusal(
+            .overloaded,
+            "An earlier send to this conversation was refused as overloaded; retry the refused sends in their order.",
+            retryAfterMilliseconds: 500 + 10 * numericCast(place))
+    }
 
     private static func expiry(_ entry: Pending) -> Refusal {
         if Mutant.plants(.timeoutRefuses) { return Refusal(.unavailable, "Too late.") }

@@ -37,11 +37,10 @@ package struct AckMerger: Sendable {
 
     package var isEmpty: Bool { positions.isEmpty && versions.isEmpty && seen.isEmpty && inFlight == nil }
 
-    /// For how many milliseconds there is nothing to take, unless something happens. Positions are due after `next`.
-    func pause(next: UInt64) -> UInt64 {
-        if !positions.isEmpty || !versions.isEmpty { return next }
-        return seen.isEmpty ? .max : 1_000
-    }
+    var hasUnwritten: Bool { !(positions.isEmpty && versions.isEmpty) }
+    /// Whether `takePositions` has something.
+    var hasPositions: Bool { inFlight == nil && hasUnwritten }
+    var hasSeen: Bool { !seen.isEmpty }
 
     /// Whether more positions wait than fitted into the last command.
     var isWaiting: Bool { !positions.isEmpty }
@@ -86,7 +85,7 @@ package struct AckMerger: Sendable {
     /// The positions to propose now. There is only one batch at a time.
     package mutating func takePositions(now: Timestamp) -> Command? {
         var command: Command?
-        if inFlight == nil && !(positions.isEmpty && versions.isEmpty) {
+        if hasPositions {
             let keys = positions.keys.sorted()
             let isWhole = keys.count <= Self.batchMax
             let acks = keys.prefix(Self.batchMax).compactMap { key in

@@ -33,7 +33,7 @@ extension PartitionHost {
     /// Called before every operation, so that no message precedes the command that starts the recording.
     mutating func startEvents(_ group: RaftGroupID, now: Moment, _ logs: inout some PartitionLogs) {
         guard let start = led[group]?.value.machines.conversations.events?.takeStart(now: now) else { return }
-        if case .failure = logs.append(start, to: group) {
+        if case .failure = logs.append([start], to: group) {
             led[group]?.value.machines.conversations.events?.startRefused()
         }
     }
@@ -51,7 +51,7 @@ extension PartitionHost {
                 EventJob(group: group, term: term, conversation: conversation, events: batch))
         }
         if let command = events.takeCommand(now: now, reader: state.reader) {
-            _ = logs.append(command, to: group)
+            _ = logs.append([command], to: group)
         }
         let due = events.nextDue(now: now)
         led[group]?.value.machines.conversations.events = events

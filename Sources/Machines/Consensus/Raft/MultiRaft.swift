@@ -103,6 +103,7 @@ package struct MultiRaft: Sendable {
         let replica = groups[slot].replica
         groups[slot].becomeFollower(term: groups[slot].term, leader: nil, now: now, &effects)
         groups[slot].isBuried = true
+        groups[slot].dropBacklog(&effects)
         effects.persist(.replicaBuried(group: group, replica: replica), replica: replica)
         readGroups.remove(group)
         if !groups[slot].isQueued { freeSlots.append(slot) }
@@ -134,6 +135,9 @@ package struct MultiRaft: Sendable {
         get { effects.roundTrip }
         set { effects.roundTrip = newValue }
     }
+
+    /// The time of the latest fact.
+    package var now: Tick { effects.now }
 
     /// Whether something is under way that only `tick` brings on.
     package var isBusy: Bool { !awake.isEmpty || !gatherings.isEmpty }
@@ -284,6 +288,14 @@ package struct MultiRaft: Sendable {
     package mutating func snapshotSent(group: RaftGroupID, to replica: ReplicaID, success: Bool) {
         change(group) { group, effects in
             group.snapshotSent(to: replica, success: success, now: effects.now)
+        }
+    }
+
+    /// Instead of the snapshot that was ordered, the follower is to finish one that it is receiving, of the state at `index`.
+    /// Call `snapshotSent` later, to ask it again.
+    package mutating func snapshotIsUnderway(group: RaftGroupID, to replica: ReplicaID, index: LogIndex) {
+        change(group) { group, effects in
+            group.snapshotIsUnderway(to: replica, index: index, now: effects.now)
         }
     }
 

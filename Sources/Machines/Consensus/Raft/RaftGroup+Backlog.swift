@@ -11,15 +11,27 @@ struct BacklogClaim: Sendable {
 
 // A snapshot can take hours, and is useless without the entries that follow it. Compaction continues meanwhile, so that
 // memory stays bounded, but hands those entries to the shell, which keeps them on disk: the backlog. The follower
-// receives them as ordinary appends. The backlog ends with the leadership and need not survive a restart.
+// receives them as ordinary appends. The backlog need not survive a restart.
 extension RaftGroup {
     /// The index after which some follower needs all entries.
-    var claimedIndex: LogIndex? { progress.compactMap { $0.claim?.index }.min() }
+    var claimedIndex: LogIndex? {
+        awaitsNewcomer ? historyStart : progress.compactMap { $0.claim?.index }.min()
+    }
+
+    /// While a partition moves, all its voters keep a backlog. Whichever of them leads when the copy is complete can then
+    /// continue from there. Group 0 always has learners, and its state is small.
+    private var awaitsNewcomer: Bool {
+        if Mutant.plants(.followerKeepsNoBacklog), role != .leader { return false }
+        return !configuration.learners.isEmpty && group != .metadata && configuration.isVoter(replica)
+    }
+
+    /// The index after which all entries are here, in the backlog or in the log.
+    var historyStart: LogIndex { backlogStart ?? log.point.index }
 
     /// Call this before the log is compacted through `limit`.
     mutating func extendBacklog(through limit: LogIndex, _ effects: inout RaftEffects) {
         releaseBacklog(&effects)
-        guard let claimed = claimedIndex, claimed < limit else { return }
+        guard let claimed = claimedIndex, claimed < limit, !effects.isDiskLow else { return }
         var last = max(claimed, log.point.index)
         backlogStart = backlogStart ?? last
         var pages: [LogPage] = []
@@ -45,9 +57,23 @@ extension RaftGroup {
                 progress[place].claim = nil
             }
         }
-        guard backlogStart != nil, claimedIndex ?? log.point.index >= log.point.index else { return }
+        if effects.isDiskLow || claimedIndex ?? log.point.index >= log.point.index { dropBacklog(&effects) }
+    }
+
+    mutating func dropBacklog(_ effects: inout RaftEffects) {
+        guard backlogStart != nil else { return }
         backlogStart = nil
         effects.output.backlogChanges.append(.remove(group))
+    }
+
+    /// The follower already receives the state at `index` from an earlier leader, so the snapshot that was ordered is not
+    /// sent.
+    mutating func snapshotIsUnderway(to id: ReplicaID, index: LogIndex, now: Tick) {
+        guard role == .leader, let place = progress.firstIndex(where: { $0.replica.id == id }),
+            case .snapshot = progress[place].state, (historyStart...log.lastIndex).contains(index)
+        else { return }
+        progress[place].state = .snapshot(index)
+        progress[place].claim = BacklogClaim(index: index, renewed: now)
     }
 
     func isInBacklog(_ index: LogIndex) -> Bool {
@@ -73,7 +99,7 @@ extension RaftGroup {
         guard progress[place].next == read.from, isInBacklog(read.from) else { return }
         guard let page else {
             for place in progress.indices { progress[place].claim = nil }
-            return releaseBacklog(&effects)
+            return dropBacklog(&effects)
         }
         if case .snapshot = progress[place].state { return }
         let bytes = page.entries.reduce(0) { $0 + $1.byteCount }

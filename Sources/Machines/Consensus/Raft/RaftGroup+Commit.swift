@@ -114,6 +114,7 @@ extension RaftGroup {
     ) {
         guard point.index > delivered else { return }
         flushToLog(&effects)
+        dropBacklog(&effects)
         log.install(point)
         generation = newGeneration
         if !Mutant.plants(.snapshotNotRecorded) {

@@ -148,10 +148,12 @@ extension RaftGroup {
             return
         }
         progress[place].state = .snapshot(point.index)
-        progress[place].claim = BacklogClaim(index: point.index, renewed: effects.now)
+        // An earlier claim stays, because the follower may still be receiving that state.
+        let claimed = progress[place].claim.map { max($0.index, historyStart) } ?? point.index
+        progress[place].claim = BacklogClaim(index: min(claimed, point.index), renewed: effects.now)
         progress[place].lastSent = effects.now
         effects.output.snapshots.append(
-            SnapshotOrder(group: group, to: progress[place].replica, point: point))
+            SnapshotOrder(group: group, to: progress[place].replica, point: point, logStart: historyStart))
     }
 
     /// The shell's word on a snapshot; replication goes on after it when the follower acknowledges.

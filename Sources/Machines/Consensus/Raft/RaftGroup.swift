@@ -125,6 +125,7 @@ struct RaftGroup: Sendable {
         guard !isBuried else { return }
         flushToLog(&effects)
         deliver(&effects)
+        if backlogStart != nil, role != .leader { releaseBacklog(&effects) }
         if log.configuration.move != nil { effects.jointGroups.insert(group) }
         if role == .leader { sendAppends(&effects) }
         let change = leadershipChange()

@@ -116,6 +116,8 @@ package struct SnapshotOrder: Hashable, Sendable {
     package var to: Replica
     /// Where the state stands once everything in `committed` of this and earlier outputs is applied.
     package var point: SnapshotPoint
+    /// The leader has all entries after this one.
+    package var logStart: LogIndex
 }
 
 /// Why a proposal, a read or a change of configuration was not taken; nothing was proposed.

@@ -1,0 +1,126 @@
+import Model
+import Vocabulary
+
+/// Keeps pipelined sends in order after one was refused as `overloaded` (guarantee G5).
+///
+/// The client may have sent more before it reads the refusal. So its sends to that conversation form a line, and are admitted
+/// only in their original order. One that comes out of turn is parked for a moment, because clients retry at random times,
+/// and is then refused as well.
+struct RefusedSends: Sendable {
+    /// The sends of one connection to one conversation.
+    struct Pipeline: Hashable, Comparable, Sendable {
+        var session: UInt64
+        var conversation: ConversationID
+
+        static func < (a: Self, b: Self) -> Bool { (a.session, a.conversation) < (b.session, b.conversation) }
+    }
+
+    struct Send: Sendable {
+        var pipeline: Pipeline
+        var id: ClientMessageID
+
+        /// `nil` unless the operation is a pipelined send.
+        init?(_ operation: Operation) {
+            guard case .conversation(let conversation, .write(.send(let request))) = operation,
+                let session = request.pipeline
+            else { return nil }
+            pipeline = Pipeline(session: session, conversation: conversation)
+            id = request.clientMessageID
+        }
+    }
+
+    /// An operation that has not reached its group's queue yet.
+    struct Arrival: Sendable {
+        var number: UInt64
+        var operation: Operation
+        var group: RaftGroupID
+        var since: Tick
+    }
+
+    /// What became of arrivals. `place` counts the sends that are ahead in the line.
+    struct Verdicts {
+        var admitted: [Arrival] = []
+        var refused: [(number: UInt64, place: Int)] = []
+    }
+
+    private struct Line: Sendable {
+        var ids: [ClientMessageID] = []
+        var parked: [ClientMessageID: Arrival] = [:]
+        var expires = Tick.zero
+
+        mutating func admitParked(into verdicts: inout Verdicts) {
+            while let arrival = ids.first.flatMap({ parked.removeValue(forKey: $0) }) {
+                ids.removeFirst()
+                verdicts.admitted.append(arrival)
+            }
+        }
+    }
+
+    /// A client that has not repeated its oldest refused send after this time has given it up.
+    static let patienceMilliseconds: UInt64 = 10_000
+    static let parkingMilliseconds: UInt64 = 1_000
+    /// Further sends are refused without being remembered.
+    private static let lineMax = 1_024
+
+    private var lines: [Pipeline: Line] = [:]
+
+    var isEmpty: Bool { lines.isEmpty }
+    var hasParked: Bool { lines.values.contains { !$0.parked.isEmpty } }
+
+    mutating func take(_ arrival: Arrival, _ send: Send, now: Tick) -> Verdicts {
+        guard var line = lines.removeValue(forKey: send.pipeline), !Mutant.plants(.refusedSendOvertaken)
+        else {
+            return Verdicts(admitted: [arrival])
+        }
+        defer { if !line.ids.isEmpty { lines[send.pipeline] = line } }
+        let place = line.ids.firstIndex(of: send.id) ?? line.ids.count
+        guard place < Self.lineMax, line.parked[send.id] == nil else {
+            return Verdicts(refused: [(arrival.number, place)])
+        }
+        if place == line.ids.count { line.ids.append(send.id) }
+        if place == 0 { line.expires = now + Self.patienceMilliseconds }
+        line.parked[send.id] = arrival
+        var verdicts = Verdicts()
+        line.admitParked(into: &verdicts)
+        return verdicts
+    }
+
+    /// These sends of one pipeline had been admitted, so they come before those that wait in its line.
+    mutating func refusedAfterAdmission(_ ids: [ClientMessageID], of pipeline: Pipeline, now: Tick) {
+        var (line, seen) = (lines[pipeline] ?? Line(), Set<ClientMessageID>())
+        line.ids = (ids + line.ids).filter { seen.insert($0).inserted }
+        line.expires = now + Self.patienceMilliseconds
+        lines[pipeline] = line
+    }
+
+    /// A send was refused on its way to `take`, so it comes after all others.
+    mutating func refusedBeforeAdmission(_ send: Send, now: Tick) {
+        let ids = lines[send.pipeline]?.ids ?? []
+        if ids.isEmpty || ids.first == send.id {
+            refusedAfterAdmission([send.id], of: send.pipeline, now: now)
+        } else if ids.count < Self.lineMax, !ids.contains(send.id) {
+            lines[send.pipeline]?.ids.append(send.id)
+        }
+    }
+
+    /// Refuses what was parked for too long, and ends the lines whose clients have given up.
+    mutating func tick(now: Tick) -> Verdicts {
+        var verdicts = Verdicts()
+        let due = lines.filter { _, line in
+            line.expires <= now || line.parked.values.contains { $0.since + Self.parkingMilliseconds <= now }
+        }
+        for case (let pipeline, var line) in due.sorted(by: { $0.key < $1.key }) {
+            for (place, id) in line.ids.enumerated() {
+                guard let arrival = line.parked[id] else { continue }
+                if line.expires <= now {
+                    verdicts.admitted.append(arrival)
+                } else if arrival.since + Self.parkingMilliseconds <= now {
+                    line.parked[id] = nil
+                    verdicts.refused.append((arrival.number, place))
+                }
+            }
+            lines[pipeline] = line.expires <= now ? nil : line
+        }
+        return verdicts
+    }
+}

@@ -1,0 +1,136 @@
+import Consensus
+import PeerFrames
+import PeerProtocol
+import Snapshots
+import Vocabulary
+
+/// The snapshots that one shard sends.
+///
+/// Committed state is valid in every term. So from `Feature.release5` on, a transfer continues when its sender stops
+/// leading. The next leader offers its own snapshot, is told of that one, and asks again every second.
+struct OutgoingSnapshots<Ports: ShardPorts> {
+    private struct Transfer {
+        var sender: SnapshotSender
+        var outlastsTerm: Bool
+    }
+
+    private var transfers: [UInt64: Transfer] = [:]
+    /// Offers whose receivers are getting an earlier leader's snapshot, and how much they have of it.
+    private var postponed: [(offer: SnapshotOffer, bytes: Int)] = []
+    /// Begins with the shard's number, so that answers find it. The rest starts at random, so that transfers of an earlier
+    /// process are never taken for this one's.
+    private var nextTransfer: UInt64
+    private let ports: Ports
+
+    init(ports: Ports, shard: Int, seed: UInt64) {
+        nextTransfer = UInt64(shard) << 48 | seed >> 20 | 1
+        self.ports = ports
+    }
+
+    var isEmpty: Bool { transfers.isEmpty }
+
+    /// Bytes sent so far of the group's snapshots that are under way.
+    func sentBytes(of group: RaftGroupID) -> Int {
+        let others = postponed.reduce(0) { $0 + ($1.offer.group == group ? $1.bytes : 0) }
+        return transfers.values.reduce(others) {
+            $0 + ($1.sender.offer.group == group ? $1.sender.sentBytes : 0)
+        }
+    }
+
+    mutating func begin(_ order: SnapshotOrder, featureLevel: UInt32, raft: inout MultiRaft, now: Tick) {
+        guard let status = raft.status(of: order.group) else { return }
+        let offer = SnapshotOffer(
+            transfer: nextTransfer, group: order.group, to: order.to.id, term: status.term, point: order.point
+        )
+        nextTransfer += 1
+        // The outcome of an earlier transfer to this replica must not be taken for that of the new one.
+        transfers = transfers.filter { !$1.sender.offer.isReplaced(by: offer) }
+        postponed.removeAll { $0.offer.isReplaced(by: offer) }
+        let format = SnapshotFormat(featureLevel: featureLevel)
+        guard let supply = ports.readSnapshot(offer, generation: status.generation, format: format) else {
+            return raft.snapshotSent(group: order.group, to: order.to.id, success: false)
+        }
+        transfers[offer.transfer] = Transfer(
+            sender: SnapshotSender(
+                offer, to: order.to.node, supply: supply, isResumable: format >= .packed, now: now),
+            outlastsTerm: format == .tables && !Mutant.plants(.copyEndsWithTerm))
+        let first =
+            format == .tables ? .offer(offer, logStart: order.logStart) : offer.begin(from: status.replica)
+        ports.send([.snapshot(first)], to: order.to.node)
+        resume(offer.transfer, now: now)
+    }
+
+    /// Takes a frame from a receiver, and ignores those that a sender sends.
+    mutating func receive(_ frame: SnapshotFrame, raft: inout MultiRaft, now: Tick) {
+        switch frame {
+        case .progress(let transfer, let received):
+            transfers[transfer]?.sender.progressed(received, now: now)
+            resume(transfer, now: now)
+        case .rewind(let transfer, let received, let attempt):
+            if transfers[transfer]?.sender.rewind(to: received, attempt: attempt, now: now) == true {
+                ports.observe(.snapshotResumed)
+            }
+            resume(transfer, now: now)
+        case .finished(let transfer, let installed):
+            guard let offer = transfers.removeValue(forKey: transfer)?.sender.offer else { return }
+            report(offer, success: installed, to: &raft)
+        case .underway(let transfer, let index, let bytes):
+            guard let offer = transfers.removeValue(forKey: transfer)?.sender.offer,
+                raft.status(of: offer.group)?.awaits(offer) == true
+            else { return }
+            raft.snapshotIsUnderway(group: offer.group, to: offer.to, index: index)
+            postponed.append((offer, Int(clamping: bytes)))
+        case .begin, .offer, .chunk, .packed, .table, .end, .query: break
+        }
+    }
+
+    mutating func resume(_ number: UInt64, now: Tick) {
+        guard var transfer = transfers.removeValue(forKey: number) else { return }
+        let (node, sent, wire) = (transfer.sender.node, transfer.sender.sentBytes, transfer.sender.wireBytes)
+        let frames = transfer.sender.nextFrames(
+            pace: ports.snapshotRateLimit, room: ports.room(for: node), now: now)
+        transfers[number] = transfer
+        guard !frames.isEmpty else { return }
+        ports.observe(
+            .snapshotSent(
+                bytes: transfer.sender.sentBytes - sent, wireBytes: transfer.sender.wireBytes - wire))
+        ports.send(frames.map { .snapshot($0) }, to: node)
+    }
+
+    /// Continues transfers that wait for the rate limit or for their link.
+    mutating func resumeAll(now: Tick) {
+        for number in transfers.keys.sorted() { resume(number, now: now) }
+    }
+
+    /// Gives up transfers that are no longer needed, or whose peer has long been silent. Raft starts new ones. Call this
+    /// once a second.
+    mutating func expire(raft: inout MultiRaft, now: Tick) {
+        // Raft asks the follower for the entries after that copy, and orders another snapshot if it is still incomplete.
+        for (offer, _) in exchange(&postponed, with: []) { report(offer, success: true, to: &raft) }
+        for (number, transfer) in transfers.sorted(by: { $0.key < $1.key })
+        where transfer.sender.hasExpired(now: now) || !isNeeded(transfer, raft) {
+            transfers[number] = nil
+            report(transfer.sender.offer, success: false, to: &raft)
+        }
+    }
+
+    mutating func stop() { transfers = [:] }
+
+    private func isNeeded(_ transfer: Transfer, _ raft: MultiRaft) -> Bool {
+        let offer = transfer.sender.offer
+        guard let status = raft.status(of: offer.group) else { return false }
+        if status.isLeader, status.term == offer.term { return status.awaits(offer) }
+        return transfer.outlastsTerm && status.configuration.everyone.contains { $0.id == offer.to }
+    }
+
+    private func report(_ offer: SnapshotOffer, success: Bool, to raft: inout MultiRaft) {
+        guard raft.position(of: offer.group)?.term == offer.term else { return }
+        raft.snapshotSent(group: offer.group, to: offer.to, success: success)
+    }
+}
+
+extension SnapshotOffer {
+    fileprivate func isReplaced(by other: SnapshotOffer) -> Bool {
+        (group, to, term) == (other.group, other.to, other.term)
+    }
+}

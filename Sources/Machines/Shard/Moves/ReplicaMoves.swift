@@ -1,0 +1,86 @@
+import Consensus
+import PeerProtocol
+import Vocabulary
+
+/// The moves of the partitions that one shard leads: group 0 states the intent, the group's leader carries it out and
+/// reports (rules M1 and M2).
+struct ReplicaMoves<Ports: ShardPorts> {
+    /// Groups led here whose replicas may not be as group 0 wants them.
+    var unsettled: Set<RaftGroupID> = []
+    /// The new replicas of each move that have the partition's uploaded files.
+    private var withFiles: [RaftGroupID: Set<ReplicaID>] = [:]
+    private var watch = MoveWatch()
+    /// Groups that go on from this node's replica after their quorum was lost.
+    private let recovered: [RaftGroupID: LossEvent]
+    private let ports: Ports
+
+    init(ports: Ports, recovered: [RaftGroupID: LossEvent]) {
+        self.ports = ports
+        self.recovered = recovered
+    }
+
+    mutating func filesCopied(of group: RaftGroupID, to replicas: [Replica]) {
+        withFiles[group] = Set(replicas.map(\.id))
+    }
+
+    /// This node's replica is gone.
+    mutating func forget(_ group: RaftGroupID) { withFiles[group] = nil }
+
+    /// Takes the next step of the change of a group that is led here.
+    mutating func drive(
+        _ group: RaftGroupID, metadata: ClusterMetadata, raft: inout MultiRaft, mayHaveFiles: () -> Bool
+    ) {
+        guard let partition = group.partition, let assignment = metadata.assignment(of: partition),
+            let status = raft.status(of: group), !assignment.isSettled(status)
+        else {
+            unsettled.remove(group)
+            return
+        }
+        unsettled.insert(group)
+        let current = status.configuration
+        if let event = recovered[group], !status.isConfigurationInFlight, current.voters == [event.survivor],
+            !current.isJoint, assignment.voters != current.voters
+        {
+            return report(.recover(event, version: assignment.version))
+        }
+        let files = fileHolders(of: group, mayHaveFiles: assignment.move != nil && mayHaveFiles())
+        guard let step = metadata.nextStep(of: partition, status: status, files: files) else { return }
+        ports.observe(.step(assignment, step))
+        switch step {
+        case .change(let voters, let learners):
+            _ = raft.changeConfiguration(group: group, to: voters, learners: learners)
+        case .enterJoint(let voters, let move): raft.enterJoint(group: group, voters: voters, move: move)
+        case .leaveJoint: raft.leaveJoint(group: group)
+        case .report(let command): report(command)
+        case .copyFiles(let replicas): ports.copyFiles(of: partition, to: replicas)
+        }
+    }
+
+    /// Reports the moves that make no progress. Call this once a second.
+    mutating func findStuck(
+        metadata: ClusterMetadata, raft: MultiRaft, snapshots: OutgoingSnapshots<Ports>, now: Tick,
+        mayHaveFiles: (RaftGroupID) -> Bool
+    ) {
+        var moves: [RaftGroupID: MoveWatch.Progress] = [:]
+        for group in unsettled {
+            guard let partition = group.partition, let assignment = metadata.assignment(of: partition),
+                assignment.move != nil, let status = raft.status(of: group)
+            else { continue }
+            let files = fileHolders(of: group, mayHaveFiles: mayHaveFiles(group))
+            // Files are copied elsewhere, and their progress is not known here.
+            if case .copyFiles? = metadata.nextStep(of: partition, status: status, files: files) { continue }
+            moves[group] = MoveWatch.Progress(
+                assignment, status: status, snapshotBytes: snapshots.sentBytes(of: group))
+        }
+        let before = watch.stuck.count
+        let stuck = watch.observe(moves, now: now).compactMap(\.partition)
+        ports.observe(.movesStuck(stuck, change: watch.stuck.count - before))
+    }
+
+    private func fileHolders(of group: RaftGroupID, mayHaveFiles: Bool) -> FileHolders {
+        mayHaveFiles ? .voters(and: withFiles[group] ?? []) : .everybody
+    }
+
+    /// Reports to group 0, wherever its leader is. Lost reports are repeated by the next look at the move.
+    private func report(_ command: MetadataCommand) { ports.proposeMetadata(command) }
+}

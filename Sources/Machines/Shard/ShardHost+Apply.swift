@@ -1,0 +1,71 @@
+import Chat
+import Consensus
+import PeerProtocol
+import Vocabulary
+
+extension ShardHost {
+    /// Applies committed entries, that are durable here (rule D4), in one atomic write with the applied index
+    /// (rule R1); then the leader's machines hear of it.
+    mutating func apply(_ entries: [LogEntry], group: RaftGroupID) {
+        if group == .metadata { return apply(metadata: entries) }
+        guard let hosted = replicas[group], !entries.isEmpty else { return }
+        var transaction = StateTransaction(
+            base: ports.view(of: group, generation: hosted.generation), digest: hosted.digest)
+        var outcomes: [AppliedCommand] = []
+        var hasChangedConfiguration = false
+        // Only a leader tells anybody what became of a command.
+        let isLeading = partitions.leads(group)
+        let machine = ChatMachine(isLeading: isLeading)
+        do {
+            for entry in entries {
+                switch entry.payload {
+                case .command(let bytes):
+                    let applied = try machine.apply(entry: bytes, at: entry.index, in: &transaction)
+                    if isLeading { for outcome in applied { outcomes.append((entry.index, outcome)) } }
+                case .empty:
+                    if hosted.isLeader && entry.term == hosted.term { replicas[group]?.isTermOpen = true }
+                case .configuration: hasChangedConfiguration = true
+                }
+                if isCompared(at: entry.index, of: group) {
+                    raft.noteState(
+                        group: group, StateMark(index: entry.index, digest: transaction.changes.digest))
+                }
+            }
+        } catch {
+            return end(.unreadableEntry(error, group))
+        }
+        write(transaction, of: entries, group: group)
+        if isLeading {
+            for case (_, .message(let message)) in outcomes where message.change != nil {
+                totals.messagesCommitted += 1
+            }
+            ports.observe(.committed(group, entries: entries.count, outcomes: outcomes))
+            partitions.applied(outcomes, group: group, replicas.state(of: group), logs: &raft)
+        } else {
+            startLeadingIfOpen(group)
+        }
+        serveApplied()
+        if hasChangedConfiguration { driveConfiguration(of: group) }
+    }
+
+    /// Whoever asks how far the replicas have come is told of what they have, not of what they let gather.
+    mutating func applyGathered(_ wanted: some Sequence<RaftGroupID>) {
+        let gathered = wanted.filter { raft.applyNow(group: $0) }
+        if !gathered.isEmpty { pump() }
+    }
+
+    mutating func write(
+        _ transaction: StateTransaction<Ports.View>, of entries: [LogEntry], group: RaftGroupID
+    ) {
+        guard var hosted = replicas[group], let last = entries.last else { return }
+        hosted.digest = ports.write(transaction, of: entries, group: group, generation: hosted.generation)
+        hosted.applied = last.index
+        replicas[group] = hosted
+        raft.applied(group: group, through: last.index)
+    }
+
+    /// Whether the replicas compare their digests at this index (rule R4).
+    func isCompared(at index: LogIndex, of group: RaftGroupID) -> Bool {
+        StateMark.isDue(at: index, of: group, every: settings.markEntries)
+    }
+}

@@ -1,0 +1,65 @@
+import Chat
+import Consensus
+import PeerProtocol
+import Vocabulary
+
+/// The time of the groups that this node leads (rule H11).
+extension ShardHost {
+    /// Until every member can compare clocks, the time is this node's own.
+    private var comparesClocks: Bool { Feature.release2.isEnabled(at: replicas.featureLevel) }
+
+    func time(of group: RaftGroupID, clocks: PeerClocks) -> GroupTime {
+        let wall = replicas.wall
+        guard comparesClocks, let voters = raft.voters(of: group) else {
+            return GroupTime(own: wall, now: now)
+        }
+        return clocks.time(of: voters.map(\.node), wall: wall, now: now)
+    }
+
+    /// Whether this node knows the time well enough to lead the group.
+    func canDate(_ group: RaftGroupID, clocks: PeerClocks) -> Bool {
+        guard comparesClocks, let voters = raft.voters(of: group) else { return true }
+        return clocks.canDate(for: voters.map(\.node), wall: replicas.wall, now: now)
+    }
+
+    /// Updates the time of led groups. Most have the same voters.
+    mutating func updateTimes(of led: ArraySlice<RaftGroupID>) {
+        let clocks = ports.clocks
+        var known: (voters: [Replica], time: GroupTime)?
+        for group in led {
+            let voters = raft.voters(of: group) ?? []
+            let isKnown = known?.voters.lazy.map(\.node).elementsEqual(voters.lazy.map(\.node)) ?? false
+            if !isKnown { known = (voters, time(of: group, clocks: clocks)) }
+            replicas[group]?.time = known?.time
+        }
+    }
+
+    /// Groups that this node leads and cannot date yet wait for the peers' answers.
+    mutating func startDelayed() {
+        if delayed.isEmpty { return }
+        for group in delayed.sorted() { startLeadingIfOpen(group) }
+        if comparesClocks, !delayed.isEmpty { ports.askClock(of: nil) }
+    }
+
+    /// A node that is being drained has a clock, too.
+    private var members: [NodeID] { metadata?.present.map(\.node) ?? [] }
+
+    /// Members that should lead nothing because their clocks are wrong.
+    func membersWithWrongClocks() -> Set<NodeID> {
+        guard comparesClocks else { return [] }
+        return ports.clocks.wrong(among: members, wall: replicas.wall, now: now)
+    }
+
+    /// Asks other nodes for their time, and records what the majority says.
+    mutating func compareClocks() {
+        guard comparesClocks else { return }
+        let (wall, members) = (replicas.wall, members.sorted())
+        let (known, wrong) = (ports.clocks, membersWithWrongClocks())
+        let peers = clockSurvey.round(
+            of: members.filter { [settings] in $0 != settings.node }, wrong: wrong,
+            isInDoubt: wrong.contains(settings.node)
+                || known.time(of: members, wall: wall, now: now).trust == .disputed)
+        for peer in peers { ports.askClock(of: peer) }
+        ports.settleClocks(among: members, wall: wall, now: now)
+    }
+}

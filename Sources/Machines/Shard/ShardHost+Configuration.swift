@@ -1,0 +1,107 @@
+import Chat
+import Consensus
+import PeerProtocol
+import Snapshots
+import Vocabulary
+
+/// Creates and removes the shard's replicas as group 0 wants them, and connects `ReplicaMoves` with those that it leads.
+extension ShardHost {
+    /// New metadata: replicas that this node should have come to be, others go.
+    mutating func adopt(_ metadata: ClusterMetadata) {
+        if let known = self.metadata, known.epoch >= metadata.epoch { return }
+        var changed = self.metadata.flatMap { metadata.partitions(changedSince: $0) }
+        if Mutant.plants(.changedPartitionSkipped), changed?.count == 1 { changed = [] }
+        self.metadata = metadata
+        replicas.featureLevel = metadata.featureLevel
+        replicas.featureMax = metadata.featureMax
+        partitions.featureLevel = metadata.featureLevel
+        raft.allowPromises(Feature.quietGroups.isEnabled(at: metadata.featureLevel))
+        reconcile(changed)
+        for group in hostedGroups(among: changed) where replicas[group]?.isLeader == true {
+            moves.unsettled.insert(group)
+            startLeadingIfOpen(group)
+        }
+        driveConfigurations()
+    }
+
+    private func hostedGroups(among some: [PartitionID]?) -> [RaftGroupID] {
+        some?.map { RaftGroupID($0) }.filter { replicas[$0] != nil } ?? replicas.groups.keys.sorted()
+    }
+
+    /// Brings the replicas of this shard in line with the metadata.
+    ///
+    /// - Parameter some: the partitions that may differ; `nil`: all. Each step of a move changes one of thousands.
+    mutating func reconcile(_ some: [PartitionID]?) {
+        guard let metadata else { return }
+        var held: [RaftGroupID: ReplicaID] = [:]
+        for group in hostedGroups(among: some) where group != .metadata {
+            held[group] = raft.position(of: group)?.replica
+        }
+        let duties = ReplicaDuties(
+            metadata: metadata, node: settings.node, held: held, buried: buried, among: some)
+        for group in duties.remove { remove(group) }
+        for replica in duties.create where isMine(replica.group) {
+            // The state of a former replica must be gone first; `removed` comes back to it.
+            guard retired.makeWay(for: replica.group) else { continue }
+            create(replica.group, replica: replica.replica.id, configuration: replica.initialConfiguration)
+        }
+    }
+
+    mutating func create(_ group: RaftGroupID, replica: ReplicaID, configuration: Configuration) {
+        replicas[group] = HostedGroup()
+        raft.create(group: group, replica: replica, configuration: configuration, now: running.now)
+        ports.observe(.created(group, replica, configuration))
+    }
+
+    private func isMine(_ group: RaftGroupID) -> Bool { Int(group.raw) % settings.count == settings.index }
+
+    private mutating func remove(_ group: RaftGroupID) {
+        guard let hosted = replicas[group] else { return }
+        stopLeading(group)
+        if let status = raft.status(of: group) { buried[group, default: []].insert(status.replica) }
+        raft.bury(group: group, now: running.now)
+        replicas[group] = nil
+        moves.forget(group)
+        updateInbox { $0.drop(group) }
+        retired.retire(hosted.generation, of: group, isReplicaGone: true)
+    }
+
+    /// Takes the next step of every change that a group led here is in.
+    mutating func driveConfigurations() {
+        raft.undoMoves { [metadata, ports] group, joint in
+            guard metadata?.hasAborted(joint, of: group) == true else { return false }
+            ports.observe(.moveUndone)
+            return true
+        }
+        for group in moves.unsettled.sorted() { driveConfiguration(of: group) }
+    }
+
+    /// Takes the next step of one group's change; at once, when a step of it has just been committed.
+    mutating func driveConfiguration(of group: RaftGroupID) {
+        guard replicas[group]?.isLeader == true, let metadata else {
+            moves.unsettled.remove(group)
+            return
+        }
+        moves.drive(group, metadata: metadata, raft: &raft) { replicas.mayHaveFiles(group) }
+    }
+
+    mutating func watchMoves() {
+        guard let metadata else { return }
+        moves.findStuck(
+            metadata: metadata, raft: raft, snapshots: snapshotsOut, now: now,
+            mayHaveFiles: replicas.mayHaveFiles)
+    }
+
+    /// The new replicas of a move have the partition's files.
+    mutating func filesCopied(of group: RaftGroupID, to holders: [Replica]) {
+        if replicas[group] != nil { moves.filesCopied(of: group, to: holders) }
+        driveConfiguration(of: group)
+    }
+}
+
+extension Replicas {
+    /// Until its term is open, a leader may not have applied all uploads.
+    fileprivate func mayHaveFiles(_ group: RaftGroupID) -> Bool {
+        groups[group]?.isTermOpen != true || reader(group).hasFiles
+    }
+}

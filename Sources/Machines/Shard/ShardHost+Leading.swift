@@ -1,0 +1,98 @@
+import Chat
+import Consensus
+import Model
+import PeerProtocol
+import Vocabulary
+
+/// Starts, ends and hands over leaderships.
+extension ShardHost {
+    /// Entries that the heir of a leadership may lack.
+    private static var transferLagMax: Int { 256 }
+
+    mutating func leadershipChanged(_ change: LeadershipChange) {
+        guard var hosted = replicas[change.group] else { return }
+        let wasLeader = hosted.isLeader
+        let isNewTerm = hosted.term != change.term
+        hosted.isLeader = change.isLeader
+        hosted.term = change.term
+        if isNewTerm || !change.isLeader { hosted.isTermOpen = false }
+        replicas[change.group] = hosted
+        if wasLeader && (!change.isLeader || isNewTerm) {
+            stopLeading(change.group)
+            if change.group == .metadata { metadataHost?.forgetProposals() }
+        }
+        if change.isLeader && (!wasLeader || isNewTerm) {
+            moves.unsettled.insert(change.group)
+            totals.elections += 1
+            ports.observe(.elected(change.group, change.term))
+            if change.group == .metadata { ports.announceLeading(.metadata, term: change.term) }
+            if Mutant.plants(.leadsBeforeTermOpens) {
+                replicas[change.group]?.isTermOpen = true
+                startLeadingIfOpen(change.group)
+            }
+        }
+    }
+
+    /// Once the entry that opens the term is applied, everything committed before it is in the state. After a
+    /// restart that may be before the metadata is known, or the time: `adopt` and `startDelayed` come back to it.
+    mutating func startLeadingIfOpen(_ group: RaftGroupID) {
+        delayed.remove(group)
+        guard let hosted = replicas[group], hosted.isLeader, hosted.isTermOpen, !partitions.leads(group),
+            group != .metadata, let metadata, metadata.partitionCount > 0
+        else { return }
+        let clocks = ports.clocks
+        guard canDate(group, clocks: clocks) else {
+            delayed.insert(group)
+            return
+        }
+        let time = time(of: group, clocks: clocks)
+        replicas[group]?.time = time
+        partitions.startLeading(
+            group, term: hosted.term, partitionCount: metadata.partitionCount, replicas.state(of: group))
+        ports.announceLeading(group, term: hosted.term)
+    }
+
+    mutating func stopLeading(_ group: RaftGroupID) {
+        ports.withdrawLeading(group)
+        partitions.stopLeading(group)
+    }
+
+    // MARK: Handing over
+
+    @discardableResult
+    mutating func transferLeadership(of group: RaftGroupID, to node: NodeID) -> Bool {
+        partitions.writeBookkeeping(of: group, now: replicas.moment(in: group), logs: &raft)
+        return raft.transferLeadership(group: group, to: node)
+    }
+
+    /// Hands a leadership over if the follower has nearly everything: until it has all, a transfer holds proposals up.
+    mutating func rebalance(_ group: RaftGroupID, to node: NodeID) {
+        guard replicas[group]?.isLeader == true, let followers = raft.status(of: group)?.progress,
+            followers.contains(where: {
+                $0.replica.node == node && $0.state == .replicate && $0.lag < Self.transferLagMax
+            })
+        else { return }
+        transferLeadership(of: group, to: node)
+    }
+
+    mutating func transferLeaders(to nodes: [NodeID]) {
+        handover = LeaderHandover(
+            groups: replicas.groups.filter(\.value.isLeader).keys.sorted(), targets: nodes)
+        continueHandover()
+    }
+
+    /// Called every tick, so that the new leaders do not all begin at the same moment.
+    mutating func continueHandover() {
+        for group in handover.next() where replicas[group]?.isLeader == true {
+            let targets = (raft.voters(of: group) ?? []).map(\.node).filter {
+                $0 != settings.node && handover.targets.contains($0)
+            }
+            // Each group asks another one first, or a single node would inherit everything.
+            let first = Int(group.raw) / settings.count % max(1, targets.count)
+            for target in targets[first...] + targets[..<first]
+            where transferLeadership(of: group, to: target) {
+                break
+            }
+        }
+    }
+}

@@ -1,0 +1,133 @@
+import Chat
+import Codec
+import Consensus
+import PeerProtocol
+import Vocabulary
+
+/// Plans replicas and leaders, with `ShardPlan`s.
+extension ShardHost {
+    /// Without news the coordinator looks this often.
+    private static var coordinateMilliseconds: UInt64 { 1_000 }
+
+    mutating func carryOut(_ result: ShardPlan.Result) {
+        switch result.answer {
+        case .replicas(let round, let commands):
+            planning.isCoordinating = false
+            propose(commands, of: round)
+            coordinate()
+        case .leaders(let seen, let transfers):
+            planning.isBalancing = false
+            planning.balanced = transfers.isEmpty ? seen : nil
+            for transfer in transfers where transfer.from == settings.node {
+                ports.rebalance(RaftGroupID(transfer.partition), to: transfer.to)
+            }
+        }
+    }
+
+    // MARK: Replicas
+
+    /// On group 0's leader: the coordinator's next commands, and group 0's own membership.
+    mutating func coordinate() {
+        guard let host = metadataHost, replicas[.metadata]?.isLeader == true,
+            let status = raft.status(of: .metadata)
+        else { return }
+        let state = host.state
+        if case .change(let voters, let learners)? = state.nextMetadataStep(status: status) {
+            _ = raft.changeConfiguration(group: .metadata, to: voters, learners: learners)
+        }
+        guard host.coordinatorPending.isEmpty, !planning.isCoordinating else { return }
+        if state.lacksAccountKey {
+            return proposeAsCoordinator(
+                .keepAccountKey(ports.secretBytes(count: ClusterMetadata.accountKeyByteCount)))
+        }
+        let seen = coordinatorInput(state, status)
+        let last = planning.coordinated.flatMap {
+            $0.input == seen && $0.epoch == state.epoch || Mutant.plants(.settledPlanKept) ? $0 : nil
+        }
+        if let last, now.since(last.at) < Self.coordinateMilliseconds { return }
+        let round = Planning.Round(
+            input: seen, epoch: state.epoch, at: now,
+            isSettled: last?.isSettled == true && !state.partitions.hasMoves)
+        planning.isCoordinating = true
+        ports.compute(
+            ShardPlan(coordinator: settings.coordinator, state: state, question: .replicas(round, status)))
+    }
+
+    private func coordinatorInput(_ state: ClusterMetadata, _ status: RaftStatus) -> CoordinatorInput {
+        CoordinatorInput(
+            term: status.term, members: state.members,
+            liveness: ports.liveness.withUnheard(of: state, since: startedAt, now: now),
+            configuration: status.configuration, isConfigurationInFlight: status.isConfigurationInFlight)
+    }
+
+    /// A plan is dropped if the members have changed meanwhile. Moves may have advanced: commands about a partition name
+    /// its version or move, and are refused if that has passed.
+    private mutating func propose(_ commands: [MetadataCommand], of round: Planning.Round) {
+        guard let state = metadataHost?.state, let status = raft.status(of: .metadata),
+            coordinatorInput(state, status) == round.input || Mutant.plants(.stalePlanProposed)
+        else { return }
+        planning.coordinated = round
+        planning.coordinated?.isSettled = commands.isEmpty
+        for command in commands.prefix(ClusterMetadata.commandsPerPlanMax) { proposeAsCoordinator(command) }
+    }
+
+    private mutating func proposeAsCoordinator(_ command: MetadataCommand) {
+        guard case .success(let position) = raft.propose(group: .metadata, command: command.encoded()) else {
+            return
+        }
+        metadataHost?.coordinatorPending.insert(position.index)
+        ports.observe(.coordinated(command))
+    }
+
+    // MARK: Leaders
+
+    /// Hands leaderships over that this node should not have (uneven, draining, a wrong clock); about once a second, for
+    /// all shards. There is a new plan only when something has changed, or was left to do.
+    mutating func balanceLeaders() {
+        guard let metadata, !planning.isBalancing else { return }
+        let leaders = ports.leaders
+        let seen = LeaderBalance(
+            epoch: metadata.epoch, leaders: leaders.version, liveness: ports.liveness,
+            unfit: membersWithWrongClocks())
+        if seen == planning.balanced { return }
+        planning.isBalancing = true
+        ports.compute(
+            ShardPlan(coordinator: settings.coordinator, state: metadata, question: .leaders(seen, leaders)))
+    }
+}
+
+/// Which plans are being computed, and what the last ones were based on.
+struct Planning {
+    struct Round {
+        var input: CoordinatorInput
+        var epoch: Epoch
+        var at: Tick
+        /// There was nothing to do: in the last plan for the same input, and afterwards in this one.
+        var isSettled: Bool
+    }
+
+    var isCoordinating = false
+    var coordinated: Round?
+    var isBalancing = false
+    /// Set if the leaders were as they should be.
+    var balanced: LeaderBalance?
+}
+
+/// What the coordinator decides on, beside the partitions and the time.
+struct CoordinatorInput: Hashable {
+    /// Of group 0, like the configuration.
+    var term: Term
+    var members: [NodeID: ClusterMember]
+    var liveness: [NodeID: Coordinator.Liveness]
+    var configuration: Configuration
+    var isConfigurationInFlight: Bool
+}
+
+/// What decides which node should lead what.
+struct LeaderBalance: Hashable {
+    var epoch: Epoch
+    /// `LeaderHints.version`
+    var leaders: UInt64
+    var liveness: [NodeID: Coordinator.Liveness]
+    var unfit: Set<NodeID>
+}

@@ -1,0 +1,38 @@
+import Chat
+import Consensus
+import PeerProtocol
+import Vocabulary
+
+extension ShardHost {
+    /// Carries out the output of the machines until there is none left.
+    mutating func pump() {
+        while !hasEnded {
+            let output = raft.takeOutput()
+            if output.isEmpty { break }
+            if !output.persist.isEmpty {
+                retired.logged(in: output.sequence)
+                ports.append(output.persist, sequence: output.sequence)
+            }
+            ports.send(output)
+            for change in output.leadership { leadershipChanged(change) }
+            for (group, entries) in output.committed where !hasEnded { apply(entries, group: group) }
+            // Entries of this leader were replaced. For partitions, `stopLeading` answers who waits.
+            for failed in output.failedProposals where failed.group == .metadata {
+                metadataHost?.forgetProposals()
+            }
+            for read in output.reads { serve(read) }
+            for change in output.backlogChanges { ports.changeBacklog(change) }
+            for read in output.backlogReads {
+                raft.backlogRead(read, page: ports.backlogPage(of: read.group, from: read.from))
+            }
+            for order in output.snapshots {
+                snapshotsOut.begin(order, featureLevel: replicas.featureLevel, raft: &raft, now: now)
+            }
+            for dispute in output.disputes { ports.observe(.disputed(dispute)) }
+            for divergence in output.divergences { end(.diverged(divergence)) }
+            for lost in output.lostLogs { end(.lostLog(lost)) }
+        }
+        let output = partitions.takeOutput(now: now)
+        if !output.isEmpty, !hasEnded { ports.send(output) }
+    }
+}

@@ -1,0 +1,73 @@
+import Chat
+import Consensus
+import PeerProtocol
+import Vocabulary
+
+/// The state of a replica, and the entries that led to it.
+package struct GroupChanges: Sendable {
+    /// `nil` if this node has no replica.
+    package var state: StateMark?
+    /// All entries after the given index, up to `state`; `nil` if the log does not reach back that far.
+    package var entries: [LogEntry]?
+    package var generation: UInt32 = 0
+}
+
+/// The reads that wait for a confirmation of the leadership, beside those of `PartitionHost`.
+struct ConfirmedReads {
+    enum Read {
+        case metadata(@Sendable (ClusterMetadata?) -> Void)
+        case index(@Sendable (LogIndex?) -> Void)
+    }
+
+    /// Above the tokens of `PartitionHost`.
+    var nextToken: UInt64 = 1 << 63
+    var waiting: [UInt64: Read] = [:]
+    /// Confirmed reads of what is not applied here yet, including those of `PartitionHost`.
+    var awaitingApply: [ReadReady] = []
+}
+
+extension ShardHost {
+    mutating func confirm(_ read: ConfirmedReads.Read, of group: RaftGroupID) {
+        let token = reads.nextToken
+        reads.nextToken += 1
+        reads.waiting[token] = read
+        if !raft.read(group: group, token: token, now: running.now) {
+            serve(ReadReady(token: token, group: group, index: nil))
+        }
+    }
+
+    /// Leadership is confirmed as of a moment after the read arrived. Once its index is applied, the state holds at least
+    /// everything committed before the read (rule Q1).
+    mutating func serve(_ ready: ReadReady) {
+        if case .index(let answer)? = reads.waiting[ready.token] {
+            reads.waiting[ready.token] = nil
+            return answer(ready.index)
+        }
+        if let index = ready.index, let hosted = replicas[ready.group], hosted.applied < index,
+            !Mutant.plants(.readBeforeApply)
+        {
+            return reads.awaitingApply.append(ready)
+        }
+        let isLeader = ready.index != nil && replicas[ready.group] != nil
+        if case .metadata(let answer)? = reads.waiting.removeValue(forKey: ready.token) {
+            answer(isLeader ? metadataHost?.state : nil)
+        } else {
+            partitions.confirmed(ready.token, isLeader: isLeader, logs: &raft) { replicas.state(of: $0) }
+        }
+    }
+
+    mutating func serveApplied() {
+        if reads.awaitingApply.isEmpty { return }
+        for ready in exchange(&reads.awaitingApply, with: []) { serve(ready) }
+    }
+
+    /// For backups.
+    mutating func changes(of group: RaftGroupID, after index: LogIndex) -> GroupChanges {
+        applyGathered([group])
+        guard let hosted = replicas[group] else { return GroupChanges() }
+        return GroupChanges(
+            state: StateMark(index: hosted.applied, digest: hosted.digest),
+            entries: raft.entries(of: group, after: index, through: hosted.applied),
+            generation: hosted.generation)
+    }
+}

@@ -1,0 +1,130 @@
+import Consensus
+import PeerProtocol
+import Vocabulary
+
+/// The flushes of the state store, and the compactions of the logs that follow them.
+struct LogUpkeep {
+    /// A flush becomes urgent if the groups of this node together hold this much in memory. Afterwards they keep at
+    /// most half of it, so that the next flush does not become urgent at once.
+    static let inMemoryMax = LogSize(entries: 200_000, bytes: 128 << 20)
+    /// How many groups' logs are shortened in one turn of the event loop.
+    static let compactionsMax = 64
+    /// A turn ends earlier when it has freed this many entries, unless memory is short. Each takes a few cache misses.
+    static let freedEntriesMax = 1_000
+    /// How many entries of a group move to its backlog in one turn.
+    static let backlogStep = 2_048
+    /// How much is written to the log again in one turn, so that old segments can be deleted, and how much one group
+    /// then keeps.
+    static let restatedBytesMax = 256 << 10
+    static let keptWhenRestated = LogSize(entries: 1_024, bytes: 512 << 10)
+
+    var isFlushing = false
+    var flushes: FlushRhythm
+    /// What logs keep, as of the last flush, and the groups whose logs are not looked at yet.
+    var retention: LogRetention?
+    var toCompact: ArraySlice<RaftGroupID> = []
+    /// They took too much memory at the last look, which is at most a second old.
+    var areLogsTooLong = false
+    var restatements: Restatements
+
+    init(_ settings: ShardSettings, seed: UInt64, now: Tick) {
+        flushes = FlushRhythm(seed: seed, range: settings.flushMilliseconds, now: now)
+        restatements = Restatements(seed: seed)
+    }
+
+    var isBusy: Bool { !toCompact.isEmpty || !restatements.isEmpty }
+}
+
+extension ShardHost {
+    /// Adds the replicas that were found in the log. Call this before the first turn.
+    package mutating func restore(_ recovered: [RecoveredReplica], buried: [RaftGroupID: Set<ReplicaID>]) {
+        self.buried = buried
+        for replica in recovered.sorted(by: { $0.group < $1.group }) {
+            let mark = ports.mark(of: replica.group, generation: replica.generation)
+            replicas[replica.group] = HostedGroup(
+                generation: replica.generation, applied: mark.index, digest: mark.digest)
+            raft.restore(replica, applied: mark.index, now: running.now)
+        }
+    }
+
+    /// Flushes the state store from time to time, so that the logs can be compacted (rule R2). All shards share the
+    /// store. Normally the first one logs.flushes for all; the others only do so if their own logs are long.
+    mutating func flushIfNeeded() {
+        weighLogs()
+        guard !logs.isFlushing else { return }
+        let isDue = logs.flushes.isDue(now: now, isUrgent: logs.areLogsTooLong) {
+            settings.index == 0 ? ports.unflushedBytes : nil
+        }
+        guard isDue else { return }
+        logs.isFlushing = true
+        logs.flushes.began(now: now)
+        ports.flush(.compaction)
+    }
+
+    /// Goes through all groups, so it is too slow for every tick.
+    private mutating func weighLogs() {
+        let (held, shards) = (raft.logSizeOfAll, settings.count)
+        logs.areLogsTooLong =
+            held.entries > LogUpkeep.inMemoryMax.entries / shards
+            || held.bytes > LogUpkeep.inMemoryMax.bytes / shards
+    }
+
+    /// The state store has been flushed, so all logs can be shortened, a few groups in each turn.
+    mutating func compactLogs() {
+        logs.isFlushing = false
+        let ids = replicas.groups.keys.sorted()
+        let halves = 2 * settings.count
+        logs.retention = LogRetention(
+            held: ids.map { raft.logSize(of: $0) }, each: settings.keptOfGroup,
+            all: LogSize(
+                entries: LogUpkeep.inMemoryMax.entries / halves, bytes: LogUpkeep.inMemoryMax.bytes / halves))
+        logs.toCompact = ids[...]
+        tendLogs()
+    }
+
+    /// Does a little work on the logs with every tick (rule H12).
+    mutating func tendLogs() {
+        if let retention = logs.retention, !logs.toCompact.isEmpty {
+            // The last turn may have freed enough.
+            if logs.areLogsTooLong { weighLogs() }
+            var left = logs.areLogsTooLong ? Int.max : LogUpkeep.freedEntriesMax
+            for group in logs.toCompact.prefix(LogUpkeep.compactionsMax) where left > 0 {
+                logs.toCompact = logs.toCompact.dropFirst()
+                let step = raft.claimedIndex(of: group).map {
+                    max($0, raft.firstIndex(of: group)).advanced(by: LogUpkeep.backlogStep)
+                }
+                let kept = LogSize(entries: retention.entries, bytes: retention.bytes)
+                compact(group, keeping: kept, notAfter: step) { size, dropped in
+                    guard retention.isWorthCompacting(size, dropping: dropped) else { return false }
+                    left -= dropped
+                    return true
+                }
+                if let step, raft.firstIndex(of: group) > step { logs.toCompact.append(group) }
+            }
+        }
+        guard !logs.restatements.isEmpty else { return }
+        let next = logs.restatements.next(bytesMax: LogUpkeep.restatedBytesMax) {
+            min(raft.logSize(of: $0).bytes, LogUpkeep.keptWhenRestated.bytes)
+        }
+        for group in next where replicas[group] != nil {
+            compact(group, keeping: LogUpkeep.keptWhenRestated) { $1 > 0 }
+            raft.restate(group: group)
+        }
+    }
+
+    private mutating func compact(
+        _ group: RaftGroupID, keeping kept: LogSize, notAfter limit: LogIndex? = nil,
+        isWorthIt: (LogSize, Int) -> Bool
+    ) {
+        guard let hosted = replicas[group] else { return }
+        let size = raft.logSize(of: group)
+        guard size.entries > kept.entries || size.bytes > kept.bytes else { return }
+        let through = min(
+            limit ?? hosted.applied,
+            ports.persistedApplied(of: group, generation: hosted.generation),
+            raft.compactionIndex(of: group, keepingEntries: kept.entries, bytes: kept.bytes))
+        let first = raft.firstIndex(of: group)
+        guard through >= first, isWorthIt(size, through.distance(after: first) + 1) else { return }
+        raft.compact(group: group, through: through)
+    }
+}

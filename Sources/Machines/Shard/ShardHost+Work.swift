@@ -1,0 +1,79 @@
+import Chat
+import Consensus
+import Model
+import PeerFrames
+import PeerProtocol
+import Vocabulary
+
+/// Passes waiting work to the partitions that this shard leads, and lends them the time, the state and the logs.
+extension ShardHost {
+    /// Returns how much of a turn it has taken.
+    mutating func perform(_ input: PartitionInput, isOverdue: Bool) -> Int {
+        switch input {
+        case .request(let caller, let place, let group, let operation):
+            partitions.take(
+                operation, group: group, from: caller, at: place, isOverdue: isOverdue, logs: &raft
+            ) {
+                replicas.state(of: $0)
+            }
+            // Refusals must keep up with any number of requests.
+            if isOverdue { return 0 }
+        case .staleRead(let caller, let group, let query): serveStale(query, group: group, caller: caller)
+        case .fanout(let items):
+            partitions.receive(items, logs: &raft) { replicas.state(of: $0) }
+            return items.count
+        case .fanoutAcks(let acks): partitions.receive(acks)
+        case .memberQueries(let queries, let node):
+            partitions.receive(queries, from: node) { replicas.state(of: $0) }
+        case .memberSnapshots(let snapshots):
+            partitions.receive(snapshots, logs: &raft) { replicas.state(of: $0) }
+        case .typing(let items): partitions.receive(items, logs: &raft) { replicas.state(of: $0) }
+        case .calls(let items):
+            partitions.receive(
+                items, logs: &raft, states: { replicas.state(of: $0) },
+                isQuiet: { [ports] in ports.isOn($0, at: $1) })
+        case .lease(let renewal, let node): partitions.receive(renewal, from: node, now: now)
+        case .answered(let errand, let result):
+            partitions.answered(errand, result, now: replicas.moment(in: errand.group), logs: &raft)
+        case .leaderChanged(let group): partitions.leaderChanged(of: group)
+        case .peerLost(let node):
+            partitions.peerLost(node) { replicas.moment(in: $0) }
+            partitions.resendFanout { [leaders = ports.leaders] in leaders.leader(of: RaftGroupID($0)) == node
+            }
+        case .pushed(let result, let group, let term):
+            partitions.pushed(result, group: group, term: term, now: replicas.moment(in: group), logs: &raft)
+        case .eventsSent(let result): partitions.delivered(result, logs: &raft) { replicas.state(of: $0) }
+        }
+        return 1
+    }
+
+    mutating func tickLeaders() {
+        for group in partitions.takeDue(now: now) {
+            partitions.tick(group, replicas.state(of: group), logs: &raft) { [ports] in ports.isOn($0, at: $1)
+            }
+        }
+    }
+
+    /// This replica answers by itself, leader or not (guarantee G9), when it has come as far.
+    private mutating func serveStale(_ query: HistoryQuery, group: RaftGroupID, caller: Caller) {
+        applyGathered([group])
+        let page = replicas[group] == nil ? nil : replicas.reader(group).staleHistory(query)
+        partitions.answer(caller, page.map { .result(.history($0)) } ?? .notLeader(hint: nil))
+    }
+}
+
+extension MultiRaft: PartitionLogs {
+    package mutating func append(_ commands: [Command], to group: RaftGroupID) -> Result<
+        LogIndex, NotAppended
+    > {
+        switch propose(group: group, command: Command.encode(commands)) {
+        case .success(let position): .success(position.index)
+        case .failure(.overloaded): .failure(.overloaded)
+        case .failure: .failure(.notLeader)
+        }
+    }
+
+    package mutating func confirm(_ read: UInt64, of group: RaftGroupID) -> Bool {
+        self.read(group: group, token: read, now: now)
+    }
+}

@@ -1,0 +1,149 @@
+import Chat
+import Consensus
+import PeerProtocol
+import Snapshots
+import Vocabulary
+
+/// All replicas of one event loop: runs their Raft machines, their applied state, their moves and, where they lead, the
+/// machines of their conversations, groups and users. The node and the simulation differ only in their `ShardPorts`.
+///
+/// A shell sets the time, hands in what has arrived with `take`, and calls `tick` at `nextTick`. Then it ends the turn with
+/// `turn`, so that the entries of many groups leave as one log batch and one frame per peer.
+package struct ShardHost<Ports: ShardPorts> {
+    let ports: Ports
+    let settings: ShardSettings
+
+    package var raft: MultiRaft
+    package internal(set) var replicas: Replicas<Ports>
+    /// The partitions that this shard leads.
+    package internal(set) var partitions: PartitionHost<Ports.Home>
+    var work = WorkQueue()
+    var running: RunningClock
+    let startedAt: Tick
+    var timer = ShardTimer()
+    var hasEnded = false
+
+    /// The committed metadata as this shard knows it.
+    var metadata: ClusterMetadata?
+    /// Present on the shard that hosts group 0.
+    var metadataHost: MetadataHost?
+    var planning = Planning()
+    var clockSurvey = ClockSurvey()
+
+    /// Replicas that are gone for ever; a late or older word must not raise them (rules M2 and M3).
+    var buried: [RaftGroupID: Set<ReplicaID>] = [:]
+    var moves: ReplicaMoves<Ports>
+    var snapshotsOut: OutgoingSnapshots<Ports>
+    var snapshotsIn: SnapshotInbox
+    var retired: RetiredState<Ports>
+    var logs: LogUpkeep
+    var handover = LeaderHandover()
+
+    /// Groups that are to be led here once this node knows the time.
+    var delayed: Set<RaftGroupID> = []
+    var reads = ConfirmedReads()
+    /// What is not counted here stays zero.
+    var totals = ShardReport()
+
+    package init(_ settings: ShardSettings, ports: Ports, home: Ports.Home, seed: UInt64, now: Tick) {
+        self.ports = ports
+        self.settings = settings
+        startedAt = now
+        running = RunningClock(now: now)
+        raft = MultiRaft(node: settings.node, settings: settings.raft, generator: SeededGenerator(seed: seed))
+        replicas = Replicas(ports: ports, now: now)
+        partitions = PartitionHost(
+            node: settings.node, limits: settings.limits, push: settings.push, home: home)
+        partitions.sendsEvents = settings.sendsEvents
+        partitions.featureLevel = Feature.base.level
+        moves = ReplicaMoves(ports: ports, recovered: settings.recovered)
+        snapshotsOut = OutgoingSnapshots(ports: ports, shard: settings.index, seed: seed)
+        snapshotsIn = SnapshotInbox(unpack: ports.unpack)
+        retired = RetiredState(ports: ports)
+        logs = LogUpkeep(settings, seed: seed, now: now)
+    }
+
+    var now: Tick { replicas.now }
+
+    /// Call this at the start of every turn.
+    package mutating func setTime(_ now: Tick, wall: Timestamp) {
+        replicas.now = now
+        replicas.wall = wall
+        running.advance(to: now)
+    }
+
+    package mutating func take(_ input: consuming ShardInput) {
+        switch consume input {
+        case .work(let input): work.add(input, now: now)
+        case .raft(let messages, let node): raft.receive(messages, from: node, now: running.now)
+        case .heartbeat(let heartbeat, let node): raft.receive(heartbeat, from: node, now: running.now)
+        case .heartbeatAck(let ack, let node): raft.receive(ack, from: node, now: running.now)
+        case .snapshot(let frame, let node): receive(frame, from: node)
+        case .persisted(let sequence):
+            raft.persisted(through: sequence)
+            retired.persisted(through: sequence)
+        case .metadata(let metadata): adopt(metadata)
+        case .suspicion(let node, let isSuspect): raft.suspect(node: node, isSuspect, now: running.now)
+        case .roundTrip(let milliseconds): raft.roundTripMilliseconds = milliseconds
+        case .removed(let group):
+            retired.removed(group)
+            reconcile(group.partition.map { [$0] })
+        case .metadataCommand(let command, let answer): proposeMetadata(command, answer: answer)
+        case .join(let request, let answer): admit(request, answer: answer)
+        case .readMetadata(let answer): confirm(.metadata(answer), of: .metadata)
+        case .confirmIndex(let group, let answer): confirm(.index(answer), of: group)
+        case .planned(let result): carryOut(result)
+        case .restate(let pinned): logs.restatements.add(pinned.filter { replicas[$0] != nil })
+        case .flushed: compactLogs()
+        case .snapshotEvent(let event): take(event)
+        case .transferLeaders(let nodes): transferLeaders(to: nodes)
+        case .disk(let isLow, let isFull):
+            raft.isDiskLow = isLow
+            partitions.isDiskLow = isLow
+            updateInbox { $0.setDiskFull(isFull) }
+        case .transfer(let group, let node): transferLeadership(of: group, to: node)
+        case .rebalance(let group, let node): rebalance(group, to: node)
+        case .applied(let answer): answer(replicas.groups.mapValues(\.applied))
+        case .withoutFiles(let asked, let answer):
+            answer(asked.filter { replicas[$0] != nil && !replicas.reader($0).hasFileHistory })
+        case .report(let applied, let answer):
+            applyGathered(applied)
+            answer(report())
+        case .inventory(let group, let media, let answer):
+            answer(replicas.reader(group).inventory(after: media))
+        case .filesCopied(let group, let replicas): filesCopied(of: group, to: replicas)
+        case .changes(let group, let index, let answer): answer(changes(of: group, after: index))
+        }
+    }
+
+    /// Whether work is left after a turn. The shell then looks at its sockets, and starts another.
+    package var hasWork: Bool { !work.isEmpty }
+
+    /// Does a bounded amount of the waiting work, and carries out everything that follows from this turn.
+    ///
+    /// - Parameter isWorking: false leaves all work for the next turn.
+    /// - Returns: how much work was done.
+    @discardableResult
+    package mutating func turn(isWorking: Bool = true) -> Int {
+        var done = 0
+        let bound = Mutant.plants(.turnUnbounded) ? .max : settings.workPerTurn
+        while isWorking, done < bound, let (input, isOverdue) = work.take(now: now) {
+            done += perform(input, isOverdue: isOverdue)
+        }
+        pump()
+        hurry()
+        return done
+    }
+
+    /// Gives up all snapshots, before a planned end.
+    package mutating func stop() {
+        hasEnded = true
+        snapshotsOut.stop()
+        updateInbox { $0.close() }
+    }
+
+    mutating func end(_ failure: ShardFailure) {
+        hasEnded = true
+        ports.end(failure)
+    }
+}

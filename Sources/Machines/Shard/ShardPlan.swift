@@ -1,0 +1,49 @@
+import Chat
+import Consensus
+import PeerProtocol
+import Vocabulary
+
+/// A decision that looks at every partition. It has copies of all that it needs, so that it can be computed outside the
+/// event loop (rule H12), and may be out of date when it returns.
+package struct ShardPlan: Sendable {
+    enum Question: Sendable {
+        case replicas(Planning.Round, RaftStatus)
+        case leaders(LeaderBalance, LeaderHints)
+    }
+
+    package struct Result: Sendable {
+        enum Answer: Sendable {
+            case replicas(Planning.Round, [MetadataCommand])
+            case leaders(LeaderBalance, [Coordinator.Transfer])
+        }
+
+        var answer: Answer
+    }
+
+    var coordinator: Coordinator
+    var state: ClusterMetadata
+    var question: Question
+
+    package func compute() -> Result {
+        switch question {
+        case .replicas(let round, let status):
+            return Result(answer: .replicas(round, commands(round, status)))
+        case .leaders(let seen, let hints):
+            let leaders = (0..<UInt32(state.partitionCount)).map {
+                hints.leader(of: RaftGroupID(PartitionID($0)))
+            }
+            let transfers = coordinator.leaderTransfers(
+                state: state, leaders: leaders, liveness: seen.liveness, unfit: seen.unfit)
+            return Result(answer: .leaders(seen, transfers))
+        }
+    }
+
+    private func commands(_ round: Planning.Round, _ status: RaftStatus) -> [MetadataCommand] {
+        let liveness = round.input.liveness
+        let due = coordinator.memberCommands(
+            state: state, liveness: liveness, metadataGroup: status, now: round.at)
+        if round.isSettled && due.isEmpty { return [] }
+        return coordinator.nextCommands(
+            state: state, liveness: liveness, metadataGroup: status, now: round.at)
+    }
+}

@@ -1,0 +1,292 @@
+import PeerProtocol
+import Vocabulary
+
+/// The snapshots that one shard receives, at most one for each group (rule R5). A value without I/O: its shell stores the
+/// rows and reports back.
+///
+/// A sender goes on only as its chunks are acknowledged. So the inbox bounds its memory by holding acknowledgements back:
+/// while the disk lags, and for all transfers but a few, which take turns.
+package struct SnapshotInbox {
+    /// A generation that is being filled.
+    package struct Copy: Hashable, Sendable {
+        package var group: RaftGroupID
+        package var generation: UInt32
+
+        package init(group: RaftGroupID, generation: UInt32) {
+            self.group = group
+            self.generation = generation
+        }
+    }
+
+    /// What an offered state is good for on this node.
+    package enum Need: Sendable {
+        /// With the generations that the replica has in the store.
+        case needed(inUse: [UInt32])
+        case alreadyHere
+        case refused
+    }
+
+    package enum Directive: Hashable, Sendable {
+        case send(SnapshotFrame, to: NodeID)
+        case open(Copy, from: NodeID)
+        /// Add the chunk, then call `stored`.
+        case store(SnapshotContent, bytes: Int, Copy)
+        /// All rows have arrived. Make them durable with this applied index, then call `takeDurable`.
+        case seal(Copy, applied: LogIndex)
+        /// Remove whatever was stored.
+        case discard(Copy)
+    }
+
+    private struct Entry {
+        var receiver: SnapshotReceiver
+        var acknowledged: UInt32 = 0
+    }
+
+    private struct Source: Hashable {
+        var node: NodeID
+        var transfer: UInt64
+    }
+
+    package static let turnsMax = 4
+    package static let unstoredBytesMax = 4 << 20
+    /// A transfer that is silent for so long gives its turn to another one.
+    private static let silenceMilliseconds: UInt64 = 3_000
+
+    private var entries: [RaftGroupID: Entry] = [:]
+    private var groups: [Source: RaftGroupID] = [:]
+    /// The incomplete transfers: those that are acknowledged, and the others in the order of their arrival.
+    private var turns: [RaftGroupID] = []
+    private var waiting: [RaftGroupID] = []
+    private var unstoredBytes = 0
+    private var isDiskFull = false
+    private var isClosed = false
+    private let unpack: @Sendable (PackedRows) -> [StatePair]?
+    private var directives: [Directive] = []
+
+    /// - Parameter unpack: decompresses rows; `nil` if they are damaged.
+    package init(unpack: @escaping @Sendable (PackedRows) -> [StatePair]?) { self.unpack = unpack }
+
+    package mutating func takeDirectives() -> [Directive] { exchange(&directives, with: []) }
+
+    /// Takes a frame from a sender, and ignores those that a receiver sends.
+    package mutating func receive(
+        _ frame: SnapshotFrame, from node: NodeID, now: Tick, need: (SnapshotOffer) -> Need
+    ) {
+        guard !isClosed else { return }
+        switch frame {
+        case .begin(let transfer, let group, _, let to, let term, let point):
+            let offer = SnapshotOffer(transfer: transfer, group: group, to: to, term: term, point: point)
+            begin(offer, from: node, need: need(offer), now: now)
+        case .offer(let offer, let logStart):
+            if case .needed = need(offer), let copy = copy(of: offer.group, notBefore: logStart, now: now) {
+                let answer = SnapshotFrame.underway(
+                    transfer: offer.transfer, index: copy.point.index, bytes: UInt64(copy.receivedBytes))
+                return directives.append(.send(answer, to: node))
+            }
+            begin(offer, from: node, need: need(offer), now: now)
+        case .table(let transfer, _, let number, let piece):
+            take(
+                .table(piece), number: number, isPacked: true, of: Source(node: node, transfer: transfer),
+                now: now)
+        case .chunk(let transfer, let number, let pairs):
+            take(
+                .rows(pairs), number: number, isPacked: false, of: Source(node: node, transfer: transfer),
+                now: now)
+        case .packed(let transfer, _, let number, let rows):
+            let source = Source(node: node, transfer: transfer)
+            take(unpack(rows).map { .rows($0) }, number: number, isPacked: true, of: source, now: now)
+        case .end(let transfer, let chunks, let digest):
+            end(Source(node: node, transfer: transfer), chunks: chunks, digest: digest)
+        case .query(let offer, let attempt, let chunks, let hasEnded):
+            guard groups[Source(node: node, transfer: offer.transfer)] == offer.group else {
+                if !isDiskFull { decline(offer, from: node, need: need(offer)) }
+                return
+            }
+            answerQuery(offer.group, attempt: attempt, chunks: chunks, hasEnded: hasEnded, now: now)
+        case .progress, .rewind, .finished, .underway: return
+        }
+        acknowledge(now: now)
+    }
+
+    /// The rows of a `store` directive no longer wait in memory, even if their copy was discarded meanwhile.
+    package mutating func stored(bytes: Int, now: Tick) {
+        unstoredBytes -= bytes
+        acknowledge(now: now)
+    }
+
+    /// The rows could not be written. The sender starts over.
+    package mutating func failed(_ copy: Copy) {
+        if entries[copy.group]?.receiver.generation == copy.generation { fail(copy.group) }
+    }
+
+    /// Ends a transfer whose generation is on disk, and answers its sender.
+    ///
+    /// - Parameter isNeeded: false if the log has brought that state meanwhile.
+    /// - Returns: the transfer, if the caller must install its generation.
+    package mutating func takeDurable(_ copy: Copy, isNeeded: (SnapshotPoint) -> Bool) -> SnapshotReceiver? {
+        guard let receiver = entries[copy.group]?.receiver, receiver.generation == copy.generation else {
+            return nil
+        }
+        send(.finished(transfer: receiver.transfer, installed: true), to: receiver)
+        if isNeeded(receiver.point) { return remove(copy.group) }
+        drop(copy.group)
+        return nil
+    }
+
+    /// Gives up the snapshot of a group, if there is one.
+    package mutating func drop(_ group: RaftGroupID) {
+        guard let receiver = remove(group) else { return }
+        directives.append(.discard(Copy(group: group, generation: receiver.generation)))
+    }
+
+    /// While the disk is full, unfinished snapshots are deleted, and senders get no answer, so they try again later.
+    package mutating func setDiskFull(_ isFull: Bool) {
+        isDiskFull = isFull
+        if isFull { for group in turns + waiting { drop(group) } }
+    }
+
+    /// Gives up all snapshots, and takes no more.
+    package mutating func close() {
+        isClosed = true
+        for group in entries.keys.sorted() { drop(group) }
+    }
+
+    /// Call this once a second.
+    package mutating func tick(now: Tick) {
+        for (group, entry) in entries.sorted(by: { $0.key < $1.key }) {
+            if entry.receiver.hasExpired(now: now) {
+                drop(group)
+            } else if entry.receiver.isComplete {
+                // The disk may take a while, so the sender is told to wait.
+                let receiver = entry.receiver
+                send(.progress(transfer: receiver.transfer, received: receiver.received), to: receiver)
+            }
+        }
+        if waiting.contains(where: { !isSilent($0, now: now) }) {
+            let silent = turns.filter { isSilent($0, now: now) }
+            turns.removeAll(where: silent.contains)
+            waiting += silent
+        }
+        acknowledge(now: now)
+    }
+
+    /// A copy that is still arriving, and that a leader with the entries after `logStart` can continue.
+    private func copy(of group: RaftGroupID, notBefore logStart: LogIndex, now: Tick) -> SnapshotReceiver? {
+        guard let receiver = entries[group]?.receiver, receiver.point.index >= logStart,
+            receiver.isComplete || !isSilent(group, now: now)
+        else { return nil }
+        return receiver
+    }
+
+    private mutating func begin(_ offer: SnapshotOffer, from node: NodeID, need: Need, now: Tick) {
+        guard !isDiskFull else { return }
+        guard case .needed(let inUse) = need, !inUse.contains(offer.generation),
+            entries[offer.group]?.receiver.isComplete != true
+        else {
+            return decline(offer, from: node, need: need)
+        }
+        drop(offer.group)
+        let source = Source(node: node, transfer: offer.transfer)
+        // A transfer with the same number from an earlier process of that node is a different one.
+        if let other = groups[source] { drop(other) }
+        // The store has never seen these keys, even if an earlier process gave up a copy. So it can take whole files
+        // without ordering them against its own rows and removals.
+        let generation = offer.generation
+        entries[offer.group] = Entry(
+            receiver: SnapshotReceiver(
+                transfer: offer.transfer, from: node, generation: generation, point: offer.point, now: now))
+        groups[source] = offer.group
+        waiting.append(offer.group)
+        directives.append(.open(Copy(group: offer.group, generation: generation), from: node))
+    }
+
+    private mutating func decline(_ offer: SnapshotOffer, from node: NodeID, need: Need) {
+        let isHere = if case .alreadyHere = need { true } else { false }
+        directives.append(.send(.finished(transfer: offer.transfer, installed: isHere), to: node))
+    }
+
+    private mutating func take(
+        _ content: SnapshotContent?, number: UInt32, isPacked: Bool, of source: Source, now: Tick
+    ) {
+        guard let group = groups[source], var receiver = entries[group]?.receiver, !receiver.isComplete else {
+            return
+        }
+        let before = receiver.receivedBytes
+        let verdict = receiver.take(content, number: number, isPacked: isPacked, now: now)
+        entries[group]?.receiver = receiver
+        if verdict == .fail { fail(group) }
+        guard verdict == .accept, let content else { return }
+        let bytes = receiver.receivedBytes - before
+        unstoredBytes += bytes
+        directives.append(.store(content, bytes: bytes, Copy(group: group, generation: receiver.generation)))
+    }
+
+    private mutating func end(_ source: Source, chunks: UInt32, digest: StateDigest) {
+        guard let group = groups[source], let receiver = entries[group]?.receiver, !receiver.isComplete else {
+            return
+        }
+        switch receiver.judgeEnd(chunks: chunks, digest: digest) {
+        case .ignore: break
+        case .fail: fail(group)
+        case .accept:
+            entries[group]?.receiver.isComplete = true
+            endTurn(of: group)
+            directives.append(
+                .seal(Copy(group: group, generation: receiver.generation), applied: receiver.point.index))
+        }
+    }
+
+    private mutating func answerQuery(
+        _ group: RaftGroupID, attempt: UInt32, chunks: UInt32, hasEnded: Bool, now: Tick
+    ) {
+        guard var entry = entries[group] else { return }
+        var answer = entry.receiver.answerQuery(
+            attempt: attempt, chunks: chunks, hasEnded: hasEnded, now: now)
+        if entry.receiver.isComplete || turns.contains(group) && unstoredBytes < Self.unstoredBytesMax {
+            entry.acknowledged = entry.receiver.received
+        } else {
+            answer = .progress(transfer: entry.receiver.transfer, received: entry.acknowledged)
+        }
+        entries[group] = entry
+        send(answer, to: entry.receiver)
+    }
+
+    private mutating func acknowledge(now: Tick) {
+        while turns.count < Self.turnsMax, !waiting.isEmpty {
+            turns.append(waiting.remove(at: waiting.firstIndex { !isSilent($0, now: now) } ?? 0))
+        }
+        guard unstoredBytes < Self.unstoredBytesMax else { return }
+        for group in turns {
+            guard let entry = entries[group], entry.acknowledged < entry.receiver.received else { continue }
+            let receiver = entry.receiver
+            entries[group]?.acknowledged = receiver.received
+            send(.progress(transfer: receiver.transfer, received: receiver.received), to: receiver)
+        }
+    }
+
+    private func isSilent(_ group: RaftGroupID, now: Tick) -> Bool {
+        entries[group].map { now.since($0.receiver.lastHeard) >= Self.silenceMilliseconds } ?? true
+    }
+
+    private mutating func fail(_ group: RaftGroupID) {
+        guard let receiver = entries[group]?.receiver else { return }
+        send(.finished(transfer: receiver.transfer, installed: false), to: receiver)
+        drop(group)
+    }
+
+    private mutating func remove(_ group: RaftGroupID) -> SnapshotReceiver? {
+        guard let receiver = entries.removeValue(forKey: group)?.receiver else { return nil }
+        groups[Source(node: receiver.from, transfer: receiver.transfer)] = nil
+        endTurn(of: group)
+        return receiver
+    }
+
+    private mutating func endTurn(of group: RaftGroupID) {
+        turns.removeAll { $0 == group }
+        waiting.removeAll { $0 == group }
+    }
+
+    private mutating func send(_ frame: SnapshotFrame, to receiver: SnapshotReceiver) {
+        directives.append(.send(frame, to: receiver.from))
+    }
+}

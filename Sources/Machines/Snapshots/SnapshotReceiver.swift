@@ -1,0 +1,77 @@
+import PeerProtocol
+import Vocabulary
+
+/// Receives a snapshot as a new generation of the group's state, which is not current yet (rule R5).
+package struct SnapshotReceiver {
+    /// What to do about a frame.
+    package enum Verdict: Hashable, Sendable {
+        case accept
+        /// Ignore it: an earlier chunk was lost and the sender will repeat both, or it is a duplicate.
+        case ignore
+        /// Give the transfer up.
+        case fail
+    }
+
+    package let transfer: UInt64
+    package let from: NodeID
+    package let generation: UInt32
+    package let point: SnapshotPoint
+    package let startedAt: Tick
+    package private(set) var received: UInt32 = 0
+    package private(set) var receivedBytes = 0
+    package var isComplete = false
+    /// The digest of all pairs that were received so far.
+    private var digest = StateDigest()
+    /// The sender has used a frame that only senders of resumable transfers know.
+    private var isResumable = false
+    private(set) var lastHeard: Tick
+
+    package init(transfer: UInt64, from: NodeID, generation: UInt32, point: SnapshotPoint, now: Tick) {
+        self.transfer = transfer
+        self.from = from
+        self.generation = generation
+        self.point = point
+        startedAt = now
+        lastHeard = now
+    }
+
+    /// The silence after which both sides give a transfer up.
+    static func timeoutMilliseconds(isResumable: Bool) -> UInt64 { isResumable ? 60_000 : 10_000 }
+
+    package func hasExpired(now: Tick) -> Bool {
+        !isComplete && now.since(lastHeard) > Self.timeoutMilliseconds(isResumable: isResumable)
+    }
+
+    /// Counts a chunk if it is the next one. The caller then stores it.
+    ///
+    /// - Parameter content: `nil` if the chunk is damaged.
+    package mutating func take(_ content: SnapshotContent?, number: UInt32, isPacked: Bool, now: Tick)
+        -> Verdict
+    {
+        isResumable = isResumable || isPacked
+        lastHeard = now
+        guard number == received else { return isResumable ? .ignore : .fail }
+        guard let content else { return .fail }
+        content.add(to: &digest)
+        receivedBytes += content.byteCount
+        received += 1
+        return .accept
+    }
+
+    package func judgeEnd(chunks: UInt32, digest expected: StateDigest) -> Verdict {
+        if chunks > received && isResumable { return .ignore }
+        return chunks == received && expected == digest ? .accept : .fail
+    }
+
+    /// The answer to `SnapshotFrame.query`. Links keep the order of frames, so whatever has not arrived by now is lost.
+    package mutating func answerQuery(attempt: UInt32, chunks: UInt32, hasEnded: Bool, now: Tick)
+        -> SnapshotFrame
+    {
+        isResumable = true
+        lastHeard = now
+        guard !isComplete, received < chunks || hasEnded else {
+            return .progress(transfer: transfer, received: received)
+        }
+        return .rewind(transfer: transfer, received: received, attempt: attempt)
+    }
+}

@@ -1,0 +1,59 @@
+import PeerProtocol
+import Vocabulary
+
+/// What a `SnapshotSender` sends next.
+package enum SnapshotPart: Sendable {
+    /// `bytes` counts the rows, and `wireBytes` what is left of them after compression.
+    case chunk(SnapshotFrame, bytes: Int, wireBytes: Int)
+    /// With the digest of all chunks.
+    case end(StateDigest)
+    /// The rest cannot be read, so the transfer ends.
+    case failure
+}
+
+/// The parts of one snapshot, in order.
+package protocol SnapshotSupply: AnyObject, Sendable {
+    /// `nil` if the next part has not been read yet. Do not call this again after the end.
+    func next() -> SnapshotPart?
+}
+
+/// The rate limit that all transfers of a node share.
+package protocol SnapshotRateLimit: Sendable {
+    /// Pays for `bytes`, counted before compression. Returns when the caller may send again.
+    func spend(_ bytes: Int, now: Tick) -> Tick
+}
+
+/// The best kind of chunks that every member of the cluster knows.
+package enum SnapshotFormat: Comparable, Sendable {
+    case rows
+    /// Compressed rows, in a transfer that can be resumed.
+    case packed
+    /// Also table files, in a transfer that outlasts its sender's leadership.
+    case tables
+
+    package init(featureLevel: UInt32) {
+        self =
+            Feature.release5.isEnabled(at: featureLevel)
+            ? .tables : Feature.release3.isEnabled(at: featureLevel) ? .packed : .rows
+    }
+}
+
+/// The content of one chunk.
+package enum SnapshotContent: Hashable, Sendable {
+    case rows([StatePair])
+    case table(TablePiece)
+
+    package var byteCount: Int {
+        switch self {
+        case .rows(let pairs): pairs.reduce(0) { $0 + $1.key.count + $1.value.count }
+        case .table(let piece): piece.bytes.count
+        }
+    }
+
+    package func add(to digest: inout StateDigest) {
+        switch self {
+        case .rows(let pairs): for pair in pairs { digest.add(pair.key, pair.value) }
+        case .table(let piece): digest.add(piece.bytes, piece.isLast ? [] : nil)
+        }
+    }
+}

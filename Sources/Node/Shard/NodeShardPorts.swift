@@ -1,0 +1,241 @@
+import Chat
+import Codec
+import Consensus
+import Dispatch
+import Gateway
+import Logging
+import Model
+import NIOCore
+import Observability
+import PeerFrames
+import PeerProtocol
+import PeerTransport
+import RocksStorage
+import Shard
+import Snapshots
+import Storage
+import Vocabulary
+
+/// The parts of a node that its shards share.
+struct ShardParts {
+    let loop: any EventLoop
+    let ports: NodePorts
+    let storage: NodeStorage
+    let flusher: StoreFlusher
+    let logger: Logger
+    let clock: NodeClock
+    let metrics: NodeMetrics
+    let roster: MemberRoster
+    let snapshotPace: SnapshotPace
+    /// Called with every new state of group 0, before the shards hear of it.
+    let publish: @Sendable (ClusterMetadata) -> Void
+}
+
+/// Connects one shard with the node's log, state store and peers. Used only on that shard's loop.
+final class NodeShardPorts: ShardPorts {
+    typealias Home = ActorHome
+
+    let parts: ShardParts
+    let node: NodePorts
+    let store: RocksStateStore
+    let storer: SnapshotStorer
+    private let index: Int
+    private let shardCount: Int
+    private let reading = DispatchQueue(label: "martlet.snapshots.read")
+    private let report: SnapshotReport
+    /// The mailboxes exist only after the shards.
+    private(set) lazy var mailbox = node.shards[index]
+
+    init(_ settings: ShardSettings, _ parts: ShardParts) {
+        self.parts = parts
+        node = parts.ports
+        store = parts.storage.store
+        index = settings.index
+        shardCount = settings.count
+        report = { [node, index] in node.shards[index].post(.snapshotEvent($0)) }
+        storer = SnapshotStorer(parts, report: report)
+    }
+
+    // MARK: The log
+
+    /// The log calls the completion on its own thread, so it only posts a message.
+    func append(_ items: [LogItem], sequence: UInt64) {
+        parts.storage.log.append(items) { [mailbox] in mailbox.post(.persisted(sequence: sequence)) }
+    }
+
+    var logAge: UInt64 { parts.storage.log.ageOfOldestUnsynced }
+
+    // MARK: The state store
+
+    func view(of group: RaftGroupID, generation: UInt32) -> RocksStateView {
+        store.view(group: group, generation: generation)
+    }
+
+    func mark(of group: RaftGroupID, generation: UInt32) -> StateMark {
+        StateMark(
+            index: store.applied(group: group, generation: generation),
+            digest: store.digest(group: group, generation: generation))
+    }
+
+    func persistedApplied(of group: RaftGroupID, generation: UInt32) -> LogIndex {
+        store.persistedApplied(group: group, generation: generation)
+    }
+
+    func write(
+        _ transaction: StateTransaction<RocksStateView>, of entries: [LogEntry], group: RaftGroupID,
+        generation: UInt32
+    ) -> StateDigest {
+        let applied = entries[entries.count - 1].index
+        if group != .metadata { node.files.note(transaction, of: group) }
+        do {
+            try store.write(transaction.changes, group: group, generation: generation, applied: applied)
+        } catch {
+            parts.storage.ending.failed(error)
+        }
+        if group != .metadata { node.written.note(transaction.changes) }
+        return transaction.changes.digest
+    }
+
+    func remove(generation: UInt32, of group: RaftGroupID) {
+        store.removeGeneration(group: group, generation: generation)
+    }
+
+    func flush(_ reason: FlushReason) {
+        switch reason {
+        case .compaction: parts.flusher.flush { [node] in for shard in node.shards { shard.post(.flushed) } }
+        case .removal(let group): parts.flusher.flush(.patient) { [mailbox] in mailbox.post(.removed(group)) }
+        case .waitingReplica: parts.flusher.flush {}
+        }
+    }
+
+    var unflushedBytes: UInt64 { store.unflushedBytes }
+
+    func changeBacklog(_ change: BacklogChange) {
+        parts.storage.ending.orEnd { () throws(StorageFailure) in try store.apply(change) }
+    }
+
+    func backlogPage(of group: RaftGroupID, from index: LogIndex) -> LogPage? {
+        store.backlogPage(of: group, from: index)
+    }
+
+    // MARK: Snapshots
+
+    var snapshotRateLimit: any SnapshotRateLimit { parts.snapshotPace }
+
+    func readSnapshot(_ offer: SnapshotOffer, generation: UInt32, format: SnapshotFormat) -> (
+        any SnapshotSupply
+    )? {
+        let source = store.snapshot(group: offer.group, generation: generation)
+        guard source.applied == offer.point.index else { return nil }
+        // Tables are written to the disk before they are sent. Moving partitions away must also work when it is full.
+        let format = store.hasRoomForSentTable ? format : min(format, .packed)
+        let cutter = SnapshotCutter(offer, source: source, format: format) { [logger = parts.logger] in
+            logger.warning(
+                "cannot send the copy of a partition",
+                metadata: ["partition": "\(offer.group.partitionName)", "error": "\($0)"])
+        }
+        return SnapshotReadAhead(cutter, queue: reading) { [report] in report(.read(transfer: offer.transfer))
+        }
+    }
+
+    let unpack: @Sendable (PackedRows) -> [StatePair]? = \.pairs
+
+    func carryOut(_ directive: SnapshotInbox.Directive) {
+        switch directive {
+        case .send(let frame, let peer): node.transport.send(.snapshot(frame), to: peer)
+        case .open(let copy, let peer):
+            storer.open(copy)
+            parts.metrics.moving.copies.add(copy.group.partitionName)
+            parts.logger.info(
+                "copying partition",
+                metadata: ["partition": "\(copy.group.partitionName)", "peer.node": "\(peer)"])
+        case .store(let content, let bytes, let copy): storer.add(content, bytes: bytes, to: copy)
+        case .seal(let copy, let applied): storer.seal(copy, applied: applied)
+        case .discard(let copy): storer.discard(copy)
+        }
+    }
+
+    /// Returns when no snapshot is read or written any more.
+    func waitForSnapshots() {
+        reading.sync {}
+        storer.wait()
+    }
+
+    // MARK: Peers
+
+    func send(_ frames: [PeerFrame], to peer: NodeID) { node.transport.send(frames, to: peer) }
+
+    func send(_ output: RaftOutput) {
+        for (peer, messages) in output.messages { node.transport.send(RaftFrames.split(messages), to: peer) }
+        for case (let peer, var heartbeat) in output.heartbeats {
+            // So that the acknowledgement returns to this shard.
+            heartbeat.round = HeartbeatRound.tag(heartbeat.round, shard: index)
+            node.transport.send(.heartbeat(heartbeat), to: peer)
+        }
+        for (peer, ack) in output.heartbeatAcks {
+            if let whole = node.heartbeats.combine(ack, to: peer) {
+                node.transport.send(.heartbeatAck(whole), to: peer)
+            }
+        }
+    }
+
+    func send(_ output: PartitionOutput) {
+        measure(output.answers)
+        node.answer(output.answers)
+        for order in output.pushJobs {
+            node.push(order.job) { [mailbox] in mailbox.post(.work(.pushed($0, order.group, order.term))) }
+        }
+        for job in output.eventJobs {
+            node.deliver(job) { [mailbox] in mailbox.post(.work(.eventsSent($0))) }
+        }
+        for errand in output.errands {
+            node.perform(errand.operation, on: index) { [mailbox] in
+                mailbox.post(.work(.answered(errand, $0)))
+            }
+        }
+        node.send(output.frames { node.leader(of: $0) })
+    }
+
+    func room(for peer: NodeID) -> Int { node.transport.room(for: peer) }
+    var rooms: [NodeID: Int] { node.transport.rooms().mapValues { $0 / shardCount } }
+
+    // MARK: The cluster
+
+    var leaders: LeaderHints { node.leaders.known }
+    func announceLeading(_ group: RaftGroupID, term: Term) { node.announceLeading(group, term: term) }
+    func withdrawLeading(_ group: RaftGroupID) { node.withdrawLeading(group) }
+    var liveness: [NodeID: Coordinator.Liveness] { parts.roster.liveness() }
+
+    func publish(_ metadata: ClusterMetadata) {
+        parts.publish(metadata)
+        for shard in node.shards { shard.post(.metadata(metadata)) }
+    }
+
+    func proposeMetadata(_ command: MetadataCommand) { node.proposeMetadata(command.encoded()) }
+
+    func compute(_ plan: ShardPlan) {
+        DispatchQueue.global().async { [mailbox] in mailbox.post(.planned(plan.compute())) }
+    }
+
+    func rebalance(_ group: RaftGroupID, to peer: NodeID) {
+        node.shard(of: group).post(.rebalance(group, to: peer))
+    }
+
+    func copyFiles(of partition: PartitionID, to replicas: [Replica]) {
+        node.copyFiles(of: partition, to: replicas)
+    }
+
+    func secretBytes(count: Int) -> [UInt8] { (0..<count).map { _ in .random(in: .min ... .max) } }
+
+    // MARK: Time
+
+    var clocks: PeerClocks { node.clocks.known }
+    func askClock(of peer: NodeID?) { node.askClock(of: peer) }
+
+    func settleClocks(among members: [NodeID], wall: Timestamp, now: Tick) {
+        node.clocks.settle(members, wall: wall, now: now)
+        GatewayClock.follow(node.clocks.settledTime(at: now))
+    }
+
+    func isOn(_ hours: QuietHours, at time: Timestamp) -> Bool { hours.isOn(at: time) }
+}

@@ -1,0 +1,78 @@
+import Model
+import Testing
+import Vocabulary
+
+@testable import Chat
+
+/// Inbox rows, positions and fan-out marks wait and share entries, unless somebody waits for them.
+struct BookkeepingTests {
+    private let cluster = TestCluster(
+        partitions: 16,
+        push: PushMachine.Rules(isEnabled: true, graceMilliseconds: 2_000, lifetimeMilliseconds: 60_000))
+    private let device: TestDevice
+
+    /// Ann and Bob have a conversation, and nothing waits.
+    init() throws {
+        try #require(
+            Set([cluster.index(of: ann), cluster.index(of: bob), cluster.index(of: annBob)]).count == 3)
+        device = TestDevice(cluster, bob, phone)
+        device.connect()
+        cluster.settle()
+        _ = cluster.send(ann, to: .user(bob), "first")
+        cluster.advance(70_000)
+    }
+
+    private func acknowledge(_ status: ReceiptStatus, _ seq: UInt64) {
+        cluster.ask(.receipt(ReceiptRequest(user: bob, status: status, target: .upTo(annBob, Seq(seq)))))
+        cluster.advance(100)
+    }
+
+    private var storedHead: Seq? { cluster.store(of: bob).reader.inboxRow(bob, annBob)?.head }
+
+    @Test(arguments: [false, true])
+    func anIsolatedMessageTakesFourEntriesAndItsReadReceiptOneMore(isRead: Bool) {
+        let before = cluster.logs.last
+        for seq in 2...11 as ClosedRange<UInt64> {
+            _ = cluster.send(ann, to: .user(bob), "\(seq)")
+            acknowledge(.delivered, seq)
+            cluster.advance(1_000)
+            if isRead { acknowledge(.read, seq) }
+            cluster.advance(4_500)
+        }
+        #expect(cluster.logs.last.distance(after: before) == (isRead ? 50 : 40))
+        #expect(storedHead == Seq(11))
+    }
+
+    @Test func aHeldRowIsListedAtOnce() {
+        _ = cluster.send(ann, to: .user(bob), "2")
+        cluster.advance(1_000)
+        #expect(storedHead == Seq(1))
+        #expect(cluster.rows(of: bob).map(\.unread) == [2])
+    }
+
+    @Test func aRowIsNotHeldIfAPushWaitsForIt() {
+        let push = PushRegistration(target: .fcm(token: "t"), content: .full, registeredAt: .zero)
+        _ = cluster.call(.account(bob, .setPush(phone, push)))
+        _ = cluster.send(ann, to: .user(bob), "2")
+        cluster.advance(50)
+        #expect(storedHead == Seq(2))
+    }
+
+    @Test func aRowIsNotHeldIfItLeavesTheArchive() {
+        _ = cluster.call(.account(bob, .settings(annBob, RowSettingsChange(archived: true), pending: nil)))
+        _ = cluster.send(ann, to: .user(bob), "2")
+        cluster.advance(50)
+        #expect(device.settings[annBob]?.isArchived == false)
+    }
+
+    @Test func theMarkOfAQuietConversationIsWrittenAfterHalfAMinute() {
+        func dirty() -> [ConversationID] {
+            cluster.store(of: annBob).reader.dirtyConversations(after: nil, limit: 9)
+        }
+        _ = cluster.send(ann, to: .user(bob), "2")
+        cluster.advance(30_000)
+        #expect(dirty() == [annBob])
+        cluster.advance(6_000)
+        #expect(dirty() == [])
+    }
+}

@@ -1,0 +1,129 @@
+import Model
+import PeerFrames
+import Testing
+import Vocabulary
+
+@testable import Chat
+
+/// What a router does while a leader is overloaded.
+struct OverloadTests {
+    private struct View: RouteView {
+        func leader(of group: RaftGroupID) -> NodeID? { NodeID(high: 0, low: 1) }
+        func isReachable(_ node: NodeID) -> Bool { true }
+    }
+
+    private var router = OperationRouter(limits: Limits(), bootEpoch: 1)
+    private var now = Tick(1_000)
+    private var names: [UInt64: String] = [:]
+    /// The attempts that the leader has not answered.
+    private var attempts: [(request: UInt64, name: String)] = []
+    private var refused: [String] = []
+
+    private mutating func step(_ body: (inout OperationRouter, inout [NodeOrder]) -> Void) {
+        var out: [NodeOrder] = []
+        body(&router, &out)
+        for order in out {
+            switch order {
+            case .send(let request, _, _, _, _): attempts.append((request, names[request & 0xFF] ?? ""))
+            case .complete(let id, .refused(let refusal)) where refusal.code == .overloaded:
+                refused.append(names[id] ?? "")
+            default: break
+            }
+        }
+    }
+
+    private mutating func send(_ name: String, session: UInt64? = 1) {
+        var send = request(ann, to: .user(bob), name)
+        send.pipeline = session
+        let (id, now) = (UInt64(names.count + 1), now)
+        names[id] = name
+        step { $0.perform(id, .send(send), group: RaftGroupID(1), now: now, view: View(), out: &$1) }
+    }
+
+    private mutating func advance(_ milliseconds: UInt64) {
+        now = now + milliseconds
+        step { [now] in $0.tick(now: now, view: View(), out: &$1) }
+    }
+
+    /// As a leader does: the first gets `first`. After `overloaded`, the rest is declined.
+    private mutating func answer(_ first: PeerAnswer) {
+        for (place, attempt) in exchange(&attempts, with: []).enumerated() {
+            let answer = place > 0 && first == .overloaded ? .notLeader(hint: nil) : first
+            step { [now] in
+                $0.answered(attempt.request, answer, by: NodeID(high: 0, low: 1), now: now, out: &$1)
+            }
+        }
+    }
+
+    /// `a` has waited for too long. `b` and another connection's `other` have not.
+    private mutating func refuseFirst() {
+        send("a")
+        advance(OperationRouter.overloadMilliseconds)
+        send("b")
+        send("other", session: 2)
+        answer(.overloaded)
+        #expect(exchange(&refused, with: []) == ["a", "b"])
+        advance(200)
+        #expect(attempts.map(\.name) == ["other"])
+        answer(.result(.ok))
+    }
+
+    @Test mutating func aShortOverloadIsRepeatedInOrderWithGrowingPauses() {
+        send("a")
+        send("b")
+        for pause: UInt64 in [200, 400, 800] {
+            answer(.overloaded)
+            advance(pause - 1)
+            #expect(attempts.isEmpty)
+            advance(1)
+            #expect(attempts.map(\.name) == ["a", "b"])
+        }
+        #expect(refused == [])
+    }
+
+    @Test mutating func aSilentLeaderIsAskedLessAndLessOften() {
+        send("a")
+        var times: [UInt64] = []
+        for _ in 0..<190 {
+            attempts = []
+            advance(50)
+            if !attempts.isEmpty { times.append(now.raw - 1_000) }
+        }
+        #expect(times == [2_050, 6_100])
+    }
+
+    @Test mutating func ruleG5_refusedSendsAreAcceptedOnlyInTheirOrder() {
+        refuseFirst()
+        for name in ["c", "b"] { send(name) }
+        advance(RefusedSends.parkingMilliseconds)
+        #expect(exchange(&refused, with: []) == ["b", "c"])
+        for name in ["c", "d", "a"] { send(name) }
+        #expect(attempts.map(\.name) == ["a"])
+        for name in ["b", "e"] { send(name) }
+        #expect(attempts.map(\.name) == ["a", "b", "c", "d", "e"])
+        #expect(refused == [])
+    }
+
+    @Test mutating func ruleG5_aRetryThatIsRefusedAgainKeepsItsPlace() {
+        refuseFirst()
+        send("a")
+        advance(OperationRouter.overloadMilliseconds)
+        answer(.overloaded)
+        for name in ["b", "a"] { send(name) }
+        #expect(refused == ["a"])
+        #expect(attempts.map(\.name) == ["a", "b"])
+    }
+
+    @Test mutating func aClientThatGivesUpIsNotBlockedForEver() {
+        refuseFirst()
+        send("over REST", session: nil)
+        answer(.result(.ok))
+        advance(RefusedSends.patienceMilliseconds - 300)
+        send("c")
+        #expect(attempts.isEmpty)
+        advance(100)
+        send("d")
+        #expect(refused == [])
+        #expect(attempts.map(\.name) == ["c", "d"])
+    }
+}

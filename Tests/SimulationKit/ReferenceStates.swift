@@ -1,0 +1,34 @@
+import Chat
+import Codec
+import Consensus
+import Model
+import PeerProtocol
+import Storage
+import Vocabulary
+
+/// What the states of all groups must be: each committed entry applied once, on its own, by a machine that never restarts.
+struct ReferenceStates {
+    private let store = InMemoryStateStore()
+    private(set) var metadata = ClusterMetadata()
+    private(set) var metadataByEpoch: [Epoch: ClusterMetadata] = [:]
+    /// The result of each entry that begins with a successful send.
+    private(set) var seqs: [RaftGroupID: [LogIndex: Seq]] = [:]
+
+    /// Applies the group's next entry. Group 0 has no digest here: its states are compared as a whole.
+    mutating func apply(_ entry: LogEntry, of group: RaftGroupID) throws -> (StateDigest, [CommandOutcome]) {
+        let digest = store.digest(group: group, generation: 0)
+        guard case .command(let bytes) = entry.payload else { return (digest, []) }
+        if group == .metadata {
+            _ = try metadata.apply(bytes)
+            metadataByEpoch[metadata.epoch] = metadata
+            return (digest, [])
+        }
+        var transaction = StateTransaction(base: store.view(group: group, generation: 0), digest: digest)
+        let outcomes = try ChatMachine().apply(entry: bytes, at: entry.index, in: &transaction)
+        try store.write(transaction.changes, group: group, generation: 0, applied: entry.index)
+        if case .message(let outcome)? = outcomes.first, case .success(let sent) = outcome.result {
+            seqs[group, default: [:]][entry.index] = sent.seq
+        }
+        return (transaction.changes.digest, outcomes)
+    }
+}

@@ -1,0 +1,177 @@
+import Chat
+import Codec
+import Consensus
+import Model
+import PeerFrames
+import PeerProtocol
+import Shard
+import Snapshots
+import Storage
+import Vocabulary
+
+/// The surroundings of a simulated node's `ShardHost`. The state store is read and written at once. All other effects are
+/// collected, because checks and scenarios look into the host, which they can only do between its turns.
+final class SimulatedShardPorts: ShardPorts {
+    typealias Home = MachinesInPlace
+
+    enum Effect {
+        case append([LogItem], sequence: UInt64)
+        /// `digest` is `nil` if the state was made wrong on purpose.
+        case applied([LogEntry], RaftGroupID, after: LogIndex, digest: StateDigest?)
+        case flush(FlushReason)
+        case snapshot(SnapshotInbox.Directive)
+        case frames([PeerFrame], to: NodeID)
+        case raft(RaftOutput)
+        case partitions(PartitionOutput)
+        case leading(RaftGroupID, Term)
+        case notLeading(RaftGroupID)
+        case publish(ClusterMetadata)
+        case propose(MetadataCommand)
+        case compute(ShardPlan)
+        case copyFiles(PartitionID, [Replica])
+        case askClock(NodeID?)
+        case event(ShardEvent)
+        /// The answer to a question that the simulation has asked.
+        case call(() -> Void)
+    }
+
+    private unowned let simulation: Simulation
+    private unowned let node: SimulatedNode
+    private let store: InMemoryStateStore
+    var effects: [Effect] = []
+    var failure: ShardFailure?
+    let snapshotRateLimit: any SnapshotRateLimit
+    let unpack: @Sendable (PackedRows) -> [StatePair]? = \.pairs
+
+    init(_ simulation: Simulation, _ node: SimulatedNode) {
+        self.simulation = simulation
+        self.node = node
+        store = node.store
+        snapshotRateLimit = SnapshotPace(bytesPerSecond: simulation.plan.moveBytesPerSecond)
+    }
+
+    /// Makes an answer of the host an effect.
+    func answer<Value>(_ body: @escaping (Value) -> Void) -> @Sendable (Value) -> Void {
+        // A simulation has one thread.
+        nonisolated(unsafe) let call = { [unowned self] (value: Value) in
+            effects.append(.call { body(value) })
+        }
+        return { call($0) }
+    }
+
+    func append(_ items: [LogItem], sequence: UInt64) { effects.append(.append(items, sequence: sequence)) }
+    var logAge: UInt64 { node.disk.age(at: simulation.now) / 1_000 }
+
+    // MARK: The state store
+
+    func view(of group: RaftGroupID, generation: UInt32) -> InMemoryStateView {
+        store.view(group: group, generation: generation)
+    }
+
+    func mark(of group: RaftGroupID, generation: UInt32) -> StateMark {
+        StateMark(
+            index: store.applied(group: group, generation: generation),
+            digest: store.digest(group: group, generation: generation))
+    }
+
+    func persistedApplied(of group: RaftGroupID, generation: UInt32) -> LogIndex {
+        store.persistedApplied(group: group, generation: generation)
+    }
+
+    func write(
+        _ transaction: StateTransaction<InMemoryStateView>, of entries: [LogEntry], group: RaftGroupID,
+        generation: UInt32
+    ) -> StateDigest {
+        var changes = transaction.changes
+        if simulation.isToDiverge(group, on: node) { changes.set(PlantedStates.key, [1]) }
+        let before = store.applied(group: group, generation: generation)
+        simulation.orFail {
+            try store.write(
+                changes, group: group, generation: generation, applied: entries[entries.count - 1].index)
+        }
+        let isWrong = isPlanted(group, generation: generation)
+        effects.append(.applied(entries, group, after: before, digest: isWrong ? nil : changes.digest))
+        return changes.digest
+    }
+
+    private func isPlanted(_ group: RaftGroupID, generation: UInt32) -> Bool {
+        simulation.plan.divergesStates
+            && view(of: group, generation: generation).value(of: PlantedStates.key) != nil
+    }
+
+    func remove(generation: UInt32, of group: RaftGroupID) {
+        store.removeGeneration(group: group, generation: generation)
+    }
+
+    func flush(_ reason: FlushReason) { effects.append(.flush(reason)) }
+    var unflushedBytes: UInt64 { 0 }
+    func changeBacklog(_ change: BacklogChange) { simulation.orFail { try store.apply(change) } }
+
+    func backlogPage(of group: RaftGroupID, from index: LogIndex) -> LogPage? {
+        simulation.count(.backlogPages)
+        return store.backlogPage(of: group, from: index)
+    }
+
+    // MARK: Snapshots
+
+    func readSnapshot(_ offer: SnapshotOffer, generation: UInt32, format: SnapshotFormat) -> (
+        any SnapshotSupply
+    )? {
+        let source = store.snapshot(group: offer.group, generation: generation)
+        // A state that was sent on before it was compared would be the receiver's too: that is not simulated.
+        guard source.applied == offer.point.index, !isPlanted(offer.group, generation: generation) else {
+            return nil
+        }
+        simulation.note(
+            "\(node.number) offers a snapshot of \(offer.group) at \(offer.point.index) to \(offer.to)")
+        return SnapshotCutter(offer, source: source, format: format, chunkBytes: simulation.plan.chunkBytes)
+    }
+
+    func carryOut(_ directive: SnapshotInbox.Directive) { effects.append(.snapshot(directive)) }
+
+    // MARK: Peers
+
+    func send(_ frames: [PeerFrame], to peer: NodeID) { effects.append(.frames(frames, to: peer)) }
+    func send(_ output: RaftOutput) { effects.append(.raft(output)) }
+    func send(_ output: PartitionOutput) { effects.append(.partitions(output)) }
+
+    func room(for peer: NodeID) -> Int {
+        let link = SimulatedNetwork.Link(from: node.number, to: SimulatedNode.number(of: peer))
+        return simulation.network.isOpen(link) ? 4 << 20 : 0
+    }
+
+    /// Links have no queues here.
+    var rooms: [NodeID: Int] { [:] }
+
+    // MARK: The cluster
+
+    var leaders: LeaderHints { node.leaders }
+    func announceLeading(_ group: RaftGroupID, term: Term) { effects.append(.leading(group, term)) }
+    func withdrawLeading(_ group: RaftGroupID) { effects.append(.notLeading(group)) }
+    var liveness: [NodeID: Coordinator.Liveness] { node.liveness }
+    func publish(_ metadata: ClusterMetadata) { effects.append(.publish(metadata)) }
+    func proposeMetadata(_ command: MetadataCommand) { effects.append(.propose(command)) }
+    func compute(_ plan: ShardPlan) { effects.append(.compute(plan)) }
+    func rebalance(_ group: RaftGroupID, to peer: NodeID) { node.inputs.append(.rebalance(group, to: peer)) }
+    func copyFiles(of partition: PartitionID, to replicas: [Replica]) {
+        effects.append(.copyFiles(partition, replicas))
+    }
+    func secretBytes(count: Int) -> [UInt8] {
+        (0..<count).map { _ in .random(in: 0...255, using: &simulation.random) }
+    }
+
+    // MARK: Time
+
+    var clocks: PeerClocks { node.clocks }
+    func askClock(of peer: NodeID?) { effects.append(.askClock(peer)) }
+
+    func settleClocks(among members: [NodeID], wall: Timestamp, now: Tick) {
+        node.clocks.settle(members, wall: wall, now: now)
+    }
+
+    /// Whoever has quiet hours has them all the time here.
+    func isOn(_ hours: QuietHours, at time: Timestamp) -> Bool { true }
+
+    func observe(_ event: ShardEvent) { effects.append(.event(event)) }
+    func end(_ failure: ShardFailure) { self.failure = failure }
+}

@@ -1,0 +1,64 @@
+import Chat
+import Codec
+import Consensus
+import PeerFrames
+import PeerProtocol
+import Shard
+import Vocabulary
+
+/// How nodes join, and what they tell group 0 beside their shards.
+extension Simulation {
+    /// A node that the others gave up says that it is back, as `OperatorActions.keepState`.
+    func returnToService(_ node: SimulatedNode) {
+        guard node.metadata.members[node.id]?.state == .dead else { return }
+        proposeMetadata(MetadataCommand.setMemberState(node.id, .up).encoded(), from: node)
+    }
+
+    /// Hands a command to the leader of group 0, wherever it is; it may be lost.
+    func proposeMetadata(_ command: [UInt8], from node: SimulatedNode) {
+        if node.raft.isLeader(of: .metadata) {
+            node.inputs.append(.metadataCommand(command) { _ in })
+        } else if let leader = node.leaders.leader(of: .metadata) {
+            node.nextCall += 1
+            send([.control(id: node.nextCall, .metadata(command))], from: node, to: leader)
+        }
+    }
+
+    /// Asks some host to be let in; again until it is.
+    func tryJoin(_ node: SimulatedNode) {
+        guard node.identity.metadataReplica == nil else { return }
+        schedule(.tryJoin(node: node.number, boot: node.boots), after: 400_000)
+        let others = hosts.keys.filter { $0 != node.host }.sorted()
+        guard let host = others.randomElement(using: &random), let other = hosts[host] else { return }
+        call(
+            .join(
+                JoinRequest(
+                    node: node.id, name: node.name, zone: plan.zone(of: node.host) ?? "",
+                    featureMax: plan.featureMax),
+                asker: node.number), from: node,
+            toHost: self.node(other).host)
+    }
+
+    func receive(join request: JoinRequest, asker: Int, on node: SimulatedNode) {
+        if node.raft.isLeader(of: .metadata) {
+            let answer = node.ports.answer { [unowned self, unowned node] (answer: ControlAnswer) in
+                guard case .joined(let answer) = answer else { return note("join refused: \(answer)") }
+                call(.joined(answer, asker: request.node), from: node, toHost: self.node(request.node).host)
+            }
+            node.inputs.append(.join(request, answer: answer))
+        } else if let leader = node.leaders.leader(of: .metadata), leader != node.id {
+            call(
+                .join(request, asker: asker), from: node,
+                toHost: self.node(SimulatedNode.number(of: leader)).host)
+        }
+    }
+
+    func receive(joined answer: JoinAnswer, on node: SimulatedNode) {
+        guard node.identity.metadataReplica == nil else { return }
+        count(.joins)
+        node.identity.cluster = answer.cluster
+        node.identity.number = answer.number
+        node.identity.metadataReplica = answer.metadataReplica
+        start(node)
+    }
+}

@@ -1,0 +1,92 @@
+import Consensus
+import PeerProtocol
+import Shard
+import Vocabulary
+
+/// A node whose process gets little CPU: events pile up during a turn, and the next one takes them all.
+struct SlowCPU {
+    /// What one request or fan-out item takes.
+    var microsecondsPerWork: UInt64
+    var waiting: [SimulationEvent] = []
+    var isInTurn = false
+}
+
+/// The turns of a simulated node's event loop.
+extension Simulation {
+    /// Gives the shard its inputs and carries out what follows, until nothing does.
+    func pump(_ node: SimulatedNode) {
+        if node.slowCPU == nil { runTurns(of: node) }
+    }
+
+    /// A slow node gets one turn's work done. Returns how much that was.
+    @discardableResult
+    private func runTurns(of node: SimulatedNode) -> Int {
+        guard node.isUp, node.swim != nil else { return 0 }
+        var (done, isWorking) = (0, true)
+        repeat {
+            node.shard.setTime(tick, wall: wallClock(of: node))
+            for input in exchange(&node.inputs, with: []) { give(input, to: node) }
+            if node.shard.nextTick <= tick { node.shard.tick() }
+            done += node.shard.turn(isWorking: isWorking)
+            isWorking = node.slowCPU == nil
+            carryOutEffects(of: node)
+        } while checker.violations.isEmpty && node.isUp
+            && (flushChat(node) || !node.inputs.isEmpty || isWorking && node.shard.hasWork)
+        if node.isUp, !node.isStalled, node.disk.beginWrite() {
+            let delay = UInt64.random(in: 200...4_000, using: &random) * node.syncFactor
+            schedule(.synced(node: node.number, boot: node.boots), after: delay)
+        }
+        return done
+    }
+
+    /// I7: a message for another replica changes nothing.
+    private func give(_ input: ShardInput, to node: SimulatedNode) {
+        guard case .raft(let messages, let sender) = input else { return node.shard.take(input) }
+        for message in messages {
+            let isForAnother = node.raft.replicaID(of: message.group) != message.to
+            let before = isForAnother ? node.raft.status(of: message.group) : nil
+            node.shard.take(.raft([message], from: sender))
+            guard let before, node.raft.status(of: message.group)?.isDifferent(from: before) == true else {
+                continue
+            }
+            checker.fail(
+                "group \(message.group): replica \(before.replica) takes a message for \(message.to) (rule M3)"
+            )
+        }
+    }
+
+    // MARK: A slow CPU
+
+    func slowDown(_ node: SimulatedNode) {
+        guard node.isRunning, node.swim != nil, node.slowCPU == nil else { return }
+        note("node \(node.number) has a slow CPU")
+        count(.slowCPUs)
+        node.slowCPU = SlowCPU(microsecondsPerWork: .random(in: 5_000...50_000, using: &random))
+        let end = now + UInt64.random(in: 1_000_000...8_000_000, using: &random)
+        schedule(.slowTurn(node: node.number, boot: node.boots, until: end), after: 0)
+    }
+
+    func takeSlowTurn(_ node: SimulatedNode, until end: UInt64) {
+        guard let cpu = node.slowCPU else { return }
+        node.slowCPU?.waiting = []
+        node.slowCPU?.isInTurn = true
+        for event in cpu.waiting { run(event) }
+        guard node.slowCPU != nil else { return }
+        node.slowCPU?.isInTurn = false
+        tickGossip(node)
+        tick(node)
+        let work = UInt64(runTurns(of: node))
+        guard now < end, areFaultsOn else { return node.slowCPU = nil }
+        schedule(
+            .slowTurn(node: node.number, boot: node.boots, until: end),
+            after: 20_000 + work * cpu.microsecondsPerWork)
+    }
+}
+
+extension RaftStatus {
+    /// Whether something has changed what the replica holds or follows.
+    func isDifferent(from other: RaftStatus) -> Bool {
+        (term, lastIndex, commit) != (other.term, other.lastIndex, other.commit) || role != other.role
+            || leader != other.leader
+    }
+}

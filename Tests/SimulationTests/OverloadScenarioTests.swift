@@ -1,0 +1,11 @@
+import SimulationKit
+import Testing
+
+struct OverloadScenarioTests {
+    /// Shows that the scenario does what its name says.
+    @Test func sendsAreRefusedAndNobodyIsElected() {
+        let results = (1...3).map { FrequentScenario.overloads.run(seed: $0) }
+        #expect(results.flatMap(\.violations) == [])
+        #expect(results.contains { $0.faults[.overloadRefusals, default: 0] > 10 })
+    }
+}
