@@ -1,6 +1,6 @@
 /** @import { Transport } from "./transport.js" */
 
-import { now, sleep } from "./clock.js";
+import { now, retryPause, sleep } from "./clock.js";
 
 const BATCH_MS = 50;
 const RESEND_WITHIN_MS = 30_000;
@@ -11,6 +11,7 @@ const RESEND_WITHIN_MS = 30_000;
  * @property {string} conversation_id
  * @property {number} up_to_seq
  * @property {number} sentAt 0 if it still has to be sent.
+ * @property {number} [refusals]
  */
 
 /** Tells the server how far this user has received and read each conversation. */
@@ -65,11 +66,12 @@ export class Acknowledgements {
     for (const status of ["delivered", "read"]) this.retry(status + conversation_id, 0);
   }
 
-  /** Sends a watermark again after a transient error. @param {string} ref */
-  retry(ref, pause = 1_000) {
+  /** Sends a watermark again after a transient error. @param {string} ref @param {number} [pause] */
+  retry(ref, pause) {
     const watermark = this.#watermarks.get(ref);
     if (!watermark) return;
     watermark.sentAt = 0;
+    pause ??= retryPause({ retry_after_ms: 1_000 }, watermark.refusals = (watermark.refusals ?? 0) + 1);
     sleep(pause).then(() => this.#schedule());
   }
 
@@ -90,7 +92,7 @@ export class Acknowledgements {
     if (!this.#isOnline()) return;
     this.#flushedAt = now();
     for (const [ref, watermark] of this.#watermarks) {
-      const { sentAt, ...fields } = watermark;
+      const { sentAt, refusals: _refusals, ...fields } = watermark;
       if (sentAt) continue;
       watermark.sentAt = now();
       const up_to_seq = Math.min(fields.up_to_seq, this.#limit(fields.conversation_id));

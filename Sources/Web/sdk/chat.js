@@ -13,7 +13,7 @@ import { annotationsAPI } from "./annotations-api.js";
 import { withAnnotations } from "./annotations.js";
 import { callsOf } from "./calls-loader.js";
 import { checkFrame, checkMessages } from "./claims.js";
-import { briefly } from "./clock.js";
+import { briefly, now, OVERLOAD_MS } from "./clock.js";
 import { conversationsAPI } from "./conversations-api.js";
 import { canResume, Credentials, signIn } from "./credentials.js";
 import { Emitter } from "./emitter.js";
@@ -204,10 +204,13 @@ export class Chat {
         if (state === "online") resolve(0);
         else reject(this.error);
       });
-      const timer = setTimeout(() => {
+      const end = now() + OVERLOAD_MS;
+      const expire = () => {
         if (patience !== undefined) resolve(0);
+        else if (this.#transport.connection.isOverloaded && now() < end) timer = setTimeout(expire, CONNECT_TIMEOUT_MS);
         else this.#setState("closed", failure("unavailable", "no node responds at " + this.#nodes.configured));
-      }, patience ?? CONNECT_TIMEOUT_MS);
+      };
+      let timer = setTimeout(expire, patience ?? CONNECT_TIMEOUT_MS);
       this.#transport.start(scope === undefined ? undefined : `martlet ${scope} ${subject}`);
     });
   }
@@ -219,6 +222,7 @@ export class Chat {
     this.error = error;
     this.#emitter.emit("state", state);
     if (state === "connecting" || state === "online") return;
+    this.#nodes.isPatient = false;
     this.#transport.stop(state);
     this.#outbox.close(state);
     this.#encryption.close(!!error?.removed);
@@ -301,6 +305,7 @@ export class Chat {
   }
 
   async signOut() {
+    this.#nodes.isPatient = false;
     if (this.state === "online") await briefly(this.#encryption.engineIfUsed().then((engine) => engine?.leave()));
     await this.request("DELETE", "/v1/sessions/current")
       // A backend's token may name no device. It then stays registered, but must not get this user's notifications.

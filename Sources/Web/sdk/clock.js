@@ -14,6 +14,18 @@ export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 /** Exponential backoff with full jitter, in milliseconds. @param {number} attempts */
 export const backoff = (attempts) => Math.random() * Math.min(100 * 2 ** attempts, 10_000);
 
+/**
+ * The pause that the server asks for, plus a backoff. It stays well below the ten seconds for which the server keeps a
+ * refused send's place. A rate limit says exactly when there is room again.
+ * @param {{ code?: string, retry_after_ms?: number }} error
+ * @param {number} attempts
+ */
+export const retryPause = ({ code, retry_after_ms = 0 }, attempts) =>
+  code === "rate_limited" && retry_after_ms || retry_after_ms + backoff(Math.min(attempts, 5));
+
+/** For this long, a time limit starts again whenever the cluster is overloaded. */
+export const OVERLOAD_MS = 300_000;
+
 /** How long signing in, signing out and leaving a group wait for the encryption engine. */
 const KEYS_TIMEOUT_MS = 5_000;
 

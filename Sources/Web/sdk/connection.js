@@ -30,6 +30,8 @@ const CURSOR_REJECTIONS_MAX = 3;
 export class Connection {
   /** Whether it is connected or trying to connect. */
   isRunning = false;
+  /** Whether the last attempt to connect failed because the cluster is overloaded. */
+  isOverloaded = false;
   /** The position from which the next connection resumes. @type {string | undefined} */
   cursor;
 
@@ -135,8 +137,9 @@ export class Connection {
         return this.#events.onSignedOut(new MartletError({ code: "signed_out", message, removed }));
       }
       if (token && (outcome.code === CLOSE_CODE.tokenExpired || !outcome.wasOpen)) {
-        const { isValid, error } = await checkToken(node, token);
+        const { isValid, isOverloaded = false, error } = await checkToken(node, token);
         if (isStopped()) return;
+        this.isOverloaded = isOverloaded;
         if (error) {
           const isFinal = this.#credentials.isFixed || error.isGone || ++rejections > TOKEN_REJECTIONS_MAX;
           if (isFinal) return this.#events.onSignedOut(error.cause);
@@ -211,14 +214,15 @@ export class Connection {
  * Browsers do not reveal why a WebSocket was rejected, so this tries the token in an ordinary request.
  * @param {string} node
  * @param {string} token
- * @returns {Promise<{ isValid?: boolean, error?: { cause: MartletError, isGone: boolean } }>} Empty if unknown.
+ * @returns {Promise<{ isValid?: boolean, isOverloaded?: boolean, error?: { cause: MartletError, isGone: boolean } }>} Empty if unknown.
  */
 async function checkToken(node, token) {
   const options = { headers: { authorization: "Bearer " + token }, signal: AbortSignal.timeout(3_000) };
   const response = await fetch(node + "/v1/users/me/settings", options).catch(() => {});
-  if (!response || ![401, 403, 410].includes(response.status)) return { isValid: response?.ok };
+  if (!response || ![401, 403, 410, 503].includes(response.status)) return { isValid: response?.ok };
   // A proxy's response may not be JSON.
   const body = await response.json().catch(() => {});
+  if (response.status === 503) return { isOverloaded: body?.error?.code === "overloaded" };
   if (response.status === 403 && body?.error?.code !== "suspended") return {};
   const cause = new MartletError({ code: "unauthenticated", message: "HTTP " + response.status, ...body?.error });
   return { error: { cause, isGone: response.status !== 401 } };

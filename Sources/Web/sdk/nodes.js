@@ -2,7 +2,7 @@
 
 /** @import { Json } from "./types.d.ts" */
 
-import { backoff, now, sleep } from "./clock.js";
+import { backoff, now, OVERLOAD_MS, retryPause, sleep } from "./clock.js";
 import { toJSON } from "./encoding.js";
 import { failure, isTransient, MartletError } from "./errors.js";
 import { homeURL } from "./hosting.js";
@@ -52,6 +52,9 @@ async function probe(base) {
 }
 
 export class Nodes {
+  /** Whether requests wait for the end of an overload. */
+  isPatient = true;
+
   /** @param {string | string[]} urls */
   constructor(urls) {
     /** The addresses that the application gave. */
@@ -88,7 +91,8 @@ export class Nodes {
   }
 
   /**
-   * Makes a request. Retries transient errors for up to 20 seconds, on the next node if one does not respond.
+   * Makes a request. Retries transient errors for up to 20 seconds, on the next node if one does not respond, and an
+   * overload for five minutes.
    * @param {string} method
    * @param {string} path
    * @param {CallOptions} options
@@ -96,8 +100,8 @@ export class Nodes {
    */
   async call(method, path, options = {}) {
     const isIdempotent = path !== "/v1/groups" || !!options.body?.request_id;
-    const deadline = now() + RETRY_FOR_MS;
-    let rejectedToken = "";
+    const start = now();
+    let deadline = start + RETRY_FOR_MS, rejectedToken = "";
     for (let attempts = 0;; attempts++) {
       const node = this.current;
       let error;
@@ -118,7 +122,11 @@ export class Nodes {
         error = failure("unavailable", "no node responds");
         if (!isIdempotent) throw error;
       }
-      const pause = error.retry_after_ms ?? backoff(attempts / this.list.length);
+      let pause = error.retry_after_ms ?? backoff(attempts / this.list.length);
+      if (error.code === "overloaded") {
+        pause = retryPause(error, attempts + 1);
+        if (this.isPatient && now() < start + OVERLOAD_MS) deadline = now() + RETRY_FOR_MS;
+      }
       if (now() + pause > deadline) throw error;
       await sleep(pause);
     }

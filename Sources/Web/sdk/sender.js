@@ -7,7 +7,7 @@
 /** @import { Json, OutboxEntry, Request } from "./types.d.ts" */
 
 import { checkFrame } from "./claims.js";
-import { backoff, now, sleep } from "./clock.js";
+import { backoff, now, retryPause, sleep } from "./clock.js";
 import { toJSON } from "./encoding.js";
 import { canRetry, isRejection, isTransient } from "./errors.js";
 
@@ -56,7 +56,6 @@ export class Sender {
   /** The encrypted form of messages; null for one in a plain conversation. @type {WeakMap<OutboxEntry, Json>} */
   #sealed = new WeakMap();
   #bucket = { tokens: BURST, filledAt: 0 };
-  #recovery = Promise.resolve();
   #checks = Promise.resolve();
   /** When each message was last written. @type {WeakMap<OutboxEntry, number>} */
   #writtenAt = new WeakMap();
@@ -90,6 +89,9 @@ export class Sender {
 
   /** @param {OutboxEntry} entry @param {boolean} wasAttempted Whether an earlier run may have sent it. */
   add(entry, wasAttempted) {
+    // Earlier messages may have been addressed to the conversation, before its other user was known.
+    const { id } = this.#places.target(entry.item);
+    if (this.#lanes.has(id) && !this.#lanes.has(entry.to)) entry.to = id;
     const lane = this.#lanes.get(entry.to) ?? { entries: [], window: WINDOW_MAX, pausedUntil: 0, retries: 0 };
     this.#lanes.set(entry.to, lane);
     lane.entries.push(entry);
@@ -166,6 +168,8 @@ export class Sender {
       if (lane.pausedUntil > now()) continue;
       for (const entry of this.#due(lane.entries).slice(0, lane.window)) {
         const { item } = entry, id = item.client_message_id;
+        // An HTTP request can overtake other sends and be overtaken, so it goes alone.
+        if (entry !== lane.entries[0] && (this.#needsHTTP.has(entry) || this.#needsHTTP.has(lane.entries[0]))) break;
         if (this.#inFlight.has(id)) continue;
         if (!item.recipient_type) {
           this.#resolveRecipient(lane);
@@ -239,17 +243,22 @@ export class Sender {
     if (response.type === "sent") {
       const { message_id, seq, timestamp } = response, conversation_id = this.#places.target(item).id;
       Object.assign(item, { message_id, conversation_id, seq, timestamp, status: "sent" });
-      // HTTP requests can overtake each other, so they go one at a time.
-      if (!this.#needsHTTP.has(entry)) lane.window = Math.min(lane.window + 1, WINDOW_MAX);
+      lane.window = Math.min(lane.window + 1, WINDOW_MAX);
       this.#places.remember(item);
       lane.retries = 0;
     } else if (isOutdated || isTransient(response.code)) {
-      const pause = response.retry_after_ms ?? backoff(isOutdated ? lane.retries++ / 4 - 3 : ++lane.retries);
+      // The messages behind the first are refused because of it, and must not lengthen its wait.
+      if (entry === lane.entries[0]) lane.retries++;
+      const pause = isOutdated
+        ? response.retry_after_ms ?? backoff(lane.retries / 4 - 3)
+        : retryPause(response, lane.retries);
       this.#inFlight.delete(item.client_message_id);
-      if (!isOutdated) this.#bucket.tokens = 0;
+      if (!isOutdated && response.code !== "overloaded") this.#bucket.tokens = 0;
       this.#rewind(lane);
       lane.pausedUntil = Math.max(lane.pausedUntil, now() + pause);
       if (lane.pausedUntil < Infinity) this.#resume(lane, lane.pausedUntil);
+      // Another lane may have waited for this response.
+      this.flush();
       return;
     } else {
       Object.assign(item, { error: response, status: "failed" });
@@ -261,14 +270,16 @@ export class Sender {
    * Handles an error that does not say which frame caused it. Messages that stay without a response are sent again
    * over HTTP, where every request gets its own response. Sending is idempotent, so none is stored twice.
    */
-  #recover() {
+  async #recover() {
     const suspects = [...this.#inFlight];
     if (!suspects.length) return;
-    this.#recovery = Promise.all([this.#recovery, sleep(RESPONSE_GRACE_MS)]).then(async () => {
-      for (const [id, entry] of suspects) {
-        if (this.#inFlight.get(id) === entry && this.#connection.isOpen) await this.#post(entry);
-      }
-    });
+    await sleep(RESPONSE_GRACE_MS);
+    for (const [id, entry] of suspects) {
+      if (this.#inFlight.get(id) !== entry || this.#needsHTTP.has(entry)) continue;
+      this.#needsHTTP.add(entry);
+      this.#inFlight.delete(id);
+    }
+    this.flush();
   }
 
   /** Sends a message over HTTP. @param {OutboxEntry} entry */

@@ -5,6 +5,8 @@
 /** @import { Nodes } from "./nodes.js" */
 /** @import { Json, Store } from "./types.d.ts" */
 
+import { isTransient } from "./errors.js";
+
 const UPLOADS = "/v1/media/uploads";
 const MiB = 2 ** 20;
 
@@ -68,7 +70,9 @@ export class Uploader {
 
   /** @param {string} path @param {AbortSignal} [signal] */
   #head(path, signal) {
-    return this.#call("HEAD", path, signal).catch(() => undefined);
+    return this.#call("HEAD", path, signal).catch((error) =>
+      isTransient(error.code) ? Promise.reject(error) : undefined
+    );
   }
 
   /**

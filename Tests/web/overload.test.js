@@ -1,0 +1,143 @@
+import assert from "node:assert/strict";
+import { Nodes } from "../../Sources/Web/sdk/nodes.js";
+import { Places } from "../../Sources/Web/sdk/places.js";
+import { directConversation } from "../../Sources/Web/sdk/ids.js";
+import { Sender } from "../../Sources/Web/sdk/sender.js";
+
+const OVERLOADED = { code: "overloaded", message: "too busy", retry_after_ms: 500 };
+
+/** Runs a test in virtual time. @param {string} name @param {(pass: (ms: number) => Promise<void>) => Promise<void>} body */
+function test(name, body) {
+  Deno.test(name, async () => {
+    const real = { setTimeout, fetch };
+    /** @type {{ at: number, fire: () => void }[]} */
+    const timers = [];
+    let time = 0;
+    performance.now = () => time;
+    globalThis.setTimeout = (fire, ms) => timers.push({ at: time + ms, fire });
+    try {
+      await body(async (ms) => {
+        for (const end = time + ms;;) {
+          await new Promise((resolve) => real.setTimeout.call(globalThis, resolve));
+          timers.sort((a, b) => a.at - b.at);
+          time = Math.min(timers[0]?.at ?? end, end);
+          if (!(timers[0]?.at <= end)) return;
+          timers.shift().fire();
+        }
+      });
+    } finally {
+      Object.assign(globalThis, real);
+      delete performance.now;
+    }
+  });
+}
+
+/** A sender whose frames and requests end up in `written`. */
+function rig() {
+  /** @type {{ id: string, at: number, resolve?: (sent: object) => void, reject?: (error: object) => void }[]} */
+  const written = [];
+  const write = (/** @type {{ client_message_id: string }} */ frame, more = {}) =>
+    written.push({ id: frame.client_message_id, at: performance.now(), ...more });
+  const row = {
+    conversation_id: directConversation("ann", "bob"),
+    peer_id: "bob",
+    title: "",
+    last_seq: 0,
+    last_message_preview: "",
+  };
+  const places = new Places({ user_id: "ann" }, () => Promise.resolve(row), {
+    has: () => false,
+    knownAt: () => Infinity,
+  });
+  const sender = new Sender({
+    connection: { isOpen: true, isRunning: true, send: (text) => write(JSON.parse(text)) },
+    places,
+    request: (_method, _path, body) => new Promise((resolve, reject) => write(body, { resolve, reject })),
+    encryption: { isEncrypted: () => false, isPlain: () => true, settled: () => false },
+    due: (entries) => entries,
+    onSettled: (entry) => (sender.remove(entry), sender.flush()),
+  });
+  return {
+    sender,
+    written,
+    ids: () => written.map(({ id }) => id).join(" "),
+    send(/** @type {string} */ client_message_id, /** @type {object} */ place = { user_id: "bob" }) {
+      const item = { client_message_id, ...places.recipient(place) };
+      sender.add({ item, to: item.recipient_id }, false);
+      sender.flush();
+    },
+    refuse: (/** @type {string} */ id) => sender.receive({ type: "error", client_message_id: id, ...OVERLOADED }),
+    confirm: (/** @type {string} */ id) => sender.receive({ type: "sent", client_message_id: id }),
+  };
+}
+
+test("only the oldest refused send is retried, with a pause that grows, varies and stays short", async (pass) => {
+  const { written, send, refuse, confirm } = rig(), pauses = [];
+  for (const id of "abc") send(id);
+  refuse("b"), refuse("c"), send("d");
+  for (let attempts = 0; attempts < 40; attempts++) {
+    const refusedAt = performance.now();
+    written.length = 0;
+    refuse("a");
+    await pass(4_000);
+    assert.deepEqual(written.map(({ id }) => id), ["a"]);
+    pauses.push(written[0].at - refusedAt);
+  }
+  assert.ok(pauses[0] < 1_000 && Math.min(...pauses) >= 500 && Math.max(...pauses) > 2_000, String(pauses));
+  assert.ok(new Set(pauses).size > 30);
+  confirm("a"), confirm("b");
+  assert.deepEqual(written.map(({ id }) => id), [..."abcd"]);
+});
+
+test("a refusal does not hold up another conversation", async (pass) => {
+  const { ids, send, refuse } = rig();
+  send("a"), send("b", { user_id: "cat" }), refuse("a"), send("c", { user_id: "dan" });
+  await pass(0);
+  assert.equal(ids(), "a b c");
+});
+
+test("a send to a user waits for a refused one to their conversation", async (pass) => {
+  const { ids, send, refuse } = rig();
+  send("a", { conversation_id: directConversation("ann", "bob") });
+  await pass(0);
+  refuse("a"), send("b");
+  await pass(1_000);
+  assert.equal(ids(), "a a");
+});
+
+test("nothing overtakes a send that is repeated over HTTP", async (pass) => {
+  const { sender, written, ids, send } = rig();
+  send("a"), send("b");
+  sender.receive({ type: "error", code: "invalid_request" });
+  await pass(2_000);
+  send("c");
+  written[2].reject({ ...OVERLOADED, status: 503 });
+  await pass(4_000);
+  assert.equal(ids(), "a b a a");
+  assert.ok(written[3].reject);
+});
+
+/** Starts a request to a node that responds with `error`. @param {object} error @param {Nodes} nodes */
+function request(error, nodes = new Nodes("http://localhost")) {
+  const outcome = { attempts: 0, code: "", at: 0 }, headers = new Headers({ "content-type": "application/json" });
+  globalThis.fetch = () => {
+    outcome.attempts++;
+    return Promise.resolve({ status: 503, headers, text: () => JSON.stringify({ error }) });
+  };
+  nodes.call("GET", "/v1/conversations").catch(({ code }) => Object.assign(outcome, { code, at: performance.now() }));
+  return outcome;
+}
+
+test("a request outlasts five minutes of overload, with few attempts", async (pass) => {
+  const outcome = request(OVERLOADED);
+  await pass(330_000);
+  assert.ok(outcome.code === "overloaded" && outcome.at > 300_000 && outcome.attempts < 200, JSON.stringify(outcome));
+});
+
+test("other errors, and a client that has ended, give up after 20 seconds", async (pass) => {
+  const unavailable = request({ ...OVERLOADED, code: "unavailable" });
+  await pass(20_000);
+  const ended = request(OVERLOADED, Object.assign(new Nodes("http://localhost"), { isPatient: false }));
+  await pass(20_000);
+  assert.deepEqual([unavailable.code, ended.code], ["unavailable", "overloaded"]);
+});
