@@ -10,6 +10,9 @@ info:
     4008 rate limit abuse, 4009 protocol violation, 4010 slow consumer,
     1001 large frames too slow or too many, 1009 frame too large. The same events are available as server-sent events
     (/v1/events) and by long polling (/v1/poll).
+    Under overload, a request gets the error overloaded, or unknown if it may have been carried out. After such a send,
+    the connection's later sends to that conversation get overloaded too, until the refused ones have been repeated with
+    their client_message_id, oldest first. This ends when the oldest has not been repeated for ten seconds.
 channels:
   ws:
     address: /v1/ws

@@ -7,7 +7,8 @@ info:
     The REST API of Martlet. It has the same rules and errors as the WebSocket (GET /v1/asyncapi.yaml).
     Times are milliseconds since the Unix epoch, and limits are the defaults. Every error response has the body
     components/schemas/Error. A backend, whose token has the scope `server`, names the user it acts for with `sender_id`,
-    in the body or the query.
+    in the body or the query. Under overload, any request can get 503 overloaded, or 504 unknown if it may have been
+    carried out; retry after retry_after_ms, with backoff. Concurrent sends to one conversation can overtake each other.
 servers:
   - {url: ..}
 security:
