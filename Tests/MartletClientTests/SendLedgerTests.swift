@@ -8,6 +8,8 @@ import Testing
     private func frame(_ name: String) -> ByteBuffer { ByteBuffer(string: name) }
     private func texts(_ frames: [ByteBuffer]) -> [String] { frames.map { String(buffer: $0) } }
     private let transient = Refusal(status: 504, code: "unknown", message: "", retryAfterMilliseconds: nil)
+    private let overloaded = Refusal(
+        status: 503, code: "overloaded", message: "", retryAfterMilliseconds: 500)
     private let final = Refusal(status: 403, code: "not_member", message: "", retryAfterMilliseconds: nil)
 
     @Test func writesInOrderAndEachOnce() {
@@ -47,6 +49,38 @@ import Testing
         #expect(ledger.due(now: 49).isEmpty)
         #expect(ledger.nextWake == 50)
         #expect(texts(ledger.due(now: 50)) == ["a"])
+    }
+
+    @Test func nothingOvertakesARefusedSend() {
+        var ledger = SendLedger()
+        for ref in 1...3 { ledger.add(UInt64(ref), frame: frame("m\(ref)"), to: .user("bob"), deadline: 999) }
+        _ = ledger.due(now: 0)
+        for (ref, retryAt): (UInt64, UInt64) in [(1, 50), (2, 10), (3, 90)] {
+            #expect(ledger.received(overloaded, for: ref, retryAt: retryAt) == .retrying)
+        }
+        ledger.add(4, frame: frame("m4"), to: .user("bob"), deadline: 999)
+        ledger.add(5, frame: frame("other"), to: .user("cat"), deadline: 999)
+        #expect(texts(ledger.due(now: 49)) == ["other"])
+        #expect(ledger.refusals(before: 1) == 1 && ledger.refusals(before: 5) == 0)
+        #expect(texts(ledger.due(now: 50)) == ["m1"])
+        #expect(ledger.due(now: 100).isEmpty)
+        #expect(ledger.nextWake == 999, "a retry time in the past would wake the client again and again")
+        _ = ledger.received(sent: 1)
+        #expect(texts(ledger.due(now: 100)) == ["m2", "m3"])
+        _ = ledger.received(sent: 2)
+        #expect(texts(ledger.due(now: 100)) == ["m4"])
+    }
+
+    @Test func overloadMovesOnlyTheDeadlinesThatAllowIt() {
+        var ledger = SendLedger()
+        ledger.add(1, frame: frame("a"), deadline: 100, extra: 100)
+        ledger.add(2, frame: frame("b"), deadline: 100)
+        _ = ledger.due(now: 0)
+        _ = ledger.received(overloaded, for: 1, retryAt: 50)
+        #expect(ledger.expire(now: 149) == [2])
+        _ = ledger.due(now: 149)
+        _ = ledger.received(transient, for: 1, retryAt: 200)
+        #expect(ledger.expire(now: 150) == [1])
     }
 
     @Test func settlesARefusalForGood() {

@@ -42,7 +42,8 @@ extension ClientCore {
         guard firstWelcome != nil, !context.canStartOffline, let timeout = options.connectTimeout, let dialled
         else { return nil }
         failures[dialled.description] = reason
-        guard NIODeadline.now() >= startedAt + timeout,
+        let start = overloadedAt.map { min($0, startedAt + options.overloadRetryTime) } ?? startedAt
+        guard NIODeadline.now() >= start + timeout,
             options.endpoints.allSatisfy({ failures[$0.description] != nil })
         else { return nil }
         return ClientError(.closed, failures.sorted { $0.key < $1.key }.map(\.value).joined(separator: "\n"))

@@ -18,7 +18,8 @@ extension ClientCore: RawConnectionDelegate {
             settle(number, .success(sent))
         case .error(let ref, _, let refusal): received(refusal, ref: ref)
         case .ok(let ref):
-            if let ref, !respond(to: ref, with: .success("")) { _ = receipts.answered(ref: ref) }
+            guard let ref, !respond(to: ref, with: .success("")) else { return }
+            if receipts.answered(ref: ref) { receiptRefusals = 0 }
         case .call(let ref, let json): _ = respond(to: ref, with: .success(json))
         case .pong: break
         case .draining(let addresses):
@@ -45,6 +46,7 @@ extension ClientCore: RawConnectionDelegate {
         case .closed(4003) where connection.closeReason == "suspended": finish(.suspended)
         case .refused(let status, let body):
             let reason = ErrorBody.reason(status: status, body: body)
+            if ErrorBody.code(of: body) == "overloaded" { overloadedAt = .now() }
             if status == 401 || status == 403 {
                 tokenRejected("\(node) rejected the token with \(status): \(reason)")
             } else if status == 400, cursor != nil, options.cursor == nil, cursor == context.storedCursor {
@@ -121,7 +123,10 @@ extension ClientCore: RawConnectionDelegate {
     private func received(_ refusal: Refusal, ref: String?) {
         if respond(to: ref, with: .failure(ClientError(.refused, refusal))) { return }
         if let ref, refusal.isTransient, receipts.postponed(ref: ref) {
-            receiptsDue = receiptsDue ?? .now() + .seconds(1)
+            guard receiptsDue == nil else { return }
+            let pause = refusal.pause(afterRefusals: receiptRefusals, using: &random)
+            receiptsDue = .now() + .milliseconds(Int64(min(500 + pause, 5_000)))
+            receiptRefusals += 1
             return
         }
         if let ref, receipts.answered(ref: ref) { return }
@@ -129,8 +134,8 @@ extension ClientCore: RawConnectionDelegate {
             give(.refused(refusal))
             return
         }
-        let wait = UInt64(max(refusal.retryAfterMilliseconds ?? 100, 1)) * 1_000_000
-        let retryAt = NIODeadline.now().uptimeNanoseconds + wait + UInt64.random(in: 0...(wait / 4))
+        let pause = refusal.pause(afterRefusals: sends.refusals(before: number), using: &random)
+        let retryAt = NIODeadline.now().uptimeNanoseconds + pause * 1_000_000
         guard sends.received(refusal, for: number, retryAt: retryAt) == .settled else { return }
         settle(number, .failure(ClientError(.refused, refusal)))
     }

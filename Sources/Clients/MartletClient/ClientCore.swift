@@ -41,6 +41,8 @@ final class ClientCore {
     var sends = SendLedger()
     var receipts = ReceiptLedger()
     var receiptsDue: NIODeadline?
+    /// How many rounds of receipts in a row were refused.
+    var receiptRefusals = 0
     var answers: [SendLedger.Ref: EventLoopPromise<Sent>] = [:]
     /// By `ref`; see `request`.
     var requests: [String: Waiter<String>] = [:]
@@ -70,6 +72,8 @@ final class ClientCore {
     let startedAt = NIODeadline.now()
     /// Why each address failed before the first `welcome`.
     var failures: [String: String] = [:]
+    /// When a node last refused the connection with `overloaded`.
+    var overloadedAt: NIODeadline?
     var ignoresBasePath = false
     var storedNodes: Set<String> = []
 
@@ -113,7 +117,10 @@ final class ClientCore {
 
     // MARK: What callers ask for
 
-    func send(_ ref: SendLedger.Ref, frame: ByteBuffer, timeout: TimeAmount, answer: EventLoopPromise<Sent>) {
+    func send(
+        _ ref: SendLedger.Ref, frame: ByteBuffer, to recipient: Recipient, timeout: TimeAmount,
+        outlastsOverload: Bool, answer: EventLoopPromise<Sent>
+    ) {
         if case .closed(let error) = phase {
             answer.fail(error)
             return
@@ -121,7 +128,9 @@ final class ClientCore {
         answers[ref] = answer
         lastTyping = nil
         let deadline = NIODeadline.now() + timeout
-        sends.add(ref, frame: frame, deadline: deadline.uptimeNanoseconds)
+        sends.add(
+            ref, frame: frame, to: recipient, deadline: deadline.uptimeNanoseconds,
+            extra: outlastsOverload ? UInt64(timeout.nanoseconds) : nil)
         pump()
         if !areEventsWanted { adjustReading() }
     }

@@ -24,9 +24,17 @@ final class CoreHandle: Sendable {
     func nextRef() -> SendLedger.Ref { lastRef.add(1, ordering: .relaxed).newValue }
 
     /// Writes a `send` frame, on as many connections as it takes, and waits for the response.
-    func send(_ frame: ByteBuffer, ref: SendLedger.Ref, timeout: TimeAmount) async throws -> Sent {
+    /// With `outlastsOverload`, the timeout starts again whenever the response is `overloaded`.
+    func send(
+        _ frame: ByteBuffer, to recipient: Recipient, ref: SendLedger.Ref, timeout: TimeAmount,
+        outlastsOverload: Bool = false
+    ) async throws -> Sent {
         let answer = eventLoop.makePromise(of: Sent.self)
-        run { $0.send(ref, frame: frame, timeout: timeout, answer: answer) }
+        run {
+            $0.send(
+                ref, frame: frame, to: recipient, timeout: timeout, outlastsOverload: outlastsOverload,
+                answer: answer)
+        }
         return try await withTaskCancellationHandler {
             try await answer.futureResult.get()
         } onCancel: {

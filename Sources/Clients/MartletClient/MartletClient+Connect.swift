@@ -9,7 +9,9 @@ extension MartletClient {
     /// ``Options/offlineStartDelay`` at the latest, and the client keeps connecting.
     public static func connect(_ options: Options) async throws -> MartletClient {
         var options = options
-        let transport = try APITransport(options.endpoints, retryFor: options.requestRetryTime)
+        let transport = try APITransport(
+            options.endpoints, retryFor: options.requestRetryTime, overloadRetryFor: options.overloadRetryTime
+        )
         let store = options.store ?? MemoryStore()
         if options.usesLearnedNodes { transport.nodes.learn(try await store.value(for: .nodes) ?? []) }
         let status = ClientStatus()

@@ -38,6 +38,8 @@ extension MartletClient {
         public var offlineStartDelay: TimeAmount? = .seconds(1)
         /// How long a REST request is retried after its first failure.
         public var requestRetryTime: TimeAmount = .seconds(20)
+        /// For this long, ``requestRetryTime`` and ``connectTimeout`` start again whenever the cluster is overloaded.
+        public var overloadRetryTime: TimeAmount = .minutes(5)
         /// Whether the client also tries the nodes that the cluster names.
         public var learnsNodes = true
         /// Whether ``MartletClient/updates`` marks messages as delivered once they are handled.

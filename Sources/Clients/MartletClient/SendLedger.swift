@@ -4,7 +4,8 @@ import NIOCore
 ///
 /// A send stays here under one client message id until the cluster says `sent` or refuses for good. A lost
 /// connection, an answer `unknown` and a passing refusal all lead to the same frame again; the cluster's dedup
-/// (guarantee G4) makes the repetition harmless. The wire order of sends that were never answered is kept.
+/// (guarantee G4) makes the repetition harmless. Sends to one recipient are written in the order of the
+/// calls, also when they are repeated.
 /// A value without clock: times are nanoseconds handed in by the caller.
 package struct SendLedger: Sendable {
     /// Names one send on the wire (`ref`) and in this ledger.
@@ -22,11 +23,22 @@ package struct SendLedger: Sendable {
 
     private struct Entry {
         let frame: ByteBuffer
-        let deadline: UInt64
+        let recipient: Recipient?
+        var deadline: UInt64
+        /// After `overloaded`, the deadline is at least this long after the retry.
+        let extra: UInt64?
         /// Written on this connection and not answered.
         var isInFlight = false
-        /// Not before this time, after a passing refusal.
+    }
+
+    /// Holds back a recipient's sends after a passing refusal, so that none overtakes the refused one.
+    private struct Hold {
+        /// 0 once the time has passed.
         var notBefore: UInt64 = 0
+        /// How many of the oldest sends may be in flight. It grows by one with each success.
+        var window = 1
+        /// How often the oldest send has been refused.
+        var refusals = 0
     }
 
     /// Frames on the wire without answer; the server stops reading a connection at 64.
@@ -35,6 +47,7 @@ package struct SendLedger: Sendable {
     /// The order of the calls.
     private var order: [Ref] = []
     private var inFlight = 0
+    private var holds: [Recipient?: Hold] = [:]
 
     package init(window: Int = 64) { self.window = window }
 
@@ -42,19 +55,29 @@ package struct SendLedger: Sendable {
     package var count: Int { entries.count }
 
     /// Adds a send behind all others; `ref` was never used before, `deadline` is when the caller stops waiting.
-    package mutating func add(_ ref: Ref, frame: ByteBuffer, deadline: UInt64) {
+    /// With `extra`, the caller waits for as long as the cluster is overloaded, and this long for each response.
+    package mutating func add(
+        _ ref: Ref, frame: ByteBuffer, to recipient: Recipient? = nil, deadline: UInt64, extra: UInt64? = nil
+    ) {
         precondition(entries[ref] == nil, "send ref \(ref) is in the ledger already")
-        entries[ref] = Entry(frame: frame, deadline: deadline)
+        entries[ref] = Entry(frame: frame, recipient: recipient, deadline: deadline, extra: extra)
         order.append(ref)
     }
 
     /// The frames to write now, in order, as far as the window allows. They count as in flight from here on.
     package mutating func due(now: UInt64) -> [ByteBuffer] {
+        var room: [Recipient?: Int] = [:]
+        for (recipient, hold) in holds {
+            if hold.notBefore <= now { holds[recipient]?.notBefore = 0 }
+            room[recipient] = hold.notBefore <= now ? hold.window : 0
+        }
         guard inFlight < window, inFlight < entries.count else { return [] }
         var frames: [ByteBuffer] = []
         for ref in order {
             guard inFlight < window else { break }
-            guard var entry = entries[ref], !entry.isInFlight, entry.notBefore <= now else { continue }
+            guard var entry = entries[ref], room[entry.recipient] != 0 else { continue }
+            room[entry.recipient]? -= 1
+            guard !entry.isInFlight else { continue }
             entry.isInFlight = true
             entries[ref] = entry
             inFlight += 1
@@ -65,7 +88,18 @@ package struct SendLedger: Sendable {
 
     /// The cluster has committed it.
     package mutating func received(sent ref: Ref) -> Verdict {
-        remove(ref) ? .settled : .unknownRef
+        guard let entry = entries[ref] else { return .unknownRef }
+        if var hold = holds[entry.recipient] {
+            (hold.window, hold.refusals) = (min(hold.window + 1, window), 0)
+            holds[entry.recipient] = hold
+        }
+        _ = remove(ref)
+        return .settled
+    }
+
+    /// How often in a row the oldest send to the same recipient has been refused.
+    package func refusals(before ref: Ref) -> Int {
+        entries[ref].flatMap { holds[$0.recipient]?.refusals } ?? 0
     }
 
     /// The cluster refused: for good, or for now and then it is tried again at `retryAt`.
@@ -73,19 +107,27 @@ package struct SendLedger: Sendable {
         guard refusal.isTransient else { return remove(ref) ? .settled : .unknownRef }
         guard var entry = entries[ref], entry.isInFlight else { return .unknownRef }
         entry.isInFlight = false
-        entry.notBefore = retryAt
         entries[ref] = entry
         inFlight -= 1
+        let lane = order.filter { entries[$0]?.recipient == entry.recipient }
+        var hold = holds[entry.recipient] ?? Hold()
+        hold.window = 1
+        // The sends behind the oldest are refused because of it, and must not lengthen its wait.
+        if ref == lane.first || hold.refusals == 0 { hold.notBefore = max(hold.notBefore, retryAt) }
+        if ref == lane.first { hold.refusals += 1 }
+        holds[entry.recipient] = hold
+        for waiting in lane where refusal.isOverload {
+            guard let other = entries[waiting], let extra = other.extra else { continue }
+            entries[waiting]?.deadline = max(other.deadline, retryAt + extra)
+        }
         return .retrying
     }
 
     /// The connection is gone: what was in flight must be written again.
     package mutating func disconnected() {
-        for ref in order {
-            entries[ref]?.isInFlight = false
-            // Without a connection, a retry time in the past would wake the client again and again.
-            entries[ref]?.notBefore = 0
-        }
+        for ref in order { entries[ref]?.isInFlight = false }
+        // Without a connection, a retry time in the past would wake the client again and again.
+        for recipient in holds.keys { holds[recipient]?.notBefore = 0 }
         inFlight = 0
     }
 
@@ -102,6 +144,10 @@ package struct SendLedger: Sendable {
         if entry.isInFlight { inFlight -= 1 }
         // Answers mostly come in order, so the search mostly ends at the first element.
         if let index = order.firstIndex(of: ref) { order.remove(at: index) }
+        if holds[entry.recipient] != nil, !entries.values.contains(where: { $0.recipient == entry.recipient })
+        {
+            holds[entry.recipient] = nil
+        }
         return true
     }
 
@@ -110,19 +156,14 @@ package struct SendLedger: Sendable {
         let all = order
         entries.removeAll()
         order.removeAll()
+        holds.removeAll()
         inFlight = 0
         return all
     }
 
     /// When to look again: the earliest deadline or retry.
     package var nextWake: UInt64? {
-        var earliest: UInt64?
-        for ref in order {
-            guard let entry = entries[ref] else { continue }
-            var wake = entry.deadline
-            if !entry.isInFlight, entry.notBefore > 0 { wake = min(wake, entry.notBefore) }
-            earliest = min(earliest ?? wake, wake)
-        }
-        return earliest
+        guard let deadline = entries.values.lazy.map(\.deadline).min() else { return nil }
+        return holds.values.reduce(deadline) { $1.notBefore > 0 ? min($0, $1.notBefore) : $0 }
     }
 }

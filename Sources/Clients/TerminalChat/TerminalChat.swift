@@ -96,6 +96,8 @@ package struct TerminalChat: AsyncParsableCommand {
             options.backoffLongest = .seconds(2)
             options.connectTimeout = .seconds(5)
             if json { options.offlineStartDelay = nil }
+            // A message stays in the outbox after the deadline, so the window must not mark it as failed.
+            options.sendDeadline = json ? options.overloadRetryTime : .hours(24 * 365)
             client = try await MartletClient.connect(options)
         } catch let error as ClientError {
             let isUnreachable = [.closed, .unavailable, .outcomeUnknown].contains(error.code)

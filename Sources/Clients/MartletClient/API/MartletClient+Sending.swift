@@ -27,7 +27,7 @@ extension MartletClient {
             to: recipient, text: text, files: files,
             clientMessageID: try OutboxRecord.validated(clientMessageID),
             ref: String(ref), timestamp: WallClock.milliseconds())
-        return try await core.send(frame, ref: ref, timeout: options.sendDeadline)
+        return try await core.send(frame, to: recipient, ref: ref, timeout: options.sendDeadline)
     }
 
     /// Puts a message into the outbox and returns when the cluster has stored it.

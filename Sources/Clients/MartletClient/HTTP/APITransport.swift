@@ -8,13 +8,18 @@ final class APITransport: Sendable {
 
     let nodes: NodeList
     private let retryFor: TimeAmount
+    private let overloadRetryFor: TimeAmount
     /// Longer than a long poll.
     private let pool = HTTPPool(silence: .seconds(40))
 
-    init(_ endpoints: [Endpoint], retryFor: TimeAmount = .seconds(20)) throws {
+    init(
+        _ endpoints: [Endpoint], retryFor: TimeAmount = .seconds(20),
+        overloadRetryFor: TimeAmount = .minutes(5)
+    ) throws {
         guard !endpoints.isEmpty else { throw ClientError(.invalid, "at least one endpoint is required") }
         nodes = NodeList(endpoints)
         self.retryFor = retryFor
+        self.overloadRetryFor = overloadRetryFor
     }
 
     /// Returns a successful response. Throws ``ClientError`` or `CancellationError`.
@@ -25,6 +30,7 @@ final class APITransport: Sendable {
         var deadline: NIODeadline?
         var rejected: String?
         var mayHaveSucceeded = false
+        var overloads = 0
         let start = NIODeadline.now()
         while true {
             var token: String?
@@ -43,9 +49,14 @@ final class APITransport: Sendable {
             }
             mayHaveSucceeded = mayHaveSucceeded || failure.code == .outcomeUnknown
             guard failure.isTransient, request.isIdempotent || !mayHaveSucceeded else { throw failure }
-            let pause = TimeAmount.milliseconds(
+            var pause = TimeAmount.milliseconds(
                 failure.refusal?.retryAfterMilliseconds.map { Int64(min(max($0, 1), 86_400_000)) }
                     ?? Int64(backoff.delayAfterFailure(using: &random)))
+            if let refusal = failure.refusal, refusal.isOverload {
+                pause = .milliseconds(Int64(refusal.pause(afterRefusals: overloads, using: &random)))
+                overloads += 1
+                if .now() < start + overloadRetryFor { deadline = nil }
+            }
             let end = deadline ?? .now() + retryFor
             deadline = end
             guard .now() + pause < end else {

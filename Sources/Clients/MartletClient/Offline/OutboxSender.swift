@@ -52,7 +52,8 @@ struct OutboxSender: Sendable {
     }
 
     /// Falls back to REST if the WebSocket gives no response. That happens if the server cannot read the frame's `ref`,
-    /// or if the frame exceeds a limit that the operator has lowered.
+    /// or if the frame exceeds a limit that the operator has lowered. After `overloaded` it stays on the WebSocket,
+    /// which refuses later messages until this one is repeated there.
     private func transmit(_ record: OutboxRecord) async throws -> Sent {
         let ref = core.nextRef()
         var frame = record.fields
@@ -60,7 +61,9 @@ struct OutboxSender: Sendable {
         frame.add("ref", String(ref))
         do {
             return try await core.send(
-                ByteBuffer(bytes: frame.data()), ref: ref, timeout: Self.responseTimeout)
+                ByteBuffer(bytes: frame.data()), to: record.recipient, ref: ref,
+                timeout: Self.responseTimeout,
+                outlastsOverload: true)
         } catch let error as ClientError where error.code == .outcomeUnknown && status.state != .suspended {
             return try await api.call(.POST, "/v1/messages", json: record.fields).decoded()
         }

@@ -1,0 +1,128 @@
+"""Our clients outlast an overload: no error, no duplicate, and no message overtakes another."""
+
+import asyncio
+import contextlib
+import json
+import pathlib
+import subprocess
+import tarfile
+
+import pytest
+
+from checks import poll
+from cluster import BINARY
+from conformance import Device, built
+from encrypted_clients import Clients
+from javascript import ROOT, Program
+from overload_proxy import OverloadProxy
+from page_users import Stage
+
+# Longer than the 20 seconds for which the SDKs retry other errors.
+LONG_SECONDS = 22
+TEXTS = [f"number {number}" for number in range(30)]
+
+
+@pytest.fixture
+async def proxy(shared_cluster):
+    async with OverloadProxy(shared_cluster.page_port(1)) as proxy:
+        yield proxy
+    assert proxy.lapses == 0, "the oldest refused send is retried in time, and on the WebSocket"
+    assert "POST /v1/messages" not in proxy.requests
+
+
+def released_sdk(folder: pathlib.Path) -> pathlib.Path:
+    with tarfile.open(ROOT / "Tests/process/compatibility/fixtures/caa1f614-sdk.tar.xz") as archive:
+        archive.extractall(folder / "released", filter="data")
+    return folder / "released/martlet.js"
+
+
+@pytest.mark.parametrize("version", ["current", "released"])
+async def test_javascript_sends(proxy, tmp_path, version):
+    async with Program(module=released_sdk(tmp_path) if version == "released" else None) as program:
+        js = await Clients(program, proxy.origin, tmp_path).start()
+        await js.sign_up("ann", "bob", "cat", "dan")
+        await js.run("ann.encrypt(cat.me).then(() => ann.send(cat.me, 'first'))")
+        await js.received("cat", "first")
+        await js.run("(globalThis.failed = [], ann.on('outgoing', (m) => m.status === 'failed' && failed.push(m)), 0)")
+        proxy.overload()
+        send = "(work.push(...%s.flatMap((text) => [ann.send(bob.me, text), ann.send(cat.me, text)])), 0)"
+        await js.run("globalThis.work = []")
+        await js.run(send % json.dumps(TEXTS[:10]))
+        await js.run("work.push(ann.send(dan.me, {}, { message_type: 'file', files: [new Blob(['a file'])] }))")
+        await js.run("cat.read(cat.got.message.at(-1))")
+        await poll("a receipt is retried", 20, lambda: asyncio.sleep(0, proxy.refused_receipts > 1))
+        await js.run(send % json.dumps(TEXTS[10:]))
+        await proxy.recover_after(4)
+        await js.run("Promise.all(work).then(() => 0)", 60)
+        for reader, expected in [("bob", TEXTS), ("cat", ["first", *TEXTS]), ("dan", ["file"])]:
+            assert await js.run(f"texts({reader}, ann.me)") == expected
+        await js.until("ann.history(cat.me, { limit: 100 }).then((all) => all.some((m) => m.status === 'read'))")
+        assert await js.run("failed") == []
+
+
+async def test_javascript_connects_reads_and_sends_what_an_earlier_run_left(proxy, shared_cluster, unique, tmp_path):
+    async with Program() as program:
+        js = await Clients(program, proxy.origin, tmp_path).start()
+        await js.sign_up("ann", "bob")
+        await js.run("ann.send(bob.me, 'first').then(() => 0)")
+        proxy.overload()
+        await js.run(f"({json.dumps(TEXTS)}.forEach((text) => ann.send(bob.me, text).catch(() => {{}})), ann.close())")
+        await js.open("ann")
+        newcomer = json.dumps({"url": proxy.origin, "token": shared_cluster.token(unique("cat")), "store": None})
+        await js.run(f"(globalThis.work = Promise.all([texts(bob, ann.me), open('cat', {newcomer})]), 0)")
+        await proxy.recover_after(LONG_SECONDS)
+        history, user_id = await js.run("work")
+        assert (history[0], user_id) == ("first", unique("cat"))
+        await js.until("ann.outgoing().length === 0")
+        assert await js.run("texts(bob, ann.me)") == ["first", *TEXTS]
+
+
+async def test_the_page(proxy, shared_cluster, browser):
+    stage = Stage(shared_cluster, browser)
+    stage.origin = proxy.origin
+    ann, bob, cleo = await stage.users("Ann", "Bob", "Cleo")
+    chat = (await bob.send(ann, "first"))["conversation_id"]
+    await cleo.send(ann, "from Cleo")
+    page = await ann.open("Bob")
+    await page.shows("first", "article")
+    proxy.overload()
+    for text in TEXTS[:3]:
+        await page.say(text)
+        await page.tick(text, "waiting")
+    await page.chat("Cleo")
+    await proxy.recover_after(LONG_SECONDS)
+    await page.shows("from Cleo", "article")
+    await page.chat("Bob")
+    await page.tick(TEXTS[2], "sent")
+    await page.has(".failed, [role=alert]", False)
+    assert [message["content"] for message in await bob.history(chat)] == ["first", *TEXTS[:3]]
+    await stage.close()
+
+
+async def test_swift_and_the_terminal_chat(proxy, shared_cluster, unique):
+    [bob] = await Stage(shared_cluster, None).users("Bob")
+    device = Device([built("SDKConformanceKit")])
+    await device.start()
+    terminal = None
+    try:
+        await device.connect(url=proxy.origin, name="Ann")
+        await device.send(user=bob.id, text="first")
+        proxy.overload()
+        for text in TEXTS:
+            await device.queue(user=bob.id, text=text)
+        history = asyncio.create_task(device.history(user=bob.id))
+        command = [BINARY, "chat", "--json", "--url", proxy.origin, "--token", shared_cluster.token(unique("cat"))]
+        terminal = await asyncio.create_subprocess_exec(*command, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        script = asyncio.create_task(terminal.communicate(json.dumps({"to": bob.id, "text": "hi"}).encode() + b"\n"))
+        await proxy.recover_after(LONG_SECONDS)
+        assert (await history)[-1]["text"] == "first"
+        await device.send(user=bob.id, text="last")
+        assert [message["text"] for message in reversed(await device.history(user=bob.id))] == ["first", *TEXTS, "last"]
+        output, _ = await script
+        assert terminal.returncode == 0 and b'"sent"' in output, output
+    finally:
+        await device.kill()
+        if terminal:
+            with contextlib.suppress(ProcessLookupError):
+                terminal.kill()
+            await terminal.wait()
