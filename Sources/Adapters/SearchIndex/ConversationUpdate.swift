@@ -5,50 +5,48 @@ import Vocabulary
 /// Brings the index of one conversation up to date by comparing it with the state. It needs no stream of events, so the
 /// same code follows new messages, catches up after a snapshot, and builds the index from nothing.
 struct ConversationUpdate<View: StateView> {
-    /// What is left for another update.
-    enum Rest { case nothing, newMessages, staleText }
-
     /// About 1,300 short messages. Larger segments make deletions slower, and smaller ones searches.
     private static var segmentWeightMax: Int { 128 << 10 }
     /// A segment below this weight fits in a page or two, and takes new messages directly.
     private static var smallWeight: Int { 2 << 10 }
-    /// Limits the memory and time of one update.
-    private static var segmentsMax: Int { 16 }
+    private static var messageWeight: Int { 100 }
 
     let id: ConversationID
     /// `nil` if the partition has left this node.
     let reader: ChatReader<View>?
     let partitionCount: Int
     let connection: SQLiteConnection
-    /// How much was indexed or rewritten, in messages.
+    let pause: () -> Void
+    /// How much was indexed or rewritten, in short messages.
     private(set) var work = 0
     private(set) var hasRemovedText = false
 
-    mutating func run(messagesMax: Int) throws(IndexFailure) -> Rest {
+    /// Removes text that no longer exists, and adds about `messagesMax` messages. False if more can be added.
+    mutating func run(messagesMax: Int) throws(IndexFailure) -> Bool {
         let record = reader?.conversation(id)
         var known = try IndexedConversation.find(id, in: connection)
         if let entry = known, !isPrefix(entry, of: record) {
             try entry.delete(in: connection)
+            try deleteSegments(through: Seq(.max))
             known = nil
         }
-        if known == nil, try !deleteSegments(through: Seq(.max), limit: Self.segmentsMax) {
-            return .staleText
-        }
-        guard let reader, let record else { return .nothing }
+        guard let reader, let record else { return true }
+        let isAdding = messagesMax > 0 && record.encryption == nil
+        guard known != nil || isAdding else { return true }
 
         var entry = known ?? IndexedConversation(id: id)
         if entry.head > entry.gone { try removeText(from: entry, record, reader) }
-        entry.gone = record.gone
+        (entry.rev, entry.headAtRev, entry.gone) = (record.rev, record.head, record.gone)
         entry.head = max(entry.head, record.gone)
-        try append(
-            through: min(record.head, entry.head.advanced(by: messagesMax)), to: &entry, record, reader)
-        // Each message that is still to be indexed accounts for one rev, see `rewrittenMessages`.
-        entry.rev = Rev(record.rev.raw - min(record.rev.raw, UInt64(record.head.distance(after: entry.head))))
+        while isAdding, entry.head < record.head, work < messagesMax {
+            try appendSegment(
+                through: min(record.head, entry.head.advanced(by: messagesMax)), to: &entry, record, reader)
+        }
         if entry != known { try entry.save(partitionCount: partitionCount, in: connection) }
-        return entry.head < record.head ? .newMessages : .nothing
+        return !isAdding || entry.head == record.head
     }
 
-    /// False if the state has lost or replaced indexed messages, as after the recovery from a lost quorum.
+    /// False if the state has lost or replaced indexed messages, as after a crash or the recovery from a lost quorum.
     private func isPrefix(_ entry: IndexedConversation, of record: ConversationRecord?) -> Bool {
         guard let reader, let record, entry.head <= record.head, entry.rev <= record.rev,
             entry.gone <= record.gone
@@ -64,10 +62,10 @@ struct ConversationUpdate<View: StateView> {
         from entry: IndexedConversation, _ record: ConversationRecord, _ reader: ChatReader<View>
     ) throws(IndexFailure) {
         let (edited, deleted) = reader.rewrittenMessages(
-            of: id, record, through: entry.head, after: entry.rev)
-        var changed = Set(edited + deleted).filter { $0 > record.gone }
+            of: id, record, through: entry.headAtRev, after: entry.rev)
+        var changed = Set(edited + deleted).filter { $0 > record.gone && $0 <= entry.head }
         if record.gone > entry.gone {
-            _ = try deleteSegments(through: record.gone, limit: .max)
+            try deleteSegments(through: record.gone)
             // The segment of the oldest message may also have older ones.
             if record.gone < entry.head { changed.insert(record.gone.next) }
         }
@@ -79,53 +77,56 @@ struct ConversationUpdate<View: StateView> {
             var postings = Postings()
             try segment.load(into: &postings, from: connection)
             postings.remove { $0 <= record.gone || seqs.contains($0) }
-            for seq in seqs { Self.add(reader.storedMessages(of: id, record, in: seq...seq), to: &postings) }
+            for seq in seqs { add(seq, to: &postings, record, reader) }
             try store(postings, seqs: segment.seqs, replacing: segment)
             noteRemoval(from: segment)
         }
     }
 
-    /// Deletes the segments that end at or before `seq`. Returns false if there are more than `limit`.
-    private mutating func deleteSegments(through seq: Seq, limit: Int) throws(IndexFailure) -> Bool {
-        for _ in 0..<limit {
-            guard let segment = try Segment.first(of: id, from: .zero, in: connection),
-                segment.seqs.upperBound <= seq
-            else { return true }
+    /// Deletes the segments that end at or before `seq`.
+    private mutating func deleteSegments(through seq: Seq) throws(IndexFailure) {
+        while let segment = try Segment.first(of: id, from: .zero, in: connection),
+            segment.seqs.upperBound <= seq
+        {
             try segment.delete(in: connection)
             noteRemoval(from: segment)
         }
-        return false
     }
 
     private mutating func noteRemoval(from segment: Segment) {
         hasRemovedText = true
         // Rewriting a message costs about a tenth of indexing it.
         work += segment.seqs.upperBound.distance(after: segment.seqs.lowerBound) / 10
+        pause()
     }
 
     // MARK: Adding text
 
-    private mutating func append(
+    private mutating func appendSegment(
         through last: Seq, to entry: inout IndexedConversation, _ record: ConversationRecord,
         _ reader: ChatReader<View>
     ) throws(IndexFailure) {
-        guard entry.head < last else { return }
         let first = entry.head.next
         var postings = Postings()
-        while entry.head < last, postings.weight < Self.segmentsMax * Self.segmentWeightMax {
-            let messages = reader.storedMessages(of: id, record, in: entry.head.next...last)
-            Self.add(messages, to: &postings)
-            entry.head = messages.last?.seq ?? last
-            entry.headTime = messages.last?.timestamp ?? .zero
-            work += messages.count
+        // Leaves room for the last message, so that the segment is rarely split.
+        while entry.head < last, postings.weight < Self.segmentWeightMax - Self.smallWeight {
+            entry.head = entry.head.next
+            entry.headTime = add(entry.head, to: &postings, record, reader) ?? .zero
         }
+        work += max(entry.head.distance(after: first.previous), postings.weight / Self.messageWeight)
         try store(postings, seqs: first...entry.head, replacing: nil)
     }
 
-    private static func add(_ messages: [MessageRecord], to postings: inout Postings) {
-        for message in messages {
-            if let document = SearchDocument(message) { postings.add(document, at: message.seq) }
-        }
+    /// Returns the message's time. It is read by itself, because a range read first writes the partition's recent rows to
+    /// the database, under a lock that the event loop needs.
+    @discardableResult
+    private func add(
+        _ seq: Seq, to postings: inout Postings, _ record: ConversationRecord, _ reader: ChatReader<View>
+    ) -> Timestamp? {
+        pause()
+        guard let message = reader.storedMessages(of: id, record, in: seq...seq).first else { return nil }
+        if let document = SearchDocument(message) { postings.add(document, at: seq) }
+        return message.timestamp
     }
 
     /// Merges with the segments before `seqs` while they are not much larger. So a conversation has few small segments,
@@ -140,6 +141,7 @@ struct ConversationUpdate<View: StateView> {
             earlier.weight + postings.weight <= Self.segmentWeightMax
         {
             try earlier.load(into: &postings, from: connection)
+            pause()
             try old?.delete(in: connection)
             (first, old) = (earlier.seqs.lowerBound, earlier)
         }

@@ -1,5 +1,6 @@
 import Chat
 import Foundation
+import Vocabulary
 
 /// The folder of a node's search index. One thread writes the index, and any thread may read it.
 package final class IndexFolder: @unchecked Sendable {
@@ -12,6 +13,7 @@ package final class IndexFolder: @unchecked Sendable {
     private var idleReaders: [IndexReader] = []
     private var busyReaders = 0
     private var readFailure: IndexFailure?
+    private var requests: Set<ConversationID> = []
 
     package init(path: String) { self.path = path }
 
@@ -51,11 +53,17 @@ package final class IndexFolder: @unchecked Sendable {
         if let failure = condition.withLock({ readFailure }) { throw failure }
     }
 
+    /// The conversations in which searches have read unindexed messages since the last call.
+    package func takeRequests() -> Set<ConversationID> {
+        condition.withLock { exchange(&requests, with: []) }
+    }
+
     /// Calls `body` with the index, or with `nil` if it is not available.
     package func read<Result>(_ body: ((any MessageIndex)?) -> Result) -> Result {
         guard let reader = takeReader() else { return body(nil) }
         let result = reader.inSnapshot { body(reader) }
         condition.withLock {
+            requests.formUnion(exchange(&reader.requests, with: []))
             if let failure = reader.failure { readFailure = failure } else { idleReaders.append(reader) }
             busyReaders -= 1
             condition.broadcast()

@@ -5,18 +5,16 @@ import Vocabulary
 /// The tables of the index (docs/adr/0020-search-index.md).
 enum IndexLayout {
     /// An index with another version is rebuilt.
-    static let version = "2.\(SearchText.version).\(SearchDocument.version)"
+    static let version = "3.\(SearchText.version).\(SearchDocument.version)"
     static let pageBytes = 1_024
 
-    /// See `IndexedConversation`, `Segment` and `IndexQueue`. Only `pieces` contains text.
+    /// See `IndexedConversation` and `Segment`. Only `pieces` contains text.
     static let schema = """
         CREATE TABLE stamp(text BLOB);
         CREATE TABLE conversations(id PRIMARY KEY, part, data) WITHOUT ROWID;
         CREATE INDEX conversations_by_partition ON conversations(part);
         CREATE TABLE segments(conversation, last, data, PRIMARY KEY(conversation, last)) WITHOUT ROWID;
         CREATE TABLE pieces(id INTEGER PRIMARY KEY, filler, data);
-        CREATE TABLE queue(id PRIMARY KEY, is_stale) WITHOUT ROWID;
-        CREATE TABLE partitions(part INTEGER PRIMARY KEY, data);
         """
 
     /// A value for a `data` column. SQLite has no checksums, so each value has one, which also covers its row's key.

@@ -6,6 +6,7 @@ import Vocabulary
 final class IndexReader: MessageIndex {
     private let connection: SQLiteConnection
     private(set) var failure: IndexFailure?
+    var requests: Set<ConversationID> = []
 
     init(path: String) throws(IndexFailure) {
         connection = try SQLiteConnection(path: path, creating: false)
@@ -22,9 +23,7 @@ final class IndexReader: MessageIndex {
 
     func coverage(of conversation: ConversationID) -> IndexCoverage? {
         attempt { () throws(IndexFailure) in
-            try IndexedConversation.find(conversation, in: connection).map {
-                IndexCoverage(conversation: conversation, gone: $0.gone, head: $0.head, rev: $0.rev)
-            }
+            try IndexedConversation.find(conversation, in: connection)?.coverage
         } ?? nil
     }
 
@@ -46,6 +45,8 @@ final class IndexReader: MessageIndex {
             return IndexCandidates(seqs: Array(common ?? []), searchedFrom: segment.seqs.lowerBound)
         }
     }
+
+    func request(_ conversation: ConversationID) { requests.insert(conversation) }
 
     @discardableResult
     private func attempt<Result>(_ body: () throws(IndexFailure) -> Result) -> Result? {

@@ -3,7 +3,7 @@ import Vocabulary
 
 /// Writes the index, in transactions of limited size.
 package final class IndexWriter {
-    package let queue: IndexQueue
+    package private(set) var queue = IndexQueue()
     /// The files may still contain pages with removed text.
     package private(set) var isLogStale = true
     private let connection: SQLiteConnection
@@ -26,41 +26,58 @@ package final class IndexWriter {
         guard try connection.query("SELECT text FROM stamp", read: { $0.bytes(0) }) == [stamp] else {
             return nil
         }
-        queue = try IndexQueue(connection)
     }
 
     package var hasMoved: Bool { connection.hasMoved }
 
-    /// Takes conversations from the end of `ids`, and indexes their new messages, edits and deletions, until that has cost
-    /// about as much as `messagesMax` messages. Call `truncateLog` afterwards.
+    package func isEmpty() throws(IndexFailure) -> Bool {
+        try connection.query("SELECT 1 FROM conversations LIMIT 1") { _ in }.isEmpty
+    }
+
+    /// Queues those of the conversations that are indexed. If one is indexed later, that reads the state without the text.
+    package func noteRemovals(in ids: Set<ConversationID>) throws(IndexFailure) {
+        for id in ids where try IndexedConversation.find(id, in: connection) != nil { queue.stale.insert(id) }
+    }
+
+    package func request(_ ids: Set<ConversationID>) { queue.requested.formUnion(ids) }
+
+    package func dropRequests() { queue.requested = [] }
+
+    /// Works on the queue, removals first, until that has cost about as much as indexing `messagesMax` messages. Nothing
+    /// changes if the source turns out not to be intact. Call `truncateLog` afterwards.
     ///
-    /// - Parameter isAdding: if false, new messages stay queued.
-    /// - Returns: the conversations that need another call; `nil` if the source was not intact, and nothing was changed.
+    /// - Parameter pause: is called between small pieces of the work.
     package func update(
-        _ ids: inout [ConversationID], from source: some IndexSource, messagesMax: Int, isAdding: Bool = true
-    ) throws(IndexFailure) -> [ConversationID]? {
+        from source: some IndexSource, messagesMax: Int, pause: @escaping () -> Void = {}
+    ) throws(IndexFailure) {
+        queue.follow(source)
         try connection.run("BEGIN")
-        var (rest, unfinished, work) = (ids, [ConversationID](), 0)
-        while work < messagesMax, let id = rest.popLast() {
-            let partition = PartitionID.of(id, count: source.partitionCount)
-            if queue.isReplaying(partition, in: source) { continue }
+        var (rest, work) = (queue, 0)
+        func update(_ id: ConversationID, adding count: Int) throws(IndexFailure) -> Bool {
             var update = ConversationUpdate(
-                id: id, reader: source.reader(of: partition), partitionCount: source.partitionCount,
-                connection: connection)
-            let left = try update.run(messagesMax: isAdding ? messagesMax : 0)
-            try queue.remove(id)
-            if left != .nothing { try queue.add(id, isStale: left == .staleText) }
-            if left == .staleText || left == .newMessages && isAdding { unfinished.append(id) }
+                id: id, reader: source.reader(of: .of(id, count: source.partitionCount)),
+                partitionCount: source.partitionCount, connection: connection, pause: pause)
+            let isDone = try update.run(messagesMax: count)
             if update.hasRemovedText { isLogStale = true }
-            work += update.work
+            work += 1 + update.work
+            return isDone
+        }
+        while work < messagesMax, rest.count > 0 {
+            if let id = rest.stale.popFirst() {
+                _ = try update(id, adding: 0)
+            } else if let partition = rest.unchecked.popFirst() {
+                rest.stale = Set(try IndexedConversation.ids(of: partition, in: connection))
+            } else if let id = rest.requested.popFirst(), try !update(id, adding: messagesMax) {
+                rest.requested.insert(id)
+            }
+            pause()
         }
         guard source.isIntact else {
-            try connection.run("ROLLBACK")
-            return nil
+            isLogStale = true
+            return try connection.run("ROLLBACK")
         }
         try connection.run("COMMIT")
-        ids = rest
-        return unfinished
+        queue = rest
     }
 
     /// Overwrites removed text in the database file and empties the write-ahead log. If a search is in the way, the next

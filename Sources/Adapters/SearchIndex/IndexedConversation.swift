@@ -6,10 +6,19 @@ import Vocabulary
 struct IndexedConversation: Equatable {
     let id: ConversationID
     var head = Seq.zero
+    /// Edits and deletions are indexed up to this rev, at which the conversation ended at `headAtRev`.
     var rev = Rev.zero
+    var headAtRev = Seq.zero
     var gone = Seq.zero
     /// The timestamp of the message at `head`.
     var headTime = Timestamp.zero
+
+    var coverage: IndexCoverage {
+        // Each message that is not indexed accounts for one rev, see `rewrittenMessages`.
+        let unindexed = UInt64(headAtRev.distance(after: head))
+        return IndexCoverage(
+            conversation: id, gone: gone, head: head, rev: Rev(rev.raw - min(rev.raw, unindexed)))
+    }
 
     static func find(_ id: ConversationID, in connection: SQLiteConnection) throws(IndexFailure) -> Self? {
         let key = id.encoded()
@@ -18,18 +27,18 @@ struct IndexedConversation: Equatable {
         }
         guard let data = rows.first else { return nil }
         return try IndexLayout.unsealed(data, key: key) {
-            try Self(id: id, head: $0.read(), rev: $0.read(), gone: $0.read(), headTime: $0.read())
+            try Self(
+                id: id, head: $0.read(), rev: $0.read(), headAtRev: $0.read(), gone: $0.read(),
+                headTime: $0.read())
         }
     }
 
-    /// A page of a partition's conversations, in the order of their IDs.
-    static func ids(
-        of partition: PartitionID, after id: ConversationID?, limit: Int, in connection: SQLiteConnection
-    ) throws(IndexFailure) -> [ConversationID] {
-        try connection.query(
-            "SELECT id FROM conversations WHERE part = ? AND id > ? ORDER BY id LIMIT ?",
-            .integer(Int64(partition.raw)), .after(id), .integer(Int64(limit))
-        ) { $0.bytes(0) }.map(ConversationID.init(stored:))
+    static func ids(of partition: PartitionID, in connection: SQLiteConnection) throws(IndexFailure)
+        -> [ConversationID]
+    {
+        try connection.query("SELECT id FROM conversations WHERE part = ?", .integer(Int64(partition.raw))) {
+            $0.bytes(0)
+        }.map(ConversationID.init(stored:))
     }
 
     func save(partitionCount: Int, in connection: SQLiteConnection) throws(IndexFailure) {
@@ -37,7 +46,7 @@ struct IndexedConversation: Equatable {
         try connection.run(
             "INSERT INTO conversations VALUES (?, ?, ?) ON CONFLICT DO UPDATE SET data = excluded.data",
             .blob(key), .integer(Int64(PartitionID.of(id, count: partitionCount).raw)),
-            .blob(IndexLayout.sealed(key: key) { $0.write(head, rev, gone, headTime) }))
+            .blob(IndexLayout.sealed(key: key) { $0.write(head, rev, headAtRev, gone, headTime) }))
     }
 
     func delete(in connection: SQLiteConnection) throws(IndexFailure) {
@@ -49,9 +58,4 @@ extension ConversationID {
     init(stored bytes: [UInt8]) throws(IndexFailure) {
         do { try self.init(decoding: bytes) } catch { throw IndexFailure("a conversation's ID is damaged") }
     }
-}
-
-extension SQLiteConnection.Value {
-    /// The lower bound of a page of IDs. SQLite sorts numbers before all blobs.
-    static func after(_ id: ConversationID?) -> Self { id.map { .blob($0.encoded()) } ?? .integer(0) }
 }

@@ -28,12 +28,6 @@ struct HostedReplicas: IndexSource {
         }
     }
 
-    func persisted(_ partition: PartitionID) -> LogIndex {
-        replicas[partition].map {
-            store.persistedApplied(group: RaftGroupID(partition), generation: $0.generation)
-        } ?? .zero
-    }
-
     var isIntact: Bool {
         guard let now = Self.replicas(of: shards) else { return false }
         return replicas.allSatisfy { $0.value.hasSameHistory(as: now[$0.key]) }

@@ -8,28 +8,17 @@ import RocksStorage
 import SearchIndex
 import Vocabulary
 
-/// Keeps the search index of this node's replicas up to date, on a thread of its own.
+/// Indexes the conversations that were searched on this node, and removes deleted text from them, on a thread of its own.
 ///
-/// Searches read whatever is not indexed yet from the state, so the indexer can let messages gather. After any failure it
-/// deletes the index and starts again.
+/// Searches read whatever is not indexed from the state. After any failure the indexer deletes the index and starts again.
 final class SearchIndexer: Sendable {
-    /// What is left to do for one open index. All of these conversations are also in its queue.
-    private struct Progress {
-        /// The conversations of the next steps.
-        var page: [ConversationID] = []
-        /// Conversations that were too large for one step.
-        var unfinished: Set<ConversationID> = []
-        /// Where the current pass through the queue continues; `nil` between passes.
-        var passedThrough: ConversationID?
-        var nextPass = ContinuousClock.now
-    }
-
-    /// How often changes are queued. After a crash, partitions with changes that were persisted but not yet queued must be
-    /// compared as a whole.
+    /// How long requests and removals gather.
     private static let collectionInterval = Duration.seconds(1)
-    /// How often the queue is indexed. A conversation is written once for all its changes in that time.
-    private static let passInterval = Duration.seconds(5)
-    private static let messagesPerStep = 8_192
+    /// How often an idle indexer looks for replicas that have left or were replaced by a snapshot.
+    private static let replicaInterval = Duration.seconds(15)
+    /// The indexer works for this long, and then leaves the core to the event loops for as long.
+    private static let slice = Duration.milliseconds(2)
+    private static let messagesPerTransaction = 4_096
 
     let folder: IndexFolder
     private let ports: NodePorts
@@ -65,8 +54,7 @@ final class SearchIndexer: Sendable {
         thread.start()
     }
 
-    /// Queues the last changes, so call this when no more entries are applied. It does not wait long: an interrupted
-    /// transaction is rolled back.
+    /// Does not wait long: an interrupted transaction is rolled back.
     func stop() async {
         stopping.leave()
         await withCheckedContinuation { continuation in
@@ -96,69 +84,45 @@ final class SearchIndexer: Sendable {
     private func follow() throws(IndexFailure) {
         let writer = try folder.open(stamp: "\(ports.transport.identity.cluster) \(ports.node)")
         defer { folder.close() }
-        var progress = Progress()
-        var nextCollection = ContinuousClock.now
-        while sleep(max(.zero, nextCollection - .now)) {
-            nextCollection = .now + Self.collectionInterval
+        var nextListing = ContinuousClock.now
+        var isBusy: Bool
+        repeat {
             try folder.checkReads()
             if writer.hasMoved { throw IndexFailure("its file was deleted or replaced") }
-            guard let replicas = try collect(into: writer.queue) else { continue }
-            try report(writer)
-            while try step(writer, replicas, &progress), .now < nextCollection, sleep(.zero) {}
-            try writer.truncateLog()
-            try report(writer)
-        }
-        _ = try collect(into: writer.queue)
-    }
-
-    /// Queues the changes since the last call; `nil` if the replicas are not known.
-    private func collect(into queue: IndexQueue) throws(IndexFailure) -> HostedReplicas? {
-        let partitionCount = ports.partitionCount
-        guard partitionCount > 0,
-            let hosted = HostedReplicas(shards: shards, store: store, partitionCount: partitionCount)
-        else { return nil }
-        // After the replicas were listed, so that the changes include everything that they had applied.
-        try queue.add(ports.written.take(), replicas: hosted.replicas, persisted: hosted.persisted)
-        return hosted
-    }
-
-    /// False if nothing more can be done before the next collection.
-    private func step(
-        _ writer: IndexWriter, _ replicas: HostedReplicas, _ progress: inout Progress
-    ) throws(IndexFailure) -> Bool {
-        // On a full disk new messages wait, but deleted text must still go.
-        let hasRoom = !isDiskLow()
-        if progress.page.isEmpty {
-            guard let page = try nextPage(writer.queue, replicas, &progress, hasRoom: hasRoom) else {
-                return false
+            try writer.noteRemovals(in: ports.written.take())
+            // On a full disk nothing is added, but deleted text must still go.
+            if isDiskLow() { writer.dropRequests() } else { writer.request(folder.takeRequests()) }
+            isBusy = false
+            let isDue = .now >= nextListing ? try !writer.isEmpty() : false
+            if isDue || writer.queue.count > 0, let replicas = replicas() {
+                nextListing = .now + Self.replicaInterval
+                report(writer)
+                try update(writer, from: replicas)
+                isBusy = writer.queue.count > 0
             }
-            progress.page = page.reversed()
-            return true
-        }
-        let unfinished = try writer.update(
-            &progress.page, from: replicas, messagesMax: Self.messagesPerStep, isAdding: hasRoom)
-        progress.unfinished.formUnion(unfinished ?? [])
-        return unfinished != nil
+            try writer.truncateLog()
+            report(writer)
+        } while sleep(isBusy ? Self.slice : Self.collectionInterval)
     }
 
-    /// Passes come first, so that deleted text does not wait for the indexing of old messages.
-    private func nextPage(
-        _ queue: IndexQueue, _ replicas: HostedReplicas, _ progress: inout Progress, hasRoom: Bool
-    ) throws(IndexFailure) -> [ConversationID]? {
-        if progress.passedThrough != nil || .now >= progress.nextPass {
-            let page = try queue.page(after: progress.passedThrough, onlyStale: !hasRoom)
-            if progress.passedThrough == nil, !page.isEmpty { progress.nextPass = .now + Self.passInterval }
-            progress.passedThrough = page.last
-            if !page.isEmpty { return page }
-        }
-        if let id = progress.unfinished.popFirst() { return [id] }
-        return try queue.addCompared(from: replicas)
+    /// `nil` if they are not known.
+    private func replicas() -> HostedReplicas? {
+        let count = ports.partitionCount
+        return count > 0 ? HostedReplicas(shards: shards, store: store, partitionCount: count) : nil
     }
 
-    private func report(_ writer: IndexWriter) throws(IndexFailure) {
-        let (waiting, stale) = try writer.queue.counts()
-        metrics.searchBacklog.set(waiting)
-        metrics.searchStaleVolumes.set(max(stale, writer.isLogStale ? 1 : 0))
+    private func update(_ writer: IndexWriter, from replicas: HostedReplicas) throws(IndexFailure) {
+        var sliceEnd = ContinuousClock.now + Self.slice
+        try writer.update(from: replicas, messagesMax: Self.messagesPerTransaction) { [self] in
+            guard .now >= sliceEnd else { return }
+            _ = sleep(Self.slice)
+            sliceEnd = .now + Self.slice
+        }
+    }
+
+    private func report(_ writer: IndexWriter) {
+        metrics.searchBacklog.set(writer.queue.count)
+        metrics.searchStaleVolumes.set(max(writer.queue.staleCount, writer.isLogStale ? 1 : 0))
     }
 
     /// False if the node is stopping.

@@ -2,24 +2,21 @@ import Chat
 import Synchronization
 import Vocabulary
 
-/// Collects the conversations whose messages have changed. This is all that the event loops do for the search index.
+/// Collects the conversations that have lost text. This is all that the event loops do for the search index.
+///
+/// It does not ask which of them are indexed, because their first indexing may be under way.
 final class WrittenConversations: Sendable {
     /// `nil` if nobody takes them.
-    private let writes = Mutex<[ConversationID: MessageWrite]?>(nil)
+    private let ids = Mutex<Set<ConversationID>?>(nil)
 
     /// Call this before any entry is applied.
-    func startCollecting() { writes.withLock { $0 = [:] } }
+    func startCollecting() { ids.withLock { $0 = [] } }
 
     /// Call this after the changes were written to the store.
     func note(_ changes: StateChanges) {
-        writes.withLock { writes in
-            guard writes != nil else { return }
-            changes.forEachMessageWrite { id, write in
-                if writes?[id] != .removedText { writes?[id] = write }
-            }
-        }
+        changes.forEachRemovalOfText { id in ids.withLock { _ = $0?.insert(id) } }
     }
 
     /// The conversations since the last call.
-    func take() -> [ConversationID: MessageWrite] { writes.withLock { exchange(&$0, with: [:]) } ?? [:] }
+    func take() -> Set<ConversationID> { ids.withLock { exchange(&$0, with: []) } ?? [] }
 }

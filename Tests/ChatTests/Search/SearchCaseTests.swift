@@ -34,6 +34,12 @@ struct SearchCaseTests {
         }
     }
 
+    @Test func textsWithoutTheLettersOfAQueryAreRuledOutEarly() {
+        let query = SearchQuery("e-mail 上海")
+        #expect(query.mayMatch(["EMAIL", "去上 海"]))
+        for texts in [["email"], ["e mall 上海"], ["email 上去海"]] { #expect(!query.mayMatch(texts), "\(texts)") }
+    }
+
     @Test func aWordOfProseIsOneTerm() {
         for text in ["The quick brown fox, again.", "وبالمفتاح للباب الكبير", "וכשהילד בבית שלום"] {
             #expect(SearchLine(text).terms.count == text.split(separator: " ").count)

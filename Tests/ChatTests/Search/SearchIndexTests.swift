@@ -62,15 +62,15 @@ struct SearchIndexTests {
                     at: Timestamp(2_000))),
         ]
         for (word, command) in zip(removed, commands) {
-            try rig.store.apply(command)
-            try rig.index()
+            try rig.apply(command)
+            try rig.drain()
             #expect(try !rig.filesContain(word), "\(word)")
         }
         #expect(try rig.filesContain("keptword") && rig.filesContain("newspelling"))
         #expect(try rig.find("newspelling") == ["newspelling"])
 
         rig.version = nil
-        try rig.index()
+        try rig.drain()
         #expect(try !rig.filesContain("keptword"), "the partition has moved away")
     }
 
@@ -89,9 +89,12 @@ struct SearchIndexTests {
         let rig = try SearchRig()
         try rig.say("hello")
         rig.isIntact = false
-        var ids = [annBob]
-        #expect(try rig.writer?.update(&ids, from: rig, messagesMax: 10) == nil)
-        #expect(ids == [annBob] && rig.folder.read { $0?.coverage(of: annBob) } == nil)
+        rig.writer?.request([annBob])
+        try rig.writer?.update(from: rig, messagesMax: 10)
+        #expect(rig.folder.read { $0?.coverage(of: annBob) } == nil)
+        rig.isIntact = true
+        try rig.drain()
+        #expect(try rig.filesContain("hello"))
     }
 
     @Test func theIndexOfAnotherOwnerIsReplaced() throws {
@@ -100,8 +103,7 @@ struct SearchIndexTests {
         try rig.index()
         try rig.reopen(stamp: "another node")
         #expect(try !rig.filesContain("hello"))
-        try rig.collect()
-        try rig.drain()
+        try rig.index()
         #expect(try rig.filesContain("hello"))
     }
 
@@ -124,43 +126,112 @@ struct SearchIndexTests {
         #expect(throws: IndexFailure.self) { try rig.index() }
     }
 
-    @Test func aStartComparesOnlyPartitionsWithMissedChanges() throws {
+    @Test func onlyWhatASearchHadToReadIsIndexed() throws {
         let rig = try SearchRig()
-        for number in 0..<150 { try rig.say("word\(number)x", to: .user(UserID(unchecked: "u\(number)"))) }
-        try rig.say("deletedword")
-        rig.version?.applied = LogIndex(10)
-        try rig.collect()
-        #expect(try rig.drain() == 151)
+        try rig.say("searchedword")
+        try rig.say("unsearchedword", to: .user(cat))
+        try rig.say("deletedword", to: .user(cat))
+        try rig.apply(changing(2, by: ann, .deleteForEveryone, in: .direct(between: ann, and: cat)))
+        #expect(rig.writer?.queue.count == 0)
+        try rig.drain()
+        #expect(try rig.writer?.isEmpty() == true)
 
-        try rig.say("queuedword", to: .user(cat))
-        try rig.collect([.direct(between: ann, and: cat)])
-        try rig.reopen()
-        try rig.collect(persisted: 10)
-        #expect(try rig.drain() == 1 && rig.filesContain("queuedword"))
+        #expect(try rig.find("searched") == ["searchedword"])
+        let requests = rig.folder.takeRequests()
+        #expect(requests == [annBob])
+        rig.writer?.request(requests)
+        try rig.drain()
+        #expect(try rig.filesContain("searchedword") && !rig.filesContain("unsearchedword"))
+        #expect(try rig.find("searched") == ["searchedword"] && rig.folder.takeRequests().isEmpty)
 
-        try rig.store.apply(changing(1, by: ann, .deleteForEveryone))
-        rig.version?.applied = LogIndex(11)
-        try rig.reopen()
-        try rig.collect(persisted: 11)
-        #expect(try rig.drain() == 152 && !rig.filesContain("deletedword"))
-
-        rig.version?.generation = 1
-        try rig.collect()
-        #expect(try rig.drain() == 152, "a snapshot has replaced the state")
-        #expect(try #require(rig.writer).queue.counts() == (0, 0))
+        #expect(try rig.removals(by: changing(1, by: bob, .react("👍"))).isEmpty)
+        try rig.say("laterword")
+        try rig.apply(changing(1, by: ann, .deleteForEveryone))
+        try rig.drain()
+        #expect(try !rig.filesContain("searchedword") && !rig.filesContain("laterword"))
+        #expect(try rig.find("later") == ["laterword"] && rig.folder.takeRequests() == [annBob])
     }
 
-    @Test func theIndexWaitsUntilTheLogIsAppliedAgain() throws {
+    @Test func anEncryptedConversationIsNotIndexed() throws {
+        let rig = try SearchRig()
+        try rig.say("indexedword")
+        try rig.index()
+        try rig.say("plainword")
+        try rig.say("otherword", to: .user(cat))
+        for peer in [bob, cat] {
+            let commit = NewCommit(
+                conversation: .direct(between: ann, and: peer), actor: ann, peer: peer, generation: 1,
+                epoch: 0,
+                message: [1], welcome: [2], groupInfo: [3], proofs: "")
+            try rig.apply(.encryption(.commit(commit), at: Timestamp(2_000)))
+        }
+        #expect(try rig.find("plain") == ["plainword"] && rig.find("other", as: cat) == ["otherword"])
+        #expect(rig.folder.takeRequests().isEmpty)
+        var search = MessageSearch(viewer: cat, limit: 10)
+        search.text = "other"
+        #expect(rig.page(search, readsMax: 1).hits.count == 1, "nothing is read from where encryption began")
+        try rig.apply(changing(1, by: ann, .deleteForEveryone))
+        try rig.index()
+        #expect(try ["indexedword", "plainword", "otherword"].filter(rig.filesContain) == [])
+    }
+
+    @Test func aDeletionDuringTheFirstIndexingIsNotMissed() throws {
+        // Every pause of that update in turn.
+        for moment in 1...5 {
+            let rig = try SearchRig()
+            for word in ["firstword", "deletedword", "lastword"] { try rig.say(word) }
+            var (pauses, removals) = (0, Set<ConversationID>())
+            rig.writer?.request([annBob])
+            try rig.writer?.update(from: LiveSource(rig: rig), messagesMax: 10) {
+                pauses += 1
+                guard pauses == moment else { return }
+                removals = (try? rig.removals(by: changing(2, by: ann, .deleteForEveryone))) ?? []
+            }
+            try rig.writer?.noteRemovals(in: removals)
+            try rig.drain()
+            #expect(try rig.filesContain("lastword") && !rig.filesContain("deletedword"), "\(moment)")
+        }
+    }
+
+    @Test(arguments: [false, true]) func unreportedDeletionsLeaveAfterAStartOrASnapshot(isStart: Bool) throws
+    {
+        let rig = try SearchRig()
+        try rig.say("deletedword")
+        try rig.say("keptword")
+        try rig.index()
+        try rig.say("unsearchedword", to: .user(cat))
+        try rig.store.apply(changing(1, by: ann, .deleteForEveryone))
+        try rig.drain()
+        #expect(try rig.filesContain("deletedword"), "nothing is compared without a reason")
+        if isStart { try rig.reopen() } else { rig.version?.generation = 1 }
+        try rig.drain()
+        #expect(try ["deletedword", "keptword", "unsearchedword"].filter(rig.filesContain) == ["keptword"])
+    }
+
+    @Test func anIndexThatIsAheadAfterACrashIsDropped() throws {
         let rig = try SearchRig()
         try rig.say("hello")
-        rig.version?.applied = LogIndex(10)
+        try rig.say("replayedword")
         try rig.index()
         try rig.reopen()
         rig.store = TestStore()
-        rig.version?.applied = LogIndex(5)
-        try rig.collect([annBob], persisted: 5)
+        try rig.say("hello")
         try rig.drain()
-        #expect(try rig.filesContain("hello") && rig.writer?.queue.counts().waiting == 1)
+        #expect(try !rig.filesContain("replayedword") && rig.find("hello") == ["hello"])
+    }
+
+    @Test func anEditIsFoundWhileLaterMessagesAreNotIndexed() throws {
+        let rig = try SearchRig()
+        try rig.say("oldspelling")
+        try rig.say("deletedword")
+        try rig.index()
+        for number in 0..<5 { try rig.say("later \(number)") }
+        try rig.apply(changing(2, by: ann, .deleteForEveryone))
+        try rig.drain()
+        try rig.apply(changing(1, by: ann, .edit("newspelling")))
+        #expect(try rig.find("newspelling") == ["newspelling"])
+        try rig.drain()
+        #expect(try rig.find("newspelling") == ["newspelling"] && !rig.filesContain("oldspelling"))
     }
 
     /// Long messages, so that a few hundred fill several segments.

@@ -154,8 +154,8 @@ struct SearchMatchTests {
             case 0: try rig.store.apply(changing(seq, by: ann, .edit(text()), in: id))
             case 1: try rig.store.apply(changing(seq, by: ann, .deleteForEveryone, in: id))
             case 2, 3:
-                var ids = [id]
-                _ = try rig.writer?.update(&ids, from: rig, messagesMax: Int(seq) / 4)
+                if step % 3 == 0 { try rig.writer?.noteRemovals(in: [id]) } else { rig.writer?.request([id]) }
+                try rig.writer?.update(from: rig, messagesMax: 1 + Int(seq) / 4)
             default: try rig.say(text(), to: .user(peer), at: 1_000 + Int64(step / 4) * 4)
             }
         }

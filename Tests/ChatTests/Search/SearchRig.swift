@@ -53,36 +53,29 @@ final class SearchRig: IndexSource {
 
     /// Brings all conversations up to date.
     func index(messagesMax: Int = 50) throws {
-        try collect(conversations)
+        writer?.request(Set(conversations))
         try drain(messagesMax: messagesMax)
     }
 
-    func collect(_ written: [ConversationID] = [], persisted: UInt64 = 0) throws {
-        let writes = Dictionary(uniqueKeysWithValues: written.map { ($0, MessageWrite.other) })
-        try writer?.queue.add(writes, replicas: replicas) { _ in LogIndex(persisted) }
+    /// Applies a command, and tells the index what a node would.
+    func apply(_ command: Command) throws { try writer?.noteRemovals(in: removals(by: command)) }
+
+    /// Applies a command, and returns the conversations that it reports as having lost text.
+    func removals(by command: Command) throws -> Set<ConversationID> {
+        var transaction = StateTransaction(base: store)
+        _ = try ChatMachine().apply(
+            entry: Command.encode([command]), at: LogIndex(1), in: &transaction)
+        var ids: Set<ConversationID> = []
+        transaction.changes.forEachRemovalOfText { ids.insert($0) }
+        store.write(transaction.changes)
+        return ids
     }
 
-    /// Works off the queue and the comparisons, and returns how many conversations that took.
-    @discardableResult
-    func drain(messagesMax: Int = 50) throws -> Int {
+    /// Works off the queue.
+    func drain(messagesMax: Int = 50) throws {
         let writer = try #require(writer)
-        var seen: Set<ConversationID> = []
-        func update(_ page: [ConversationID]) throws {
-            var ids = page
-            seen.formUnion(page)
-            while !ids.isEmpty {
-                let unfinished = try writer.update(&ids, from: self, messagesMax: messagesMax)
-                ids += try #require(unfinished)
-            }
-        }
-        var page = try writer.queue.page(after: nil, onlyStale: false)
-        while !page.isEmpty {
-            try update(page)
-            page = try writer.queue.page(after: page.last, onlyStale: false)
-        }
-        while let page = try writer.queue.addCompared(from: self) { try update(page) }
+        repeat { try writer.update(from: self, messagesMax: messagesMax) } while writer.queue.count > 0
         try writer.truncateLog()
-        return seen.count
     }
 
     func reopen(stamp: String = "node", meanwhile: () throws -> Void = {}) throws {
@@ -120,5 +113,22 @@ final class SearchRig: IndexSource {
         #expect(found == page(search, isIndexed: false), "\(text)")
         try folder.checkReads()
         return found.hits.map(\.message.content)
+    }
+}
+
+/// The rig's state as it is at each read, like that of a node that goes on applying entries.
+struct LiveSource: IndexSource, StateView {
+    let rig: SearchRig
+    let partitionCount = 1
+    let isIntact = true
+
+    var replicas: [PartitionID: ReplicaVersion] { rig.replicas }
+
+    func reader(of partition: PartitionID) -> ChatReader<Self>? { ChatReader(self) }
+
+    func value(of key: [UInt8]) -> [UInt8]? { rig.store.value(of: key) }
+
+    func pairs(from lower: [UInt8], to upper: [UInt8], limit: Int, reverse: Bool) -> [StatePair] {
+        rig.store.pairs(from: lower, to: upper, limit: limit, reverse: reverse)
     }
 }

@@ -9,7 +9,9 @@ import pytest
 from administration import Operator
 from checks import poll
 from client import Client, fresh_id, send_frame
+from cluster import Cluster
 from javascript import Program
+from moving import partition_copies
 from released_data import call, transfer
 from terminal_chat import Terminal, command
 
@@ -60,6 +62,11 @@ async def index_has(cluster, word, expected=True):
         return any(word.encode() in path.read_bytes() for path in index_files(cluster)) == expected
 
     await poll(f"the index files {'contain' if expected else 'lose'} {word}", 120, probe)
+
+
+def nodes_with(cluster: Cluster, word: str) -> set[int]:
+    """The nodes whose index files contain the word."""
+    return {int(path.parents[1].name[4:]) for path in index_files(cluster) if word.encode() in path.read_bytes()}
 
 
 def upload(cluster, user):
@@ -173,8 +180,8 @@ async def test_blocks_deleted_accounts_and_their_text(module_cluster, unique):
     async with Client(cluster, bob, 1) as client:
         conversation = (await client.sent(ann, "zebrafinch"))["conversation_id"]
     deleted = await say(cluster, ann, bob, "quetzalbird")
-    await index_has(cluster, "quetzalbird")
     await finds(cluster, bob, ["quetzalbird"], query="quetzal")
+    await index_has(cluster, "quetzalbird")
     await call(cluster, ann, "DELETE", f"/v1/messages/{deleted['message_id']}?for=everyone")
     assert await found(cluster, bob, query="quetzalbird") == []
     await call(cluster, ann, "PUT", f"/v1/users/me/blocks/{bob}")
@@ -220,15 +227,70 @@ async def test_text_that_is_deleted_just_before_a_restart_leaves_the_index(clust
     ann, bob = await users(cluster, "ann", "bob")
     deleted = await say(cluster, ann, bob, "quetzalbird")
     await say(cluster, ann, bob, "mayflyword", expires_in_ms=15_000)
+    await finds(cluster, ann, ["mayflyword"], query="mayfly")
     await index_has(cluster, "mayflyword")
     await say(cluster, ann, bob, "lastword")
     await call(cluster, ann, "DELETE", f"/v1/messages/{deleted['message_id']}?for=everyone")
     await cluster.tool(how, "1")
     await cluster.start(1)
-    await index_has(cluster, "lastword")
     await index_has(cluster, "quetzalbird", False)
+    await finds(cluster, ann, ["lastword"], query="lastword")
+    await index_has(cluster, "lastword")
     await index_has(cluster, "mayflyword", False)
     assert "rebuilding the search index" not in (pathlib.Path(cluster.directory) / "node1/output.txt").read_text()
+
+
+async def lead(cluster: Cluster, conversation: str, number: int) -> None:
+    async def probe() -> bool:
+        leader, partition = await cluster.leader(conversation)
+        if leader != number:
+            await Operator(cluster).call("POST", f"/cluster/partitions/{partition}/transfer?to=node{number}")
+        return leader == number
+
+    await poll(f"node {number} leads", 60, probe)
+
+
+@pytest.mark.cluster(nodes=3, partitions=1)
+async def test_only_the_node_that_answered_indexes_and_it_still_deletes_as_a_follower(cluster: Cluster) -> None:
+    ann, bob, cat = await users(cluster, "ann", "bob", "cat")
+    await say(cluster, ann, cat, "unsearchedword")
+    deleted = await say(cluster, ann, bob, "quetzalbird")
+    conversation = deleted["conversation_id"]
+    first, _ = await cluster.leader(conversation)
+    await finds(cluster, bob, ["quetzalbird"], query="quetzal")
+    await index_has(cluster, "quetzalbird")
+    assert (nodes_with(cluster, "quetzalbird"), nodes_with(cluster, "unsearchedword")) == ({first}, set())
+    await lead(cluster, conversation, first % 3 + 1)
+    await call(cluster, ann, "DELETE", f"/v1/messages/{deleted['message_id']}?for=everyone")
+    await index_has(cluster, "quetzalbird", False)
+
+
+@pytest.mark.slow
+@pytest.mark.cluster(nodes=3, partitions=1)
+async def test_a_deletion_that_arrives_in_a_snapshot_leaves_the_index(cluster: Cluster) -> None:
+    ann, bob, cat = await users(cluster, "ann", "bob", "cat")
+    await say(cluster, ann, bob, "keptword")
+    deleted = await say(cluster, ann, bob, "quetzalbird")
+
+    async def is_indexed() -> bool:
+        await lead(cluster, deleted["conversation_id"], 3)
+        return await found(cluster, bob, query="quetzal") and 3 in nodes_with(cluster, "quetzalbird")
+
+    await poll("node 3 has indexed the message", 60, is_indexed)
+    await cluster.tool("stop", "3")
+    await call(cluster, ann, "DELETE", f"/v1/messages/{deleted['message_id']}?for=everyone")
+    deletion = (await cluster.admin(1, "/cluster/partitions/0"))["commit"]
+    for _ in range(200):
+        await say(cluster, ann, cat, "unsearchedword " + "x" * 60_000)
+
+    async def is_dropped() -> bool:
+        return (await cluster.admin(1, "/cluster/partitions/0"))["first"] > deletion + 10
+
+    await poll("the log no longer has the deletion", 120, is_dropped)
+    await cluster.start(3)
+    await index_has(cluster, "quetzalbird", False)
+    assert await partition_copies(cluster, 3)
+    assert 3 in nodes_with(cluster, "keptword") and not nodes_with(cluster, "unsearchedword")
 
 
 async def test_a_lost_node_makes_results_partial_and_a_damaged_index_is_rebuilt(module_cluster, unique):
@@ -257,8 +319,12 @@ async def test_a_lost_node_makes_results_partial_and_a_damaged_index_is_rebuilt(
         if f"/node{lost}/" in str(path):
             path.write_bytes(b"damaged " * 1_000)
     await cluster.start(lost)
-    await finds(cluster, ann, [words[lost]], query=words[lost])
-    await index_has(cluster, words[lost])
+
+    async def is_indexed_again() -> bool:
+        assert await found(cluster, ann, query=words[lost]) == [words[lost]]
+        return lost in nodes_with(cluster, words[lost])
+
+    await poll("a search fills the new index", 60, is_indexed_again, every=0.5)
 
     await cluster.kill(lost)
     cluster.environment["MARTLET_SEARCH_ENABLED"] = "false"

@@ -2,7 +2,8 @@
 
 Tests/process/run history_cost [--sizes 200000,2000000,20000000] [--directory DIR]
 
-`martlet bench` sends the messages through the client port. The deleted ones are among 3,000 in one conversation.
+`martlet bench` sends the messages through the client port. The deleted ones are among 3,000 in one conversation,
+which is searched first so that it is indexed.
 """
 
 import argparse
@@ -96,6 +97,8 @@ async def write_sentences(cluster: Cluster) -> tuple[str, list[str]]:
     async with Client(cluster, user, 1, token=cluster.token(user, scope="server")) as client:
         for _ in range(SENTENCES):
             ids.append((await client.sent("reader", " ".join(chance.choices(words, k=8))))["message_id"])
+    response = await cluster.rest(1, "GET", "/v1/search?query=absentword", user=user)
+    check(response.status == 200 and not response.json["partial"], "the conversation is searched", response)
     return user, ids
 
 

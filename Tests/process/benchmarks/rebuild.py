@@ -1,23 +1,25 @@
 """Benchmark: rebuild a node under load, first at the default rate limit and then without a limit.
 
-    Tests/process/run rebuild [--megabytes 5000] [--message-bytes 4000] [--rate 1000] [--no-search]
+    Tests/process/run rebuild [--megabytes 5000] [--message-bytes 4000] [--words] [--rate 1000] [--no-search]
 
 Reports how often partitions were copied, the speed against a plain file copy, the nodes' peak memory, and the p99 of
 sends. It fails if a message is lost, or a partition is copied twice or to a healthy node. It needs about six times the
 size in disk space.
-Only the new node has a search index: the others would still be indexing what was stored a moment ago.
+--words stores English words instead of random letters, by default 50 MB in messages of 100 characters.
+MARTLET_BINARY selects the program. Only the new node has search enabled, because older builds index all that is stored.
 """
 
 import argparse
 import asyncio
 import os
 import pathlib
+import random
 import re
 import shutil
 import time
 
 from checks import check, figures, main, poll, say
-from cluster import Cluster
+from cluster import ROOT, Cluster
 from moving import fill, load, partition_copies, total
 
 SURVIVORS = (1, 2)
@@ -25,6 +27,12 @@ NO_LIMIT = 1 << 40
 LIMIT = "MARTLET_LIMITS_MOVE_BYTES_PER_SECOND"
 SEARCH = "MARTLET_SEARCH_ENABLED"
 FILLING = {LIMIT: str(NO_LIMIT), SEARCH: "false"}
+
+
+def english_words() -> bytes:
+    """About 20 MB of the user guide's words, in random order."""
+    words = re.findall(rb"[A-Za-z]+", (ROOT / "docs" / "guide.md").read_bytes())
+    return b" ".join(random.choices(words, k=4_000_000))
 
 
 def file_copy_speed(directory):
@@ -91,7 +99,8 @@ async def store(cluster: Cluster, options: argparse.Namespace) -> None:
         return not view["moves"] and [member["replicas"] for member in view["members"]] == [options.partitions] * 3
 
     say(f"storing {options.megabytes} MB")
-    await fill(cluster, options.megabytes * 1_000_000, options.message_bytes, conversations=32 * options.partitions)
+    text = english_words() if options.words else None
+    await fill(cluster, options.megabytes * 1_000_000, options.message_bytes, 32 * options.partitions, text)
     say("adding two nodes")
     for _ in range(2):
         await cluster.tool("add")
@@ -109,12 +118,15 @@ async def restart_without_node_3(cluster):
 
 async def test():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--megabytes", type=int, default=5000, help="message text that each node holds")
-    parser.add_argument("--message-bytes", type=int, default=4000, help="length of the stored messages")
+    parser.add_argument("--megabytes", type=int, help="message text that each node holds")
+    parser.add_argument("--message-bytes", type=int, help="length of the stored messages")
+    parser.add_argument("--words", action="store_true", help="store short messages of English words")
     parser.add_argument("--rate", type=int, default=1000, help="messages per second during the rebuild")
     parser.add_argument("--partitions", type=int, default=16)
-    parser.add_argument("--search", action=argparse.BooleanOptionalAction, default=True, help="index on the new node")
+    parser.add_argument("--search", action=argparse.BooleanOptionalAction, default=True, help="on the new node")
     options = parser.parse_args()
+    options.megabytes = options.megabytes or (50 if options.words else 5000)
+    options.message_bytes = options.message_bytes or (100 if options.words else 4000)
     environment = FILLING | {"MARTLET_PARTITIONS": str(options.partitions)}
     async with Cluster(count=1, environment=environment).running() as cluster:
         await store(cluster, options)

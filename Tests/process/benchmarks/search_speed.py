@@ -1,15 +1,18 @@
 """Measures message search. Use an optimized build on an idle machine.
 
+Tests/process/run search_speed first [--own N]                  the first page of searches in unindexed messages
 Tests/process/run search_speed queries [--own N] [--others N]   query latency, and the time until a message is found
-Tests/process/run search_speed cost [--seconds N]               the highest send rate with and without indexing
+Tests/process/run search_speed cost [--seconds N]               the highest send rate with and without search enabled
 """
 
 import argparse
 import asyncio
 import itertools
 import json
+import pathlib
 import random
 import re
+import shutil
 import statistics
 import subprocess
 import time
@@ -17,17 +20,17 @@ import urllib.parse
 
 from websockets.asyncio.client import connect
 
-from checks import check, main, poll, say
+from checks import check, goal, main, poll, say
 from client import Client, fresh_id, send_frame
 from cluster import BINARY, Cluster
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-parser.add_argument("part", choices=["queries", "cost"])
+parser.add_argument("part", choices=["first", "queries", "cost"])
 parser.add_argument("--own", type=int, default=100_000, help="messages of the user who searches")
 parser.add_argument("--others", type=int, default=1_000_000, help="messages of other users, added afterwards")
 parser.add_argument("--conversations", type=int, default=200, help="conversations of each user")
 parser.add_argument("--queries", type=int, default=300)
-parser.add_argument("--nodes", type=int, help="default: 1 for queries, 3 for cost")
+parser.add_argument("--nodes", type=int, help="default: 3 for cost, otherwise 1")
 parser.add_argument("--seconds", type=int, default=12, help="length of each of the four runs of cost")
 options = parser.parse_args()
 
@@ -89,12 +92,24 @@ async def indexed(cluster):
     return round(busy - start, 1)
 
 
-async def search(cluster, text):
+async def first_page(cluster: Cluster, text: str) -> dict:
     path = "/v1/search?" + urllib.parse.urlencode({"query": text})
     response = await cluster.rest(1, "GET", path, token=cluster.token("reader", scope="server"))
     if response.status != 200 or response.json["partial"]:
         raise RuntimeError(response)
-    return response.json["messages"]
+    return response.json
+
+
+async def search(cluster, text):
+    return (await first_page(cluster, text))["messages"]
+
+
+async def index_everything(cluster: Cluster) -> float:
+    """A search for a word that does not occur reads every conversation. Returns the seconds until they are indexed."""
+    start = time.monotonic()
+    while (await first_page(cluster, "absentword"))["next_cursor"]:
+        await indexed(cluster)
+    return round(time.monotonic() - start + await indexed(cluster), 1)
 
 
 def percentiles(milliseconds):
@@ -122,25 +137,57 @@ async def time_until_found(cluster, peers):
     return percentiles(times)
 
 
+async def fill_own(cluster: Cluster) -> list[str]:
+    """Stores the messages of the user who searches, and returns their recipients."""
+    peers = [f"peer{number}" for number in range(options.conversations)]
+    for peer in peers:
+        await cluster.rest(1, "PUT", f"/v1/users/{peer}", user=peer)
+    await fill(cluster, "reader", options.own, peers)
+    return peers
+
+
+async def measure_first() -> dict:
+    """Each search follows a restart without an index, so the caches are empty too."""
+    rare = max(WORDS[9_900:9_999], key=len)
+    texts = {"common": WORDS[0], "rare": rare, "absent": "absentword", "chinese": HAN_WORDS[999]}
+    pages = {}
+    async with Cluster(options.nodes or 1).running() as cluster:
+        await fill_own(cluster)
+        for name, text in texts.items():
+            await cluster.tool("down")
+            for folder in pathlib.Path(cluster.directory).glob("node*/search"):
+                shutil.rmtree(folder)
+            await cluster.start(*cluster.numbers)
+            await cluster.ready(*cluster.numbers)
+            # Waits for leaders. A search for punctuation reads no messages.
+            await poll("every partition answers", 60, lambda: first_page(cluster, "*"))
+            start = time.perf_counter()
+            page = await first_page(cluster, text)
+            milliseconds = round((time.perf_counter() - start) * 1_000)
+            pages[name] = {"ms": milliseconds, "hits": len(page["messages"]), "has_more": bool(page["next_cursor"])}
+        goal(all(page["ms"] < 1_000 for page in pages.values()), "the first page takes less than a second", pages)
+        return {"own": options.own, "first_page": pages, "indexing_s": await index_everything(cluster)}
+
+
 async def measure_queries():
     async with Cluster(options.nodes or 1).running() as cluster:
-        peers = [f"peer{number}" for number in range(options.conversations)]
-        for peer in peers:
-            await cluster.rest(1, "PUT", f"/v1/users/{peer}", user=peer)
         texts = queries()
-        await fill(cluster, "reader", options.own, peers)
-        await indexed(cluster)
+        peers = await fill_own(cluster)
+        await index_everything(cluster)
         result = {"own": options.own, "others": options.others, "query_ms": await latencies(cluster, texts)}
         say(json.dumps(result))
         if options.others:
             await asyncio.gather(*(fill(cluster, f"other{n}", options.others // 10, peers) for n in range(10)))
+            for number in range(10):
+                token = cluster.token(f"other{number}", scope="server")
+                await cluster.rest(1, "GET", "/v1/search?query=absentword", token=token)
             result["catch_up_s"] = await indexed(cluster)
             result["query_ms_with_others"] = await latencies(cluster, texts)
         return result | {"sent_to_found_ms": await time_until_found(cluster, peers)}
 
 
-async def highest_rate(is_indexing):
-    cluster = Cluster(options.nodes or 3, environment={"MARTLET_SEARCH_ENABLED": str(is_indexing).lower()})
+async def highest_rate(has_search):
+    cluster = Cluster(options.nodes or 3, environment={"MARTLET_SEARCH_ENABLED": str(has_search).lower()})
     async with cluster.running():
         endpoints = ",".join(f"127.0.0.1:{cluster.client_port(number)}" for number in cluster.numbers)
         arguments = ["--endpoints", endpoints, "--secret-file", f"{cluster.directory}/auth.secret", "--json"]
@@ -148,22 +195,22 @@ async def highest_rate(is_indexing):
         bench = await asyncio.create_subprocess_exec(BINARY, "bench", "direct", *arguments, stdout=subprocess.PIPE)
         output, _ = await bench.communicate()
         check(bench.returncode == 0, "the load ran without errors", output)
-        return json.loads(output)["sent_per_second"], await indexed(cluster)
+        return json.loads(output)["sent_per_second"]
 
 
 async def measure_cost():
-    runs = [await highest_rate(is_indexing) for is_indexing in (False, True, True, False)]
-    without, indexing = (runs[0][0] + runs[3][0]) / 2, (runs[1][0] + runs[2][0]) / 2
+    runs = [await highest_rate(has_search) for has_search in (False, True, True, False)]
+    without, enabled = (runs[0] + runs[3]) / 2, (runs[1] + runs[2]) / 2
     return {
         "sends_per_second": round(without),
-        "sends_per_second_indexing": round(indexing),
-        "cost_percent": round(100 * (1 - indexing / without), 1),
-        "catch_up_s": max(runs[1][1], runs[2][1]),
+        "sends_per_second_with_search": round(enabled),
+        "cost_percent": round(100 * (1 - enabled / without), 1),
     }
 
 
 async def run():
-    print(json.dumps(await (measure_queries() if options.part == "queries" else measure_cost())))
+    parts = {"first": measure_first, "queries": measure_queries, "cost": measure_cost}
+    print(json.dumps(await parts[options.part]()))
 
 
 if __name__ == "__main__":

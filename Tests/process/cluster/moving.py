@@ -18,8 +18,8 @@ MESSAGE = (
 )
 
 
-async def fill(cluster, total_bytes, message_bytes, conversations):
-    """Stores messages of random text, which compresses as little as encrypted messages do."""
+async def fill(cluster, total_bytes, message_bytes, conversations, text: bytes | None = None):
+    """Stores parts of `text` as messages. The default is random, and compresses as little as encrypted messages do."""
 
     async def write(writer: int) -> None:
         # Plain sockets: an HTTP library would take more CPU than the node.
@@ -45,7 +45,7 @@ async def fill(cluster, total_bytes, message_bytes, conversations):
         return (await cluster.rest(1, "GET", "/v1/users/me", user=user)).status == 200
 
     # Far more than any block that is compressed as one.
-    text = base64.b64encode(os.urandom(24 << 20))
+    text = text or base64.b64encode(os.urandom(24 << 20))
     readers = conversations // WRITERS
     for number in range(readers):
         await poll("a recipient exists", 60, lambda number=number: exists(f"reader{number}"))

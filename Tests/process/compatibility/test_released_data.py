@@ -127,9 +127,9 @@ async def test_the_search_index_is_replaced(upgraded):
 
     async def is_replaced():
         content = b"".join(path.read_bytes() for path in (home / "search").iterdir())
-        return b"fts5" not in content and b"CREATE TABLE segments" in content and b"typo" in content
+        return b"fts5" not in content and b"CREATE TABLE segments" in content and b"typo" not in content
 
-    await poll("the files have only the new index", 60, is_replaced)
+    await poll("the files have only the new, empty index", 60, is_replaced)
     assert "rebuilding the search index" not in (home / "output.txt").read_text()
 
 
@@ -139,6 +139,11 @@ async def test_old_messages_are_found_by_the_current_rules(upgraded, release, fa
     for query, expected in {"ty-po": ["typo"], "typ#": [], "コンニチハ": ["こんにちは 🎉"]}.items():
         page = await call(upgraded, facts["bob"], "GET", f"/v1/search?query={urllib.parse.quote(query)}")
         assert [message["content"] for message in page["messages"]] == expected
+
+    async def is_indexed() -> bool:
+        return any(b"typo" in path.read_bytes() for path in pathlib.Path(upgraded.directory, "node1/search").iterdir())
+
+    await poll("the search has filled the index", 60, is_indexed)
 
 
 async def test_data_survives_a_restart_of_the_current_build(upgraded, facts):

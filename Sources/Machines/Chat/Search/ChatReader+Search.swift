@@ -64,28 +64,21 @@ extension ChatReader {
     }
 }
 
-/// What a change of the state means for the index of a conversation.
-package enum MessageWrite: Sendable { case other, removedText }
-
 extension StateChanges {
-    /// Calls `body` at least once for each conversation in which a message is written or removed.
-    package func forEachMessageWrite(_ body: (ConversationID, MessageWrite) -> Void) {
+    /// Calls `body` at least once for each conversation that loses text, and rarely for one that does not.
+    package func forEachRemovalOfText(_ body: (ConversationID) -> Void) {
         writes.forEachKey { key in
             guard key.count == 25 else { return }
             switch key[0] {
-            case Tables.Table.messages.rawValue:
-                if let id = Tables.conversation(atEndOf: Array(key[1..<17])) { body(id, .other) }
             case Tables.Table.changes.rawValue:
                 guard case let value?? = writes[Array(key)], let change = try? ChangeRecord(decoding: value),
                     [.edited, .deleted, .expired].contains(change.kind),
                     let id = Tables.conversation(atEndOf: Array(key[1..<17]))
                 else { return }
-                body(id, .removedText)
+                body(id)
             case Tables.Table.oldestMessages.rawValue:
-                // Retention removes this row together with the oldest messages.
-                guard case .some(nil) = writes[Array(key)], let id = Tables.conversation(atEndOf: Array(key))
-                else { return }
-                body(id, .removedText)
+                // Retention removes this row, or writes it again if the next message has the same time.
+                if let id = Tables.conversation(atEndOf: Array(key)) { body(id) }
             default: break
             }
         }

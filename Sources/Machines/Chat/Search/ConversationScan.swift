@@ -36,6 +36,8 @@ struct ConversationScan<View: StateView> {
         self.record = record
         self.member = member
         remaining = member.readable(head: record.head).after(record.gone)
+        // Later messages have no text that a node can read.
+        if let since = record.encryption?.since { remaining = remaining.before(since) }
         if remaining.isEmpty { return nil }
         ownRetentionMilliseconds = record.kind == .group ? reader.view.record(Tables.groupRetention(id)) : nil
         let end = SearchPosition(time: record.lastTimestamp, conversation: id, seq: record.head.next)
@@ -56,7 +58,9 @@ struct ConversationScan<View: StateView> {
             }
             guard let range = remaining.ranges.last else { return nil }
             let seqs = range.lowerBound...range.upperBound.previous
-            if !lookUp(seqs, termGroups, index) { read(seqs) }
+            if lookUp(seqs, termGroups, index) { continue }
+            if record.encryption == nil { index?.request(id) }
+            read(seqs)
         }
     }
 

@@ -10,6 +10,9 @@ package protocol MessageIndex {
     func candidates(
         in coverage: IndexCoverage, seqs: ClosedRange<Seq>, termGroups: [[SearchTerm]]
     ) -> IndexCandidates?
+
+    /// Asks for the conversation to be indexed, because a search had to read its messages.
+    func request(_ conversation: ConversationID)
 }
 
 /// How much of a conversation an index contains.

@@ -13,25 +13,32 @@ package struct SearchDocument: Sendable {
     private static let nameFields = ["name", "filename", "file_name"]
 
     let sender: UserID
-    private(set) var contents: MessageContents = []
-    private let texts: [String]
+    let texts: [String]
+    /// How many of the first `texts` can have links.
+    private let proseCount: Int
+    private var attachments: MessageContents = []
 
     /// `nil` for deleted messages, and for kinds whose content is not known to be plain text.
     package init?(_ message: MessageRecord) {
         guard message.amendments.deletedAt == nil else { return nil }
         sender = message.sender
         switch message.type {
-        case .text: contents = message.media.isEmpty ? [] : .file
-        case .image: contents = .image
-        case .video: contents = .video
-        case .audio: contents = .audio
-        case .file: contents = .file
+        case .text: attachments = message.media.isEmpty ? [] : .file
+        case .image: attachments = .image
+        case .video: attachments = .video
+        case .audio: attachments = .audio
+        case .file: attachments = .file
         case .location, .contact: break
         default: return nil
         }
         let (prose, names) = message.type == .text ? ([message.content], []) : Self.texts(in: message.content)
         texts = prose + names
-        if prose.contains(where: { TextSpans.hasLink(in: $0) }) { contents.insert(.link) }
+        proseCount = prose.count
+    }
+
+    var contents: MessageContents {
+        texts.prefix(proseCount).contains { TextSpans.hasLink(in: $0) }
+            ? attachments.union(.link) : attachments
     }
 
     var lines: [SearchLine] { texts.map { SearchLine($0) } }

@@ -108,6 +108,28 @@ struct SearchLine: Sendable {
         isComplete = !rest.isEmpty && rest != ["*"] && rest != [".", ".", "."]
     }
 
+    /// The scalars from which a text's units are taken. They may lack separators.
+    static func folded(_ text: String) -> [UInt32] {
+        // In other ASCII text, cleaning only adds separators.
+        var text = text
+        let plain = text.withUTF8 { bytes -> [UInt32]? in
+            guard bytes.allSatisfy({ $0 < 0x80 && $0 != UInt8(ascii: "%") && $0 != UInt8(ascii: "(") }) else {
+                return nil
+            }
+            return bytes.map { UInt32($0 &- 0x41 < 26 ? $0 | 0x20 : $0) }
+        }
+        return plain ?? SearchText.scalars(of: cleaned(text, dividesAtCapitals: true))
+    }
+
+    /// False if a folded scalar always becomes a unit.
+    static func maySeparate(_ scalar: UInt32) -> Bool {
+        switch SearchText.role(of: scalar) {
+        case .space, .punctuation: true
+        case .token(.symbol): Unicode.Scalar(scalar).map(isPunctuation(symbol:)) ?? true
+        case .mark, .token: false
+        }
+    }
+
     private static let flagLetters: ClosedRange<UInt32> = 0x1F1E6...0x1F1FF
 
     private static func isSpace(_ scalar: Unicode.Scalar) -> Bool {

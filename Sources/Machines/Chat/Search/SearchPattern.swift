@@ -29,6 +29,6 @@ package struct SearchPattern: Sendable {
             let document = SearchDocument(message),
             contents.isEmpty || !contents.isDisjoint(with: document.contents)
         else { return false }
-        return query.isEmpty || query.matches(document.lines)
+        return query.isEmpty || query.mayMatch(document.texts) && query.matches(document.lines)
     }
 }

@@ -18,6 +18,24 @@ struct SearchPhrase: Sendable {
         }
     }
 
+    /// Whether the units follow each other in a folded text, whatever separates them. True for every text that matches.
+    func occurs(in text: [UInt32]) -> Bool {
+        let first = units[0].scalar.value
+        for start in text.indices where text[start] == first {
+            var (found, place) = (1, start + 1)
+            while found < units.count, place < text.count {
+                if text[place] == units[found].scalar.value {
+                    found += 1
+                } else if !SearchLine.maySeparate(text[place]) {
+                    break
+                }
+                place += 1
+            }
+            if found == units.count { return true }
+        }
+        return false
+    }
+
     private func matches(_ text: [SearchLine.Unit], at start: Int, crossesSpaces: Bool) -> Bool {
         var mayEndInWord = endsInPrefix
         for place in units.indices.dropFirst() {

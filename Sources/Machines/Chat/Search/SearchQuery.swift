@@ -82,6 +82,12 @@ struct SearchQuery: Sendable {
         clauses.allSatisfy { clause in clause.contains { lines.contains(where: $0.matches) } }
     }
 
+    /// Rules out most texts that do not match, for a fraction of the cost of making their lines.
+    func mayMatch(_ texts: [String]) -> Bool {
+        let folded = texts.map(SearchLine.folded)
+        return clauses.allSatisfy { clause in clause.contains { folded.contains(where: $0.occurs) } }
+    }
+
     /// A matching text has at least one term of each group.
     var termGroups: [[SearchTerm]] {
         func longestFirst(_ groups: [[SearchTerm]]) -> [[SearchTerm]] {
