@@ -20,6 +20,22 @@ import Testing
         #expect(parsed.sender == 12 && parsed.number == 345)
     }
 
+    @Test(arguments: [40, 100, 4_000])
+    func wordsFillASendAndStayTheSameWhenItIsRepeated(size: Int) throws {
+        let template = BenchSendTemplate(
+            sender: 12, recipient: "r", isGroup: false, run: "b1", size: size, filling: .words)
+        func words(_ number: UInt64) throws -> [Substring] {
+            let json = try JSONSerialization.jsonObject(
+                with: Data(template.frame(number: number).readableBytesView))
+            let content = try #require((json as? [String: Any])?["content"] as? String)
+            #expect(content.count == size && content.hasPrefix("12-\(number) "))
+            return Array(content.split(separator: " ").dropFirst())
+        }
+        #expect(try words(1) == words(1))
+        #expect(try words(1) != words(2))
+        #expect(try Set(words(1)).count > size / 20)
+    }
+
     @Test func framesAreReadInAnyFieldOrder() {
         let text =
             #"{"seq":9, "x":{"type":"error"}, "conversation_id":"c","content":"3-4-x","type":"message"}"#
@@ -62,6 +78,7 @@ import Testing
     @Test(arguments: [
         "direct --pairs 0", "direct --window 65", "direct --seconds inf", "direct --size 39",
         "direct --prefix a\"b", "group --members 3 --live 3", "fill --from 5", "idle --connections 0",
+        "isolated --pairs 0",
     ])
     func invalidArgumentsAreRejected(line: String) throws {
         let words = line.split(separator: " ").map(String.init)

@@ -9,7 +9,8 @@ package struct Bench: AsyncParsableCommand {
             lost, duplicated or out of order.
             """,
         subcommands: [
-            BenchDirect.self, BenchGroup.self, BenchIdle.self, BenchReconnect.self, BenchFill.self,
+            BenchDirect.self, BenchIsolated.self, BenchGroup.self, BenchIdle.self, BenchReconnect.self,
+            BenchFill.self,
             BenchPlanner.self,
         ])
 

@@ -24,6 +24,11 @@ struct BenchDirect: AsyncParsableCommand {
     @Option(help: "Maximum unacknowledged sends per sender when --rate is 0.")
     var window: Int = 8
 
+    @Flag(
+        help:
+            "At the end, do not send overdue messages. Use this with a --rate that the cluster cannot reach.")
+    var dropBacklog = false
+
     @Flag(help: "When a node fails, reconnect to another and resend unacknowledged messages.")
     var roam = false
 
@@ -50,93 +55,82 @@ struct BenchDirect: AsyncParsableCommand {
             BenchDirectRun(plan, on: eventLoop, done: done).run()
         }
         if let timeline { try outcome.timeline.write(to: timeline) }
-        let report = makeReport(outcome, endpoints: endpoints, nodes: nodes)
+        var report = BenchReport("direct")
+        report.add(outcome, of: plan, endpoints: endpoints, size: options.size)
         report.print(jsonOnly: options.json)
         if !report.failures.isEmpty { throw ExitCode.failure }
     }
 
-    /// Senders go round the endpoints; recipients are spread so that every combination of nodes occurs.
     private func makePlan(_ endpoints: [Endpoint], _ nodes: [BenchProcess]) async throws
         -> BenchDirectRun.Plan
     {
-        let tokens = try options.tokens()
-        let run = options.runName()
-        var targets: [RawConnection.Target] = []
-        var templates: [BenchSendTemplate] = []
-        for index in 0..<pairs {
-            let (sender, recipient) = ("\(run)-s\(index)", "\(run)-r\(index)")
-            let ends = [
-                endpoints[index % endpoints.count], endpoints[index / endpoints.count % endpoints.count],
-            ]
-            for (user, endpoint) in zip([sender, recipient], ends) {
-                let token = try await tokens.mint(user: user, isServer: true)
-                targets.append(RawConnection.Target(endpoint: endpoint, token: token, device: "bench"))
-            }
-            templates.append(
-                BenchSendTemplate(
-                    sender: index, recipient: recipient, isGroup: false, run: run, size: options.size))
-        }
+        let (targets, templates) = try await options.pairs(pairs, across: endpoints, filling: .letterX)
         return BenchDirectRun.Plan(
             pairs: pairs, rate: rate, window: window, seconds: options.seconds, warmup: options.warmup,
             targets: targets, templates: templates, nodes: nodes,
             refuges: roam
                 ? try LocalCluster.endpoints(roamTo, else: endpoints, authorityFile: options.ca) : [],
-            keepsTimeline: timeline != nil)
-    }
-
-    private func makeReport(
-        _ outcome: BenchDirectRun.Outcome, endpoints: [Endpoint], nodes: [BenchProcess]
-    ) -> BenchReport {
-        var report = BenchReport("direct")
-        let perSecond = Double(outcome.deliveredInWindow) / outcome.seconds
-        let sentPerSecond = Double(outcome.sentInWindow) / outcome.seconds
-        report.add("pairs", .count(UInt64(pairs)))
-        report.add("nodes", .count(UInt64(endpoints.count)))
-        report.add("size", .count(UInt64(options.size)))
-        report.add(
-            "rate", .figure(rate),
-            row: (
-                "load",
-                rate > 0
-                    ? "\(BenchValue.decimal(rate))/s, timed from the intended send time"
-                    : "saturation, \(window) unacknowledged sends per sender"
-            ))
-        report.add("seconds", .figure(outcome.seconds))
-        report.add("messages", .count(outcome.total), row: ("total messages", String(outcome.total)))
-        report.add(
-            "sent_per_second", .figure(sentPerSecond), row: ("sent", "\(BenchValue.decimal(sentPerSecond))/s")
-        )
-        report.add(
-            "delivered_per_second", .figure(perSecond),
-            row: ("delivered", "\(BenchValue.decimal(perSecond))/s"))
-        report.add("send_to_sent_ms", outcome.sent, label: "send to sent")
-        report.add("send_to_deliver_ms", outcome.delivered, label: "send to deliver")
-        report.add("receipts", .count(outcome.receipts), row: ("receipts pushed", String(outcome.receipts)))
-        report.add("retries", outcome.retries, label: "rejected and retried")
-        if roam {
-            report.add("reconnects", outcome.reconnects, label: "reconnected")
-            report.add(
-                "repeated", .count(outcome.repeated),
-                row: ("redelivered after reconnecting", String(outcome.repeated)))
-        }
-        report.mustBeZero("errors", outcome.errors.values.reduce(0, +), "errors")
-        for code in outcome.errors.keys.sorted() {
-            report.note("  \(code)", String(outcome.errors[code] ?? 0))
-        }
-        report.mustBeZero("duplicates", outcome.duplicates, "duplicates")
-        report.mustBeZero("gaps", outcome.gaps, "gaps")
-        report.mustBeZero("reordered", outcome.reordered, "out of order")
-        report.mustBeZero("lost", outcome.lost, "sent and not delivered")
-        report.mustBeZero("unanswered", outcome.unanswered, "never acknowledged")
-        if outcome.deliveredInWindow == 0 { report.fail("nothing was delivered") }
-        if let spent = outcome.spent { report.add(spent, nodes: nodes, messages: outcome.deliveredInWindow) }
-        report.note(
-            "durability", "`sent` is returned only after fdatasync on a majority of replicas")
-        return report
+            keepsTimeline: timeline != nil, dropsBacklog: dropBacklog)
     }
 }
 
 extension BenchReport {
+    /// Adds the results of a run between pairs.
+    mutating func add(
+        _ outcome: BenchDirectRun.Outcome, of plan: BenchDirectRun.Plan, endpoints: [Endpoint], size: Int
+    ) {
+        let perSecond = Double(outcome.deliveredInWindow) / outcome.seconds
+        let sentPerSecond = Double(outcome.sentInWindow) / outcome.seconds
+        add("pairs", .count(UInt64(plan.pairs)))
+        add("nodes", .count(UInt64(endpoints.count)))
+        add("size", .count(UInt64(size)))
+        add(
+            "rate", .figure(plan.rate),
+            row: (
+                "load",
+                plan.rate > 0
+                    ? "\(BenchValue.decimal(plan.rate))/s, timed from the intended send time"
+                    : "saturation, \(plan.window) unacknowledged sends per sender"
+            ))
+        add("seconds", .figure(outcome.seconds))
+        add("messages", .count(outcome.total), row: ("total messages", String(outcome.total)))
+        add(
+            "sent_per_second", .figure(sentPerSecond), row: ("sent", "\(BenchValue.decimal(sentPerSecond))/s")
+        )
+        add(
+            "delivered_per_second", .figure(perSecond),
+            row: ("delivered", "\(BenchValue.decimal(perSecond))/s"))
+        add("send_to_sent_ms", outcome.sent, label: "send to sent")
+        add("send_to_deliver_ms", outcome.delivered, label: "send to deliver")
+        add("receipts", .count(outcome.receipts), row: ("receipts pushed", String(outcome.receipts)))
+        add("retries", outcome.retries, label: "rejected and retried")
+        add(
+            "overtaken", .count(outcome.overtaken),
+            row: ("overtaken by a later send", String(outcome.overtaken)))
+        if plan.dropsBacklog {
+            add("dropped", .count(outcome.dropped), row: ("due and never sent", String(outcome.dropped)))
+        }
+        if !plan.refuges.isEmpty {
+            add("reconnects", outcome.reconnects, label: "reconnected")
+            add(
+                "repeated", .count(outcome.repeated),
+                row: ("redelivered after reconnecting", String(outcome.repeated)))
+        }
+        mustBeZero("errors", outcome.errors.values.reduce(0, +), "errors")
+        for code in outcome.errors.keys.sorted() {
+            note("  \(code)", String(outcome.errors[code] ?? 0))
+        }
+        mustBeZero("duplicates", outcome.duplicates, "duplicates")
+        mustBeZero("gaps", outcome.gaps, "gaps")
+        mustBeZero("reordered", outcome.reordered, "out of order")
+        mustBeZero("lost", outcome.lost, "sent and not delivered")
+        mustBeZero("unanswered", outcome.unanswered, "never acknowledged")
+        if outcome.deliveredInWindow == 0 { fail("nothing was delivered") }
+        if let spent = outcome.spent { add(spent, nodes: plan.nodes, messages: outcome.deliveredInWindow) }
+        note(
+            "durability", "`sent` is returned only after fdatasync on a majority of replicas")
+    }
+
     /// Adds CPU per message, bytes to disk and memory of the nodes during the measured time.
     mutating func add(_ spent: BenchSpent, nodes: [BenchProcess], messages: UInt64) {
         let perMessage = 1e6 / Double(max(messages, 1))

@@ -20,6 +20,12 @@ final class BenchDirectRun: BenchRun {
         /// Where connections go whose node has gone; with none, that is an error.
         var refuges: [Endpoint] = []
         var keepsTimeline = false
+        /// Messages that are overdue at the end are not sent.
+        var dropsBacklog = false
+        /// The time from a `delivered` receipt to the `read` receipt; `nil` for none.
+        var readsAfter: TimeAmount?
+        /// Where to count Raft entries.
+        var admins: [Endpoint] = []
     }
 
     struct Outcome: Sendable {
@@ -39,11 +45,15 @@ final class BenchDirectRun: BenchRun {
         var duplicates: UInt64 = 0
         var gaps: UInt64 = 0
         var reordered: UInt64 = 0
+        /// Messages that arrived after a later one of their sender. Only some refusals allow that.
+        var overtaken: UInt64 = 0
+        var dropped: UInt64 = 0
         var lost: UInt64 = 0
         var unanswered: UInt64 = 0
         var total: UInt64 = 0
         var errors: [String: UInt64] = [:]
         var spent: BenchSpent?
+        var entriesPerMessage: Double?
     }
 
     /// One message that is not finished.
@@ -62,6 +72,8 @@ final class BenchDirectRun: BenchRun {
         /// Everything up to here is answered and delivered.
         var finished: UInt64 = 0
         var unanswered = 0
+        var order = BenchSendOrder()
+        var highestDelivered: UInt64 = 0
         var lastSeq: UInt64 = 0
         var acknowledgedSeq: UInt64 = 0
         /// The last on the recipient's connection; `nil` on one that was just opened again.
@@ -69,6 +81,8 @@ final class BenchDirectRun: BenchRun {
         var conversationID: String?
         var slots: [Slot]
     }
+
+    private typealias EntryCount = (entries: UInt64, messages: UInt64)
 
     private static let ringSize = 256
     private let plan: Plan
@@ -81,6 +95,7 @@ final class BenchDirectRun: BenchRun {
     private var isIssuing = false
     private var issuedTotal: UInt64 = 0
     private var usage: BenchUsage?
+    private var firstCount: EventLoopFuture<EntryCount?>?
     private var shownSent: UInt64 = 0
     private var shownDelivered: UInt64 = 0
     private var sentTotal: UInt64 = 0
@@ -116,6 +131,9 @@ final class BenchDirectRun: BenchRun {
         startAcknowledging()
         every(.seconds(1)) { [self] in showProgress() }
         after(.nanoseconds(Int64(measureFrom - start))) { [self] in usage = BenchUsage(nodes: plan.nodes) }
+        // Counting is work for the nodes, so it happens outside the measured time.
+        after(.nanoseconds(Int64(measureFrom - start)) - .seconds(1)) { [self] in firstCount = countEntries()
+        }
         after(.nanoseconds(Int64(measureTo - start))) { [self] in endIssuing() }
         if plan.rate > 0 {
             issueByRate()
@@ -159,6 +177,7 @@ final class BenchDirectRun: BenchRun {
             let number = pairs[index].issued
             let slot = Slot(number: number, intended: intendedTime(index, number))
             pairs[index].slots[Int(number) % Self.ringSize] = slot
+            guard pairs[index].order.admit(number) else { continue }
             connection.send(plan.templates[index].frame(number: number))
             hasWritten = true
         }
@@ -193,6 +212,8 @@ final class BenchDirectRun: BenchRun {
         let slot = pairs[index].slots[position]
         pairs[index].slots[position].sentSeq = frame.seq
         pairs[index].unanswered -= 1
+        pairs[index].order.answered(frame.number)
+        repeatRefused(index)
         sentTotal += 1
         if isMeasured(now) { outcome.sentInWindow += 1 }
         if isMeasured(slot.intended) { outcome.sent.record(now - slot.intended) }
@@ -225,6 +246,8 @@ final class BenchDirectRun: BenchRun {
         let now = Self.now
         let slot = pairs[index].slots[position]
         pairs[index].slots[position].deliveredSeq = frame.seq
+        if frame.number < pairs[index].highestDelivered { outcome.overtaken += 1 }
+        pairs[index].highestDelivered = max(pairs[index].highestDelivered, frame.number)
         deliveredTotal += 1
         if isMeasured(now) { outcome.deliveredInWindow += 1 }
         if isMeasured(slot.intended) { outcome.delivered.record(now - slot.intended) }
@@ -249,16 +272,21 @@ final class BenchDirectRun: BenchRun {
         let code = frame.code ?? "?"
         guard ["overloaded", "unavailable", "unknown", "rate_limited", "draining"].contains(code) else {
             errors[code, default: 0] += 1
-            return
+            pairs[index].order.answered(frame.number)
+            return repeatRefused(index)
         }
         outcome.retries[code, default: 0] += 1
-        let wait = frame.retryAfterMilliseconds ?? 50
-        after(.milliseconds(wait)) { [self] in
-            let slot = pairs[index].slots[Int(frame.number) % Self.ringSize]
-            guard slot.number == frame.number, slot.sentSeq == 0, let connection = connections[2 * index]
-            else { return }
-            connection.send(plan.templates[index].frame(number: frame.number))
-            connection.flush()
+        pairs[index].order.refused(frame.number, retryAfterMilliseconds: frame.retryAfterMilliseconds)
+        repeatRefused(index)
+    }
+
+    private func repeatRefused(_ index: Int) {
+        guard let pause = pairs[index].order.beginPause() else { return }
+        after(.milliseconds(pause)) { [self] in
+            for number in pairs[index].order.endPause() {
+                connections[2 * index]?.send(plan.templates[index].frame(number: number))
+            }
+            connections[2 * index]?.flush()
         }
     }
 
@@ -271,9 +299,12 @@ final class BenchDirectRun: BenchRun {
         guard tag & 1 == 0, let connection = connections[tag] else { return }
         let index = tag >> 1
         let pair = pairs[index]
+        pairs[index].order = BenchSendOrder()
         for number in pair.finished..<pair.issued {
             let slot = pair.slots[Int(number + 1) % Self.ringSize]
-            if slot.sentSeq == 0 { connection.send(plan.templates[index].frame(number: number + 1)) }
+            if slot.sentSeq == 0, pairs[index].order.admit(number + 1) {
+                connection.send(plan.templates[index].frame(number: number + 1))
+            }
         }
         connection.flush()
         issue(index)
@@ -296,6 +327,11 @@ final class BenchDirectRun: BenchRun {
         pairs[index].acknowledgedSeq = pair.lastSeq
         connection.send(FrameText.status(.delivered, conversationID: conversation, upTo: pair.lastSeq))
         connection.flush()
+        guard let delay = plan.readsAfter else { return }
+        after(delay) { [self, seq = pair.lastSeq] in
+            connections[2 * index + 1]?.send(FrameText.status(.read, conversationID: conversation, upTo: seq))
+            connections[2 * index + 1]?.flush()
+        }
     }
 
     // MARK: The end
@@ -305,7 +341,26 @@ final class BenchDirectRun: BenchRun {
         outcome.seconds = Double(max(measureTo, measureFrom + 1) - measureFrom) / 1e9
         outcome.spent = usage?.spent()
         isIssuing = false
-        waitForRest(until: Self.now + 15_000_000_000)
+        for index in pairs.indices where plan.dropsBacklog && plan.rate > 0 {
+            outcome.dropped += pairs[index].scheduled - pairs[index].issued
+            pairs[index].scheduled = pairs[index].issued
+        }
+        let deadline = Self.now + 15_000_000_000
+        guard let firstCount else { return waitForRest(until: deadline) }
+        // The connections stay open meanwhile, because closing them writes entries too.
+        firstCount.and(countEntries()).assumeIsolated().whenSuccess { [self] first, last in
+            if let first, let last, last.messages > first.messages {
+                outcome.entriesPerMessage =
+                    (Double(last.entries) - Double(first.entries)) / Double(last.messages - first.messages)
+            }
+            waitForRest(until: deadline)
+        }
+    }
+
+    private func countEntries() -> EventLoopFuture<EntryCount?> {
+        loop.nonisolated().makeFutureWithTask { [admins = plan.admins, messages = sentTotal] in
+            await BenchEntries.committed(at: admins).map { ($0, messages) }
+        }
     }
 
     /// Whatever was issued must still be answered and delivered, for 15 s at most.

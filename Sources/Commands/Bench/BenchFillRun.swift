@@ -41,6 +41,7 @@ final class BenchFillRun: RawConnectionDelegate {
         var connection: RawConnection?
         /// Messages without an answer.
         var unanswered = 0
+        var order = BenchSendOrder()
         var hasCaughtUp = false
         var attempts = 0
     }
@@ -112,7 +113,8 @@ final class BenchFillRun: RawConnectionDelegate {
     private func write(_ lane: Int) {
         let count = plan.recipients(of: lanes[lane].user) * plan.messages
         lanes[lane].unanswered = count
-        for number in 0..<count { send(number, lane) }
+        lanes[lane].order = BenchSendOrder()
+        for number in 0..<count where lanes[lane].order.admit(UInt64(number)) { send(number, lane) }
         if count == 0 { leave(lane) } else { lanes[lane].connection?.flush() }
     }
 
@@ -145,11 +147,16 @@ final class BenchFillRun: RawConnectionDelegate {
             write(lane)
         case .sent:
             outcome.sent += 1
-            lanes[lane].unanswered -= 1
-            if lanes[lane].unanswered == 0 { leave(lane) }
+            answered(frame, lane)
         case .error: refused(frame, lane)
         default: break
         }
+    }
+
+    private func answered(_ frame: BenchFrame, _ lane: Int) {
+        lanes[lane].unanswered -= 1
+        lanes[lane].order.answered(frame.number)
+        if lanes[lane].unanswered == 0 { leave(lane) } else { repeatRefused(lane) }
     }
 
     /// The recipient may be connecting just now, on another lane.
@@ -158,15 +165,19 @@ final class BenchFillRun: RawConnectionDelegate {
         let passing = ["recipient_unknown", "overloaded", "unavailable", "unknown", "rate_limited"]
         guard passing.contains(code) else {
             outcome.errors[code, default: 0] += 1
-            lanes[lane].unanswered -= 1
-            if lanes[lane].unanswered == 0 { leave(lane) }
-            return
+            return answered(frame, lane)
         }
         outcome.retries[code, default: 0] += 1
+        lanes[lane].order.refused(frame.number, retryAfterMilliseconds: frame.retryAfterMilliseconds ?? 100)
+        repeatRefused(lane)
+    }
+
+    private func repeatRefused(_ lane: Int) {
+        guard let pause = lanes[lane].order.beginPause() else { return }
         let connection = lanes[lane].connection
-        after(frame.retryAfterMilliseconds ?? 100) { [self] in
+        after(pause) { [self] in
             guard lanes[lane].connection === connection else { return }
-            send(Int(frame.number), lane)
+            for number in lanes[lane].order.endPause() { send(Int(number), lane) }
             connection?.flush()
         }
     }

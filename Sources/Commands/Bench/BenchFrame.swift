@@ -86,14 +86,18 @@ extension BenchFrame.Kind {
 
 /// Builds the sends of one sender: everything that does not change is written once.
 struct BenchSendTemplate {
+    enum Filling { case letterX, words }
+
     private let sender: Int
+    private let filling: Filling
     private let head: ByteBuffer
     private let middle: ByteBuffer
     private let padding: ByteBuffer
 
-    /// Texts of `size` characters: `<sender>-<number>-<run>` and filling.
-    init(sender: Int, recipient: String, isGroup: Bool, run: String, size: Int) {
+    /// Texts of `size` characters: `<sender>-<number>`, then either `-<run>-xxx` or words.
+    init(sender: Int, recipient: String, isGroup: Bool, run: String, size: Int, filling: Filling = .letterX) {
         self.sender = sender
+        self.filling = filling
         let kind = isGroup ? "group" : "user"
         head = ByteBuffer(
             string: #"{"type":"send","recipient_id":"\#(recipient)","recipient_type":"\#(kind)","#
@@ -106,14 +110,17 @@ struct BenchSendTemplate {
 
     func frame(number: UInt64) -> ByteBuffer {
         let name = "\(sender)-\(number)"
-        let filling = max(0, contentSize - name.utf8.count)
+        let rest = max(0, contentSize - name.utf8.count)
         var out = ByteBufferAllocator().buffer(
             capacity: head.readableBytes + middle.readableBytes + contentSize + name.utf8.count + 8)
         out.writeImmutableBuffer(head)
         out.writeString(name)
         out.writeImmutableBuffer(middle)
         out.writeString(name)
-        if let slice = padding.getSlice(at: padding.readerIndex, length: min(filling, padding.readableBytes))
+        if filling == .words {
+            BenchWords.write(count: rest, seed: UInt64(sender) << 32 ^ number, to: &out)
+        } else if let slice = padding.getSlice(
+            at: padding.readerIndex, length: min(rest, padding.readableBytes))
         {
             out.writeImmutableBuffer(slice)
         }

@@ -62,6 +62,7 @@ final class BenchGroupRun: BenchRun {
     private var issued: UInt64 = 0
     private var finished: UInt64 = 0
     private var unanswered = 0
+    private var order = BenchSendOrder()
     private var usage: BenchUsage?
     private var deliveredTotal: UInt64 = 0
     private var shownDelivered: UInt64 = 0
@@ -110,7 +111,7 @@ final class BenchGroupRun: BenchRun {
             unanswered += 1
             let intended = plan.rate > 0 ? start + UInt64(Double(issued) / plan.rate * 1e9) : Self.now
             slots[Int(issued) % Self.ringSize] = Slot(number: issued, intended: intended)
-            connection.send(plan.template.frame(number: issued))
+            if order.admit(issued) { connection.send(plan.template.frame(number: issued)) }
         }
         connection.flush()
     }
@@ -139,6 +140,8 @@ final class BenchGroupRun: BenchRun {
         }
         slots[position].isAnswered = true
         unanswered -= 1
+        order.answered(frame.number)
+        repeatRefused()
         note(seq: frame.seq, position)
         if isMeasured(slots[position].intended) { outcome.sent.record(Self.now - slots[position].intended) }
         advance()
@@ -186,16 +189,19 @@ final class BenchGroupRun: BenchRun {
         let code = frame.code ?? "?"
         guard ["overloaded", "unavailable", "unknown", "rate_limited", "draining"].contains(code) else {
             errors[code, default: 0] += 1
-            return
+            order.answered(frame.number)
+            return repeatRefused()
         }
         outcome.retries += 1
-        after(.milliseconds(frame.retryAfterMilliseconds ?? 50)) { [self] in
-            let slot = slots[Int(frame.number) % Self.ringSize]
-            guard slot.number == frame.number, !slot.isAnswered, let connection = connections[0] else {
-                return
-            }
-            connection.send(plan.template.frame(number: frame.number))
-            connection.flush()
+        order.refused(frame.number, retryAfterMilliseconds: frame.retryAfterMilliseconds)
+        repeatRefused()
+    }
+
+    private func repeatRefused() {
+        guard let pause = order.beginPause() else { return }
+        after(.milliseconds(pause)) { [self] in
+            for number in order.endPause() { connections[0]?.send(plan.template.frame(number: number)) }
+            connections[0]?.flush()
         }
     }
 

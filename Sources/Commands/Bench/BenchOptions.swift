@@ -69,6 +69,33 @@ struct BenchOptions: ParsableArguments {
         return found
     }
 
+    /// The connections of each pair's sender and recipient, and each sender's texts.
+    ///
+    /// Senders go round the endpoints; recipients are spread so that every combination of nodes occurs.
+    func pairs(_ count: Int, across endpoints: [Endpoint], filling: BenchSendTemplate.Filling) async throws
+        -> ([RawConnection.Target], [BenchSendTemplate])
+    {
+        let tokens = try tokens()
+        let run = runName()
+        var targets: [RawConnection.Target] = []
+        var templates: [BenchSendTemplate] = []
+        for index in 0..<count {
+            let (sender, recipient) = ("\(run)-s\(index)", "\(run)-r\(index)")
+            let ends = [
+                endpoints[index % endpoints.count], endpoints[index / endpoints.count % endpoints.count],
+            ]
+            for (user, endpoint) in zip([sender, recipient], ends) {
+                let token = try await tokens.mint(user: user, isServer: true)
+                targets.append(RawConnection.Target(endpoint: endpoint, token: token, device: "bench"))
+            }
+            templates.append(
+                BenchSendTemplate(
+                    sender: index, recipient: recipient, isGroup: false, run: run, size: size,
+                    filling: filling))
+        }
+        return (targets, templates)
+    }
+
     /// A name that no earlier run used, so that every conversation starts at seq 1.
     func runName() -> String {
         prefix ?? "b" + String(UInt32.random(in: .min ... .max), radix: 36)

@@ -61,12 +61,15 @@ final class BenchReconnectRun: BenchRun {
     private var probesSent: UInt64 = 0
     /// When each open question was asked.
     private var asked: [UInt64: UInt64] = [:]
+    /// Of each probe's questions.
+    private var orders: [BenchSendOrder]
     private var stormBegan: UInt64 = 0
 
     init(_ plan: Plan, on eventLoop: any EventLoop, done: EventLoopPromise<Outcome>) {
         self.plan = plan
         self.done = done
         devices = Array(repeating: Device(), count: plan.devices)
+        orders = Array(repeating: BenchSendOrder(), count: plan.probes)
         super.init(on: eventLoop)
     }
 
@@ -159,6 +162,7 @@ final class BenchReconnectRun: BenchRun {
             probesSent += 1
             let probe = Int(probesSent) % plan.probes
             asked[probesSent] = probesFrom + UInt64(Double(probesSent) / plan.probeRate * 1e9)
+            guard orders[probe].admit(probesSent) else { continue }
             connections[writer(probe)]?.send(plan.questions[probe].frame(number: probesSent))
             connections[writer(probe)]?.flush()
         }
@@ -183,6 +187,9 @@ final class BenchReconnectRun: BenchRun {
         case .message where frame.sender >= plan.devices: probeArrived(frame.number)
         case .sent where frame.sender >= 0 && frame.sender < plan.devices:
             written(frame, from: (tag - plan.devices) / 2)
+        case .sent where frame.sender >= plan.devices:
+            orders[frame.sender - plan.devices].answered(frame.number)
+            repeatRefused(frame.sender - plan.devices)
         case .error: receivedError(frame, tag)
         default: break
         }
@@ -223,12 +230,25 @@ final class BenchReconnectRun: BenchRun {
             return
         }
         outcome.retries[code, default: 0] += 1
+        if frame.sender >= plan.devices {
+            let probe = frame.sender - plan.devices
+            orders[probe].refused(frame.number, retryAfterMilliseconds: frame.retryAfterMilliseconds)
+            return repeatRefused(probe)
+        }
+        // A device has only one text under way, so none can overtake it.
         after(.milliseconds(frame.retryAfterMilliseconds ?? 50)) { [self] in
-            let text =
-                frame.sender < plan.devices
-                ? plan.texts[frame.sender] : plan.questions[frame.sender - plan.devices]
-            connections[tag]?.send(text.frame(number: frame.number))
+            connections[tag]?.send(plan.texts[frame.sender].frame(number: frame.number))
             connections[tag]?.flush()
+        }
+    }
+
+    private func repeatRefused(_ probe: Int) {
+        guard let pause = orders[probe].beginPause() else { return }
+        after(.milliseconds(pause)) { [self] in
+            for number in orders[probe].endPause() {
+                connections[writer(probe)]?.send(plan.questions[probe].frame(number: number))
+            }
+            connections[writer(probe)]?.flush()
         }
     }
 
