@@ -8,17 +8,21 @@ import json
 import statistics
 import sys
 import textwrap
+from collections import Counter
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
 WORKLOADS = {
     "queue": "200 senders; Martlet until delivery, RabbitMQ until its confirm",
     "chat": "50 pairs with at most one message in flight each, until delivery",
+    "isolated": "one message every five seconds in each conversation, with a `delivered` receipt",
+    "isolated_read": "one message every five seconds in each conversation, with `delivered` and `read` receipts",
 }
 
 STORED = {
     "martlet": "Three nodes. The message is synced to disk on at least two, and survives the loss of any one. "
-    "The recipient's receipt, both chat lists and the search index are written afterwards, during the measurement.",
+    "The recipient's receipt and both chat lists are written afterwards, during the measurement.",
+    "other": "The build given with --against, set up like martlet.",
     "martlet1": "One node. The message is synced to its disk, and survives a power failure but not the loss of that "
     "disk. Receipts, chat lists and search are as with three nodes.",
     "rabbitmq": "Three nodes, one quorum queue. At the confirm, the message is synced to disk on at least two, and "
@@ -41,11 +45,16 @@ class Row:
     p50: float
     p99: float
     overloaded: bool
+    # Per message, for all nodes together. Only `martlet bench` reports them.
+    cpu_us: float | None = None
+    entries: float | None = None
 
     def __str__(self) -> str:
         name = f"{self.system} {self.load or 'most'}"
         latency = "cannot keep up" if self.overloaded else f"p50 {self.p50:7.2f} ms   p99 {self.p99:7.2f} ms"
-        return f"{name:<14} {self.rate:6.0f}/s   {latency}"
+        cpu = f"   CPU {self.cpu_us:5.0f} µs" if self.cpu_us else ""
+        entries = f"   {self.entries:5.2f} entries" if self.entries else ""
+        return f"{name:<14} {self.rate:6.0f}/s   {latency}{cpu}{entries}"
 
 
 def add(log: Path, workload: str, system: str, load: str | None = None) -> None:
@@ -56,10 +65,17 @@ def add(log: Path, workload: str, system: str, load: str | None = None) -> None:
         latency = found.get("send_to_deliver_ms") or {"p50": found["p50_ms"], "p99": found["p99_ms"]}
         rate = found.get("delivered_per_second") or found["per_second"]
         offered = int(load or found["rate"])
-        row = Row(workload, system, offered, rate, latency["p50"], latency["p99"], found.get("overloaded", False))
+        cost = found.get("cpu_us_per_message"), found.get("entries_per_message")
+        overloaded = found.get("overloaded", False)
+        row = Row(workload, system, offered, rate, latency["p50"], latency["p99"], overloaded, *cost)
         with log.open("a") as file:
             print(json.dumps(asdict(row)), file=file)
         print(row, flush=True)
+
+
+def median_if_known(values: list[float | None]) -> float | None:
+    known = [value for value in values if value is not None]
+    return statistics.median(known) if known else None
 
 
 def medians(rows: list[Row]) -> list[Row]:
@@ -67,7 +83,7 @@ def medians(rows: list[Row]) -> list[Row]:
     result = []
     for system in dict.fromkeys(row.system for row in rows):
         own = [row for row in rows if row.system == system]
-        rounds = sum(row.load == 0 for row in own)
+        rounds = max(Counter(row.load for row in own).values())
         for load in sorted({row.load for row in own}, key=lambda load: load or sys.maxsize):
             same = [row for row in own if row.load == load]
             # A round in which the system fell behind, at this load or a lower one, counts as the slowest.
@@ -76,7 +92,8 @@ def medians(rows: list[Row]) -> list[Row]:
             p50 = statistics.median([row.p50 for row in kept_up] + behind)
             p99 = statistics.median([row.p99 for row in kept_up] + behind)
             rate = statistics.median(row.rate for row in same)
-            result.append(Row(same[0].workload, system, load, rate, p50, p99, overloaded=p50 == float("inf")))
+            cost = median_if_known([row.cpu_us for row in same]), median_if_known([row.entries for row in same])
+            result.append(Row(same[0].workload, system, load, rate, p50, p99, p50 == float("inf"), *cost))
     return result
 
 
@@ -92,7 +109,11 @@ def ratios(rows: list[Row]) -> dict[str, float]:
         if row.system == "martlet" or row.overloaded or row.load not in martlet:
             continue
         ours = martlet[row.load]
-        prefix = "" if row.system == "rabbitmq" else f"{row.system}_"
+        prefix = {"rabbitmq": "", "other": f"other_{row.workload}_"}.get(row.system, f"{row.system}_")
+        if ours.cpu_us and row.cpu_us:
+            result[f"{prefix}cpu_at_{row.load or 'most'}"] = ratio(ours.cpu_us, row.cpu_us)
+        if ours.entries and row.entries:
+            result[f"{prefix}entries"] = ratio(ours.entries, row.entries)
         if row.load:
             result[f"{prefix}p50_at_{row.load}"] = ratio(ours.p50, row.p50)
             result[f"{prefix}p99_at_{row.load}"] = ratio(ours.p99, row.p99)
