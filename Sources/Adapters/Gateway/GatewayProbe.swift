@@ -4,6 +4,9 @@ import PortSecurity
 
 /// The metrics of the client port, with one function for each event.
 struct GatewayProbe: Sendable {
+    /// Every server frame begins with its type.
+    private static let messageStart = Array(#"{"type":"message","#.utf8)
+
     private let metrics: NodeMetrics
 
     init(_ metrics: NodeMetrics) { self.metrics = metrics }
@@ -23,6 +26,9 @@ struct GatewayProbe: Sendable {
     func sessionOpened() { metrics.sessions.add(1) }
     func sessionClosed() { metrics.sessions.add(-1) }
     func received(frames: Int) { metrics.framesIn.add(frames) }
-    func wrote(frames: Int) { metrics.framesOut.add(frames) }
+    func wrote(_ frame: [UInt8]) {
+        metrics.framesOut.add()
+        if frame.starts(with: Self.messageStart) { metrics.delivered.add() }
+    }
     func refused(_ code: RefusalCode) { metrics.refusals.add(code.word) }
 }

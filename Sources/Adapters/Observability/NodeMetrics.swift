@@ -26,6 +26,7 @@ package struct NodeMetrics: Sendable {
     package let survivesZoneLoss = LabelledCounter()
     package let moves = Gauge()
     package let moving = MoveMetrics()
+    package let peerFrames = LabelledCounter()
 
     // Gossip.
     package let suspicions = Counter()
@@ -47,7 +48,7 @@ package struct NodeMetrics: Sendable {
     package let deduplicated = Counter()
     /// Milliseconds from a commit to its inbox rows.
     package let inboxLag = Gauge()
-    /// Events that connected devices have still to be given.
+    /// Nothing measures this. Metric names are a public contract, so it stays.
     package let catchUpLag = Gauge()
 
     /// Attempts, by "provider result".
@@ -78,6 +79,8 @@ package struct NodeMetrics: Sendable {
     package let loopTasks = Histogram.microseconds()
     package let storeBytes = Gauge()
     package let storeMemoryBytes = Gauge()
+    package let storeOperations = LabelledCounter()
+    package let databaseOperations = LabelledCounter()
     package let residentBytes = Gauge()
     package let diskFreeBytes = Gauge()
     package let uptimeSeconds = Gauge()
@@ -102,11 +105,14 @@ package struct NodeMetrics: Sendable {
     }
 
     private func writeMessages(_ text: inout PrometheusText) {
-        text.seconds("send_to_commit_seconds", "Time from receiving a send to committing it.", sendToCommit)
         text.seconds(
-            "send_to_deliver_seconds", "Time from receiving a send to writing it to the recipient's socket.",
+            "send_to_commit_seconds", "Time from a partition's leader taking up a send to its answer.",
+            sendToCommit)
+        text.seconds(
+            "send_to_deliver_seconds",
+            "Time from a message's timestamp to its arrival at the node of a connected device, also the sender's.",
             sendToDeliver)
-        text.seconds("fsync_seconds", "Duration of write-ahead log syncs.", fsync)
+        text.seconds("fsync_seconds", "Time to write and sync one write-ahead log batch.", fsync)
         text.histogram("wal_batch_bytes", "Bytes of one write-ahead log batch.", walBatchBytes)
         text.histogram("wal_batch_items", "Items of one write-ahead log batch.", walBatchItems)
         text.counter("wal_written_bytes_total", "Bytes written to the write-ahead log.", walBytesWritten)
@@ -115,10 +121,12 @@ package struct NodeMetrics: Sendable {
     }
 
     private func writeReplication(_ text: inout PrometheusText) {
-        text.counter("elections_total", "Elections started here.", elections)
+        text.counter("elections_total", "Leaderships won here, by election or transfer.", elections)
         text.gauge("leaders", "Partitions led here.", leaders)
         text.gauge("replicas", "Partition replicas held here.", replicas)
-        text.gauge("replication_lag_entries", "Entries the slowest follower is behind.", replicationLag)
+        text.gauge(
+            "replication_lag_entries", "Entries the slowest follower of a partition led here is behind.",
+            replicationLag)
         text.gauge(
             "partitions_below_replication_factor", "Partitions with too few live replicas.",
             partitionsBelowReplicationFactor)
@@ -131,8 +139,15 @@ package struct NodeMetrics: Sendable {
             survivesZoneLoss)
         text.gauge("moves", "Partition moves in flight.", moves)
         moving.write(&text)
-        text.counter("gossip_suspicions_total", "Members suspected by this node's probes.", suspicions)
-        text.counter("gossip_false_alarms_total", "Suspicions that were refuted.", falseAlarms)
+        text.counters(
+            "peer_frames_sent_total",
+            "Frames queued for other nodes: raft, upkeep (heartbeats, clocks and leases), or other.",
+            label: "kind", peerFrames)
+        text.counter(
+            "gossip_suspicions_total", "Suspicions of members, raised here or heard from others.", suspicions)
+        text.counter(
+            "gossip_false_alarms_total", "Suspected or dead members that turned out to be alive.", falseAlarms
+        )
         text.counters("gossip_events_total", "Gossip events by type.", label: "event", gossip)
         text.gauge(
             "gossip_local_health", "Multiplier of this node's gossip timeouts; 1 is healthy.", localHealth)
@@ -145,10 +160,14 @@ package struct NodeMetrics: Sendable {
             "connections_refused_total",
             "Client connections closed for a limit: total, address, or slow (no token, body or reading in time).",
             label: "reason", connectionsRefused)
-        text.counter("frames_in_total", "Frames and requests from clients.", framesIn)
-        text.counter("frames_out_total", "Frames and responses to clients.", framesOut)
-        text.counter("messages_sent_total", "Messages committed for clients of this node.", sent)
-        text.counter("messages_delivered_total", "Messages written to clients of this node.", delivered)
+        text.counter("frames_in_total", "WebSocket text frames from clients.", framesIn)
+        text.counter(
+            "frames_out_total", "Frames to clients, over WebSockets, event streams and long polls.", framesOut
+        )
+        text.counter("messages_sent_total", "New messages committed by partitions led here.", sent)
+        text.counter(
+            "messages_delivered_total", "Messages written to sessions of this node, live or in a catch-up.",
+            delivered)
         text.counters("refusals_total", "Refusals by code.", label: "code", refusals)
         text.pairs(
             "push_total", "Push notifications by provider and result.", labels: ("provider", "result"), pushes
@@ -160,7 +179,7 @@ package struct NodeMetrics: Sendable {
         text.gauge(
             "inbox_lag_milliseconds",
             "Time from the newest message's timestamp to the arrival of its inbox rows.", inboxLag)
-        text.gauge("catch_up_lag_events", "Events connected devices still wait for.", catchUpLag)
+        text.gauge("catch_up_lag_events", "Not measured; always 0.", catchUpLag)
         text.gauge("search_backlog_conversations", "Conversations that wait to be indexed.", searchBacklog)
         text.gauge(
             "search_stale_volumes", "Parts of the search index that still contain deleted text.",
@@ -187,6 +206,12 @@ package struct NodeMetrics: Sendable {
             "event_loop_tasks_seconds", "Elapsed time of the tasks of one turn, including waits.", loopTasks)
         text.gauge("store_bytes", "Bytes of the state store on disk.", storeBytes)
         text.gauge("store_memory_bytes", "Memory of the state store.", storeMemoryBytes)
+        text.counters(
+            "store_operations_total", "Rows read, ranges scanned and rows written in the state store.",
+            label: "operation", storeOperations)
+        text.counters(
+            "rocksdb_operations_total", "Row reads and writes of the state store that reached RocksDB.",
+            label: "operation", databaseOperations)
         text.gauge("memory_resident_bytes", "Resident memory of the process.", residentBytes)
         text.gauge("disk_free_bytes", "Free bytes where the data directory is.", diskFreeBytes)
         text.gaugeIfKnown("disk_used_bytes", "Bytes that the whole data directory takes.", diskUsedBytes)

@@ -53,7 +53,10 @@ final class PeerLink: Sendable {
     func send(_ frames: [PeerFrame]) {
         let mustSchedule: Bool = outbox.withLockedValue { outbox in
             guard outbox.isOpen, !outbox.hasLost else { return false }
-            for frame in frames { outbox.add(frame) }
+            for frame in frames {
+                outbox.add(frame)
+                transport.framesSent.count(frame)
+            }
             // After a loss, schedule another flush even if one is scheduled: that one may run too early to
             // see the loss.
             if outbox.isScheduled && !outbox.hasLost { return false }

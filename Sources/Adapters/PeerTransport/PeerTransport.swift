@@ -74,6 +74,7 @@ package final class PeerTransport: Sendable {
     /// How long a stranger may take to prove that it has the key.
     let handshakeTime: TimeAmount
     let logger: Logger
+    package let framesSent = PeerFrameCounts()
     private let delegateBox = NIOLockedValueBox<(any PeerTransportDelegate)?>(nil)
     private let isQuiet = Atomic(false)
 

@@ -18,13 +18,17 @@ final class RecentRows: Sendable {
         /// Of the whole generation. It is kept here because it must change together with the rows.
         var floors = TableFloors()
 
-        mutating func add(_ changes: StateChanges, mark: StateMark) {
+        /// Returns the number of changed rows.
+        mutating func add(_ changes: StateChanges, mark: StateMark) -> Int {
+            var count = 0
             rows.lay(changes.writes) { key in
                 precondition(!key.isEmpty, "the empty key is the store's own")
                 tables.insert(key[0])
                 floors.written(key)
+                count += 1
             }
             self.mark = mark
+            return count
         }
 
         mutating func removeAll(keepingRoom: Bool) {

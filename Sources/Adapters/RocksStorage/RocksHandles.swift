@@ -123,6 +123,8 @@ struct RocksBatch: ~Copyable {
 
     deinit { rocksdb_writebatch_destroy(handle) }
 
+    var count: Int { Int(rocksdb_writebatch_count(handle)) }
+
     func put(_ key: [UInt8], _ value: [UInt8]) {
         key.withChars { key, keyCount in
             value.withChars { rocksdb_writebatch_put(handle, key, keyCount, $0, $1) }

@@ -41,6 +41,7 @@ package final class RocksStateStore: StateStore, @unchecked Sendable {
 
     /// `nil` only while one is closed and another opened.
     let opened: Mutex<RocksDatabase?>
+    package let counts = StoreCounts()
     let path: String
     let settings: Settings
     let onFatal: @Sendable (StorageFailure) -> Never
@@ -88,7 +89,8 @@ package final class RocksStateStore: StateStore, @unchecked Sendable {
             if content.mark == nil { recentCount.add(1, ordering: .relaxed) }
             let share = settings.recentBytesMax / max(1, recentCount.load(ordering: .relaxed))
             let before = content.bytes
-            content.add(changes, mark: StateMark(index: applied, digest: changes.digest))
+            let changed = content.add(changes, mark: StateMark(index: applied, digest: changes.digest))
+            counts.writes.add(changed, ordering: .relaxed)
             let all = recentBytes.add(content.bytes - before, ordering: .relaxed).newValue
             if content.bytes > settings.recentBytesEach
                 || all > settings.recentBytesMax && content.bytes > share
@@ -189,7 +191,8 @@ package final class RocksStateStore: StateStore, @unchecked Sendable {
     }
 
     func storedValue(of key: [UInt8], in keys: StateKeys, options: borrowing RocksReadOptions) -> [UInt8]? {
-        database.use { database in
+        counts.databaseGets.add(1, ordering: .relaxed)
+        return database.use { database in
             var text: UnsafeMutablePointer<CChar>?
             let pinned = key.withUnsafeBytes { key in
                 keys.withStoredKey(key) { rocksdb_get_pinned(database, options.handle, $0, $1, &text) }
@@ -263,11 +266,13 @@ extension RocksStateStore {
         }
         batch.put(keys.prefix, AppliedIndex.encode(mark))
         put(content.floors, of: keys, at: mark, into: batch)
+        counts.databasePuts.add(batch.count, ordering: .relaxed)
         try batch.commit(to: database, options: writeOptions)
         forget(&content, keepingRoom: isBusy)
         guard try raise(&content.floors, of: keys, removed: removed) else { return }
         let raised = RocksBatch()
         put(content.floors, of: keys, at: mark, into: raised)
+        counts.databasePuts.add(raised.count, ordering: .relaxed)
         try raised.commit(to: database, options: writeOptions)
     }
 

@@ -10,6 +10,7 @@ package struct RocksStateView: StateView, Sendable {
 
     package func value(of key: [UInt8]) -> [UInt8]? {
         if key.isEmpty { return nil }
+        store.counts.reads.add(1, ordering: .relaxed)
         if let value = recent.content.withLock({ $0.rows[key] }) { return value }
         return store.storedValue(of: key, in: keys)
     }
@@ -46,6 +47,7 @@ package struct RocksStateView: StateView, Sendable {
         // The empty key holds the applied index, which is not part of the state.
         let lower = lower.isEmpty ? [0] : lower
         guard limit > 0, lower.lexicographicallyPrecedes(upper) else { return [] }
+        store.counts.scans.add(1, ordering: .relaxed)
         let (scan, isRecent) = recent.content.withLock {
             ($0.floors.scan(from: lower, to: upper), $0.mayHold(from: lower, to: upper))
         }

@@ -195,6 +195,9 @@ extension NodeAdmin {
         metrics.eventBacklog.set(events.events)
         metrics.eventLagSeconds.set(
             events.oldest.map { Int(max(0, clock.timestamp().since($0)) / 1_000) } ?? 0)
+        metrics.peerFrames.replace(running.ports.transport.framesSent.byKind)
+        metrics.storeOperations.replace(running.store.counts.requested)
+        metrics.databaseOperations.replace(running.store.counts.ofDatabase)
         setGossip(running.gossip.counters)
         return metrics.text
     }

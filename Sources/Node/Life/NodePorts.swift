@@ -122,7 +122,6 @@ package final class NodePorts: Sendable {
         let now = clock.timestamp()
         for push in pushes {
             guard case .message(let record, _) = push.event else { continue }
-            metrics.delivered.add(push.addressees.count)
             let elapsed = min(now.since(record.timestamp), 86_400_000)
             metrics.sendToDeliver.observe(UInt64(max(0, elapsed)) * 1_000)
         }

@@ -355,7 +355,7 @@ final class MediaUpkeep: Sendable {
     /// Fetches what is missing, no faster than partitions move.
     private func repair() async {
         while !Task.isCancelled, let place = own.withLockedValue({ $0.missing.popLast() }) {
-            if await keeper.repair(place) { metrics.mediaRepairs.add() }
+            _ = await keeper.repair(place)
             metrics.mediaMissing.set(own.withLockedValue { $0.missing.count })
             await pause(bytes: place.chunk.size)
         }

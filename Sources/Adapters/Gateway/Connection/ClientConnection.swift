@@ -320,7 +320,7 @@ actor ClientConnection {
 
     private func writeFrame(_ opcode: ServerOpcode, _ payload: [UInt8]) {
         guard channel.isActive else { return }
-        if opcode == .text { services.metrics.wrote(frames: 1) }
+        if opcode == .text { services.metrics.wrote(payload) }
         switch outlet {
         case .webSocket:
             withOutbound(capacity: payload.count + 4) { $0.writeServerFrame(opcode, payload) }

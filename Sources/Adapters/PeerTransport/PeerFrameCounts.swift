@@ -1,0 +1,22 @@
+import Observability
+import PeerFrames
+
+/// The frames that were queued on open links.
+package struct PeerFrameCounts: Sendable {
+    private let raft = Counter()
+    /// Sent as time passes, whatever clients do.
+    private let upkeep = Counter()
+    private let other = Counter()
+
+    func count(_ frame: PeerFrame) {
+        switch frame {
+        case .raft: raft.add()
+        case .heartbeat, .heartbeatAck, .keepAlive, .clock, .lease: upkeep.add()
+        default: other.add()
+        }
+    }
+
+    package var byKind: [String: UInt64] {
+        ["raft": raft.value, "upkeep": upkeep.value, "other": other.value]
+    }
+}

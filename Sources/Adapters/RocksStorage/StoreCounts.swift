@@ -1,0 +1,20 @@
+import Synchronization
+
+/// The operations of a state store since it was opened.
+package final class StoreCounts: Sendable {
+    let reads = Atomic(0)
+    let scans = Atomic(0)
+    let writes = Atomic(0)
+    let databaseGets = Atomic(0)
+    let databasePuts = Atomic(0)
+
+    /// What the state machines asked for: single rows, ranges, and changed rows.
+    package var requested: [String: UInt64] {
+        ["read": value(reads), "scan": value(scans), "write": value(writes)]
+    }
+
+    /// The reads and changes of single rows that `RecentRows` did not absorb.
+    package var ofDatabase: [String: UInt64] { ["get": value(databaseGets), "put": value(databasePuts)] }
+
+    private func value(_ count: borrowing Atomic<Int>) -> UInt64 { UInt64(count.load(ordering: .relaxed)) }
+}
