@@ -1,0 +1,119 @@
+"""Budgets for what three nodes do for one isolated message and its `delivered` receipt.
+
+Unlike times, these counts hardly depend on the machine. Messages follow a fixed schedule, and a slow machine only
+batches more of them. The load repeats every five seconds, so a window of ten contains as much postponed work of earlier
+messages as it leaves to later ones. To see the counts, run `Tests/process/run test_message_cost -s`.
+
+Lower a budget when you have lowered a count. Raise one only for a feature that is worth it.
+"""
+
+import collections
+import pathlib
+import re
+import subprocess
+import time
+from collections.abc import Awaitable, Callable
+
+from bench_process import bench
+from checks import figures, poll
+from cluster import ROOT, Cluster
+
+BUDGETS = {
+    "entries": 8.5,
+    "store_reads": 58,
+    "store_writes": 72,
+    "allocations": 3000,
+    # A faster machine or disk batches less.
+    "peer_frames": 26,
+    "log_syncs": 10,
+    # These rise when a node flushes its store, which it does every 20 to 40 seconds.
+    "rocksdb_gets": 35,
+    "rocksdb_puts": 60,
+}
+
+# The samples of /metrics that make up each count.
+SAMPLES = {
+    "messages": "messages_sent_total",
+    "elections": "elections_total",
+    "peer_frames": 'peer_frames_sent_total{kind="(?:raft|other)"}',
+    "log_syncs": "fsync_seconds_count",
+    "store_reads": 'store_operations_total{operation="(?:read|scan)"}',
+    "store_writes": 'store_operations_total{operation="write"}',
+    "rocksdb_gets": 'rocksdb_operations_total{operation="get"}',
+    "rocksdb_puts": 'rocksdb_operations_total{operation="put"}',
+}
+PARTITIONS = 1024
+PAIRS = 200
+WINDOW_SECONDS = 10
+# A node that stalls causes elections and repeated requests. A real regression shows in every window.
+WINDOWS_MAX = 3
+
+
+class AllocationCounter:
+    def __init__(self, directory: pathlib.Path) -> None:
+        library, self.file = directory / "count_allocations.so", directory / "allocations"
+        source = ROOT / "Tests" / "process" / "support" / "count_allocations.c"
+        subprocess.run(["cc", "-O1", "-shared", "-fPIC", "-o", library, source], check=True)
+        self.file.write_bytes(bytes(8))
+        self.environment = {"LD_PRELOAD": str(library), "ALLOCATION_COUNTER": str(self.file)}
+
+    def read(self) -> int:
+        return int.from_bytes(self.file.read_bytes(), "little")
+
+
+async def totals(cluster: Cluster) -> collections.Counter[str]:
+    found: collections.Counter[str] = collections.Counter()
+    for number in cluster.numbers:
+        text = (await cluster.http(cluster.admin_port(number), "GET", "/metrics")).text
+        for name, pattern in SAMPLES.items():
+            found[name] += sum(map(int, re.findall(rf"^martlet_{pattern} (\d+)$", text, re.MULTILINE)))
+    page = await cluster.admin(1, f"/cluster/partitions?limit={PARTITIONS}")
+    found["entries"] = sum(partition["commit"] for partition in page["partitions"])
+    return found
+
+
+async def idle_rate(cluster: Cluster, allocations: AllocationCounter) -> float:
+    """Allocations per second for heartbeats and timers, measured while no leader changes and nothing is written."""
+    last: tuple[tuple[int, int], int, float] | None = None
+
+    async def probe() -> float | None:
+        nonlocal last
+        count, now = allocations.read(), time.monotonic()
+        found = await totals(cluster)
+        state = found["elections"], found["entries"]
+        before, last = last, (state, allocations.read(), time.monotonic())
+        return (count - before[1]) / (now - before[2]) if before and before[0] == state else None
+
+    rate: float = await poll("the cluster is idle and its allocations are counted", 60, probe, every=2)
+    return rate
+
+
+async def test_an_isolated_message_stays_within_its_budgets(
+    start_cluster: Callable[..., Awaitable[Cluster]], tmp_path: pathlib.Path
+) -> None:
+    allocations = AllocationCounter(tmp_path)
+    # By default, the number of shards depends on the machine.
+    cluster = await start_cluster(3, PARTITIONS, config={"shards": 1}, environment=allocations.environment)
+    idle = await idle_rate(cluster, allocations)
+    options = ("--delivered-only", "--pairs", PAIRS, "--prefix", "cost", "--seconds", 3600)
+    async with bench(cluster, "isolated", *options) as load:
+        # The first five seconds create the conversations, and the next five fill whatever is held back.
+        second = 10
+        await load.reach(second)
+        after = await totals(cluster)
+        for _ in range(WINDOWS_MAX):
+            before, allocated, start = after, allocations.read(), time.monotonic()
+            second += WINDOW_SECONDS
+            await load.reach(second)
+            allocated = allocations.read() - allocated - round(idle * (time.monotonic() - start))
+            after = await totals(cluster)
+            spent = {name: after[name] - before[name] for name in after} | {"allocations": allocated}
+            cost = {name: round(spent[name] / max(1, spent["messages"]), 2) for name in BUDGETS}
+            figures("message_cost", **cost, messages=spent["messages"], elections=spent["elections"], idle=round(idle))
+            wrong = {name: count for name, count in cost.items() if not 0 < count <= BUDGETS[name]}
+            if not wrong:
+                break
+        report = await load.stop()
+    assert not wrong, f"these counts per message are over budget, or were not counted; the budgets are {BUDGETS}"
+    assert report["ok"], report
+    assert report["receipts"] > 0.9 * report["messages"], "the messages had receipts"
