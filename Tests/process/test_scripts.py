@@ -64,6 +64,7 @@ SCRIPTS = [
         retention sdk terminal_chat topology_load upgrade""".split()),
     slow("admin_lists"),
     slow("call_speed", browser),
+    slow("overload --seconds 5"),
     slow("presence_traffic"),
     slow("presence_leases"),
     slow("history_cost --sizes 50000 --deletions 1"),
