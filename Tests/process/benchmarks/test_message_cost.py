@@ -112,11 +112,13 @@ async def test_an_isolated_message_stays_within_its_budgets(
             spent = {name: after[name] - before[name] for name in after} | {"allocations": allocated}
             cost = {name: round(spent[name] / max(1, spent["messages"]), 2) for name in BUDGETS}
             figures("message_cost", **cost, messages=spent["messages"], elections=spent["elections"], idle=round(idle))
-            wrong = {name: count for name, count in cost.items() if not 0 < count <= BUDGETS[name]}
+            wrong = {name: count for name, count in cost.items() if count > BUDGETS[name]}
             calm = 0 if spent["elections"] else calm + 1
             if not wrong or calm == CALM_WINDOWS:
                 break
         report = await load.stop()
-    assert not wrong, f"these counts per message are over budget, or were not counted; the budgets are {BUDGETS}"
+    assert not wrong, f"these counts per message are over budget; the budgets are {BUDGETS}"
+    # Between two flushes, RocksDB may get no rows at all.
+    assert all(count > 0 for name, count in cost.items() if name != "rocksdb_puts"), f"something is not counted: {cost}"
     assert report["ok"], report
     assert report["receipts"] > 0.9 * report["messages"], "the messages had receipts"
