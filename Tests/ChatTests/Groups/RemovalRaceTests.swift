@@ -21,6 +21,24 @@ struct RemovalRaceTests {
         return merge([["c", "C"], ["a", "A"], ["x"]])
     }()
 
+    /// The reaction concerns an earlier membership of the removed, and comes before the removal's rows are committed.
+    @Test func aChangeRightAfterTheRemovalDoesNotMakeAMemberAgain() {
+        var limits = Limits()
+        limits.fanoutDirectMax = 1
+        let cluster = TestCluster(partitions: 1, limits: limits)
+        let cats = cluster.connected(cat)
+        cluster.change(.create(name: "g", members: [bob, cat]))
+        _ = cluster.send(ann, to: .group(club), "before")
+        for change in [GroupChange.remove(cat), .add([cat]), .remove(cat)] { cluster.change(change) }
+        let reaction = MessageChangeRequest(
+            message: MessageID(conversation: club, seq: Seq(2)), actor: bob, change: .react("+1"))
+        _ = cluster.call(.message(reaction.message, .write(.change(reaction))))
+        _ = cluster.send(ann, to: .group(club), "after")
+        cluster.advance(6_000)
+        #expect(cats.written[club]?.last == 5)
+        #expect(cluster.rows(of: cat).map(\.isMember) == [false])
+    }
+
     @Test func everyOrderHasExactlyOneOutcome() throws {
         #expect(Self.orders.count == 30)
         for order in Self.orders {

@@ -293,9 +293,10 @@ extension ConversationMember {
 
 extension ConversationChange {
     /// Whether the change is news for a member whose own data it did not change. The member list may be newer than
-    /// the change: members who joined later must not see it, members who left later must.
+    /// the change: members who joined later must not see it, members who left later must. Leaving is a message
+    /// itself, so a member who left at the head is gone.
     fileprivate func concerns(_ member: ConversationMember) -> Bool {
-        guard member.joinedSeq <= head, member.isMember || member.leftSeq >= head else { return false }
+        guard member.joinedSeq <= head, member.isMember || member.leftSeq > head else { return false }
         switch audience {
         case .none, .countedAfter: return false
         case .everyone: return true
