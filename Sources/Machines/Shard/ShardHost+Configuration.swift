@@ -14,7 +14,7 @@ extension ShardHost {
         self.metadata = metadata
         replicas.featureLevel = metadata.featureLevel
         replicas.featureMax = metadata.featureMax
-        partitions.featureLevel = metadata.featureLevel
+        partitions.featureMax = metadata.featureMax
         raft.allowPromises(Feature.quietGroups.isEnabled(at: metadata.featureLevel))
         reconcile(changed)
         for group in hostedGroups(among: changed) where replicas[group]?.isLeader == true {

@@ -55,7 +55,7 @@ package struct ShardHost<Ports: ShardPorts> {
         partitions = PartitionHost(
             node: settings.node, limits: settings.limits, push: settings.push, home: home)
         partitions.sendsEvents = settings.sendsEvents
-        partitions.featureLevel = Feature.base.level
+        partitions.featureMax = Feature.base.level
         moves = ReplicaMoves(ports: ports, recovered: settings.recovered)
         snapshotsOut = OutgoingSnapshots(ports: ports, shard: settings.index, seed: seed)
         snapshotsIn = SnapshotInbox(unpack: ports.unpack)

@@ -45,10 +45,8 @@ struct OverloadTests {
         step { [now] in $0.tick(now: now, view: View(), out: &$1) }
     }
 
-    /// As a leader does: the first gets `first`. After `overloaded`, the rest is declined.
-    private mutating func answer(_ first: PeerAnswer) {
-        for (place, attempt) in exchange(&attempts, with: []).enumerated() {
-            let answer = place > 0 && first == .overloaded ? .notLeader(hint: nil) : first
+    private mutating func answer(_ answer: PeerAnswer) {
+        for attempt in exchange(&attempts, with: []) {
             step { [now] in
                 $0.answered(attempt.request, answer, by: NodeID(high: 0, low: 1), now: now, out: &$1)
             }
@@ -112,6 +110,34 @@ struct OverloadTests {
         for name in ["b", "a"] { send(name) }
         #expect(refused == ["a"])
         #expect(attempts.map(\.name) == ["a", "b"])
+    }
+
+    @Test func aLeaderRefusesEverythingBehindARefusal() {
+        let cluster = TestCluster(partitions: 1)
+        for (position, isOverdue) in [(0, true), (1, false)] as [(UInt64, Bool)] {
+            cluster.host.take(
+                .send(request(ann, to: .user(bob), "\(position)")), group: cluster.group(0),
+                from: Caller(node: cluster.node, request: position),
+                at: StreamPlace(stream: 1, position: position),
+                isOverdue: isOverdue, logs: &cluster.logs
+            ) { [now = cluster.now, store = cluster.partitions[0].store] _ in
+                PartitionState(now: now, reader: store.reader)
+            }
+        }
+        cluster.collect()
+        #expect(cluster.declined == [0: .overloaded, 1: .overloaded])
+        #expect(cluster.logs.proposals.isEmpty)
+    }
+
+    @Test mutating func ruleG5_aSendThatExpiresUnderOverloadIsNotOvertaken() {
+        send("a")
+        answer(.overloaded)
+        advance(1_000)
+        send("b")
+        advance(Limits().sendHoldMilliseconds - 1_000)
+        attempts = []
+        for name in ["c", "a", "b"] { send(name) }
+        #expect(attempts.map(\.name) == ["a", "b", "c"])
     }
 
     @Test mutating func aClientThatGivesUpIsNotBlockedForEver() {

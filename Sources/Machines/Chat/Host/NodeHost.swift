@@ -150,12 +150,18 @@ package struct NodeHost: Sendable {
     /// Refuses a send that has not reached the router, because something that it waited for was refused.
     mutating func refuse(_ request: SendRequest, _ client: UInt64, with result: OperationResult, _ now: Tick)
     {
-        if case .refused(let refusal) = result, refusal.code == .overloaded,
-            let send = RefusedSends.Send(.send(request))
-        {
-            router.refusedSends.refusedBeforeAdmission(send, now: now)
-        }
         out.append(.complete(client, result))
+        guard case .refused(let refusal) = result, refusal.code == .overloaded, request.pipeline != nil else {
+            return
+        }
+        // Earlier sends may still wait for the check of their recipient. They stay ahead.
+        var earlier: [SendRequest] = []
+        if case .user(let user) = request.recipient { earlier = recipients[user]?.sends.map(\.request) ?? [] }
+        for other in earlier + [request] where other.pipeline == request.pipeline {
+            if let send = RefusedSends.Send(.send(other)) {
+                router.refusedSends.refusedBeforeAdmission(send, now: now)
+            }
+        }
     }
 
     /// Passes one fact to the router, and handles the operations that have ended.

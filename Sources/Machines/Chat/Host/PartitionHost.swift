@@ -43,8 +43,8 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
     var out = PartitionOutput()
     /// Refuses new messages while this node's disk is nearly full.
     package var isDiskLow = false
-    /// The cluster's feature level.
-    package var featureLevel = FeatureLevel.supported
+    /// The highest feature level that all members support.
+    package var featureMax = FeatureLevel.supported
     /// Whether this node has a receiver for outgoing events. Set it before any partition is led.
     package var sendsEvents = false
     /// Whether any led partition has had an `EventMachine`.
@@ -102,7 +102,8 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
     ) {
         guard gate.admits(place, from: source(caller, group)), let waiting = led[group]?.value.callerCount
         else {
-            return decline(caller, group)
+            let isOverloaded = leads(group) && gate.isOverloaded(place, from: source(caller, group))
+            return isOverloaded ? shed(caller, group) : decline(caller, group)
         }
         guard !isOverdue, waiting + reads.count < limits.proposalsMax else { return shed(caller, group) }
         let state = states(group)
@@ -167,11 +168,11 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
         answer(caller, isInterrupted ? .interrupted(hint: nil) : .notLeader(hint: nil))
     }
 
-    /// Refuses a request for overload. Those behind it are declined, or they would overtake it (guarantee G5).
+    /// Refuses a request for overload. Those behind it are refused too, or they would overtake it (guarantee G5).
     private mutating func shed(_ caller: Caller, _ group: RaftGroupID) {
-        if !Mutant.plants(.overloadKeepsStream) { gate.declined(source(caller, group)) }
+        if !Mutant.plants(.overloadKeepsStream) { gate.overloaded(source(caller, group)) }
         // Routers of earlier releases only know to ask again.
-        answer(caller, Feature.release5.isEnabled(at: featureLevel) ? .overloaded : .notLeader(hint: nil))
+        answer(caller, Feature.release5.isEnabled(at: featureMax) ? .overloaded : .notLeader(hint: nil))
     }
 
     // MARK: The log

@@ -41,6 +41,10 @@ package struct OperationRouter: Sendable {
         /// How often in a row the leader was silent or overloaded. Each time doubles the wait, or the repeats would add to
         /// its load.
         var setbacks: UInt64 = 0
+        /// One of them was overload.
+        var isOverloaded = false
+
+        mutating func recovered() { (setbacks, isOverloaded) = (0, false) }
     }
 
     /// How often `tick` must be called while operations are waiting.
@@ -146,7 +150,7 @@ package struct OperationRouter: Sendable {
             .overloaded where !isOfLast:
             pending[id]?.isInDoubt = true
         case .result(let result):
-            if entry.attempts > 1 { queues[entry.group]?.setbacks = 0 }
+            if entry.attempts > 1 { queues[entry.group]?.recovered() }
             complete(id, result, out: &out)
         case .overloaded: overloaded(id, at: node, now: now, out: &out)
         case .notLeader: declined(id, by: node, isInDoubt: false, now: now)
@@ -158,7 +162,7 @@ package struct OperationRouter: Sendable {
     package mutating func leaderChanged(
         of group: RaftGroupID, now: Tick, view: some RouteView, out: inout [NodeOrder]
     ) {
-        queues[group]?.setbacks = 0
+        queues[group]?.recovered()
         redirect(group, now: now, view: view, out: &out)
     }
 
@@ -168,7 +172,7 @@ package struct OperationRouter: Sendable {
     ) {
         for group in queues.keys.sorted() where queues[group]?.target == node {
             queues[group]?.target = nil
-            queues[group]?.setbacks = 0
+            queues[group]?.recovered()
             redirect(group, now: now, view: view, out: &out)
         }
     }
@@ -210,28 +214,35 @@ package struct OperationRouter: Sendable {
         queues[group]?.heldUntil = now + Self.tickMilliseconds
     }
 
-    /// The leader has refused the operation, and will decline all that were sent after it.
+    /// The leader has refused the operation, and will refuse all that were sent after it.
     private mutating func overloaded(_ id: UInt64, at node: NodeID, now: Tick, out: inout [NodeOrder]) {
         pending[id]?.sentAt = nil
         guard let entry = pending[id], let queue = queues[entry.group] else { return }
         if queue.target == node {
             queues[entry.group]?.target = nil
+            queues[entry.group]?.isOverloaded = true
             queues[entry.group]?.heldUntil = now + Self.backoffMilliseconds << queue.setbacks
             queues[entry.group]?.setbacks = min(queue.setbacks + 1, Self.setbacksMax)
         }
-        guard now.since(entry.since) >= Self.overloadMilliseconds else { return }
+        if now.since(entry.since) >= Self.overloadMilliseconds { refuseForOverload(id, now: now, out: &out) }
+    }
+
+    /// Also refuses the later sends of its pipeline, which must not be repeated without it.
+    private mutating func refuseForOverload(_ id: UInt64, now: Tick, out: inout [NodeOrder]) {
+        guard let entry = pending[id], let queue = queues[entry.group] else { return }
         var refused = [id]
         if let pipeline = RefusedSends.Send(entry.operation)?.pipeline {
-            // Its later sends must not be repeated without it.
             let sends = queue.ids.drop { $0 != id }.compactMap { id in
                 pending[id].flatMap { RefusedSends.Send($0.operation) }.map { (number: id, send: $0) }
             }.filter { $0.send.pipeline == pipeline }
             refused = sends.map(\.number)
             refusedSends.refusedAfterAdmission(sends.map(\.send.id), of: pipeline, now: now)
         }
+        // If the leader has refused this one, it refuses those behind it.
+        let isUnanswered = entry.sentAt != nil
         for id in refused {
-            let isUnknown = pending[id].map { $0.isInDoubt && $0.operation.changesState } ?? false
-            complete(id, .refused(isUnknown ? Self.unknown : Self.overloaded), out: &out)
+            let isUnknown = pending[id].map { ($0.isInDoubt || isUnanswered) && $0.operation.changesState }
+            complete(id, .refused(isUnknown == true ? Self.unknown : Self.overloaded), out: &out)
         }
     }
 
@@ -302,7 +313,11 @@ package struct OperationRouter: Sendable {
         for group in queues.keys.sorted() {
             for id in queues[group]?.ids ?? [] {
                 guard let entry = pending[id], entry.since + holdMilliseconds <= now else { continue }
-                complete(id, .refused(Self.expiry(entry)), out: &out)
+                if queues[group]?.isOverloaded == true {
+                    refuseForOverload(id, now: now, out: &out)
+                } else {
+                    complete(id, .refused(Self.expiry(entry)), out: &out)
+                }
             }
             guard let queue = queues[group] else { continue }
             if let target = queue.target {

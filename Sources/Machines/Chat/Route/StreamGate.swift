@@ -29,6 +29,7 @@ package struct StreamGate: Sendable {
         var number: UInt64
         var next: UInt64
         var isClosed = false
+        var isOverloaded = false
     }
 
     private var streams: [Source: Stream] = [:]
@@ -52,6 +53,17 @@ package struct StreamGate: Sendable {
         stream.next += 1
         streams[source] = stream
         return true
+    }
+
+    /// A request of the source was refused for overload after it had been admitted.
+    package mutating func overloaded(_ source: Source) {
+        declined(source)
+        streams[source]?.isOverloaded = true
+    }
+
+    /// Whether overload is why a request was not admitted.
+    package func isOverloaded(_ place: StreamPlace, from source: Source) -> Bool {
+        streams[source].map { $0.isOverloaded && $0.number == place.stream } ?? false
     }
 
     /// A request of the source was declined after it had been admitted.
