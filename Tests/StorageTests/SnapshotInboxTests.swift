@@ -24,6 +24,13 @@ private struct Shard {
 
     mutating func begin(_ group: UInt32) { receive(offer(group).begin(from: ReplicaID(1))) }
 
+    /// Another transfer of the same group.
+    mutating func begin(_ group: UInt32, transfer: UInt64) {
+        var next = offer(group)
+        next.transfer = transfer
+        receive(next.begin(from: ReplicaID(1)))
+    }
+
     mutating func chunk(_ group: UInt32, number: UInt32, bytes: Int = 10) {
         let pair = StatePair(key: [1], value: [UInt8](repeating: 0, count: bytes - 1))
         receive(.chunk(transfer: UInt64(group), number: number, pairs: [pair]))
@@ -117,26 +124,26 @@ struct SnapshotInboxTests {
         var shard = Shard()
         shard.begin(1)
         let first = try #require(shard.copies[1])
-        shard.begin(1)
+        shard.begin(1, transfer: 2)
         #expect(shard.discarded == [first] && shard.copies[1] != first)
-        // The same seed would draw the same number again.
+        // A generation that is in use is refused, and the sender's next transfer has another.
         var again = Shard()
         again.need = .needed(inUse: [first.generation])
         again.begin(1)
-        #expect(try #require(again.copies[1]) != first)
+        #expect(again.copies[1] == nil && again.sent() == [.finished(transfer: 1, installed: false)])
     }
 
     @Test func reportsOfAnEarlierCopyChangeNothing() throws {
         var shard = Shard()
         shard.begin(1)
         let first = try #require(shard.copies[1])
-        shard.begin(1)
+        shard.begin(1, transfer: 2)
         shard.inbox.failed(first)
         let receiver = shard.inbox.takeDurable(first) { _ in true }
         #expect(receiver == nil)
         #expect(shard.sent() == [])
         shard.inbox.failed(try #require(shard.copies[1]))
-        #expect(shard.sent() == [.finished(transfer: 1, installed: false)])
+        #expect(shard.sent() == [.finished(transfer: 2, installed: false)])
         #expect(shard.discarded.count == 2)
     }
 

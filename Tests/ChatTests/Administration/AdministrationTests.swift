@@ -136,6 +136,7 @@ extension TestCluster {
     }
 
     @Test func unknownIDsChangeNothing() {
+        cluster.rest()
         let before = cluster.partitions.map(\.store.content)
         let changes: [AdminChange] = [
             .suspend(dan, reason: ""), .unsuspend(dan), .account(dan, .erase),

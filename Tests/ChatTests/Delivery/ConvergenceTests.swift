@@ -181,6 +181,7 @@ private final class Run {
     }
 
     func checkInboxes() {
+        cluster.rest()
         for place in cluster.partitions.indices {
             #expect(cluster.partitions[place].store.reader.dirtyConversations() == [])
             #expect(cluster.host.figures(of: cluster.group(place))?.fanout == 0)

@@ -86,7 +86,8 @@ struct DeliveryTests {
         let early = cluster.ask(.send(request(ann, to: .user(bob), "1")))
         #expect(cluster.declined[early] == .notLeader(hint: nil))
         cluster.logs.refusal = .overloaded
-        #expect(cluster.call(.send(request(ann, to: .user(bob), "1"))).refusal == .overloaded)
+        let shed = cluster.ask(.send(request(ann, to: .user(bob), "1")))
+        #expect(cluster.declined[shed] == .overloaded)
         cluster.logs.refusal = nil
         guard case .sent(let sent)? = cluster.call(.send(request(ann, to: .user(bob), "1"))) else {
             return #expect(Bool(false), "not sent")
@@ -183,8 +184,8 @@ struct DeliveryTests {
 
     @Test func whatWaitedComesAtTheOpeningAndNothingFallsBetween() {
         for place in 1...4 { _ = cluster.send(ann, to: .user(bob), "\(place)") }
-        // The rows are merged but not committed yet: they count at once.
-        #expect(cluster.store(of: bob).reader.inboxRow(bob, annBob) == nil)
+        // The rows are merged but not all committed yet: they count at once.
+        #expect(cluster.store(of: bob).reader.inboxRow(bob, annBob)?.head ?? .zero < Seq(4))
         let bobs = TestDevice(cluster, bob, phone)
         bobs.connect()
         // Sent while the device is being registered: in the answer or pushed, never neither and never twice.

@@ -74,7 +74,7 @@ import Vocabulary
             oneTimePrekeys: [Prekey(id: 1, publicKey: "o")])
         _ = change(cluster, ann, .uploadKeys(phone, keys))
         _ = cluster.send(bob, to: .user(ann), "1")
-        cluster.advance(2_000)
+        cluster.rest()
         let reader = cluster.store(of: ann).reader
         #expect(reader.position(of: phone, of: ann, in: annBob).seq == Seq(1))
         #expect(reader.view.pairs(in: Tables.oneTimePrekeys(ann, phone)).count == 1)

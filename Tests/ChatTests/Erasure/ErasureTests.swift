@@ -128,7 +128,7 @@ import Vocabulary
         _ = cluster.call(.privacy(ann, .settings(change)))
         anns.disconnect()
         _ = cluster.send(bob, to: .user(ann), "8", "wake up")
-        cluster.advance(2_000)
+        cluster.rest()
         #expect(!cluster.store(of: ann).reader.pushOutbox(after: nil, limit: 9).keys.isEmpty)
         _ = erase(cluster, ann)
         cluster.advance(5_000)

@@ -49,6 +49,7 @@ struct LargeGroupTests {
             let row = cluster.store(of: user).reader.inboxRow(user, club)
             #expect(row?.head == Seq(6) && row?.unread == 5)
         }
+        cluster.rest()
         #expect(cluster.store(of: club).reader.dirtyConversations() == [])
         let late = cluster.connected(users[299])
         #expect(late.written[club] == [1, 2, 3, 4, 5, 6])
@@ -129,6 +130,7 @@ struct LargeGroupTests {
         for user in users {
             #expect(cluster.store(of: user).reader.inboxRow(user, club)?.unread == 12)
         }
+        cluster.rest()
         #expect(cluster.store(of: club).reader.dirtyConversations() == [])
     }
 }

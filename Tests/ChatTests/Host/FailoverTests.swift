@@ -25,6 +25,7 @@ struct FailoverTests {
         cluster.advance(3_000)
         #expect(cluster.rows(of: bob).first?.preview == "hello")
         #expect(cluster.rows(of: ann).first?.unread == 0)
+        cluster.rest()
         #expect(cluster.store(of: annBob).reader.dirtyConversations() == [])
     }
 

@@ -53,6 +53,7 @@ import Vocabulary
         // Nobody is told, not even that it counts as read.
         let member = cluster.store(of: annBob).reader.conversation(annBob)?.sides.first { $0.user == ann }
         #expect(member?.read == .zero)
+        cluster.rest()
         #expect(cluster.store(of: annBob).reader.dirtyConversations() == [])
     }
 

@@ -38,6 +38,7 @@ struct ReceiptCountsTests {
         let members = try info(cluster, last.messageID, by: ann).members
         #expect(members.count == last.members && members.count { $0.deliveredAt != nil } == last.delivered)
         #expect(members.count { $0.readAt != nil } == last.read)
+        cluster.rest()
         #expect(cluster.store(of: club).reader.dirtyConversations() == [])
     }
 

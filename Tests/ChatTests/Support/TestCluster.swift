@@ -249,6 +249,9 @@ final class TestCluster {
         }
     }
 
+    /// Lets so much time pass that all bookkeeping is written.
+    func rest() { advance(InboxMerger.holdMilliseconds + LazyWrite.patienceMilliseconds + 3_000) }
+
     /// Another node becomes leader of a partition: the state stays, what was in memory and what was proposed
     /// is gone.
     func failover(_ place: Int) {

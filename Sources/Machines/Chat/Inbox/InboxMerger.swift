@@ -16,6 +16,8 @@ package struct InboxMerger: Sendable {
     /// A conversation with more items than a message and its two receipts is busy. It is not held, because each item repeats
     /// what is not acknowledged.
     private static let heldItemsMax = 3
+    /// An item for more users shares its entry well enough.
+    private static let heldTargetsMax = 2
     /// Rows of one batch at most.
     package static let batchRowsMax = 4_096
 
@@ -61,7 +63,8 @@ package struct InboxMerger: Sendable {
 
     /// Whether the item could be held, unless one of its rows is urgent.
     func couldHold(_ item: FanoutItem) -> Bool {
-        (waiting.isEmpty || heldSince != nil) && waiting[item.conversation]?.items ?? 0 < Self.heldItemsMax
+        (waiting.isEmpty || heldSince != nil) && item.targets.count <= Self.heldTargetsMax
+            && waiting[item.conversation]?.items ?? 0 < Self.heldItemsMax
     }
 
     /// Adds the rows of one item.
