@@ -20,7 +20,7 @@ package struct IndexQueue {
     /// Marks the partitions whose replicas have come, gone or were replaced since the last call.
     mutating func follow(_ source: some IndexSource) {
         for id in (0..<source.partitionCount).lazy.map({ PartitionID(UInt32($0)) }) {
-            let isSame = replicas.map { source.replicas[id]?.hasSameHistory(as: $0[id]) ?? ($0[id] == nil) }
+            let isSame = replicas.map { source.replicas[id] == $0[id] }
             if isSame != true { unchecked.insert(id) }
         }
         replicas = source.replicas

@@ -19,15 +19,9 @@ package protocol IndexSource {
 package struct ReplicaVersion: Hashable, Sendable {
     package var replica: ReplicaID
     package var generation: UInt32
-    package var applied: LogIndex
 
-    package init(replica: ReplicaID, generation: UInt32, applied: LogIndex) {
+    package init(replica: ReplicaID, generation: UInt32) {
         self.replica = replica
         self.generation = generation
-        self.applied = applied
-    }
-
-    package func hasSameHistory(as other: ReplicaVersion?) -> Bool {
-        replica == other?.replica && generation == other?.generation
     }
 }

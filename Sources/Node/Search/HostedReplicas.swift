@@ -30,7 +30,7 @@ struct HostedReplicas: IndexSource {
 
     var isIntact: Bool {
         guard let now = Self.replicas(of: shards) else { return false }
-        return replicas.allSatisfy { $0.value.hasSameHistory(as: now[$0.key]) }
+        return replicas.allSatisfy { $0.value == now[$0.key] }
     }
 
     private static func replicas(of shards: [ShardActor]) -> [PartitionID: ReplicaVersion]? {
@@ -52,7 +52,7 @@ extension ShardActor {
             }
             return (
                 partition,
-                ReplicaVersion(replica: replica, generation: hosted.generation, applied: hosted.applied)
+                ReplicaVersion(replica: replica, generation: hosted.generation)
             )
         }
     }

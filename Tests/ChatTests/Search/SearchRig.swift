@@ -11,7 +11,7 @@ final class SearchRig: IndexSource {
     var store = TestStore()
     let partitionCount = 1
     /// `nil` if the partition has moved away.
-    var version: ReplicaVersion? = ReplicaVersion(replica: ReplicaID(1), generation: 0, applied: .zero)
+    var version: ReplicaVersion? = ReplicaVersion(replica: ReplicaID(1), generation: 0)
     var retentionMilliseconds: UInt64 = 0
     var isIntact = true
     var now = Timestamp(3_000)

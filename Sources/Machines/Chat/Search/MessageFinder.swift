@@ -18,8 +18,9 @@ package struct MessageFinder {
     private let index: (any MessageIndex)?
     private let now: Timestamp
     private let retentionMilliseconds: UInt64
-    /// After reading this many messages, the search stops and says where to resume.
-    package var readsMax = 10_000
+    /// After reading this many messages, the search stops and says where to resume. Resuming costs a binary search in every
+    /// conversation, so a first search, which has no index, should need few rounds.
+    package var readsMax = 50_000
 
     /// - Parameters:
     ///   - now: messages that have expired or outlived their retention by this time are left out, even if they are still
