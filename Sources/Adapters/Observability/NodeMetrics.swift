@@ -15,6 +15,8 @@ package struct NodeMetrics: Sendable {
 
     // Replication.
     package let commits = Counter()
+    /// Of all replicas here. Not exported.
+    package let appliedEntries = Counter()
     package let elections = Counter()
     package let leaders = Gauge()
     package let replicas = Gauge()

@@ -13,6 +13,9 @@ package struct ShardReport: Sendable {
         package var digest: StateDigest
         package var generation: UInt32
     }
+    /// Of all shards together.
+    package static let logEntriesMax = LogUpkeep.inMemoryMax.entries
+
     package var replicas: [Replica] = []
     package var conversations = 0
     package var groups = 0

@@ -121,7 +121,7 @@ extension NodeAdmin {
             "wal_bytes": NodeView.Queue(depth: running.log.queuedBytes, limit: limits.proposalBytesMax),
             "proposals": NodeView.Queue(depth: total(\.proposalsWaiting), limit: limits.proposalsMax),
             "pushes": NodeView.Queue(depth: total(\.pushesWaiting), limit: PushMachine.waitingMax),
-            "log_entries": NodeView.Queue(depth: total(\.logEntries), limit: 200_000 * reports.count),
+            "log_entries": NodeView.Queue(depth: total(\.logEntries), limit: ShardReport.logEntriesMax),
             "peer_bytes": NodeView.Queue(
                 depth: running.ports.transport.queuedBytes().values.max() ?? 0,
                 limit: limits.peerQueueBytesMax

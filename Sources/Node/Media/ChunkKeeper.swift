@@ -88,7 +88,7 @@ final class ChunkKeeper: MediaStore {
 
     /// Looks whether there are texts to send. Call this about once a second.
     func lookAtTexts() {
-        let (now, entries) = (monotonicMicroseconds(), metrics.commits.value)
+        let (now, entries) = (monotonicMicroseconds(), metrics.appliedEntries.value)
         for pace in [pace, fetchPace] { pace.withLockedValue { $0.look(now: now, entries: entries) } }
     }
 

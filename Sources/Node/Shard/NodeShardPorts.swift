@@ -86,6 +86,7 @@ final class NodeShardPorts: ShardPorts {
         generation: UInt32
     ) -> StateDigest {
         let applied = entries[entries.count - 1].index
+        parts.metrics.appliedEntries.add(entries.count)
         if group != .metadata { node.files.note(transaction, of: group) }
         do {
             try store.write(transaction.changes, group: group, generation: generation, applied: applied)
