@@ -1,4 +1,5 @@
 import Consensus
+import PeerFrames
 import PeerProtocol
 import Snapshots
 import Vocabulary
@@ -7,6 +8,14 @@ import Vocabulary
 extension ShardHost {
     mutating func receive(_ frame: SnapshotFrame, from node: NodeID) {
         snapshotsOut.receive(frame, raft: &raft, now: now)
+        if case .offer(let offer, let logStart) = frame, let position = raft.position(of: offer.group),
+            position.replica == offer.to, position.commit > .zero, position.commit >= logStart,
+            position.commit < offer.point.index
+        {
+            // An earlier leader's copy was installed while the offer was on its way. The log can bring the rest.
+            let answer = SnapshotFrame.underway(transfer: offer.transfer, index: position.commit, bytes: 0)
+            return ports.send([.snapshot(answer)], to: node)
+        }
         snapshotsIn.receive(frame, from: node, now: now) { offer in
             guard let status = raft.status(of: offer.group) else { return .refused }
             return switch status.use(of: offer.point, to: offer.to, term: offer.term) {
