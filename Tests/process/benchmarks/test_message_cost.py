@@ -45,9 +45,7 @@ SAMPLES = {
 PARTITIONS = 1024
 PAIRS = 200
 WINDOW_SECONDS = 10
-# A node that stalls causes repeated requests, and elections, after which the new leaders read their state again. A real
-# regression shows in every window, so the test goes on until one passes, or three in a row had no election.
-CALM_WINDOWS = 3
+# After an election, the new leaders read their state again. Such a window is not judged, whatever its counts.
 WINDOWS_MAX = 18
 
 
@@ -102,7 +100,7 @@ async def test_an_isolated_message_stays_within_its_budgets(
         # The first five seconds create the conversations, and the next five fill whatever is held back.
         second = 10
         await load.reach(second)
-        after, calm = await totals(cluster), 0
+        after = await totals(cluster)
         for _ in range(WINDOWS_MAX):
             before, allocated, start = after, allocations.read(), time.monotonic()
             second += WINDOW_SECONDS
@@ -112,11 +110,11 @@ async def test_an_isolated_message_stays_within_its_budgets(
             spent = {name: after[name] - before[name] for name in after} | {"allocations": allocated}
             cost = {name: round(spent[name] / max(1, spent["messages"]), 2) for name in BUDGETS}
             figures("message_cost", **cost, messages=spent["messages"], elections=spent["elections"], idle=round(idle))
-            wrong = {name: count for name, count in cost.items() if count > BUDGETS[name]}
-            calm = 0 if spent["elections"] else calm + 1
-            if not wrong or calm == CALM_WINDOWS:
+            if not spent["elections"]:
                 break
         report = await load.stop()
+    assert not spent["elections"], "the leaders never stayed for a whole window"
+    wrong = {name: count for name, count in cost.items() if count > BUDGETS[name]}
     assert not wrong, f"these counts per message are over budget; the budgets are {BUDGETS}"
     # Between two flushes, RocksDB may get no rows at all.
     assert all(count > 0 for name, count in cost.items() if name != "rocksdb_puts"), f"something is not counted: {cost}"
