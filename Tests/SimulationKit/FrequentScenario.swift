@@ -1,3 +1,4 @@
+import Consensus
 import Vocabulary
 
 /// Chance decides, but one thing happens far more often than in an ordinary seed. A mistake that only this thing shows
@@ -34,6 +35,8 @@ package enum FrequentScenario: String, CaseIterable, Sendable {
     case calls = "many-calls"
     /// Nodes get too little CPU for their load. They must refuse sends in order, and keep their leaderships.
     case overloads = "many-overloads"
+    /// Disks are slow, so that followers commit what their leader cannot apply yet.
+    case slowDisks = "many-slow-disks"
     /// Plans take seconds, while nodes join, crash and return.
     case slowPlans = "many-slow-plans"
 
@@ -139,6 +142,9 @@ package enum FrequentScenario: String, CaseIterable, Sendable {
             plan.featureMax = FeatureLevel.supported
             plan.kinds = [.slowCPUs]
             plan.chat.pace = 60
+        case .slowDisks:
+            plan.kinds = [.slowDisks]
+            plan.raft.applyMilliseconds = 0
         case .slowPlans:
             plan.featureMax = FeatureLevel.supported
             plan.hosts = 5

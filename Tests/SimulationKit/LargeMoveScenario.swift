@@ -28,7 +28,7 @@ package enum LargeMoveScenario: String, CaseIterable, Sendable {
             plan.entriesKept = 0
             plan.raft.replayEntriesMax = 16
             plan.chunkBytes = 1 << 10
-            plan.moveBytesPerSecond = 12 << 10
+            plan.moveBytesPerSecond = self == .slowCopy ? 12 << 10 : 4 << 10
         case .newcomerLostInJoint:
             plan.partitions = 8
             plan.replicationFactor = 1 + Int(seed % 2)

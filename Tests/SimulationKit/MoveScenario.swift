@@ -7,6 +7,8 @@ package enum MoveScenario: String, CaseIterable, Sendable {
     /// A node loses its power when the burial of a replica is on its log's disk and nothing after it is in its state
     /// store: it starts with metadata that still gives it the replica.
     case crashAfterBurial = "crash-after-burial"
+    /// The same, but the state store has just been flushed: the replica's state must not be gone before its burial is durable.
+    case flushAfterBurial = "flush-after-burial"
     /// The newcomer stands still when its group may go joint, and with it another voter, so that the group can neither
     /// go on nor back until they return.
     case stuckInJoint = "stuck-in-joint"
@@ -22,10 +24,11 @@ package enum MoveScenario: String, CaseIterable, Sendable {
         let struck = Counter()
         simulation.scenario = Scenario()
         switch self {
-        case .crashAfterBurial:
+        case .crashAfterBurial, .flushAfterBurial:
             simulation.scenario?.buried = { simulation, node in
                 guard simulation.areFaultsOn, struck.value < 6 else { return }
                 struck.value += 1
+                if self == .flushAfterBurial { simulation.flushStore(of: node) }
                 simulation.schedule(.crash(node: node.number), after: 0)
             }
         case .stuckInJoint:

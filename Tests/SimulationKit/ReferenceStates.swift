@@ -13,6 +13,8 @@ struct ReferenceStates {
     private(set) var metadataByEpoch: [Epoch: ClusterMetadata] = [:]
     /// The result of each entry that begins with a successful send.
     private(set) var seqs: [RaftGroupID: [LogIndex: Seq]] = [:]
+    /// The groups that record outgoing events.
+    private(set) var recording: Set<RaftGroupID> = []
 
     /// Applies the group's next entry. Group 0 has no digest here: its states are compared as a whole.
     mutating func apply(_ entry: LogEntry, of group: RaftGroupID) throws -> (StateDigest, [CommandOutcome]) {
@@ -29,6 +31,7 @@ struct ReferenceStates {
         if case .message(let outcome)? = outcomes.first, case .success(let sent) = outcome.result {
             seqs[group, default: [:]][entry.index] = sent.seq
         }
+        if case .webhook(.events)? = outcomes.first { recording.insert(group) }
         return (transaction.changes.digest, outcomes)
     }
 }

@@ -54,8 +54,8 @@ final class SimulatedNode {
     var slowCPU: SlowCPU?
 
     // What a process has in memory; `forget` empties it.
-    private(set) var ports: SimulatedShardPorts!
-    var shard: ShardHost<SimulatedShardPorts>!
+    private(set) var ports: SimulatedShardPorts
+    var shard: ShardHost<SimulatedShardPorts>
     /// What the shard gets in its next turn.
     var inputs: [ShardInput] = []
     var swim: SWIM?
@@ -90,7 +90,8 @@ final class SimulatedNode {
             purgeBytes: plan.purgeBytes)
         clocks = PeerClocks(node: id)
         skew = Int64.random(in: -5_000...5_000, using: &simulation.random)
-        forget(in: simulation)
+        ports = SimulatedShardPorts(simulation, of: id, store: store)
+        shard = simulation.makeShard(of: id, ports: ports)
     }
 
     var raft: MultiRaft {
@@ -114,11 +115,8 @@ final class SimulatedNode {
 
     /// The process is new: nothing in memory.
     func forget(in simulation: Simulation) {
-        ports = SimulatedShardPorts(simulation, self)
-        shard = ShardHost(
-            simulation.shardSettings(of: id), ports: ports, home: MachinesInPlace(),
-            seed: simulation.random.next(),
-            now: simulation.tick)
+        ports = SimulatedShardPorts(simulation, of: id, store: store)
+        shard = simulation.makeShard(of: id, ports: ports)
         inputs = []
         swim = nil
         metadata = ClusterMetadata()

@@ -36,17 +36,18 @@ final class SimulatedShardPorts: ShardPorts {
     }
 
     private unowned let simulation: Simulation
-    private unowned let node: SimulatedNode
+    private let id: NodeID
+    private var node: SimulatedNode { simulation.node(id) }
     private let store: InMemoryStateStore
     var effects: [Effect] = []
     var failure: ShardFailure?
     let snapshotRateLimit: any SnapshotRateLimit
     let unpack: @Sendable (PackedRows) -> [StatePair]? = \.pairs
 
-    init(_ simulation: Simulation, _ node: SimulatedNode) {
+    init(_ simulation: Simulation, of id: NodeID, store: InMemoryStateStore) {
         self.simulation = simulation
-        self.node = node
-        store = node.store
+        self.id = id
+        self.store = store
         snapshotRateLimit = SnapshotPace(bytesPerSecond: simulation.plan.moveBytesPerSecond)
     }
 

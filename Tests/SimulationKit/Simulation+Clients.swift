@@ -48,6 +48,8 @@ extension Simulation {
         switch request {
         case .send(var command):
             guard node.shard.partitions.leads(group) else { return .notLeader(hint) }
+            // These clients bypass the leader's machines, which start the recording of events before the first message.
+            if plan.chat.sendsEvents, !reference.recording.contains(group) { return .interrupted }
             node.shard.setTime(tick, wall: wallClock(of: node))
             command.at = node.shard.replicas.moment(in: group).wall
             switch node.raft.propose(group: group, command: Command.encode([.sendMessage(command)])) {

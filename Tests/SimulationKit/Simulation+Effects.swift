@@ -12,7 +12,7 @@ import Vocabulary
 /// Checks and carries out what a shard has done in a turn.
 extension Simulation {
     func carryOutEffects(of node: SimulatedNode) {
-        let ports: SimulatedShardPorts = node.ports
+        let ports = node.ports
         for effect in exchange(&ports.effects, with: []) where checker.violations.isEmpty {
             if case .applied(let entries, let group, let before, let digest) = effect {
                 applied(entries, of: group, after: before, digest: digest, on: node)
@@ -44,7 +44,10 @@ extension Simulation {
         switch effect {
         case .append(let items, let sequence): append(items, sequence: sequence, on: node)
         case .applied: break
-        case .flush(.compaction): report(.flushed, to: node, after: 100...50_000, flushes: true)
+        case .flush(.compaction):
+            // What is applied while the flush goes on is not in it.
+            flushStore(of: node)
+            report(.flushed, to: node, after: 100...50_000)
         case .flush(.removal(let group)):
             scenario?.buried(self, node)
             report(.removed(group), to: node, after: 1_000...300_000, flushes: true)
@@ -56,6 +59,7 @@ extension Simulation {
             checkReads(output, on: node)
             step(node) { $0.send(output) }
         case .leading(let group, let term):
+            checkStart(of: group, term: term, on: node)
             noteGuessedTime(of: group, on: node)
             announce(group, term: term, on: node)
         case .notLeading(let group):
@@ -185,6 +189,14 @@ extension Simulation {
         for change in output.leadership {
             note("\(node.number) is \(change.role.rawValue) of group \(change.group) in term \(change.term)")
         }
+    }
+
+    /// A leader's machines begin with a state that has everything of earlier terms.
+    private func checkStart(of group: RaftGroupID, term: Term, on node: SimulatedNode) {
+        guard group != .metadata, let applied = node.replicas[group]?.applied,
+            let last = node.raft.entryTerm(of: group, at: applied), last < term
+        else { return }
+        checker.fail("group \(group): node \(node.number) serves term \(term) with the state of term \(last)")
     }
 
     /// Rule Q1: a read is answered from a state with everything that was applied anywhere before it came.

@@ -104,7 +104,7 @@ final class Simulation {
     /// Every group, group 0 first.
     var groups: [RaftGroupID] { (0...UInt32(plan.partitions)).map { RaftGroupID($0) } }
 
-    func shardSettings(of node: NodeID) -> ShardSettings {
+    func makeShard(of node: NodeID, ports: SimulatedShardPorts) -> ShardHost<SimulatedShardPorts> {
         var settings = ShardSettings(node: node, limits: plan.chat.limits, coordinator: coordinator)
         if plan.chat.wakesDevices {
             settings.push = PushMachine.Rules(
@@ -116,7 +116,7 @@ final class Simulation {
         settings.flushMilliseconds = 0...4_000
         settings.markEntries = plan.markEntries
         settings.workPerTurn = plan.workPerTurn
-        return settings
+        return ShardHost(settings, ports: ports, home: MachinesInPlace(), seed: random.next(), now: tick)
     }
 
     /// Runs to the end; stops at the first violation.

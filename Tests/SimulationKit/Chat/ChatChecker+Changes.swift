@@ -56,6 +56,7 @@ extension ChatChecker {
         case .gone where request.change.isAnnotation && message.isGone(for: request.actor): break
         // The ledger has checked these when the log refused.
         case .pinsFull, .annotationClosed: break
+        case .encryptionRequired where ledger.epochs[id] != nil: break
         default: fail("\(name) was refused: \(refusal)")
         }
     }

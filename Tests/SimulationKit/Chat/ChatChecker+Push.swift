@@ -56,7 +56,7 @@ extension ChatChecker {
             message.messageID == shown.message, known.shows(shown.seq, to: device.user)
         else { return fail("\(name), which is not there for it") }
         if message.isSystem || message.sender == device.user { return fail("\(name), which is no news") }
-        let bodies = [message.content] + message.fate.edits
+        let bodies = message.isEncrypted ? ["New message"] : [message.content] + message.fate.edits
         if !bodies.contains(where: { shown.body == $0 || shown.body == "\(message.sender): \($0)" }) {
             fail("\(name) as \(shown.body)")
         }

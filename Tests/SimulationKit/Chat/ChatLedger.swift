@@ -22,6 +22,7 @@ struct ChatLedger {
         /// The count of commands with it.
         var command = 0
         var extras = ""
+        var isEncrypted = false
         var fate = Fate()
         /// The conversation's last seq when the message was first changed.
         var headAtFirstChange: Seq?
@@ -250,7 +251,7 @@ struct ChatLedger {
                 seq: record.seq, ordinal: ordinal, sender: record.sender, device: record.senderDevice,
                 id: record.clientMessageID, content: record.content, isSystem: isSystem,
                 timestamp: record.timestamp, messageID: record.messageID, replyTo: record.replyTo,
-                command: commands, extras: record.extras))
+                command: commands, extras: record.extras, isEncrypted: record.type == .encrypted))
         conversations[id] = conversation
         return nil
     }

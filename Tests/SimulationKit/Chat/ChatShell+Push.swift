@@ -42,6 +42,8 @@ extension ChatShell {
             job: job, group: group, term: term, applied: host.replicas[group]?.applied ?? .zero,
             at: host.shard.replicas.moment(in: group).wall,
             through: job.through)
+        // Whether a call rings is not judged.
+        if job.call != nil { return end(id) }
         if job.isClear {
             pushes[id]?.left = job.devices.map { ($0, nil) }
             return tellNext(id)
@@ -116,7 +118,7 @@ extension ChatShell {
 
     private func end(_ id: UInt64) {
         guard let push = pushes.removeValue(forKey: id) else { return }
-        let result = PushJobResult(
+        var result = PushJobResult(
             key: push.job.key, through: push.through, isClear: push.job.isClear,
             isReaction: push.job.isReaction,
             devices: push.job.devices.map { device in
@@ -125,6 +127,7 @@ extension ChatShell {
                     id: device.id, registeredAt: device.registration.registeredAt, ending: ending,
                     told: told)
             })
+        result.isCall = push.job.call != nil
         tellShard(.pushed(result, push.group, push.term))
     }
 }

@@ -49,9 +49,11 @@ extension Simulation {
         call(operation, .encryption(group, after: after), floor: .zero, number, on: id)
     }
 
-    /// A page is the part of the committed log that follows the position that was asked for.
+    /// A page is the part of the committed log that follows the position that was asked for, or what retention has
+    /// left of it.
     func read(_ page: EncryptionPage, of group: ConversationID, after: UInt64, by number: Int) {
         let log = chat.checker.ledger.epochs[group]?.log ?? []
+        let after = chat.plan.hasRetention ? max(after, page.state.gone) : after
         let expected = log.dropFirst(Int(after)).prefix(page.entries.count)
         if page.entries.map(\.message) != Array(expected)
             || page.isMember && !page.hasMore && after + UInt64(page.entries.count) != page.state.position

@@ -58,7 +58,7 @@ extension Simulation {
             chat.checker.provider(gets: provider)
             if let shown = provider.shown {
                 note(
-                    "\(provider.job.key.user)/\(provider.device.id) is told of \(shown.seq) by \(node.number)"
+                    "\(provider.job.key.user)/\(provider.device.id) is told of \(shown.seq) of \(provider.job.key.conversation) by \(node.number)"
                 )
             }
         }
