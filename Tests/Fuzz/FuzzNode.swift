@@ -3,12 +3,14 @@ import ClientSession
 import Consensus
 import Model
 import PeerFrames
+import PeerProtocol
+import Shard
 import Storage
 import Vocabulary
 
 @testable import SimulationKit
 
-/// One node that leads every partition, without disk, network or clock: what is proposed is applied at once, and time
+/// One node that leads every partition, without disk, network or clock: its log is durable at once, and time
 /// passes when somebody says so. Every node begins with the same two conversations.
 final class FuzzNode {
     static let id = NodeID(high: 0, low: 1)
@@ -21,32 +23,63 @@ final class FuzzNode {
     static let messagesOfEach = 9
 
     let shell: ChatShell
-    private let host: MemoryHost
+    private let node: SimulatedNode
     private var milliseconds: UInt64 = 1_000
-    /// Only ever used by whoever runs the input at hand.
-    nonisolated(unsafe) private static let prepared = MemoryHost.prepared()
+
+    // Only ever used by whoever runs the input at hand.
+    nonisolated(unsafe) private static let simulation = makeSimulation()
+    nonisolated(unsafe) private static let prepared = prepare(simulation.node(id))
+    /// Of a cluster in which this node has every partition.
+    private static let metadata: ClusterMetadata = {
+        let forming = makeSimulation()
+        func isFormed(_ metadata: ClusterMetadata) -> Bool {
+            metadata.featureLevel == FeatureLevel.supported && metadata.replicas(on: id).count == partitions
+        }
+        while !isFormed(forming.node(id).metadata), let (time, event) = forming.events.next() {
+            forming.now = time
+            forming.run(event)
+        }
+        return forming.node(id).metadata
+    }()
 
     /// A node with the state that was prepared. There is one at a time: they share the store.
-    convenience init() {
-        Self.prepared.rewind()
-        self.init(host: Self.prepared)
+    convenience init() { self.init(Self.prepared) }
+
+    private init(_ node: SimulatedNode) {
+        self.node = node
+        node.store.crash()
+        node.boots = 1
+        Self.simulation.random = SeededGenerator(seed: 1)
+        node.forget(in: Self.simulation)
+        shell = ChatShell(node, plan: Self.simulation.plan, checker: Self.simulation.checker)
+        shell.reachable = [Self.gateway]
+        let replicas = Self.metadata.replicas(on: Self.id).map { hosted in
+            let point = SnapshotPoint(
+                index: node.store.applied(group: hosted.group, generation: 0), term: .zero,
+                configuration: Configuration(voters: [hosted.replica]))
+            return RecoveredReplica(group: hosted.group, replica: hosted.replica.id, point: point)
+        }
+        node.shard.restore(replicas, buried: [:])
+        node.inputs = [.metadata(Self.metadata)]
+        step { _ in }
+        precondition(shell.partitions.groups.count == Self.partitions, "this node does not lead")
     }
 
-    fileprivate init(host: MemoryHost) {
-        self.host = host
-        shell = ChatShell(
-            node: Self.id, host: host, partitionCount: Self.partitions, plan: ChatPlan(), bootEpoch: 1,
-            now: Tick(milliseconds))
-        shell.reachable = [Self.gateway]
-        for partition in 0..<Self.partitions {
-            let group = RaftGroupID(PartitionID(UInt32(partition)))
-            step { $0.startLeading(group, term: Term(1)) }
-        }
+    private static func makeSimulation() -> Simulation {
+        var plan = FaultPlan()
+        (plan.nodes, plan.hosts, plan.partitions) = (1, 1, partitions)
+        plan.featureMax = FeatureLevel.supported
+        plan.workPerTurn = 256
+        let simulation = Simulation(
+            plan: plan, random: SeededGenerator(seed: 1), seed: 1, milliseconds: 0, isTraced: false)
+        simulation.formCluster()
+        return simulation
     }
 
     func step(_ body: (ChatShell) -> Void) {
         shell.now = Moment(
             tick: Tick(milliseconds), wall: Timestamp(1_800_000_000_000 + Int64(milliseconds)))
+        node.shard.setTime(shell.now.tick, wall: shell.now.wall)
         body(shell)
         settle()
     }
@@ -55,101 +88,40 @@ final class FuzzNode {
     func pass(beats: Int) {
         for _ in 0..<beats {
             milliseconds += 60
-            step { $0.tick() }
+            step { $0.tickServing() }
         }
     }
 
     /// An entry that stands in a partition's log, whoever wrote it; what no build knows is not applied.
     func apply(entry: [UInt8], on partition: Int) {
-        let group = RaftGroupID(PartitionID(UInt32(partition)))
-        guard let outcomes = host.apply(entry: entry, group: group) else { return }
-        step { $0.applied(outcomes, group: group) }
+        guard (try? Command.decode(entry)) != nil else { return }
+        step { _ in _ = node.raft.propose(group: RaftGroupID(PartitionID(UInt32(partition))), command: entry)
+        }
     }
 
     private func settle() {
         for _ in 0..<100_000 {
-            if let (command, group) = host.takeProposal() {
-                shell.applied(host.apply(command, group: group), group: group)
-                continue
+            for input in exchange(&node.inputs, with: []) { node.shard.take(input) }
+            if node.shard.nextTick <= shell.now.tick { node.shard.tick() }
+            node.shard.turn()
+            if let failure = node.ports.failure { fatalError("\(failure)") }
+            for effect in exchange(&node.ports.effects, with: []) {
+                switch effect {
+                case .append(_, let sequence): node.inputs.append(.persisted(sequence: sequence))
+                case .partitions(let output): shell.send(output)
+                case .leading(let group, let term):
+                    _ = node.leaders.announce(GroupLeadership(group: group, term: term), by: Self.id)
+                default: break
+                }
             }
-            for read in host.takeReads() { shell.confirmed(read, isLeader: true) }
-            if !shell.settle(), host.isIdle { return }
+            if !shell.settle(), node.inputs.isEmpty, !node.shard.hasWork { return }
         }
         fatalError("this node never comes to rest")
     }
-}
-
-/// The log and the state of a `FuzzNode`, in memory.
-private final class MemoryHost: ChatHost {
-    private(set) var leaders = LeaderHints()
-    private let store = InMemoryStateStore()
-    private var proposals: [(Command, RaftGroupID)] = []
-    private var reads: [UInt64] = []
-
-    init() {
-        for partition in 0..<FuzzNode.partitions {
-            let led = GroupLeadership(group: RaftGroupID(PartitionID(UInt32(partition))), term: Term(1))
-            _ = leaders.announce(led, by: FuzzNode.id)
-        }
-    }
-
-    var isIdle: Bool { proposals.isEmpty && reads.isEmpty }
-
-    func append(_ command: Command, to group: RaftGroupID) -> Result<LogIndex, NotAppended> {
-        proposals.append((command, group))
-        let waiting = proposals.count { $0.1 == group }
-        return .success(LogIndex(applied(group).raw + UInt64(waiting)))
-    }
-
-    func confirm(_ read: UInt64, of group: RaftGroupID, now: Tick) -> Bool {
-        reads.append(read)
-        return true
-    }
-
-    func applied(_ group: RaftGroupID) -> LogIndex { store.applied(group: group, generation: 0) }
-
-    func reader(of group: RaftGroupID) -> ChatReader<InMemoryStateStore.View> {
-        ChatReader(store.view(group: group, generation: 0))
-    }
-
-    func takeProposal() -> (Command, RaftGroupID)? { proposals.isEmpty ? nil : proposals.removeFirst() }
-
-    func takeReads() -> [UInt64] {
-        defer { reads = [] }
-        return reads
-    }
-
-    /// Through bytes, like everything that stands in a log.
-    func apply(_ command: Command, group: RaftGroupID) -> [AppliedCommand] {
-        guard let outcomes = apply(entry: Command.encode([command]), group: group) else {
-            fatalError("a leader proposes what nobody can apply: \(command)")
-        }
-        return outcomes
-    }
-
-    func apply(entry: [UInt8], group: RaftGroupID) -> [AppliedCommand]? {
-        var transaction = StateTransaction(base: store.view(group: group, generation: 0))
-        let index = applied(group).next
-        guard let outcomes = try? ChatMachine().apply(entry: entry, at: index, in: &transaction) else {
-            return nil
-        }
-        do {
-            try store.write(transaction.changes, group: group, generation: 0, applied: index)
-        } catch { fatalError("\(error)") }
-        return outcomes.map { (index, $0) }
-    }
-
-    /// Back to the state as it was prepared.
-    func rewind() {
-        store.crash()
-        proposals = []
-        reads = []
-    }
 
     /// Two users talk to each other, and three in a group; some of it is edited, read and reacted to.
-    static func prepared() -> MemoryHost {
-        let host = MemoryHost()
-        let node = FuzzNode(host: host)
+    private static func prepare(_ host: SimulatedNode) -> SimulatedNode {
+        let node = FuzzNode(host)
         let (ann, bob) = (FuzzNode.users[0], FuzzNode.users[1])
         func order(_ operation: Operation) {
             node.step { $0.call(operation, ticket: 0, on: 0) }
@@ -176,7 +148,7 @@ private final class MemoryHost: ChatHost {
             order(.changeMessage(MessageChangeRequest(message: third, actor: ann, change: change)))
         }
         order(.receipt(ReceiptRequest(user: bob, status: .read, target: .upTo(FuzzNode.direct, Seq(5)))))
-        node.pass(beats: 30)
+        node.pass(beats: 700)
         do { try host.store.flush() } catch { fatalError("\(error)") }
         return host
     }
