@@ -19,12 +19,12 @@ from checks import figures, poll
 from cluster import ROOT, Cluster
 
 BUDGETS = {
-    "entries": 8.5,
-    "store_reads": 65,
-    "store_writes": 72,
-    "allocations": 3000,
+    "entries": 4.2,
+    "store_reads": 56,
+    "store_writes": 64,
+    "allocations": 2300,
     # A faster machine or disk batches less.
-    "peer_frames": 26,
+    "peer_frames": 23,
     "log_syncs": 10,
     # These rise when a node flushes its store, which it does every 20 to 40 seconds.
     "rocksdb_gets": 35,
