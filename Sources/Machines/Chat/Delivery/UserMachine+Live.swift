@@ -115,10 +115,12 @@ extension UserMachine {
 }
 
 extension LiveConversation {
-    /// A member's own `delivered` is no news for it. Neither is anything in a conversation that it has left.
+    /// A member's own `delivered` is no news for it. Neither is anything in a conversation that it has left. A sender
+    /// in a large group gets counts instead of the receipts of those who happen to share its partition.
     fileprivate func isNews(_ status: StatusEvent, for target: FanoutItem.Target) -> Bool {
         let isOwn = status.user == target.user
-        guard target.isMember, isOwn ? status.status == .read : !status.isPrivate else { return false }
+        guard target.isMember, isOwn ? status.status == .read : !status.isPrivate && target.counts == nil
+        else { return false }
         return status.rev > statuses[StatusKey(status)] ?? .zero
     }
 

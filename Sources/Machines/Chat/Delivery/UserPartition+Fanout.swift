@@ -59,8 +59,6 @@ extension UserPartition {
         // Deleted text must leave the previews, and a repair replaces rows that a former leader had held.
         guard item.updates.isEmpty, !item.isBare else { return true }
         return item.targets.contains { target in
-            // While it is not acknowledged, a large group's sender would get other members' receipts one by one.
-            if target.counts != nil { return true }
             guard let before = inbox.row(of: target.user, in: item.conversation, over: reader) else {
                 return true
             }
