@@ -72,7 +72,10 @@ final class ThreeZones {
         guard let configuration = simulation.checker.configuration(of: group) else { return }
         let running = Set(configuration.voters + configuration.outgoing).map { simulation.node($0.node) }
             .filter { $0.isRunning && $0.replicas[group] != nil }
-        let isServed = running.contains { $0.replicas[group]?.isTermOpen == true }
+        let isServed = running.contains { node in
+            guard let replica = node.replicas[group], replica.isLeader else { return false }
+            return node.raft.entryTerm(of: group, at: replica.applied) == replica.term
+        }
         guard !isServed, Self.hasMajority(configuration, { node in running.contains { $0.id == node } })
         else {
             gaps[group] = nil
