@@ -38,6 +38,8 @@ struct SimulatedOperator {
         var since: UInt64
         /// Later connections were made after the commit.
         var lastConnection: UInt64
+        /// The standstill cut links before the sessions were due to close. `since` is then the end of the standstill.
+        var wasCutOff = false
     }
 
     var isIdle: Bool { pending == nil && active == nil }
@@ -67,8 +69,14 @@ extension Simulation {
             }
             moderator.nextAt = now + 1_000_000
         }
+        if !areFaultsOn, !isEnding {
+            // A gateway that cannot reach a leader cannot learn of the suspension.
+            moderator.active?.since = now
+            moderator.active?.wasCutOff = true
+        }
         if let active = moderator.active, moderator.pending == nil {
-            let limit = moderator.killsThisLeader ? Self.closingTimeAfterFailover : Self.closingTime
+            let isFailover = moderator.killsThisLeader || active.wasCutOff
+            let limit = isFailover ? Self.closingTimeAfterFailover : Self.closingTime
             let isDue = now - active.since >= limit
             // Under random faults a node may be cut off for any length of time.
             check(active, mustBeClosed: isDue && moderator.killsLeaders)
