@@ -48,7 +48,7 @@ extension ShardHost {
         if hasChangedConfiguration { driveConfiguration(of: group) }
     }
 
-    /// Whoever asks how far the replicas have come is told of what they have, not of what they let gather.
+    /// Applies deferred entries, so that a query of the replicas' progress includes them.
     mutating func applyGathered(_ wanted: some Sequence<RaftGroupID>) {
         let gathered = wanted.filter { raft.applyNow(group: $0) }
         if !gathered.isEmpty { pump() }

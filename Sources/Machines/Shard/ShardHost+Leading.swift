@@ -6,7 +6,7 @@ import Vocabulary
 
 /// Starts, ends and hands over leaderships.
 extension ShardHost {
-    /// Entries that the heir of a leadership may lack.
+    /// The maximum number of entries by which the target of a leadership transfer may lag.
     private static var transferLagMax: Int { 256 }
 
     mutating func leadershipChanged(_ change: LeadershipChange) {

@@ -63,7 +63,7 @@ extension ShardHost {
         }
     }
 
-    /// Admits a node: a member from the commit on, whoever asks again gets the same answer.
+    /// Admits a node, which becomes a member when the entry commits. The request is idempotent.
     mutating func admit(_ request: JoinRequest, answer: @escaping @Sendable (ControlAnswer) -> Void) {
         let profile = MemberProfile(
             node: request.node, name: request.name, zone: request.zone.isEmpty ? nil : request.zone,

@@ -30,7 +30,7 @@ package struct ShardHost<Ports: ShardPorts> {
     var planning = Planning()
     var clockSurvey = ClockSurvey()
 
-    /// Replicas that are gone for ever; a late or older word must not raise them (rules M2 and M3).
+    /// Permanently removed replicas. A delayed or stale message must not recreate them (rules M2 and M3).
     var buried: [RaftGroupID: Set<ReplicaID>] = [:]
     var moves: ReplicaMoves<Ports>
     var snapshotsOut: OutgoingSnapshots<Ports>

@@ -108,7 +108,7 @@ struct SearchLine: Sendable {
         isComplete = !rest.isEmpty && rest != ["*"] && rest != [".", ".", "."]
     }
 
-    /// The scalars from which a text's units are taken. They may lack separators.
+    /// Returns the text's folded scalars. For ASCII text, separators may be omitted.
     static func folded(_ text: String) -> [UInt32] {
         // In other ASCII text, cleaning only adds separators.
         var text = text

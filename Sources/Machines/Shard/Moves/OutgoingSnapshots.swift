@@ -7,7 +7,8 @@ import Vocabulary
 /// The snapshots that one shard sends.
 ///
 /// Committed state is valid in every term. So from `Feature.release5` on, a transfer continues when its sender stops
-/// leading. The next leader offers its own snapshot, is told of that one, and asks again every second.
+/// leading. The receiver answers the next leader's offer with the transfer in progress, and that leader
+/// retries every second.
 struct OutgoingSnapshots<Ports: ShardPorts> {
     private struct Transfer {
         var sender: SnapshotSender
