@@ -27,6 +27,12 @@ struct LinkWatchTests {
         #expect(ticks(2, isQuiet: false) == [.wait, .probe])
     }
 
+    @Test mutating func aStallOfThisNodeDoesNotCloseTheLink() {
+        write()
+        now = now + .seconds(5)
+        #expect(ticks(4) == [.wait, .wait, .wait, .close])
+    }
+
     @Test mutating func furtherWritesDoNotPostponeTheEnd() {
         write()
         #expect(ticks(3) == [.wait, .wait, .wait])

@@ -10,10 +10,13 @@ struct LinkWatch {
     static let tick = TimeAmount.milliseconds(300)
     /// A link is closed if nothing arrives for this long after a write.
     private static let silence = TimeAmount.seconds(1)
+    /// On a loop that is short of CPU the ticks come late, and the answer may be waiting in the socket.
+    private static let silentTicks = 4
     /// The probes must be closer together than `LinkPulse` requires.
     private static let idleTicks = (usual: 2, quiet: 6)
 
     private var unansweredSince: NIODeadline?
+    private var unansweredTicks = 0
     private var ticksSinceWrite = 0
 
     mutating func wrote(now: @autoclosure () -> NIODeadline) {
@@ -21,11 +24,15 @@ struct LinkWatch {
         ticksSinceWrite = 0
     }
 
-    mutating func heard() { unansweredSince = nil }
+    mutating func heard() { (unansweredSince, unansweredTicks) = (nil, 0) }
 
     /// - Parameter isQuiet: `PeerTransport.allowsQuietLinks`.
     mutating func ticked(now: NIODeadline, isQuiet: Bool) -> Action {
-        if let unansweredSince { return now - unansweredSince > Self.silence ? .close : .wait }
+        if let unansweredSince {
+            unansweredTicks += 1
+            return now - unansweredSince > Self.silence && unansweredTicks >= Self.silentTicks
+                ? .close : .wait
+        }
         ticksSinceWrite += 1
         return ticksSinceWrite >= (isQuiet ? Self.idleTicks.quiet : Self.idleTicks.usual) ? .probe : .wait
     }

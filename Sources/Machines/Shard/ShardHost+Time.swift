@@ -25,6 +25,7 @@ extension ShardHost {
 
     /// Does what is due. Hand in what has arrived first, or heartbeats that wait would count as silence.
     package mutating func tick() {
+        running.ticked()
         raft.rooms = ports.rooms
         raft.tick(now: running.now, walAge: ports.logAge)
         tickLeaders()

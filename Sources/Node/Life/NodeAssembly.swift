@@ -31,6 +31,9 @@ final class NodeAssembly: Sendable {
     private let logger: Logger
     private let group: MultiThreadedEventLoopGroup
     private let loops: [any EventLoop]
+    private let turns: TurnMeter
+    /// Gossip has a thread of its own. On a busy loop it would answer late, and an overloaded node would seem dead.
+    private let gossipGroup = MultiThreadedEventLoopGroup(numberOfThreads: 1)
     private let pool = NIOThreadPool(numberOfThreads: 3)
     private let clock = NodeClock()
     private let metrics = NodeMetrics()
@@ -72,8 +75,8 @@ final class NodeAssembly: Sendable {
         recoveries = try RecoveryRecord.read(directory: configuration.dataDirectory)
         (failures, failureSink) = AsyncStream.makeStream()
         let threads = configuration.shards ?? System.coreCount
-        group = MultiThreadedEventLoopGroup(
-            numberOfThreads: max(1, threads), metricsDelegate: TurnMeter(metrics: metrics))
+        turns = TurnMeter(metrics: metrics)
+        group = MultiThreadedEventLoopGroup(numberOfThreads: max(1, threads), metricsDelegate: turns)
         loops = Array(group.makeIterator())
         admin = NodeAdmin(
             name: configuration.node.name, logger: logger, metrics: metrics, clock: clock, running: running)
@@ -222,7 +225,7 @@ final class NodeAssembly: Sendable {
         let gossip = try await NodePeers(
             configuration: configuration, seeds: seeds, keys: keys.withLockedValue { $0 }, clock: clock,
             logger: logger,
-            loops: loops, end: { [failureSink] in failureSink.yield($0) }
+            loops: loops, gossipLoop: gossipGroup.next(), end: { [failureSink] in failureSink.yield($0) }
         ).start(
             identity, node: node, cluster: cluster, transport: transport, ports: ports, state: state,
             roster: roster, handover: handover)
@@ -343,7 +346,8 @@ final class NodeAssembly: Sendable {
         return loops.enumerated().map { index, loop in
             settings.index = index
             let parts = ShardParts(
-                loop: loop, ports: ports, storage: storage, flusher: flusher, logger: logger, clock: clock,
+                loop: loop, turns: turns, ports: ports, storage: storage, flusher: flusher, logger: logger,
+                clock: clock,
                 metrics: metrics, roster: roster, snapshotPace: pace
             ) { metadata in
                 ports.state.adopt(metadata)

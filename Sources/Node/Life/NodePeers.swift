@@ -18,6 +18,7 @@ struct NodePeers {
     let clock: NodeClock
     let logger: Logger
     let loops: [any EventLoop]
+    let gossipLoop: any EventLoop
     /// Called when the other nodes reject this process's identity.
     let end: @Sendable (NodeFailure) -> Void
 
@@ -50,8 +51,8 @@ struct NodePeers {
         let fence = Fence(clock: clock) { end($0) }
         let gossip = MembershipShell(
             own: own, seeds: Set(configuration.seeds.map(\.description) + seeds.map(\.description)).sorted(),
-            on: loop,
-            exchangeTransport: exchange(over: transport, on: loop), logger: logger,
+            on: gossipLoop,
+            exchangeTransport: exchange(over: transport, on: gossipLoop), logger: logger,
             onSuperseded: { fence.superseded() },
             onRoundTrip: { for shard in ports.shards { shard.post(.roundTrip(milliseconds: $0)) } },
             onChange: { record, was in

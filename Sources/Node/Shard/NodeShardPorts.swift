@@ -19,6 +19,7 @@ import Vocabulary
 /// The parts of a node that its shards share.
 struct ShardParts {
     let loop: any EventLoop
+    let turns: TurnMeter
     let ports: NodePorts
     let storage: NodeStorage
     let flusher: StoreFlusher

@@ -9,7 +9,7 @@ import Vocabulary
 actor ShardActor {
     typealias Reader = ChatReader<RocksStateStore.View>
 
-    /// The loop runs all tasks that are due before it looks at its sockets again, so the next turn must not be due at once.
+    /// The loop runs tasks until none is due, and only then reads its sockets. So the next one must not be due at once.
     private static let pause = TimeAmount.microseconds(50)
 
     let index: Int
@@ -18,6 +18,8 @@ actor ShardActor {
     private let ports: NodeShardPorts
     private let clock: NodeClock
     private var timer: (task: Scheduled<Void>, due: Tick)?
+    private let turns: TurnMeter
+    private var ration: TurnRation
     private var isTurnScheduled = false
     private var isRunning = false
 
@@ -27,6 +29,8 @@ actor ShardActor {
         index = settings.index
         loop = parts.loop
         clock = parts.clock
+        turns = parts.turns
+        ration = TurnRation(workMax: settings.workPerTurn)
         ports = NodeShardPorts(settings, parts)
         host = ShardHost(
             settings, ports: ports, home: ActorHome(loop: parts.loop), seed: .random(in: .min ... .max),
@@ -49,8 +53,7 @@ actor ShardActor {
     /// Everything that arrived since the last turn.
     func receive(_ inputs: [ShardInput]) {
         take(inputs)
-        // Work that has queued waits until the sockets were read, where consensus traffic may be waiting.
-        endTurn(isWorking: !isTurnScheduled)
+        endTurn()
     }
 
     private func take(_ inputs: [ShardInput]) {
@@ -63,27 +66,36 @@ actor ShardActor {
     }
 
     private func tick() {
+        guard ration.takeTick(in: turns.turn) else { return scheduleTick() }
         timer = nil
         take(ports.mailbox.takeAll())
         host.tick()
-        endTurn(isWorking: !isTurnScheduled)
+        endTurn()
     }
 
     private func continueWork() {
+        guard ration.allowsWork(in: turns.turn) else { return scheduleWork() }
         isTurnScheduled = false
         receive(ports.mailbox.takeAll())
     }
 
-    private func endTurn(isWorking: Bool) {
-        host.turn(isWorking: isWorking)
+    private func endTurn() {
+        let isWorking = ration.allowsWork(in: turns.turn)
+        ration.spend(host.turn(isWorking: isWorking))
+        if host.hasWork, !isTurnScheduled { scheduleWork() }
+        if timer?.due != host.nextTick { scheduleTick() }
+    }
+
+    private func scheduleWork() {
         guard isRunning else { return }
-        if host.hasWork, !isTurnScheduled {
-            isTurnScheduled = true
-            loop.scheduleTask(in: Self.pause) { self.assumeIsolated { $0.continueWork() } }
-        }
-        let due = host.nextTick
-        guard timer?.due != due else { return }
+        isTurnScheduled = true
+        loop.scheduleTask(in: Self.pause) { self.assumeIsolated { $0.continueWork() } }
+    }
+
+    private func scheduleTick() {
+        guard isRunning else { return }
         timer?.task.cancel()
+        let due = host.nextTick
         let delay = max(Self.pause, .milliseconds(Int64(due.since(clock.tick()))))
         timer = (loop.scheduleTask(in: delay) { self.assumeIsolated { $0.tick() } }, due)
     }
