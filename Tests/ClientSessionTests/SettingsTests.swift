@@ -28,6 +28,16 @@ import Vocabulary
         #expect(rig.push(.settings(row(1))) == ["conversation"])
     }
 
+    @Test func anOpeningDoesNotUndoAChangeThatOvertookIt() {
+        var rig = SessionRig.synced()
+        rig.renew()
+        var newer = row(1, pinned: false)
+        newer.settings.version = InboxVersion(5)
+        #expect(rig.push(.settings(newer)) == ["conversation"])
+        let opened = SessionOpened(version: InboxVersion(4), missed: [], settings: [row(1), row(2)])
+        #expect(rig.answer(.opened(opened)).count { $0 == "conversation" } == 1)
+    }
+
     @Test func aClientThatDoesNotReadGetsTheLatestOnceItDoes() {
         var rig = SessionRig.synced()
         rig.writable(false)

@@ -96,6 +96,9 @@ package struct ClientSession: Sendable {
     var isResyncing = false
     /// For a client that does not read: the latest settings frame of each conversation.
     var heldSettings: [ConversationID: [UInt8]] = [:]
+
+    /// The version of each conversation's settings that the client was last given.
+    var settingsVersions: [ConversationID: InboxVersion] = [:]
     var heardAt: Tick
     var isAway = false
     var isForeground = true
