@@ -206,8 +206,18 @@ let package = Package(
             ] + nio + hummingbird),
         target("Adapters/Push", ["Vocabulary", "Codec", "Model", "SocketErrors"] + pushing + nio + nioHTTP),
         target(
+            "Adapters/ObjectStorage",
+            [
+                "Codec", "Sealing", "NodeConfig", "SocketErrors", ssl,
+                .product(name: "AsyncHTTPClient", package: "async-http-client"),
+                .product(name: "Crypto", package: "swift-crypto"),
+            ] + nio + nioHTTP),
+        target(
             "Adapters/Backup",
-            ["Vocabulary", "Codec", "Sealing", "Model", "PeerProtocol", "Storage", "NodeConfig"]),
+            [
+                "Vocabulary", "Codec", "Sealing", "Model", "PeerProtocol", "Storage", "NodeConfig",
+                "ObjectStorage",
+            ]),
 
         // Node: the actors around the machines.
         hot(
@@ -218,7 +228,7 @@ let package = Package(
                 "Storage",
                 "RocksStorage", "SearchIndex",
                 "Observability", "NodeConfig", "PeerTransport", "Push", "Gateway", "Admin", "Backup",
-                "PortSecurity", log, lifecycle,
+                "PortSecurity", "ObjectStorage", log, lifecycle,
             ] + nio + hummingbird),
 
         // Clients: programs that talk to a cluster from outside.
@@ -248,7 +258,7 @@ let package = Package(
             "Commands/Operator",
             [
                 "Vocabulary", "Sealing", "Model", "Backup", "Node", "NodeConfig", "Observability",
-                "MartletClient", "ClientProtocol",
+                "MartletClient", "ClientProtocol", "ObjectStorage",
                 "CommandKit", arguments, log, ssl, .product(name: "Crypto", package: "swift-crypto"),
             ] + nio + nioHTTP),
         .executableTarget(
@@ -299,7 +309,8 @@ let package = Package(
                 "Node", log,
             ] + wire + nio),
         tests("NodeConfigTests", ["Vocabulary", "NodeConfig"]),
-        tests("BackupTests", ["Vocabulary", "Codec", "PeerProtocol", "Backup"]),
+        tests("ObjectStorageTests", ["NodeConfig", "ObjectStorage"]),
+        tests("BackupTests", ["Vocabulary", "Codec", "PeerProtocol", "NodeConfig", "Backup"]),
         tests(
             "AdminTests",
             [
@@ -332,6 +343,11 @@ let package = Package(
             ] + nio + nioHTTP),
     ]
 )
+
+// When it merges the ends of two branches that throw, the optimizer of Swift 6.3 can produce an async function that it then
+// crashes on ("While splitting coroutine").
+package.targets.first { $0.name == "Node" }?.swiftSettings?
+    .append(.unsafeFlags(["-Xllvm", "-sink-common-insts=false"]))
 
 // Set by tools/test-target. SwiftPM links all test targets into one program, so it would otherwise build them all.
 if let only = Context.environment["MARTLET_TEST_TARGET"] {

@@ -67,7 +67,7 @@ struct FormatTests {
         }
     }
 
-    private static func manifest(_ hashes: [String] = []) -> BackupManifest {
+    static func manifest(_ hashes: [String] = []) -> BackupManifest {
         let state = StateMark(index: LogIndex(9), digest: StateDigest(77))
         return BackupManifest(
             cluster: "local", clusterID: "c", time: Date(timeIntervalSince1970: 1_000), version: "1",
@@ -90,95 +90,4 @@ struct FormatTests {
         }
     }
 
-    // MARK: The directory
-
-    private func withFolder(_ body: (String) throws -> Void) throws {
-        let path = NSTemporaryDirectory() + "backup-test-\(UInt64.random(in: 0 ... .max))"
-        defer { try? FileManager.default.removeItem(atPath: path) }
-        try body(path)
-    }
-
-    @Test func aRunEndsWithTheManifestAndNothingBesideIt() throws {
-        try withFolder { path in
-            var name = ""
-            do {
-                let folder = try BackupFolder(path: path, isNew: true)
-                let old = try folder.write([1, 2, 3])
-                name = try folder.write([4, 5, 6])
-                try folder.settle()
-                try folder.note(Self.manifest([old]).partitions[0], of: "c")
-                #expect(folder.readUnfinished(of: "c").map(\.hashes) == [[old]])
-                #expect(folder.readUnfinished(of: "another").isEmpty)
-                var manifest = Self.manifest([name])
-                manifest.settings.hash = name
-                try folder.finish(manifest)
-                #expect(!folder.has(old))
-                #expect(folder.readUnfinished(of: "c").isEmpty)
-            }
-            let folder = try BackupFolder(path: path, isNew: false)
-            #expect(try folder.requireManifest().partitions[0].hashes == [name])
-            #expect(try folder.read(name) == [4, 5, 6])
-            let files = FileManager.default
-            for (file, mode) in [
-                ("", 0o700), ("/manifest.json", 0o600), ("/pieces/\(name.prefix(2))/\(name)", 0o600),
-            ] {
-                let found = try files.attributesOfItem(atPath: path + file)[.posixPermissions] as? Int
-                #expect(found == mode, "\(file)")
-            }
-        }
-    }
-
-    @Test func damagedAndMissingPiecesAreRefused() throws {
-        try withFolder { path in
-            let folder = try BackupFolder(path: path, isNew: true)
-            let name = try folder.write([1, 2, 3])
-            try folder.settle()
-            let file = "\(path)/pieces/\(name.prefix(2))/\(name)"
-            try Data([1, 2, 2]).write(to: URL(fileURLWithPath: file))
-            #expect(throws: BackupFailure.self) { try folder.read(name) }
-            try FileManager.default.removeItem(atPath: file)
-            #expect(throws: BackupFailure.self) { try folder.read(name) }
-            #expect(throws: BackupFailure.self) { try folder.requireManifest() }
-        }
-    }
-
-    @Test func aDamagedPieceIsWrittenAgainAndNeverFinishesARun() throws {
-        try withFolder { path in
-            let name = BackupPiece.name(of: [1, 2, 3])
-            do {
-                let folder = try BackupFolder(path: path, isNew: true)
-                _ = try folder.write([1, 2, 3])
-                try folder.settle()
-            }
-            try Data([1]).write(to: URL(fileURLWithPath: "\(path)/pieces/\(name.prefix(2))/\(name)"))
-            let folder = try BackupFolder(path: path, isNew: true)
-            var manifest = Self.manifest([name])
-            manifest.settings.hash = name
-            #expect(throws: BackupFailure.self) { try folder.finish(manifest) }
-            _ = try folder.write([1, 2, 3])
-            try folder.finish(manifest)
-            #expect(try folder.read(name) == [1, 2, 3])
-        }
-    }
-
-    @Test func aDamagedNoteOfAnInterruptedRunIsIgnored() throws {
-        try withFolder { path in
-            let folder = try BackupFolder(path: path, isNew: true)
-            try folder.note(Self.manifest(["abc"]).partitions[0], of: "c")
-            let text = try String(contentsOfFile: path + "/unfinished", encoding: .utf8)
-            try text.replacing("\"index\":", with: "\"index\":1").write(
-                toFile: path + "/unfinished", atomically: false, encoding: .utf8)
-            #expect(folder.readUnfinished(of: "c").isEmpty)
-        }
-    }
-
-    @Test func oneProcessAtATimeWrites() throws {
-        try withFolder { path in
-            let folder = try BackupFolder(path: path, isNew: true)
-            #expect(throws: BackupFailure.self) { try BackupFolder(path: path, isNew: true) }
-            #expect(folder.drawRestoreNumber(after: 0).number == 1)
-            #expect(folder.drawRestoreNumber(after: 0).number == 2)
-            #expect(folder.drawRestoreNumber(after: 5).number == 6)
-        }
-    }
 }

@@ -107,7 +107,7 @@ final class FakeClusterAccess: ClusterAccess {
             return .usersExist(users.map { $0.text != "nobody" })
         case .user(_, .read), .user(_, .write(.account)), .user(_, .write(.fetchKeys)),
             .user(_, .write(.link)),
-            .conversation(_, .read), .batch(_, .read), .media, .encryption:
+            .conversation(_, .read), .batch(_, .read), .media, .encryption, .index, .restore:
             return .refused(Refusal(.notFound, "none"))
         case .admin(.write(.report, _)): return .admin(.reported(ReportID(high: 0, low: count)))
         case .admin: return .account(.done)

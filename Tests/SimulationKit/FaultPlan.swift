@@ -27,6 +27,8 @@ struct FaultPlan {
     static let seedsWithAllFeatures: Range<UInt64> = 1_000_000..<1_000_000_000_000
     /// The even ones of these also have an operator who sets up people and a group. The noted seeds are outside this range.
     static let seedsWithProvisioning: Range<UInt64> = 2_000_000..<1_000_000_000_000
+    /// Clusters of these seeds build and maintain the cluster-wide indexes.
+    static let seedsWithIndexes: Range<UInt64> = 3_000_000..<1_000_000_000_000
     /// Wrong clocks are survived from the second level on, where nodes compare them.
     var featureMax: UInt32 {
         get { max(chosenLevel, hasWrongClocks ? Feature.release2.level : 1) }
@@ -109,6 +111,7 @@ struct FaultPlan {
         chat.makesCalls = random.chance(percent: 20)
         chat.sendsEvents = random.chance(percent: 20)
         chat.keepsImports = random.chance(percent: 50)
+        chat.hasIndexes = Self.seedsWithIndexes.contains(seed) && random.chance(percent: 70)
     }
 
     /// How many nodes a run may ever have.

@@ -35,6 +35,39 @@ struct ChunkStoreTests {
         (FileManager.default.subpaths(atPath: "\(directory)/media/chunks") ?? []).filter { $0.count > 2 }
     }
 
+    @Test func aFileThatWasHeldAgainIsNotReleasedOnOlderInformation() throws {
+        defer { remove() }
+        let (chunk, pin) = try adopt("hello")
+        defer { withExtendedLifetime(pin) {} }
+        let before = store.holdCount
+        #expect(try store.hold(chunk.hash, for: first, in: partition))
+        #expect(!store.release(first, in: partition, unlessHeldSince: before))
+        #expect(store.files(in: partition) == [first])
+        #expect(store.release(first, in: partition, unlessHeldSince: store.holdCount))
+        #expect(store.files(in: partition) == [])
+    }
+
+    @Test func theCacheKeepsItsBoundAndForgetsIdleAndDamagedChunks() throws {
+        defer { remove() }
+        let cache = try ChunkCache(beside: store, bytesMax: 3 * 4_096)
+        var chunks: [ChunkHash] = []
+        for number in UInt64(0)..<4 {
+            let draft = try store.draft()
+            try draft.write([UInt8(number)])
+            let chunk = try draft.finish()
+            chunks.append(chunk.hash)
+            #expect(try cache.add(draft, as: chunk, now: 2 * number).read(at: 0, count: 9) == [UInt8(number)])
+            _ = cache.open(chunks[0], now: 2 * number + 1)
+        }
+        #expect(chunks.map { cache.open($0, now: 9) != nil } == [true, false, false, true])
+        try Data([9]).write(to: URL(fileURLWithPath: "\(directory)/media/cache/\(chunks[0])"))
+        #expect(cache.open(chunks[0], now: 9) == nil)
+        cache.removeIdle(now: 9 + ChunkCache.idleMicroseconds)
+        #expect(
+            try cache.bytes == 0
+                && FileManager.default.contentsOfDirectory(atPath: "\(directory)/media/cache") == [])
+    }
+
     @Test func equalBytesAreThereOnceAndAsLongAsAFileHasThem() throws {
         defer { remove() }
         var adopted: (chunk: MediaChunk, pin: ChunkPin)? = try adopt("hello")

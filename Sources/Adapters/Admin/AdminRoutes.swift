@@ -23,6 +23,7 @@ struct AdminRoutes: Sendable {
         addOperations(to: router)
         addRoles(to: router)
         addBackup(to: router)
+        addMedia(to: router)
         source.administration.map(AdministrationRoutes.init)?.add(to: router)
         WebConsole.add(to: router)
         return router

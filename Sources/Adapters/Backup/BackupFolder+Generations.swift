@@ -5,7 +5,6 @@ import NodeConfig
 /// earlier ones are `generations/NUMBER.json`, numbered in the order of their runs, so that a wrong clock expires nothing.
 extension BackupFolder {
     package static let keepRange = 1...1_000
-
     private static let earlier = "generations"
     private static let keepFile = "keep"
     private static let successorsFile = "successors"
@@ -17,44 +16,74 @@ extension BackupFolder {
     }
 
     /// Oldest first.
-    private func earlierNumbers() throws -> [UInt32] {
-        let directory = "\(path)/\(Self.earlier)"
-        guard FileManager.default.fileExists(atPath: directory) else { return [] }
-        let names: [String]
-        do { names = try FileManager.default.contentsOfDirectory(atPath: directory) } catch {
-            throw BackupFailure.failed("cannot read \(directory): \(error.localizedDescription)")
-        }
-        return names.compactMap { name -> UInt32? in
-            guard let number = UInt32(name.dropLast(".json".count)), number < UInt32.max else { return nil }
-            return Self.generationFile(number) == "\(Self.earlier)/\(name)" ? number : nil
+    private func earlierNumbers() async throws -> [UInt32] {
+        try await storage.files(in: Self.earlier).compactMap { file -> UInt32? in
+            guard let number = UInt32(file.dropFirst(Self.earlier.count + 1).dropLast(".json".count)),
+                number < UInt32.max
+            else { return nil }
+            return Self.generationFile(number) == file ? number : nil
         }.sorted()
+    }
+
+    /// The manifests' files, oldest first. The last one may be missing.
+    func rootFiles() async throws -> [String] {
+        try await earlierNumbers().map { Self.generationFile($0) } + [BackupManifest.fileName]
     }
 
     /// Reads the generations one at a time, oldest first, because a manifest names every uploaded file.
     ///
     /// - Returns: why the others cannot be read.
-    package func readGenerations(_ take: (BackupManifest) throws -> Void) throws -> [BackupFailure] {
+    package func readGenerations(_ take: (BackupManifest) async throws -> Void) async throws
+        -> [BackupFailure]
+    {
+        var known: [String: Listing] = [:]
+        return try await readRoots { try await take(expand($0, known: &known)) }
+    }
+
+    private func readRoots(_ take: (BackupManifest) async throws -> Void) async throws -> [BackupFailure] {
         var failures: [BackupFailure] = []
         var last = ""
-        for file in try earlierNumbers().map({ Self.generationFile($0) }) + [BackupManifest.fileName] {
+        for file in try await rootFiles() {
             var found: BackupManifest?
-            do { found = try readManifest(file) } catch let failure as BackupFailure {
+            do { found = try await readRoot(file) } catch let failure as BackupFailure {
                 failures.append(failure)
             }
             // A run that died while it finished has left the newest generation twice.
             guard let manifest = found, manifest.sha256 != last else { continue }
             last = manifest.sha256
-            try take(manifest)
+            try await take(manifest)
         }
         return failures
     }
 
-    /// The last generation that was begun at or before `time`; without a time, the newest.
-    package func requireManifest(at time: BackupTime?) throws -> BackupManifest {
-        guard let time else { return try requireManifest() }
+    /// The last generation that was begun at or before `time`; without a time, the newest. See its `damage`.
+    package func generation(at time: BackupTime?) async throws -> BackupManifest {
+        var known: [String: Listing] = [:]
+        if let time, let root = try await root(at: time) { return try await expand(root, known: &known) }
+        guard let manifest = try await readManifest() else {
+            throw BackupFailure.damaged(
+                "\(path) contains no \(BackupManifest.fileName); check the path, or finish the backup with 'martlet backup'"
+            )
+        }
+        return manifest
+    }
+
+    /// The generation with this checksum.
+    package func generation(sha256: String) async throws -> BackupManifest {
+        var found: BackupManifest?
+        let failures = try await readRoots { if $0.sha256 == sha256 { found = $0 } }
+        guard let found else {
+            throw failures.first ?? .failed("\(path) no longer has the generation that is being restored")
+        }
+        var known: [String: Listing] = [:]
+        return try await expand(found, known: &known)
+    }
+
+    /// `nil` if there are no generations.
+    private func root(at time: BackupTime) async throws -> BackupManifest? {
         var found: (manifest: BackupManifest, begun: BackupTime)?
         var times: [String] = []
-        let failures = try readGenerations { manifest in
+        let failures = try await readRoots { manifest in
             times.append(manifest.time)
             guard let begun = BackupTime(manifest.time), begun <= time else { return }
             if let known = found, begun < known.begun { return }
@@ -62,7 +91,7 @@ extension BackupFolder {
         }
         guard let oldest = times.min() else {
             if let failure = failures.first { throw failure }
-            return try requireManifest()
+            return nil
         }
         for failure in failures {
             StandardStream.error.write("warning: a generation was skipped; \(failure.description)\n")
@@ -75,78 +104,95 @@ extension BackupFolder {
         return chosen.manifest
     }
 
-    // MARK: Expiry
+    // MARK: Finishing a run
+
+    /// Ends a run: from now on this is the newest generation, and pieces that no generation needs are removed.
+    ///
+    /// - Parameters:
+    ///   - keep: how many generations stay, from now on.
+    ///   - previous: the generation that the run began with.
+    package func finish(
+        _ manifest: inout BackupManifest, keep: Int? = nil, after previous: BackupManifest? = nil
+    ) async throws {
+        let root = try await writeListings(of: &manifest, damaged: Set((previous?.damage ?? [:]).keys))
+        try await settle()
+        // Throws the reason. A manifest must never name a piece that cannot be restored.
+        for name in manifest.files where try await !isIntact(name) { _ = try await read(name) }
+        try await addGeneration(root, keep: keep)
+        await storage.clearJournal()
+        // A cache in front of a bucket may still return the previous manifest.
+        if let needed = try await neededPieces(), needed.isSuperset(of: manifest.files) {
+            try await keepOnly(needed)
+        }
+    }
 
     /// How many generations stay: as many as the last run with `--keep` said. If that is unknown, as many as there are.
-    package func keptCount() throws -> Int {
-        let text = try? String(contentsOfFile: "\(path)/\(Self.keepFile)", encoding: .utf8)
-        if let count = text.flatMap({ Int($0.trimmingCharacters(in: .whitespacesAndNewlines)) }),
-            Self.keepRange.contains(count)
+    package func keptCount() async throws -> Int {
+        if let count = try await text(of: Self.keepFile).flatMap({ Int($0) }), Self.keepRange.contains(count)
         {
             return count
         }
-        return try earlierNumbers().count + 1
+        return try await earlierNumbers().count + 1
     }
 
-    /// Makes `manifest` the newest generation, and removes the oldest ones beyond `keep`.
-    func addGeneration(_ manifest: BackupManifest, keep: Int?) throws {
-        if let keep { try replace(Self.keepFile, Array("\(keep)\n".utf8)) }
-        let count = try keep ?? keptCount()
-        let directory = "\(path)/\(Self.earlier)"
-        var numbers = try earlierNumbers()
-        if count > 1, let newest = try contents(of: BackupManifest.fileName) {
-            let before = numbers.last.flatMap { try? contents(of: Self.generationFile($0)) }
+    /// Makes `root` the newest generation, and removes the oldest ones beyond `keep`.
+    private func addGeneration(_ root: BackupManifest, keep: Int?) async throws {
+        if let keep { try await replace(Self.keepFile, Array("\(keep)\n".utf8)) }
+        let count = try await keptCount()
+        var numbers = try await earlierNumbers()
+        if count > 1, let newest = try await contents(of: BackupManifest.fileName) {
+            var before: [UInt8]?
+            if let last = numbers.last { before = try? await contents(of: Self.generationFile(last)) }
             if before != newest {
                 let number = (numbers.last ?? 0) + 1
-                try Self.makeDirectory(directory)
-                try replace(Self.generationFile(number), newest)
-                try Self.syncDirectory(directory)
+                try await replace(Self.generationFile(number), newest)
                 numbers.append(number)
             }
         }
-        try replace(BackupManifest.fileName, try manifest.sealed())
-        let expired = numbers.dropLast(max(0, count - 1))
-        for number in expired {
-            let file = "\(path)/\(Self.generationFile(number))"
-            guard unlink(file) == 0 else {
-                throw BackupFailure.failed("cannot remove \(file): \(Self.reason)")
-            }
-        }
-        // No generation may come back after a power cut, when its pieces are gone.
-        if !expired.isEmpty { try Self.syncDirectory(directory) }
+        try await replace(BackupManifest.fileName, Array(try root.sealed()))
+        try await storage.remove(numbers.dropLast(max(0, count - 1)).map { Self.generationFile($0) })
     }
 
     /// The pieces of all generations; `nil`, after a warning, if it is not certain which those are.
-    func neededPieces() throws -> Set<String>? {
+    private func neededPieces() async throws -> Set<String>? {
         var needed: Set<String> = []
-        let failures = try readGenerations { needed.formUnion($0.files) }
-        for failure in failures {
+        var damage: [String: BackupFailure] = [:]
+        let unreadable = try await readGenerations { manifest in
+            needed.formUnion(manifest.files)
+            damage.merge(manifest.damage) { first, _ in first }
+        }
+        for failure in unreadable {
             StandardStream.error.write(
                 "warning: \(failure.description). No data is removed from \(path) until that file expires or you delete it.\n"
             )
         }
-        return failures.isEmpty ? needed : nil
+        for failure in damage.values {
+            StandardStream.error.write(
+                "warning: \(failure.description). No data is removed from \(path) until the generations with that file expire.\n"
+            )
+        }
+        return unreadable.isEmpty && damage.isEmpty ? needed : nil
     }
 
     // MARK: Whose backup this is
 
-    private var successors: [String] {
-        let text = try? String(contentsOfFile: "\(path)/\(Self.successorsFile)", encoding: .utf8)
-        return (text ?? "").split(separator: "\n").map { String($0) }
+    private func successors() async throws -> [String] {
+        try await (text(of: Self.successorsFile) ?? "").split(separator: "\n").map { String($0) }
     }
 
-    /// Lets a cluster that was restored from here add generations, so that a scheduled backup goes on. Does nothing on a
-    /// medium that is read-only.
-    package func noteSuccessor(_ clusterID: String) {
-        let lines = (successors + [clusterID]).suffix(Self.successorsMax)
-        try? replace(Self.successorsFile, Array((lines.joined(separator: "\n") + "\n").utf8))
+    /// Lets a cluster that was restored from here add generations, so that a scheduled backup continues. Does nothing if the
+    /// backup is read-only.
+    package func noteSuccessor(_ clusterID: String) async {
+        guard let known = try? await successors() else { return }
+        let lines = (known + [clusterID]).suffix(Self.successorsMax)
+        try? await replace(Self.successorsFile, Array((lines.joined(separator: "\n") + "\n").utf8))
     }
 
     /// Throws if the generations are of another cluster than this one or the one that it was restored from.
-    package func requireOwner(_ clusterID: String, named name: String) throws {
-        if successors.contains(clusterID) { return }
+    package func requireOwner(_ clusterID: String, named name: String) async throws {
+        if try await successors().contains(clusterID) { return }
         var owners: [(id: String, name: String)] = []
-        _ = try readGenerations { owners.append((id: $0.clusterID, name: $0.cluster)) }
+        _ = try await readRoots { owners.append((id: $0.clusterID, name: $0.cluster)) }
         guard let owner = owners.last, !owners.contains(where: { $0.id == clusterID }) else { return }
         throw BackupFailure.failed(
             """

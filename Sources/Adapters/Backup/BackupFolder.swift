@@ -1,308 +1,249 @@
+import Codec
 import Foundation
-import Glibc
 import NodeConfig
+import ObjectStorage
 import Synchronization
 
-/// The directory of a backup. One process at a time writes to it; nobody but its owner may read it.
+/// A backup in a directory or a bucket. One process at a time writes to it.
 ///
-/// `pieces/ab/abcd...` hold the data, `manifest.json` says which of them are the newest generation. `unfinished` remembers what an
-/// interrupted run has already, and goes when the manifest is written.
+/// `pieces/ab/abcd...` hold the data, and `manifest.json` says which of them are the newest generation. With a key, all
+/// files except `key-id` are encrypted.
 package final class BackupFolder: Sendable {
+    private static let fingerprintFile = "key-id"
+
+    /// For messages.
     package let path: String
-    private let lock: Int32
+    let storage: any BackupStorage
+    private let cipher: BackupCipher?
 
-    private struct Pending: Sendable {
-        var descriptor: Int32
-        var aside: String
-        var name: String
-    }
-
-    private struct State: Sendable {
-        /// Written, and not known to be on the disk.
-        var pending: [Pending] = []
-        var directories: Set<String> = []
-    }
-
-    private let state = Mutex(State())
-    /// The pieces that were not here when the directory was opened.
+    /// The pieces that this process has written.
     private let added = Mutex<Set<String>>([])
     /// The pieces that this process has verified or written.
     private let intact = Mutex<Set<String>>([])
 
-    private static let manifest = BackupManifest.fileName
-    private static let unfinished = "unfinished"
-
-    /// - Parameters:
-    ///   - isNew: whether the directory may be made.
-    ///   - locks: false for a reader that can bear changes.
-    package init(path: String, isNew: Bool, locks: Bool = true) throws {
+    package init(_ storage: any BackupStorage, path: String, key: [UInt8]?, access: BackupAccess) async throws
+    {
         self.path = path
-        if isNew {
-            try Self.makeParents(of: path)
-            try Self.makeDirectory(path)
-            try Self.makeDirectory(path + "/pieces")
+        self.storage = storage
+        cipher = key.map(BackupCipher.init)
+        try await checkKey(access)
+    }
+
+    /// Opens and locks a backup for the time of `body`.
+    package static func open<Result>(
+        _ address: BackupAddress, for access: BackupAccess, _ body: (BackupFolder) async throws -> Result
+    ) async throws -> Result {
+        let (storage, path): (any BackupStorage, String)
+        switch address.place {
+        case .directory(let directory):
+            (storage, path) = (try DirectoryStorage(path: directory, access: access), directory)
+        case .bucket(let settings, let prefix):
+            path = "s3://\(settings.name)/\(prefix)".trimmingCharacters(in: ["/"])
+            storage = try await BucketStorage(
+                Bucket(settings, patience: .long), prefix: prefix, access: access, name: path)
         }
-        // The directory itself, so that a backup on a medium that is read-only can be locked, too.
-        lock = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard lock >= 0 else { throw BackupFailure.failed("cannot open \(path): \(Self.reason)") }
-        if locks, flock(lock, (isNew ? LOCK_EX : LOCK_SH) | LOCK_NB) != 0, errno == EWOULDBLOCK {
-            close(lock)
+        do {
+            let result = try await body(BackupFolder(storage, path: path, key: address.key, access: access))
+            await storage.close()
+            return result
+        } catch {
+            await storage.close()
+            throw error
+        }
+    }
+
+    package var isEncrypted: Bool { cipher != nil }
+
+    private func checkKey(_ access: BackupAccess) async throws {
+        if let stored = try await storage.read(Self.fingerprintFile) {
+            guard let cipher else {
+                throw BackupFailure(.badConfiguration, "\(path) is encrypted; pass its key with --key-file")
+            }
+            if TextFile.secret(stored) == Array(cipher.fingerprint.utf8) { return }
+        }
+        guard let cipher else { return }
+        // The fingerprint may be missing or damaged, so the manifests decide.
+        let hasFingerprint = try await storage.read(Self.fingerprintFile) != nil
+        var manifest: [UInt8]?
+        var opens = false
+        for file in try await rootFiles().reversed() where !opens {
+            guard let bytes = try await storage.read(file) else { continue }
+            (manifest, opens) = (bytes, cipher.open(bytes, as: file) != nil)
+        }
+        if !opens, manifest != nil || hasFingerprint {
             throw BackupFailure(
-                .tryAgain, "the backup \(path) is locked by another process; retry when it has finished")
+                .badConfiguration,
+                !hasFingerprint && manifest?.first == UInt8(ascii: "{")
+                    ? "\(path) is not encrypted; leave out --key-file, or back up to a new location"
+                    : "\(path) was encrypted with another key; pass that one with --key-file")
+        }
+        guard access == .write else { return }
+        if manifest == nil, !hasFingerprint, try await !storage.files(in: "pieces").isEmpty,
+            storage.needsScrubbing
+        {
+            throw BackupFailure(
+                .badConfiguration,
+                "\(path) holds an unfinished backup without encryption; back up to a new location")
+        }
+        try await storage.replace(Self.fingerprintFile, Array((cipher.fingerprint + "\n").utf8))
+    }
+
+    // MARK: Files
+
+    /// `nil` if there is no such file.
+    func contents(of file: String) async throws -> [UInt8]? {
+        guard let bytes = try await storage.read(file) else { return nil }
+        guard let cipher else { return bytes }
+        guard let plain = cipher.open(bytes, as: file) else {
+            throw BackupFailure.damaged("\(path)/\(file) does not match its checksum")
+        }
+        return plain
+    }
+
+    /// A short file of settings; `nil` if it is missing or damaged.
+    func text(of file: String) async throws -> String? {
+        do {
+            return try await contents(of: file).map { String(decoding: TextFile.secret($0), as: UTF8.self) }
+        } catch is BackupFailure {
+            return nil
         }
     }
 
-    deinit { close(lock) }
+    func replace(_ file: String, _ bytes: [UInt8]) async throws {
+        try await storage.replace(file, cipher?.seal(bytes, as: file) ?? bytes)
+    }
 
-    static var reason: String { String(cString: strerror(errno)) }
+    // MARK: Pieces
 
-    private static func makeParents(of path: String) throws {
-        let parent = (path as NSString).deletingLastPathComponent
-        guard !parent.isEmpty, !FileManager.default.fileExists(atPath: parent) else { return }
-        try makeParents(of: parent)
-        guard mkdir(parent, 0o755) == 0 || errno == EEXIST else {
-            throw BackupFailure.failed("cannot create \(parent): \(reason)")
+    func file(ofPiece name: String) -> String {
+        let stored = cipher?.storedName(ofPiece: name) ?? name
+        return "pieces/\(stored.prefix(2))/\(stored)"
+    }
+
+    /// `nil` if the piece is missing.
+    package func size(of name: String) async throws -> Int? {
+        guard BackupPiece.isName(name) else { return nil }
+        return try await storage.size(ofPiece: file(ofPiece: name)).map {
+            max(0, $0 - (isEncrypted ? BackupCipher.addedBytes : 0))
         }
     }
 
-    static func makeDirectory(_ path: String) throws {
-        if mkdir(path, 0o700) == 0 { return }
-        guard errno == EEXIST else { throw BackupFailure.failed("cannot create \(path): \(reason)") }
-        var status = stat()
-        // Every message is in it, whatever the umask was when it was made.
-        if stat(path, &status) == 0, status.st_uid == geteuid(), status.st_mode & 0o077 != 0 {
-            chmod(path, 0o700)
-        }
-    }
-
-    // MARK: Reading
-
-    /// `nil` when no run has ended here.
-    package func readManifest(_ name: String = BackupManifest.fileName) throws -> BackupManifest? {
-        guard let data = try contents(of: name) else { return nil }
-        return try BackupManifest(sealed: data, file: name)
-    }
-
-    /// `nil` when the directory has no such file.
-    func contents(of name: String) throws -> Data? {
-        let file = path + "/" + name
-        guard FileManager.default.fileExists(atPath: file) else { return nil }
-        do { return try Data(contentsOf: URL(fileURLWithPath: file)) } catch {
-            throw BackupFailure.damaged("cannot read \(file): \(error.localizedDescription)")
-        }
-    }
-
-    /// The manifest of a backup that is to be read.
-    package func requireManifest() throws -> BackupManifest {
-        guard let manifest = try readManifest() else {
-            throw BackupFailure.damaged(
-                "\(path) contains no \(Self.manifest); check the path, or finish the backup with 'martlet backup'"
-            )
-        }
-        return manifest
-    }
-
-    private func file(_ name: String) -> String { "\(path)/pieces/\(name.prefix(2))/\(name)" }
-
-    package func has(_ name: String) -> Bool {
-        BackupPiece.isName(name) && FileManager.default.fileExists(atPath: file(name))
-    }
-
-    /// Whether a piece is there and matches its checksum. An intact piece is read only the first time.
-    package func isIntact(_ name: String) -> Bool {
+    /// Whether a piece is there and, in a directory, matches its checksum. An intact piece is read only the first time.
+    package func isIntact(_ name: String) async throws -> Bool {
+        guard storage.needsScrubbing else { return try await size(of: name) ?? 0 > 0 }
         if intact.withLock({ $0.contains(name) }) { return true }
-        guard (try? read(name)) != nil else { return false }
+        guard (try? await read(name)) != nil else { return false }
         intact.withLock { _ = $0.insert(name) }
         return true
     }
 
-    package func size(of name: String) -> Int {
-        var status = stat()
-        return stat(file(name), &status) == 0 ? Int(status.st_size) : 0
+    /// Those of the pieces that are intact, in their order.
+    package func intact(among names: [String]) async throws -> [String] {
+        var found: [String] = []
+        for name in names where try await isIntact(name) { found.append(name) }
+        return found
     }
 
-    /// The bytes of all pieces of a finished backup, uploads included, and how many of them this process added.
-    package func sizes(of manifest: BackupManifest) -> (total: Int, new: Int) {
+    /// The bytes of a piece, if they match its name.
+    package func read(_ name: String) async throws -> [UInt8] {
+        guard BackupPiece.isName(name) else {
+            throw BackupFailure.damaged("'\(name)' is not a valid file name in the manifest")
+        }
+        let file = file(ofPiece: name)
+        guard let bytes = try await contents(of: file) else {
+            throw BackupFailure.damaged("\(path)/\(file) is missing")
+        }
+        guard BackupPiece.name(of: bytes) == name else {
+            throw BackupFailure.damaged("\(path)/\(file) does not match its checksum")
+        }
+        return bytes
+    }
+
+    /// Writes a piece, unless it is there and intact. It is durable after `settle`.
+    ///
+    /// - Parameter isDoubted: writes it even if it seems to be there.
+    package func write(_ bytes: [UInt8], isDoubted: Bool = false) async throws -> String {
+        let name = BackupPiece.name(of: bytes)
+        if !isDoubted, try await isIntact(name) { return name }
+        let file = file(ofPiece: name)
+        try await storage.write(piece: file, cipher?.seal(bytes, as: file) ?? bytes)
+        added.withLock { _ = $0.insert(name) }
+        intact.withLock { _ = $0.insert(name) }
+        return name
+    }
+
+    package func settle() async throws { try await storage.settle() }
+
+    /// The bytes of all pieces of a generation, uploads included, and how many of them this process added.
+    package func sizes(of manifest: BackupManifest) async throws -> (total: Int, new: Int) {
         let names = added.withLock { $0 }
         var sizes = (total: 0, new: 0)
         for name in manifest.files {
-            let bytes = size(of: name)
+            let bytes = try await size(of: name) ?? 0
             sizes.total += bytes
             if names.contains(name) { sizes.new += bytes }
         }
         return sizes
     }
 
-    /// The bytes of a piece, when they are those that its name stands for.
-    package func read(_ name: String) throws -> [UInt8] {
-        guard BackupPiece.isName(name) else {
-            throw BackupFailure.damaged("'\(name)' is not a valid file name in the manifest")
+    /// Removes all other pieces, and what interrupted runs have left of pieces.
+    func keepOnly(_ needed: Set<String>) async throws {
+        let files = Set(needed.map(file(ofPiece:)))
+        let pieces = try await storage.files(in: "pieces").filter {
+            $0.wholeMatch(of: /pieces\/[0-9a-f]{2}\/[0-9a-f]{64}[^\/]*/) != nil
         }
-        let file = file(name)
-        guard FileManager.default.fileExists(atPath: file) else {
-            throw BackupFailure.damaged("\(file) is missing")
-        }
-        let bytes: [UInt8]
-        do { bytes = Array(try Data(contentsOf: URL(fileURLWithPath: file))) } catch {
-            throw BackupFailure.damaged("cannot read \(file): \(error.localizedDescription)")
-        }
-        guard BackupPiece.name(of: bytes) == name else {
-            throw BackupFailure.damaged("\(file) does not match its checksum")
-        }
-        return bytes
-    }
-
-    // MARK: Writing
-
-    /// Writes a piece, unless it is there and intact; on the disk only after `settle`.
-    package func write(_ bytes: [UInt8]) throws -> String {
-        let name = BackupPiece.name(of: bytes)
-        guard !isIntact(name), !state.withLock({ $0.pending.contains { $0.name == name } }) else {
-            return name
-        }
-        let directory = "\(path)/pieces/\(name.prefix(2))"
-        try Self.makeDirectory(directory)
-        let aside = file(name) + ".new"
-        let descriptor = try Self.create(aside, bytes)
-        added.withLock { _ = $0.insert(name) }
-        state.withLock { state in
-            state.pending.append(Pending(descriptor: descriptor, aside: aside, name: name))
-            state.directories.insert(directory)
-        }
-        return name
-    }
-
-    private static func create(_ path: String, _ bytes: some Collection<UInt8>) throws -> Int32 {
-        let descriptor = open(path, O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw BackupFailure.failed("cannot write \(path): \(reason)") }
-        let bytes = ContiguousArray(bytes)
-        var written = 0
-        while written < bytes.count {
-            let count = bytes.withUnsafeBytes {
-                Glibc.write(descriptor, $0.baseAddress?.advanced(by: written), bytes.count - written)
-            }
-            if count < 0, errno == EINTR { continue }
-            guard count > 0 else {
-                defer { close(descriptor) }
-                throw BackupFailure.failed("cannot write \(path): \(reason)")
-            }
-            written += count
-        }
-        return descriptor
-    }
-
-    private static func sync(_ descriptor: Int32, _ path: String) throws {
-        guard fsync(descriptor) == 0 else { throw BackupFailure.failed("cannot sync \(path): \(reason)") }
-    }
-
-    /// Everything written is on the disk, under its own name.
-    package func settle() throws {
-        let (pending, directories) = state.withLock { state in
-            defer { state = State() }
-            return (state.pending, state.directories)
-        }
-        defer { for file in pending { close(file.descriptor) } }
-        for file in pending {
-            try Self.sync(file.descriptor, file.aside)
-            guard rename(file.aside, self.file(file.name)) == 0 else {
-                throw BackupFailure.failed("cannot rename \(file.aside): \(Self.reason)")
-            }
-            intact.withLock { _ = $0.insert(file.name) }
-        }
-        for directory in directories.sorted() { try Self.syncDirectory(directory) }
-    }
-
-    static func syncDirectory(_ path: String) throws {
-        let descriptor = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw BackupFailure.failed("cannot open \(path): \(reason)") }
-        defer { close(descriptor) }
-        try sync(descriptor, path)
-    }
-
-    /// Replaces a file so that it is always whole.
-    func replace(_ name: String, _ bytes: some Collection<UInt8>) throws {
-        let aside = "\(path)/\(name).new"
-        let descriptor = try Self.create(aside, bytes)
-        defer { close(descriptor) }
-        try Self.sync(descriptor, aside)
-        guard rename(aside, "\(path)/\(name)") == 0 else {
-            throw BackupFailure.failed("cannot rename \(aside): \(Self.reason)")
-        }
-        try Self.syncDirectory(path)
-    }
-
-    /// Ends a run: from now on this is the newest generation, and what no generation needs goes.
-    ///
-    /// - Parameter keep: how many generations stay, from now on.
-    package func finish(_ manifest: BackupManifest, keep: Int? = nil) throws {
-        try settle()
-        // Throws the reason. A manifest must never name a piece that cannot be restored.
-        for name in manifest.files where !isIntact(name) { _ = try read(name) }
-        try Self.syncDirectory(path + "/pieces")
-        try addGeneration(manifest, keep: keep)
-        unlink("\(path)/\(Self.unfinished)")
-        if let needed = try neededPieces() { removeAllBut(needed) }
-        intact.withLock { $0.formIntersection(manifest.files) }
-    }
-
-    private func removeAllBut(_ needed: Set<String>) {
-        let files = FileManager.default
-        for directory in (try? files.contentsOfDirectory(atPath: path + "/pieces")) ?? [] {
-            let directory = "\(path)/pieces/\(directory)"
-            for name in (try? files.contentsOfDirectory(atPath: directory)) ?? [] where !needed.contains(name)
-            {
-                unlink("\(directory)/\(name)")
-            }
-        }
+        try await storage.remove(pieces.filter { !files.contains($0) })
+        intact.withLock { $0.formIntersection(needed) }
     }
 
     // MARK: Interrupted runs
 
-    /// Partitions that an interrupted run has brought further than the manifest says.
-    package func readUnfinished(of clusterID: String) -> [BackupManifest.Partition] {
-        guard let text = try? String(contentsOfFile: "\(path)/\(Self.unfinished)", encoding: .utf8) else {
-            return []
-        }
-        let lines = text.split(separator: "\n")
-        guard lines.first.map(String.init) == clusterID else { return [] }
+    /// Partitions that an interrupted run has brought further than the manifest says. Without any, it begins a new journal.
+    package func resume(_ clusterID: String) async -> [BackupManifest.Partition] {
+        let lines = await storage.journal().map(opened)
         // A line is a checksum, a space and JSON. If it was cut or damaged, its partition is read again.
-        return lines.dropFirst().compactMap { line in
+        let partitions = lines.dropFirst().compactMap { line -> BackupManifest.Partition? in
             let parts = line.split(separator: " ", maxSplits: 1)
             guard parts.count == 2, BackupPiece.name(of: Array(parts[1].utf8)) == parts[0] else { return nil }
             return try? JSONDecoder().decode(BackupManifest.Partition.self, from: Data(parts[1].utf8))
         }
+        let isOwn = lines.first == clusterID && !partitions.isEmpty
+        hasJournal.withLock { $0 = isOwn }
+        if !isOwn { await storage.clearJournal() }
+        return isOwn ? partitions : []
     }
+
+    private let hasJournal = Mutex(false)
 
     /// Call after `settle`, for a partition whose rows are all here or, with an index of zero, some of them.
-    package func note(_ partition: BackupManifest.Partition, of clusterID: String) throws {
-        let file = "\(path)/\(Self.unfinished)"
-        let isNew = !FileManager.default.fileExists(atPath: file)
-        let descriptor = open(file, O_CREAT | O_APPEND | O_WRONLY | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw BackupFailure.failed("cannot write \(file): \(Self.reason)") }
-        defer { close(descriptor) }
-        var line = isNew ? clusterID + "\n" : ""
-        let json = Array(try JSONEncoder().encode(partition))
-        line += BackupPiece.name(of: json) + " " + String(decoding: json, as: UTF8.self) + "\n"
-        guard Glibc.write(descriptor, line, line.utf8.count) == line.utf8.count else {
-            throw BackupFailure.failed("cannot write \(file): \(Self.reason)")
+    package func note(_ partition: BackupManifest.Partition, of clusterID: String) async throws {
+        if !hasJournal.withLock({ exchange(&$0, with: true) }) {
+            try await storage.append(toJournal: sealed(clusterID))
         }
+        let json = Array(try JSONEncoder().encode(partition))
+        try await storage.append(
+            toJournal: sealed(BackupPiece.name(of: json) + " " + String(decoding: json, as: UTF8.self)))
     }
 
-    /// Forgets what an interrupted run of another cluster has left.
-    package func forgetUnfinished() { unlink("\(path)/\(Self.unfinished)") }
+    private func sealed(_ line: String) -> String {
+        cipher.map { Base64.standard($0.seal(Array(line.utf8), as: "unfinished")) } ?? line
+    }
+
+    private func opened(_ line: String) -> String {
+        guard let cipher else { return line }
+        return String(
+            decoding: Base64.decode(line.utf8).flatMap { cipher.open($0, as: "unfinished") } ?? [],
+            as: UTF8.self)
+    }
 
     // MARK: Restores
 
-    /// The next number for a restore of this backup; a number that was drawn is never drawn again, as long as the directory
-    /// can be written.
+    /// The next number for a restore of this backup. A number is never drawn twice, as long as the backup can be written.
     ///
-    /// - Parameter after: the number that the data itself carries.
-    package func drawRestoreNumber(after known: UInt16) -> (number: UInt16, isNoted: Bool) {
-        let file = "\(path)/restores"
-        let last = (try? String(contentsOfFile: file, encoding: .utf8))
-            .flatMap { UInt16($0.trimmingCharacters(in: .whitespacesAndNewlines)) }
-        let number = max(known, last ?? 0) + 1
-        let isNoted = (try? replace("restores", Array("\(number)\n".utf8))) != nil
-        return (number, isNoted)
+    /// - Parameter known: the number that the data itself carries.
+    package func drawRestoreNumber(after known: UInt16) async throws -> (number: UInt16, isNoted: Bool) {
+        let last = try await text(of: "restores").flatMap { UInt16($0) }
+        let number = min(max(known, last ?? 0), .max - 1) + 1
+        return (number, (try? await replace("restores", Array("\(number)\n".utf8))) != nil)
     }
 }

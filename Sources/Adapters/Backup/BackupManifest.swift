@@ -87,7 +87,8 @@ package struct BackupManifest: Codable, Hashable, Sendable {
     }
 
     package static let fileName = "manifest.json"
-    package static let currentFormat = 1
+    /// Format 1 has the lists of all partitions in this file, see `BackupFolder.Listing`.
+    package static let currentFormat = 2
 
     /// Of this file's text with 64 zeros in this place.
     package var sha256 = Self.unsealed
@@ -106,6 +107,10 @@ package struct BackupManifest: Codable, Hashable, Sendable {
     package var media: [Media] = []
     /// The `time` of the run that `changes` begin with; older releases do not write it.
     package var changesSince: String?
+    /// The pieces that the partitions' lists were read from or written to.
+    package internal(set) var listings: [String] = []
+    /// Those of them that cannot be read.
+    package internal(set) var damage: [String: BackupFailure] = [:]
 
     private enum CodingKeys: String, CodingKey {
         case sha256, format, cluster, time, version, partitions, changes, settings, media
@@ -142,6 +147,7 @@ package struct BackupManifest: Codable, Hashable, Sendable {
         var seen: Set<String> = []
         let all =
             partitions.flatMap(\.hashes) + changes.map(\.hash) + [settings.hash] + media.flatMap(\.hashes)
+            + listings
         return all.filter { seen.insert($0).inserted }
     }
 

@@ -97,11 +97,17 @@ package struct RowsRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// Asks a node for the uploaded files that it has.
+/// Asks a node for uploaded files.
 package struct MediaRequest: Codable, Hashable, Sendable {
     /// Chunks that need not be sent again.
     package var known: [String]
-    package init(known: [String]) { self.known = known }
+    /// The files of these partitions, wherever they are stored; `nil` for those on the node's disk. Needs `Feature.release5`.
+    package var partitions: [UInt32]?
+
+    package init(known: [String], partitions: [UInt32]? = nil) {
+        self.known = known
+        self.partitions = partitions
+    }
 }
 
 /// Tells a node that a backup has finished.

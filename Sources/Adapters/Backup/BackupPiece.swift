@@ -13,6 +13,8 @@ package enum BackupPiece {
         case changes = 2
         /// What belongs to the whole cluster.
         case settings = 3
+        /// The manifest of one partition.
+        case listing = 4
     }
 
     // Layout: magic u32, kind u8, 1 when compressed u8, length of the content u32, content.

@@ -21,6 +21,8 @@ package enum ChangeReview {
         case .sendMessage, .receipts, .fanoutProgress, .ensureUsers, .registerDevice, .deviceAcks, .lastSeen,
             .attendance, .pushed, .memberFlags:
             return true
+        case .index(.build), .index(.delivered): return true
+        case .index(.store(let changes, _)): return changes.allSatisfy { $0.value != nil }
         case .inboxBatch(let updates):
             // A new preview without a new message follows an edit or a deletion.
             return !updates.contains { $0.row.previewRev > Rev.zero && $0.row.lastAt == Timestamp.zero }

@@ -14,6 +14,10 @@ extension NodeConfiguration {
             reader.refuse(
                 "seeds", "is required with cluster.expect_nodes: the peer addresses of the first nodes")
         }
+        if node.weight == 0 && !node.acceptsClients {
+            reader.refuse(
+                "node.clients", "is false and node.weight is 0, so this node would have nothing to do")
+        }
         checkAuthentication(&reader)
         checkExposure(&reader)
         checkAddresses(&reader)

@@ -34,6 +34,7 @@ extension NodeConfiguration {
         node = NodeSection(
             name: name ?? "node1", zone: reader.name("node.zone"),
             weight: UInt32(reader.number("node.weight", in: 0...10_000) ?? 100), isNamed: name != nil)
+        node.acceptsClients = reader.flag("node.clients") ?? true
         dataDirectory = reader.path("data_dir") ?? ""
         advertise = Addresses(
             client: reader.address("advertise.client") ?? listen.client,
@@ -77,6 +78,7 @@ extension NodeConfiguration {
         caches = CacheSizes(from: &reader)
         push = PushSection(from: &reader)
         events = EventsSection(from: &reader)
+        media = MediaSection(from: &reader)
         server = ServerSection(from: &reader)
         calls = CallsSection(from: &reader)
         previews = PreviewsSection(from: &reader)

@@ -12,6 +12,8 @@ package struct NodeConfiguration: Hashable, Sendable {
         package var weight: UInt32 = 100
         /// False if `name` is only the default, which suits the node that forms a cluster but not one that joins.
         package var isNamed = true
+        /// False for a node that only stores data: it does not open its client port.
+        package var acceptsClients = true
     }
 
     /// One address for each of the three ports.
@@ -152,6 +154,8 @@ package struct NodeConfiguration: Hashable, Sendable {
     package var push: PushSection
     /// `nil` if no events are sent.
     package var events: EventsSection?
+    /// `nil` if files are only stored on the nodes' disks.
+    package var media: MediaSection?
     package var log: LogSection
     /// Event loops that own partitions; `nil` takes one per core.
     package var shards: Int?

@@ -10,7 +10,8 @@ enum NodeConfigurationKeys {
 
     static let known: Set<String> = Set(
         [
-            "node.name", "node.zone", "node.weight", "data_dir", "seeds", "shards", "insecure",
+            "node.name", "node.zone", "node.weight", "node.clients", "data_dir", "seeds", "shards",
+            "insecure",
             "listen.client", "listen.peer", "listen.admin",
             "advertise.client", "advertise.peer", "advertise.admin", "advertise.client_url",
             "accounts.sign_up", "accounts.directory", "accounts.member_invites", "accounts.password_min",
@@ -31,7 +32,7 @@ enum NodeConfigurationKeys {
 
     private static let sectionKeys: [String] =
         OIDCSection.keys + pushKeys + EventsSection.keys + ServerSection.keys + PreviewsSection.keys
-        + CallsSection.keys
+        + CallsSection.keys + MediaSection.keys
 
     private static let pushKeys = [
         "push.apns.key_file", "push.apns.key_id", "push.apns.team_id", "push.apns.topic", "push.apns.url",

@@ -67,6 +67,9 @@ extension NodeConfiguration {
             trustedCertificates: files.text(push.caFile, "push.ca_file"))
         secrets.events = events.flatMap { files.secrets(of: $0) }
         secrets.logo = files.logo(server.logoFile, "server.logo_file")
+        if case .file(let path, let profile)? = media?.bucket.credentials {
+            files.checkCredentials(path, profile)
+        }
         guard files.problems.isEmpty else { throw ConfigurationFailure(files.problems) }
         return secrets
     }
@@ -134,6 +137,12 @@ private struct SecretFiles {
         let secrets = EventSecrets(text, trustedCertificates: certificates)
         if secrets == nil { refuse(events.secretFile, "events.secret_file", EventSecrets.expectation) }
         return secrets
+    }
+
+    mutating func checkCredentials(_ path: String, _ profile: String) {
+        do { _ = try BucketCredentials(file: path, profile: profile) } catch {
+            refuse(path, "media.s3.credentials_file", error.description)
+        }
     }
 
     private mutating func refuse(_ path: String, _ key: String, _ reason: String) {

@@ -67,6 +67,7 @@ package struct NodeMetrics: Sendable {
     package let mediaMissing = Gauge()
     package let mediaRepairs = Counter()
     package let mediaCompared = Counter()
+    package let bucketErrors = Counter()
 
     package let searchBacklog = Gauge()
     package let searchStaleVolumes = Gauge()
@@ -200,6 +201,9 @@ package struct NodeMetrics: Sendable {
         text.counter(
             "media_compared_files_total", "Files whose chunks were compared with the leader's list.",
             mediaCompared)
+        text.counter(
+            "media_bucket_errors_total", "Requests to the bucket for files that failed after their retries.",
+            bucketErrors)
     }
 
     private func writeProcess(_ text: inout PrometheusText) {

@@ -156,8 +156,10 @@ final class PeerAnsweringHandler: ChannelInboundHandler {
             switch frame {
             case .control(let id, let request):
                 if !isMember, case .fullSync = request { continue }
-                transport.delegate?.asked(request, from: node) { answer in
-                    channel.writePeerFrame(session.outgoing(.controlAnswer(id: id, answer)))
+                transport.delegate?.asked(request, from: node) { [transport] answer in
+                    let frame = PeerFrame.controlAnswer(id: id, answer)
+                    transport.framesSent.count(frame)
+                    channel.writePeerFrame(session.outgoing(frame))
                 }
             case .keepAlive: continue
             case .refused: return close(context)

@@ -83,13 +83,17 @@ package final class PeerQuestions: Sendable {
         }
         state.value.waiting[id] = Question(promise: promise, deadline: deadline)
         switch state.value.connection {
-        case .open(_, let channel, let session):
-            channel.writePeerFrame(session.outgoing(.control(id: id, request)))
+        case .open(_, let channel, let session): send(.control(id: id, request), channel, session)
         case .dialling: state.value.unsent.append((id, request))
         case .closed:
             state.value.unsent.append((id, request))
             dial(address, attempt: id)
         }
+    }
+
+    private func send(_ frame: PeerFrame, _ channel: any Channel, _ session: PeerSession) {
+        transport.framesSent.count(frame)
+        channel.writePeerFrame(session.outgoing(frame))
     }
 
     private func dial(_ address: PeerAddress, attempt: UInt64) {
@@ -131,7 +135,7 @@ package final class PeerQuestions: Sendable {
             let unsent = state.value.unsent
             state.value.unsent = []
             for (id, request) in unsent where state.value.waiting[id] != nil {
-                channel.writePeerFrame(session.outgoing(.control(id: id, request)))
+                send(.control(id: id, request), channel, session)
             }
             closeWhenIdle(attempt, channel)
         case .refused(let refusal, let isProven):

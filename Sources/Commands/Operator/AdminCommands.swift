@@ -74,7 +74,8 @@ struct Status: AsyncParsableCommand {
         for member in cluster.members {
             table.add([
                 String(member.number), member.name, member.state, member.gossip, String(member.leaders),
-                String(member.replicas), member.client, member.admin, member.zone ?? "-", member.version,
+                String(member.replicas), member.client.isEmpty ? "-" : member.client, member.admin,
+                member.zone ?? "-", member.version,
             ])
         }
         print(table.text)

@@ -114,6 +114,7 @@ public enum Mutant: String, CaseIterable, Sendable {
     case answerMisdirected = "ANSWER_MISDIRECTED"
     case leadershipEndMissed = "LEADERSHIP_END_MISSED"
     case ridersDropped = "RIDERS_DROPPED"
+    case refusedIndexRowsDropped = "REFUSED_INDEX_ROWS_DROPPED"
     // The shard.
     case stalePlanProposed = "STALE_PLAN_PROPOSED"
     case settledPlanKept = "SETTLED_PLAN_KEPT"

@@ -26,6 +26,8 @@ final class NodeAdmin: AdminSource {
     let isOpening = NIOLockedValueBox(false)
     /// Why no seed has admitted this node yet.
     let joinProblem = NIOLockedValueBox<String?>(nil)
+    /// How far this node has come in loading a backup.
+    let restoreStatus = NIOLockedValueBox<String?>(nil)
 
     init(
         name: String, logger: Logger, metrics: NodeMetrics, clock: NodeClock,
@@ -57,9 +59,11 @@ final class NodeAdmin: AdminSource {
     }
 
     func readiness() async -> HealthView {
-        HealthView(
-            reasons: joined?.readiness.reasons() ?? ["joining the cluster"]
-                + [joinProblem.withLockedValue { $0 }].compactMap(\.self))
+        guard let joined else {
+            return HealthView(
+                reasons: ["joining the cluster"] + [joinProblem.withLockedValue { $0 }].compactMap(\.self))
+        }
+        return HealthView(reasons: joined.readiness.reasons(restoring: restoreStatus.withLockedValue { $0 }))
     }
 
     func cluster(committed: Bool) async throws(AdminRefusal) -> ClusterView {

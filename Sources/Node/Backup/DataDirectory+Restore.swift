@@ -22,6 +22,7 @@ extension DataDirectory {
                 path: leftovers[0], reason: "it already exists and was not created by a restore")
         }
         try write(true, named: "RESTORING")
+        RestorePlan.remove(from: self)
         for leftover in leftovers {
             do { try files.removeItem(atPath: leftover) } catch {
                 throw .cannotWrite(path: leftover, reason: error.localizedDescription)

@@ -2,6 +2,8 @@ import Admin
 import Backup
 import Consensus
 import Logging
+import Model
+import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 import NodeConfig
@@ -151,7 +153,7 @@ struct NodeBackup: BackupSource {
             }
             let partition = PartitionID(UInt32(number))
             let reading = try await snapshot(of: RaftGroupID(partition), request)
-            var pace = BackupPace(bytesPerSecond: running.configuration.thresholds.moveBytesPerSecond)
+            let pace = BackupPace(bytesPerSecond: running.configuration.thresholds.moveBytesPerSecond)
             while true {
                 let step = try await running.readPool.runIfActive { reading.next() }
                 for block in step.blocks { try await sink(block) }
@@ -162,9 +164,25 @@ struct NodeBackup: BackupSource {
     }
 
     func sendMedia(_ request: MediaRequest, to sink: BackupSink) async throws {
-        let known = Set(request.known)
+        try await telling(sink) {
+            if let partitions = request.partitions {
+                var sender = FileSender(running: running, known: Set(request.known))
+                return try await sender.send(partitions, to: sink)
+            }
+            guard
+                running.configuration.media == nil
+                    || !Feature.release5.isEnabled(at: running.state.featureLevel)
+            else {
+                throw AdminRefusal.refused(
+                    "files may be in a bucket; run the backup again, with this release of martlet")
+            }
+            try await sendFilesOnDisk(known: Set(request.known), to: sink)
+        }
+    }
+
+    private func sendFilesOnDisk(known: Set<String>, to sink: BackupSink) async throws {
         let folder = MediaFolder(dataDirectory: running.configuration.dataDirectory)
-        var pace = BackupPace(bytesPerSecond: running.configuration.thresholds.moveBytesPerSecond)
+        let pace = BackupPace(bytesPerSecond: running.configuration.thresholds.moveBytesPerSecond)
         for media in try await running.readPool.runIfActive({ folder.files() }) {
             for hash in media.hashes where !known.contains(hash) {
                 let bytes = try await running.readPool.runIfActive { folder.read(hash, of: media) }
@@ -194,7 +212,11 @@ struct NodeBackup: BackupSource {
 
     /// The head of the HTTP answer has been sent already, so a refusal must be part of the body.
     private func telling(_ sink: BackupSink, _ body: () async throws -> Void) async throws {
-        do { try await body() } catch let refusal as AdminRefusal { try await sink(.failed(refusal.message)) }
+        do { try await body() } catch let refusal as AdminRefusal {
+            try await sink(.failed(refusal.message))
+        } catch let refusal as Refusal {
+            try await sink(.failed(refusal.message))
+        }
     }
 }
 
@@ -247,16 +269,19 @@ private final class RowReading: @unchecked Sendable {
 }
 
 /// Slows a reader down, so that clients hardly notice the backup.
-struct BackupPace {
+struct BackupPace: Sendable {
     private let bytesPerSecond: Double
     private let start = ContinuousClock.now
-    private var spent = 0.0
+    private let spent = NIOLockedValueBox(0.0)
 
     init(bytesPerSecond: UInt64) { self.bytesPerSecond = Double(max(1, bytesPerSecond)) }
 
-    mutating func spend(_ bytes: Int) async throws {
-        spent += Double(bytes)
-        let due = start + .seconds(spent / bytesPerSecond)
+    func spend(_ bytes: Int) async throws {
+        let total = spent.withLockedValue { spent in
+            spent += Double(bytes)
+            return spent
+        }
+        let due = start + .seconds(total / bytesPerSecond)
         if due > ContinuousClock.now { try await Task.sleep(until: due, clock: .continuous) }
     }
 }

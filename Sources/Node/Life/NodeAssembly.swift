@@ -105,7 +105,7 @@ final class NodeAssembly: Sendable {
                     self.directory.note(hasLeft: true)
                     throw NodeFailure.removed
                 }
-                try await self.admin.sampleRates { self.directory.note(hasLeft: true) }
+                try await self.runBackgroundWork()
             }
             if configuration.auth.jwksURL != nil { tasks.addTask { try await self.tokens.keepFresh() } }
             if let signOn {
@@ -115,6 +115,23 @@ final class NodeAssembly: Sendable {
             }
             tasks.addTask { for await failure in self.failures { throw failure } }
             // The first task that ends also ends the node.
+            try await tasks.next()
+            tasks.cancelAll()
+        }
+    }
+
+    private func runBackgroundWork() async throws {
+        guard let running = running.withLockedValue({ $0 }) else { return }
+        let restore = RestoreDriver(
+            directory: directory, running: running, status: admin.restoreStatus, logger: logger)
+        try await withThrowingTaskGroup(of: Void.self) { tasks in
+            tasks.addTask { try await self.admin.sampleRates { self.directory.note(hasLeft: true) } }
+            tasks.addTask {
+                try await restore.run()
+                try await IndexBuilder(
+                    state: running.state, ports: running.ports, cluster: running.clusterAccess
+                ).run()
+            }
             try await tasks.next()
             tasks.cancelAll()
         }
@@ -164,11 +181,13 @@ final class NodeAssembly: Sendable {
         let running = try await assemble(
             identity, node: node, cluster: cluster, transport: transport, memory: memory)
         self.running.withLockedValue { $0 = running }
-        _ = try await ListeningSockets.open(configuration.listen.client, key: "listen.client") {
-            try await running.gateway.start()
+        if configuration.node.acceptsClients {
+            _ = try await ListeningSockets.open(configuration.listen.client, key: "listen.client") {
+                try await running.gateway.start()
+            }
+            logger.info("listening for clients", metadata: ["net.address": "\(configuration.listen.client)"])
         }
         ListeningSockets.closeOnExec()
-        logger.info("listening for clients", metadata: ["net.address": "\(configuration.listen.client)"])
     }
 
     /// With `cluster.expect_nodes`, waits until an empty node has formed the cluster or has found members to join.
@@ -255,8 +274,12 @@ final class NodeAssembly: Sendable {
         ports.onChunk { request, peer, answer in
             Task { answer(await chunks.answer(request, from: peer)) }
         }
+        let bucket = try configuration.media.map {
+            try MediaBucket($0.bucket, cluster: cluster, metrics: metrics, logger: logger)
+        }
+        let files = try FileStore(keeper: chunks, bucket: bucket, settings: configuration.media)
         let media = MediaUpkeep(
-            state: state, ports: ports, clusterAccess: clusterAccess, keeper: chunks, loop: loops[0],
+            state: state, ports: ports, clusterAccess: clusterAccess, files: files,
             moveBytesPerSecond: configuration.thresholds.moveBytesPerSecond, metrics: metrics)
         var clientPort = GatewayConfiguration(
             host: configuration.listen.client.host, port: configuration.listen.client.port,
@@ -284,7 +307,7 @@ final class NodeAssembly: Sendable {
         let gateway = GatewayServer(
             configuration: clientPort,
             cluster: clusterAccess, tokens: tokens.verifier { state.accountKey }, group: group,
-            metrics: metrics, logger: quiet("martlet.client"), media: chunks,
+            metrics: metrics, logger: quiet("martlet.client"), media: files,
             clientURL: configuration.clientURL)
         let actions = OperatorActions(
             node: node, state: state, ports: ports, clock: clock, limits: configuration.limits,

@@ -1,6 +1,7 @@
 import Gateway
 import Logging
 import NodeConfig
+import ObjectStorage
 import Push
 import Sealing
 
@@ -22,6 +23,9 @@ package struct NodeCredentials: Sendable {
         keySetDownload = try Self.download(configuration, certificates: secrets.jwksCertificates)
         try await EventService.sender(configuration, secrets)?.shutdown()
         _ = try NodeSignOn(configuration, secrets, logger: Logger(label: "martlet"))
+        do { _ = try configuration.media.map { try Bucket($0.bucket, patience: .short) } } catch {
+            throw configuration.failure(key: "media.s3.ca_file", reason: "\(error)")
+        }
         if let settings = PushSettings(configuration.push, secrets.push) {
             do { try await PushSenders(settings).shutdown() } catch {
                 throw configuration.failure(key: "push", reason: "\(error)")

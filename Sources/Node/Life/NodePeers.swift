@@ -44,7 +44,8 @@ struct NodePeers {
             node: node, name: configuration.node.name, number: identity.number ?? 0, status: .alive,
             incarnation: Incarnation(bootEpoch: identity.bootEpoch),
             addresses: MemberAddresses(
-                client: "\(configuration.advertise.client)", peer: "\(configuration.advertise.peer)",
+                client: configuration.node.acceptsClients ? "\(configuration.advertise.client)" : "",
+                peer: "\(configuration.advertise.peer)",
                 admin: "\(configuration.advertise.admin)"),
             version: SoftwareVersion.text, zone: configuration.node.zone ?? "")
         let loop = loops[loops.count - 1]

@@ -74,12 +74,14 @@ final class Readiness: Sendable {
     var isFormed: Bool { state.isFormed }
 
     /// Empty when ready.
-    func reasons() -> [String] {
+    ///
+    /// - Parameter restoring: the progress of a restore that this node runs.
+    func reasons(restoring: String? = nil) -> [String] {
         var reasons: [String] = []
         let metadata = state.metadata
         guard metadata.formation != nil else { return ["joining the cluster"] }
         if metadata.members[node]?.state == .joining { reasons.append("joining the cluster") }
-        if let progress = metadata.formationProgress { reasons.append(progress) }
+        if let progress = metadata.formationProgress { reasons.append(restoring ?? progress) }
         if let reason = disk.reason { reasons.append(reason) }
         if state.service != .serving { reasons.append("\(state.service)") }
         let leaders = ports.leaders.all()

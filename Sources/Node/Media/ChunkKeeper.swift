@@ -18,7 +18,7 @@ import Vocabulary
 ///
 /// Chunks have threads of their own with a low priority, so that texts do not wait for films. At most a few chunks are
 /// on their way between nodes at a time, each in small pieces: a file is never in memory as a whole.
-final class ChunkKeeper: MediaStore {
+final class ChunkKeeper: Sendable {
     /// Chunks that are fetched from other nodes at once.
     private static let fetchesMax = 6
     /// What comes from other nodes is written in parts of this size, so that the log's syncs never wait behind much.
@@ -93,27 +93,14 @@ final class ChunkKeeper: MediaStore {
     }
 
     /// Waits until an upload may go on.
-    fileprivate func wait(for bytes: Int) async { await wait(for: bytes, pace) }
+    func wait(for bytes: Int) async { await wait(for: bytes, pace) }
 
     private func wait(for bytes: Int, _ pace: NIOLockedValueBox<UploadPace>) async {
         let pause = pace.withLockedValue { $0.pause(before: bytes, now: monotonicMicroseconds()) }
         if pause > 0 { try? await Task.sleep(for: .microseconds(pause)) }
     }
 
-    func draft(of file: MediaID, after tail: MediaChunk?) async throws(Refusal) -> any MediaDraft {
-        let draft = try await onDisk { [store] in try store.draft() }
-        if let tail {
-            let bytes = try await open(tail, of: file)
-            while draft.size < tail.size {
-                let piece = try await bytes.read(at: draft.size, count: ChunkRequest.bytesMax)
-                guard piece.readableBytes > 0 else { throw Self.noMajority }
-                try await onDisk { try piece.withUnsafeReadableBytes { try draft.write($0) } }
-            }
-        }
-        return FileDraft(draft, of: file, keeper: self)
-    }
-
-    fileprivate func keep(_ draft: ChunkDraft, of file: MediaID) async throws(Refusal) -> MediaChunk {
+    func keep(_ draft: ChunkDraft, of file: MediaID) async throws(Refusal) -> MediaChunk {
         let (chunk, pin) = try await onDisk { [store] in try store.adopt(draft) }
         try await spread(chunk, to: file, pin)
         return chunk
@@ -154,13 +141,8 @@ final class ChunkKeeper: MediaStore {
 
     // MARK: Reading
 
-    func open(_ chunk: MediaChunk, of file: MediaID) async throws(Refusal) -> any MediaBytes {
-        let (bytes, pin) = try await find(chunk, of: file)
-        return StoredBytes(bytes, pin, keeper: self)
-    }
-
     /// A chunk from this disk or, if it is not there or damaged, from any node that has it.
-    private func find(
+    func find(
         _ chunk: MediaChunk, of file: MediaID
     ) async throws(Refusal) -> (ChunkFile, ChunkPin) {
         let place = place(chunk, of: file)
@@ -317,43 +299,5 @@ private final class ChunkVote: Sendable {
             }
             if let result { continuation.resume(returning: result) }
         }
-    }
-}
-
-private final class FileDraft: MediaDraft {
-    private let draft: ChunkDraft
-    private let file: MediaID
-    private let keeper: ChunkKeeper
-
-    init(_ draft: ChunkDraft, of file: MediaID, keeper: ChunkKeeper) {
-        self.draft = draft
-        self.file = file
-        self.keeper = keeper
-    }
-
-    var size: Int { draft.size }
-
-    func write(_ bytes: ByteBuffer) async throws(Refusal) {
-        await keeper.wait(for: bytes.readableBytes)
-        try await keeper.onDisk { [draft] in try bytes.withUnsafeReadableBytes { try draft.write($0) } }
-    }
-
-    func keep() async throws(Refusal) -> MediaChunk { try await keeper.keep(draft, of: file) }
-}
-
-private final class StoredBytes: MediaBytes {
-    private let file: ChunkFile
-    private let pin: ChunkPin
-    private let keeper: ChunkKeeper
-
-    init(_ file: ChunkFile, _ pin: ChunkPin, keeper: ChunkKeeper) {
-        self.file = file
-        self.pin = pin
-        self.keeper = keeper
-    }
-
-    func read(at offset: Int, count: Int) async throws(Refusal) -> ByteBuffer {
-        let bytes = try await keeper.onDisk { [file] in file.read(at: offset, count: count) }
-        return ByteBuffer(bytes: bytes ?? [])
     }
 }

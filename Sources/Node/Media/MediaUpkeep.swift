@@ -40,23 +40,27 @@ final class MediaUpkeep: Sendable {
     private let state: NodeState
     private let ports: NodePorts
     private let clusterAccess: NodeClusterAccess
+    let files: FileStore
+    let bucketUpkeep: BucketUpkeep?
     private let keeper: ChunkKeeper
     private let mover: MediaMover
-    private let loop: any EventLoop
     private let bytesPerSecond: Double
     private let metrics: NodeMetrics
     private let own = NIOLockedValueBox(State())
 
     init(
-        state: NodeState, ports: NodePorts, clusterAccess: NodeClusterAccess, keeper: ChunkKeeper,
-        loop: any EventLoop, moveBytesPerSecond: UInt64, metrics: NodeMetrics
+        state: NodeState, ports: NodePorts, clusterAccess: NodeClusterAccess, files: FileStore,
+        moveBytesPerSecond: UInt64, metrics: NodeMetrics
     ) {
         node = ports.node
         self.state = state
         self.ports = ports
         self.clusterAccess = clusterAccess
-        self.keeper = keeper
-        self.loop = loop
+        self.files = files
+        keeper = files.keeper
+        bucketUpkeep = files.bucket.map {
+            BucketUpkeep(state: state, ports: ports, cluster: clusterAccess, files: files, bucket: $0)
+        }
         bytesPerSecond = Double(max(1, moveBytesPerSecond))
         mover = MediaMover(
             state: state, ports: ports, keeper: keeper, moveBytesPerSecond: moveBytesPerSecond)
@@ -64,13 +68,18 @@ final class MediaUpkeep: Sendable {
     }
 
     func start() {
-        let tasks = [
+        var tasks = [
             repeating(every: Self.errandPause) { await $0.runErrands() },
             repeating(every: Self.auditPause) { await $0.audit() },
             repeating(every: .seconds(1)) { $0.keeper.lookAtTexts() },
             repeating(every: .seconds(1)) { await $0.repair() },
             repeating(every: .seconds(60)) { await $0.scrub() },
         ]
+        if let bucketUpkeep {
+            tasks += [
+                Task { try? await bucketUpkeep.runCleanups() }, Task { try? await bucketUpkeep.runSweeps() },
+            ]
+        }
         own.withLockedValue { $0.tasks = tasks }
         ports.onCopyFiles { [mover] in mover.copyFiles(of: $0, to: $1) }
         Task { try? await keeper.onDisk { [store = keeper.store] in store.removeOrphans() } }
@@ -87,7 +96,9 @@ final class MediaUpkeep: Sendable {
     ) -> Task<Void, Never> {
         Task {
             while (try? await Task.sleep(for: pause)) != nil {
-                if Feature.release2.isEnabled(at: state.featureLevel), state.partitionCount > 0 {
+                if Feature.release2.isEnabled(at: state.featureLevel), state.partitionCount > 0,
+                    !state.metadata.isRestoring
+                {
                     await work(self)
                 }
             }
@@ -95,21 +106,7 @@ final class MediaUpkeep: Sendable {
     }
 
     private func ask(_ place: MediaPlace, _ request: FileRequest) async -> OperationResult {
-        await withCheckedContinuation { continuation in
-            clusterAccess.perform(.media(place, request), on: loop) { continuation.resume(returning: $0) }
-        }
-    }
-
-    /// How far each group is applied here.
-    private func applied() async -> [RaftGroupID: LogIndex] {
-        var indices: [RaftGroupID: LogIndex] = [:]
-        for shard in ports.shards {
-            let some = await withCheckedContinuation { continuation in
-                shard.post(.applied { continuation.resume(returning: $0) })
-            }
-            indices.merge(some) { $1 }
-        }
-        return indices
+        await clusterAccess.perform(.media(place, request))
     }
 
     /// Those that have had nothing to do with files. Of thousands, that is most, and asking each one's leader is expensive.
@@ -131,7 +128,7 @@ final class MediaUpkeep: Sendable {
     // MARK: What partitions tell each other
 
     private func runErrands() async {
-        let applied = await applied()
+        let applied = await ports.applied()
         let now = monotonicMicroseconds()
         let led = ports.ownLeaderships().compactMap(\.group.partition)
         let due = own.withLockedValue { own in
@@ -179,7 +176,7 @@ final class MediaUpkeep: Sendable {
     private func audit() async {
         let replicas = state.metadata.replicas(on: node)
         let held = Set(replicas.compactMap(\.group.partition))
-        let applied = await applied()
+        let applied = await ports.applied()
         let now = monotonicMicroseconds()
         let here = (try? await keeper.onDisk { [store = keeper.store] in store.partitions() }) ?? []
         // A replica that a move brings in is given its files by the leader.
@@ -256,9 +253,9 @@ final class MediaUpkeep: Sendable {
         var audit = ReplicaAudit(files: files)
         var missing: [ChunkPlace] = []
         while true {
-            let question = MediaQuery.inventory(after: audit.after)
+            let (question, holds) = (MediaQuery.inventory(after: audit.after), store.holdCount)
             guard case .media(.inventory(let page)) = await ask(.partition(partition), .read(question)),
-                let places = await compare(page, of: partition, in: &audit)
+                let places = await compare(page, of: partition, holds: holds, in: &audit)
             else { return nil }
             missing += places
             if !page.hasMore { return missing }
@@ -284,24 +281,30 @@ final class MediaUpkeep: Sendable {
     }
 
     private func compare(_ file: MediaID, of partition: PartitionID) async -> [ChunkPlace]? {
+        let holds = keeper.store.holdCount
         let answer = await ask(.partition(partition), .read(.find(file, chunk: 0, limit: Int(Int32.max))))
         guard let page = MediaInventory(found: answer) else { return nil }
         var audit = ReplicaAudit(files: [file])
-        return await compare(page, of: partition, in: &audit)
+        return await compare(page, of: partition, holds: holds, in: &audit)
     }
 
     /// Removes what the page does not want, and returns the chunks that are missing.
+    ///
+    /// - Parameter holds: `ChunkStore.holdCount` before the leader was asked.
     private func compare(
-        _ page: MediaInventory, of partition: PartitionID, in audit: inout ReplicaAudit
+        _ page: MediaInventory, of partition: PartitionID, holds: UInt64, in audit: inout ReplicaAudit
     ) async -> [ChunkPlace]? {
-        let result = try? await keeper.onDisk { [store = keeper.store, before = audit] in
+        let result = try? await keeper.onDisk {
+            [store = keeper.store, ledgers = ports.files, before = audit] in
             var audit = before
             var missing: [ChunkPlace] = []
             for order in audit.compare(page, chunks: { store.chunks(of: $0, in: partition) }) {
                 switch order {
                 case .fetch(let media, let chunk):
                     missing.append(ChunkPlace(partition: partition, media: media, chunk: chunk))
-                case .release(let media): store.release(media, in: partition)
+                case .release(let media):
+                    let isReleased = store.release(media, in: partition, unlessHeldSince: holds)
+                    if !isReleased { ledgers.update(partition) { $0.doubt(media) } }
                 case .trim(let media, let chunk): store.release(chunk, of: media, in: partition)
                 }
             }
@@ -387,5 +390,19 @@ final class MediaUpkeep: Sendable {
         }
         // Files that have vanished from the disk were not among them.
         for partition in Set(files.map(\.0)) { ports.files.update(partition) { $0.doubtAll() } }
+    }
+}
+
+extension NodePorts {
+    /// How far each group is applied here.
+    func applied() async -> [RaftGroupID: LogIndex] {
+        var indices: [RaftGroupID: LogIndex] = [:]
+        for shard in shards {
+            let some = await withCheckedContinuation { continuation in
+                shard.post(.applied { continuation.resume(returning: $0) })
+            }
+            indices.merge(some) { $1 }
+        }
+        return indices
     }
 }

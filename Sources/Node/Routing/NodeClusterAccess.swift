@@ -13,7 +13,7 @@ package final class NodeClusterAccess: ClusterAccess {
     package let clusterID: ClusterID
     private let ports: NodePorts
     private let state: NodeState
-    private let hosts: [NodeHostActor]
+    let hosts: [NodeHostActor]
     private let ready: @Sendable () -> Bool
     private let origins: ClientOrigins
     let surveyor: Surveyor
@@ -119,7 +119,17 @@ package final class NodeClusterAccess: ClusterAccess {
             }
             if let refusal { return Survey(refusal: refusal) }
         }
-        return await surveyor.survey(question, patience: .milliseconds(Int64(clamping: patienceMilliseconds)))
+        let patience = TimeAmount.milliseconds(Int64(clamping: patienceMilliseconds))
+        guard state.metadata.hasIndexes,
+            var indexed = IndexedSurvey(question, partitionCount: state.partitionCount)
+        else {
+            return await surveyor.survey(question, patience: patience)
+        }
+        while let next = indexed.next {
+            indexed.answered(
+                await surveyor.survey(next.question, among: Set(next.partitions), patience: patience))
+        }
+        return indexed.result
     }
 
     /// Only a group's leader knows whether a change needs a newer feature. If it says so, the feature is enabled before

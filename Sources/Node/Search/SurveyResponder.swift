@@ -75,6 +75,15 @@ final class SurveyResponder: Sendable {
                     query, now: self.clock.timestamp(), retentionMilliseconds: self.retentionMilliseconds)
                 return .messages(finder.find(in: Array(readers.values)))
             }
+        case .candidates(let query):
+            let count = ports.partitionCount
+            return await read(readers(of: request.partitions), on: lookups) { readers in
+                .candidates(readers.flatMap { $1.candidates(for: query, in: $0, count: count) })
+            }
+        case .positions(let query):
+            return await read(confirmedReaders(of: request.partitions), on: lookups) { readers in
+                readers.values.first?.positions(for: query) ?? .positions([], hasMore: false)
+            }
         }
     }
 

@@ -30,8 +30,10 @@ final class Surveyor: Sendable {
     }
 
     /// Needs `Feature.release3`, unless the question has a `batchRead`.
-    func survey(_ question: SurveyQuestion, patience: TimeAmount) async -> Survey {
-        var missing = question.partitions(count: ports.partitionCount)
+    func survey(_ question: SurveyQuestion, among: Set<PartitionID>? = nil, patience: TimeAmount) async
+        -> Survey
+    {
+        var missing = among ?? question.partitions(count: ports.partitionCount)
         var findings: [SurveyFinding] = []
         let deadline = NIODeadline.now() + patience
         repeat {

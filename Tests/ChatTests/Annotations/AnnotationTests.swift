@@ -1,3 +1,4 @@
+import Codec
 import Model
 import Testing
 import Vocabulary
@@ -185,6 +186,16 @@ struct AnnotationTests {
         #expect(rows(containing: "bob's") + rows(containing: star) == 0)
     }
 
+    @Test func aStarThatArrivesAfterItsUsersErasureIsRefused() throws {
+        var erasure = EraseMemberCommand(
+            request: EraseMemberRequest(user: bob, conversation: club, from: Seq(1)), at: Timestamp(3_000))
+        erasure.marksMember = true
+        #expect(try Command(decoding: Command.eraseMember(erasure).encoded()) == .eraseMember(erasure))
+        try store.apply(.eraseMember(erasure))
+        #expect(try write(bob, star, "late") == Refusal.noSuchMessage.code)
+        #expect(rows(containing: star) == 0)
+    }
+
     private func vote(epoch: UInt64) throws -> RefusalCode? {
         let envelope = Envelope(generation: 1, epoch: epoch, memberEpoch: 1, message: [7], body: [9])
         let content = AnnotationContent(
@@ -209,8 +220,8 @@ struct AnnotationTests {
     @Test func ordersRiseAboveThoseThatARestoreHasLost() throws {
         try write(bob, "vote", "a")
         var state = StateTransaction(base: store)
-        let restoration = Restoration(number: RestoreNumber(1), partitionCount: 1, begun: Timestamp(4_000))
-        for stage in Restoration.Stage.allCases { _ = restoration.step(stage, from: nil, in: &state) }
+        let restoration = Restoration(RestoreSettings(number: RestoreNumber(1), begun: Timestamp(4_000)))
+        for stage in Restoration.stages { _ = restoration.step(stage, from: nil, in: &state) }
         store.write(state.changes)
         try write(cat, "vote", "b")
         try write(cat, star, "1")

@@ -152,8 +152,8 @@ struct EncryptionTests {
     @Test func aRestoreClosesTheGenerationAndDropsOneTimePackages() throws {
         var state = StateTransaction(base: try storeWithKeys())
         _ = state.apply(.commit(commit(1, 0, in: annBob, peer: bob)), at: Timestamp(3))
-        let restoration = Restoration(number: RestoreNumber(1), partitionCount: 1, begun: Timestamp(4))
-        for stage in Restoration.Stage.allCases { _ = restoration.step(stage, from: nil, in: &state) }
+        let restoration = Restoration(RestoreSettings(number: RestoreNumber(1), begun: Timestamp(4)))
+        for stage in Restoration.stages { _ = restoration.step(stage, from: nil, in: &state) }
         #expect(state.claim(Self.phone, of: ann)?.message == [5])
         let floor: UInt64 = 1 << 39
         for (generation, epoch, succeeds) in [(1, 1, false), (2, 0, false), (floor + 1, 0, true)]

@@ -182,8 +182,8 @@ import Vocabulary
         publish(phone)
         endPhonesSession(by: .lapse)
         var state = StateTransaction(base: cluster.store(of: ann))
-        let restoration = Restoration(number: RestoreNumber(1), partitionCount: 1, begun: Timestamp(4))
-        for stage in Restoration.Stage.allCases { _ = restoration.step(stage, from: nil, in: &state) }
+        let restoration = Restoration(RestoreSettings(number: RestoreNumber(1), begun: Timestamp(4)))
+        for stage in Restoration.stages { _ = restoration.step(stage, from: nil, in: &state) }
         let claimed = state.claim(phone, of: ann)
         let kept = state.signedOutDevices(of: ann)
         #expect(claimed?.message == [3])

@@ -20,34 +20,7 @@ struct RestorationTests {
 
     /// A new cluster with the rows that each partition had when it was read.
     private func restored(_ rows: [Rows], number: UInt16 = 1) -> TestCluster {
-        let new = TestCluster(partitions: Self.count)
-        for (place, rows) in rows.enumerated() {
-            var changes = StateChanges()
-            for (key, value) in rows { changes.set(key, value) }
-            new.partitions[place].store.write(changes)
-        }
-        let restoration = Restoration(
-            number: RestoreNumber(number), partitionCount: Self.count, begun: Timestamp(1_000_000))
-        for stage in Restoration.Stage.allCases {
-            for place in 0..<Self.count {
-                var key: [UInt8]?
-                repeat {
-                    var transaction = StateTransaction(base: new.partitions[place].store)
-                    let progress = restoration.step(stage, from: key, in: &transaction)
-                    new.partitions[place].store.write(transaction.changes)
-                    for (partition, updates) in progress.updates {
-                        let store = new.partitions[Int(partition.raw)].store
-                        var transaction = StateTransaction(base: store)
-                        restoration.take(updates, in: &transaction)
-                        store.write(transaction.changes)
-                    }
-                    key = progress.next
-                } while key != nil
-            }
-        }
-        for place in 0..<Self.count { new.failover(place) }
-        new.settle()
-        return new
+        TestCluster(restoring: rows, into: Self.count, number: number)
     }
 
     private func row(of user: UserID, in cluster: TestCluster) -> InboxRow? {

@@ -248,7 +248,8 @@ struct CommandCodecTests {
         let bytes = all.map { Command.encode([$0]) }
         #expect(
             GoldenFile("commands", of: "data format", DataFormat.current).differences("command", bytes) == [])
-        let sampled = Set(bytes.map { $0[2] })
+        // `GrowthWireTests` has the samples of these.
+        let sampled = Set(bytes.map { $0[2] } + [22, 93, 94, 240, 241])
         for kind in UInt8.min...UInt8.max where !sampled.contains(kind) {
             #expect(
                 throws: DecodingFailure.unknown(field: "command", value: UInt64(kind)),

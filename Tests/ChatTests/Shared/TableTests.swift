@@ -27,6 +27,8 @@ struct TableTests {
         .keyNotes: 0xC0, .keyNoteData: 0xC1,
         .annotations: 0xD0, .annotationSummaries: 0xD1, .ownAnnotations: 0xD2,
         .calls: 0xD8, .pastCalls: 0xD9,
+        .peopleIndex: 0x26, .indexFeed: 0x27, .indexQueue: 0x28, .indexSources: 0x29, .annotationIndex: 0x2A,
+        .restoreStage: 0x3E, .fileCleanups: 0x48,
     ]
 
     @Test func everyTableKeepsItsByte() {
@@ -39,6 +41,21 @@ struct TableTests {
         for (byte, tables) in owners { #expect(tables.map(\.rawValue) == [byte], "\(tables)") }
     }
 
+    @Test func everyRowFollowsItsOwnerIntoOtherPartitions() {
+        var counts: [String: Int] = [:]
+        for table in Tables.Table.allCases {
+            guard case .hash(let hash)? = Tables.owner(of: key(in: table)) else {
+                #expect(Tables.owner(of: key(in: table)) != nil, "\(table)")
+                continue
+            }
+            let owner = [("ann", ann.placementHash), ("club", club.placementHash)].first {
+                $0.1 >> 4 == hash >> 4
+            }
+            counts[owner?.0 ?? "\(table)", default: 0] += 1
+        }
+        #expect(counts == ["ann": 40, "club": 35])
+    }
+
     @Test func aKeyNamesItsTable() {
         #expect(Tables.name(ofKey: key(in: .members)) == "members (0x05)")
         #expect(Tables.name(ofKey: key(in: .restore)) == "restore (0x3F)")
@@ -48,18 +65,19 @@ struct TableTests {
     /// A key, or its beginning, as the table's feature builds it.
     private func key(in table: Tables.Table) -> [UInt8] {
         let id = UInt128ID(high: 1, low: 2)
-        let (seq, media, secret) = (Seq(1), MediaID(raw: id), InviteSecret(raw: id))
+        let (seq, secret) = (Seq(1), InviteSecret(raw: id))
+        let media = MediaID(hash60: ann.placementHash >> 4, salt: 8)
         let sendID = ClientMessageID(unchecked: "1")
         let entry = AuditEntry(
             microseconds: 1, nonce: 2, action: "", target: "", detail: "", source: "", node: "")
         let report = Report(
-            id: ReportID(raw: id),
+            id: ReportID(raw: MessageID(conversation: club, seq: seq).raw),
             request: NewReport(message: MessageID(raw: id), reporter: ann, reason: "", disclosedText: nil),
             at: .zero, conversation: club, groupName: nil, sender: bob, sentAt: .zero, type: .text,
             content: "", isTruncated: false)
         return switch table {
         case .conversations: Tables.conversation(club)
-        case .byMessage: Tables.byMessage(hash60: 1)
+        case .byMessage: Tables.byMessage(hash60: club.placementHash >> 4)
         case .messages: Tables.message(club, seq)
         case .dedup: Tables.dedup(club, ann, sendID)
         case .members: Tables.member(club, ann)
@@ -70,7 +88,17 @@ struct TableTests {
         case .calls: Tables.call(club)
         case .pastCalls: Tables.pastCalls(club)
         case .annotationSummaries: Tables.annotationSummary(club, seq)
-        case .ownAnnotations: Tables.ownAnnotations(ann, AnnotationKind(unchecked: "vote"), before: nil).lower
+        case .ownAnnotations:
+            Tables.ownAnnotation(
+                ann, AnnotationKind(unchecked: "vote"),
+                SearchPosition(time: .zero, conversation: club, seq: seq))
+        case .annotationIndex: Tables.annotationIndex(key(in: .ownAnnotations))
+        case .peopleIndex: PeopleIndex.prefix(.name, "ann")
+        case .indexFeed: Tables.indexFeed
+        case .indexQueue: Tables.indexChange(.zero)
+        case .indexSources: Tables.indexSource(PartitionID(1))
+        case .restoreStage: Tables.restoreStage
+        case .fileCleanups: Tables.fileCleanup(FileObjects(media, stay: 0))
         case .receiptTimes: Tables.receiptTime(club, ann, .read, seq)
         case .expiries: Tables.expiry(.zero, club, seq)
         case .groupProfiles: Tables.groupProfile(club)
@@ -93,7 +121,7 @@ struct TableTests {
         case .erasures: Tables.erasure(ann, club)
         case .pushOutbox: Tables.pushOutbox(ann, club)
         case .profiles: Tables.profile(ann)
-        case .names: Tables.name("ann", ann)
+        case .names: Tables.name("lee", ann)
         case .accounts: Tables.account(ann)
         case .signIns: Tables.signIn(ann, phone)
         case .seats: Tables.seat(club, secret, ann)
@@ -120,7 +148,7 @@ struct TableTests {
         case .renewals: Tables.renewal(.zero, ann)
         case .suspensions: Tables.suspension(ann)
         case .access: Tables.access(ann)
-        case .providerNames: Tables.providerName("ann", ann)
+        case .providerNames: Tables.providerName("lee", ann)
         case .providerSessions: Tables.providerSessions(ann)
         case .audit: Tables.audit(entry)
         case .reports: Tables.report(report.id)

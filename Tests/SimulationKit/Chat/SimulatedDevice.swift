@@ -175,6 +175,7 @@ struct ChatPlan {
     var erasesAccounts = false
     /// It leaves its imports to their groups.
     var keepsImports = false
+    var hasIndexes = false
     /// Devices create invite links and join with them.
     var usesLinks = false
     /// Leaders send outgoing events to an unreliable receiver.

@@ -123,6 +123,8 @@ extension Simulation {
         case .refused(let refusal):
             switch refusal.code {
             case .unknown, .unavailable, .overloaded, .draining, .rateLimited, .storageFull: break
+            // A sign-up can be repeated for a day, and a leader that guesses the time can be off by more.
+            case .userExists where !chat.checker.judgesTimes: break
             default: chat.checker.fail("member\(number): \(what) was refused: \(refusal)")
             }
         default: chat.checker.fail("member\(number): the answer to \(what) is \(result)")

@@ -27,6 +27,7 @@ enum ChatEvent {
     case sign(device: Int)
     case moderate
     case provision
+    case buildIndexes
     case providerSaid(ProviderCall, PushJobResult.Ending, node: Int, boot: Int)
     case event(EventStep, node: Int, boot: Int)
 }
@@ -95,6 +96,7 @@ extension Simulation {
         beginAccounts()
         beginSuspensions()
         beginProvisioning()
+        beginIndexes()
     }
 
     func run(_ event: ChatEvent) {
@@ -114,6 +116,7 @@ extension Simulation {
         case .sign(let device): sign(device)
         case .moderate: moderate()
         case .provision: provision()
+        case .buildIndexes: buildIndexes()
         case .event(let step, let number, let boot): run(step, node: number, boot: boot)
         case .providerSaid(let call, let ending, let number, let boot):
             onNode(number, .chat(event), boot: boot) { providerSaid(ending, to: call, on: $0) }
@@ -239,9 +242,12 @@ extension Simulation {
                 }
             }
         }
-        return nil
+        return whatIsWrongWithIndexes()
     }
 
     /// Everything else is checked as it happens, and by `whatIsMissingInChat`.
-    func checkChatAtEnd() { checkErasures() }
+    func checkChatAtEnd() {
+        checkErasures()
+        checkRowOwners()
+    }
 }

@@ -60,9 +60,10 @@ struct MediaDesk {
 
     func begin(size: Int, type: String?, name: String?) async throws(Refusal) -> MediaFile {
         var generator = SystemRandomNumberGenerator()
-        let file = MediaBeginning(
+        var file = MediaBeginning(
             owner: user, salt: generator.next(), size: size, type: ContentType.stored(type), name: name,
             bytesPerUser: limits.mediaBytesPerUser)
+        file.isInBucket = store.uploadsToBucket
         return try await cluster.file(.owner(user), .write(.begin(file))).0
     }
 
@@ -125,8 +126,10 @@ struct MediaDesk {
         var answer = HTTPAnswer(
             status: status, headers: headers, body: ByteBuffer(), bytesLeftOut: part.count)
         if !isHead, !part.isEmpty {
-            answer.source = MediaDownload(
+            let download = MediaDownload(
                 file, part, chunks: chunks, from: first, store: store, cluster: cluster)
+            try await download.openFirstChunk()
+            answer.source = download
         }
         return answer
     }
@@ -182,8 +185,8 @@ struct MediaDesk {
         while !copy.isComplete {
             guard !chunks.isEmpty else { throw Self.unknown }
             for chunk in chunks {
-                try await store.copy(chunk, of: media, to: copy.id)
-                if let hash { try await read(chunk, of: media, into: hash) }
+                try await store.copy(chunk, of: file, to: copy)
+                if let hash { try await read(chunk, of: file, into: hash) }
             }
             let end = copy.received + chunks.reduce(0) { $0 + $1.size }
             let isEnd = end == file.size
@@ -201,9 +204,9 @@ struct MediaDesk {
     }
 
     private func read(
-        _ chunk: MediaChunk, of media: MediaID, into hash: Checksum
+        _ chunk: MediaChunk, of file: MediaFile, into hash: Checksum
     ) async throws(Refusal) {
-        let bytes = try await store.open(chunk, of: media)
+        let bytes = try await store.open(chunk, of: file)
         var offset = 0
         while offset < chunk.size {
             let piece = try await bytes.read(at: offset, count: 128 << 10)

@@ -8,7 +8,7 @@ actor MediaDownload: AnswerSource {
     /// How many chunks are looked up at a time.
     static let pageChunks = 256
 
-    private let file: MediaFile
+    private var file: MediaFile
     private let store: any MediaStore
     private let cluster: RestCluster
     /// The part of the file that has not been sent yet.
@@ -30,6 +30,9 @@ actor MediaDownload: AnswerSource {
         self.cluster = cluster
     }
 
+    /// Call this before the response begins, so that the client gets an error instead of a broken connection.
+    func openFirstChunk() async throws(Refusal) { _ = try await chunk(range.lowerBound / MediaChunk.sizeMax) }
+
     func next() async throws(Refusal) -> ByteBuffer? {
         guard !range.isEmpty else { return nil }
         let number = range.lowerBound / MediaChunk.sizeMax
@@ -47,17 +50,28 @@ actor MediaDownload: AnswerSource {
     private func chunk(_ number: Int) async throws(Refusal) -> any MediaBytes {
         if let open, open.number == number { return open.bytes }
         open = nil
-        if !(firstChunk..<firstChunk + chunks.count).contains(number) {
-            let query = MediaQuery.find(file.id, chunk: number, limit: Self.pageChunks)
-            (_, chunks) = try await cluster.file(.file(file.id), .read(query))
-            firstChunk = number
-        }
+        if !(firstChunk..<firstChunk + chunks.count).contains(number) { try await lookUp(from: number) }
         guard let chunk = chunks.dropFirst(number - firstChunk).first else {
             throw Refusal(.gone, "the file is gone")
         }
-        let bytes = try await store.open(chunk, of: file.id)
+        let bytes: any MediaBytes
+        do throws(Refusal) {
+            bytes = try await store.open(chunk, of: file)
+        } catch {
+            // The file may have moved since it was looked up.
+            let location = file.location
+            try await lookUp(from: number)
+            guard file.location != location else { throw error }
+            bytes = try await store.open(chunk, of: file)
+        }
         open = (number, bytes)
         return bytes
+    }
+
+    private func lookUp(from number: Int) async throws(Refusal) {
+        let query = MediaQuery.find(file.id, chunk: number, limit: Self.pageChunks)
+        (file, chunks) = try await cluster.file(.file(file.id), .read(query))
+        firstChunk = number
     }
 }
 

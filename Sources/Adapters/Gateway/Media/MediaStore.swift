@@ -5,24 +5,28 @@ import Vocabulary
 /// Stores the bytes of uploaded files. Implemented by the node. Operations (`Operation.media`) record which chunks a
 /// file consists of, and who owns it.
 package protocol MediaStore: AnyObject, Sendable {
+    /// Whether new files are stored in the bucket.
+    var uploadsToBucket: Bool { get }
+
     /// Starts a new chunk of a file.
     ///
     /// - Parameter tail: the file's last chunk, if it is not full. The new chunk begins with the same bytes and
     ///   replaces it.
-    func draft(of file: MediaID, after tail: MediaChunk?) async throws(Refusal) -> any MediaDraft
+    func draft(of file: MediaFile, after tail: MediaChunk?) async throws(Refusal) -> any MediaDraft
 
-    /// Opens a chunk, on whichever node it is.
-    func open(_ chunk: MediaChunk, of file: MediaID) async throws(Refusal) -> any MediaBytes
+    /// Opens a chunk, wherever it is.
+    func open(_ chunk: MediaChunk, of file: MediaFile) async throws(Refusal) -> any MediaBytes
 
-    /// Adds a chunk of one file to another file. Returns when it is durable on a majority of that file's replicas.
-    func copy(_ chunk: MediaChunk, of file: MediaID, to other: MediaID) async throws(Refusal)
+    /// Adds a chunk of one file to another file. Returns when it is durable at that file's location.
+    func copy(_ chunk: MediaChunk, of file: MediaFile, to other: MediaFile) async throws(Refusal)
 }
 
 /// One caller at a time.
 package protocol MediaDraft: AnyObject, Sendable {
     var size: Int { get }
     func write(_ bytes: ByteBuffer) async throws(Refusal)
-    /// Returns when the chunk is durable on a majority of the file's replicas. Nothing can be written afterwards.
+    /// Returns when the chunk is durable: in the bucket, or on a majority of the file's replicas. Nothing can be written
+    /// afterwards.
     func keep() async throws(Refusal) -> MediaChunk
 }
 

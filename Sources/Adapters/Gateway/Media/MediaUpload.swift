@@ -3,8 +3,8 @@ import NIOCore
 import Sealing
 import Vocabulary
 
-/// Writes the body of a request into a file, chunk by chunk. Each chunk is durable on a majority of the file's
-/// replicas before the log records it. While one chunk is made durable, the next one arrives.
+/// Writes the body of a request into a file, chunk by chunk. Each chunk is durable before the log records it.
+/// While one chunk is made durable, the next one arrives.
 struct MediaUpload {
     /// The hash that the client has announced for the body.
     struct Expected {
@@ -111,7 +111,7 @@ struct MediaUpload {
                 if let draft {
                     current = draft
                 } else {
-                    current = try await store.draft(of: file.id, after: tail)
+                    current = try await store.draft(of: file, after: tail)
                 }
                 let room = MediaChunk.sizeMax - current.size
                 guard let slice = bytes.readSlice(length: min(room, bytes.readableBytes)) else { break }

@@ -7,7 +7,7 @@ import Vocabulary
 
 /// Writing annotations, and listing one's own.
 extension RestRoutes {
-    /// In tokens of the user's rate limit, besides those of any request: the list asks every partition.
+    /// In tokens of the user's rate limit, besides those of any request: the list asks many partitions.
     private static var annotationListCost: Int { 5 }
 
     func addAnnotations(to router: Router<RestContext>) {

@@ -38,7 +38,7 @@ extension RestRoutes {
             let user = try await context.own(request)
             if body.has("username") {
                 let username = try body.username()
-                // This asks every partition.
+                // This asks many partitions.
                 try context.admit(try owner(context), more: 50)
                 try await Usernames(cluster: context.cluster).set(username, for: user)
             }
@@ -81,7 +81,7 @@ extension RestRoutes {
         }
         let limit = try Self.limit(request, standard: 20, max: Self.peopleQueryMax)
         try checkDirectory(context)
-        // This asks every partition.
+        // This asks many partitions.
         let viewer = try await context.own(request, more: 50)
         let typed = String(Substring(text.unicodeScalars.prefix(Self.searchScalarsMax))).withoutOuterSpaces
         let id = UserID(typed)?.lowercased.text ?? ""

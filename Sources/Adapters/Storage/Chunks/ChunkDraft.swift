@@ -52,8 +52,16 @@ package final class ChunkDraft: @unchecked Sendable {
         }.get()
     }
 
+    /// The bytes that were written.
+    package func contents() throws(StorageFailure) -> [UInt8] {
+        guard let bytes = ChunkFile(path)?.read(at: 0, count: size), bytes.count == size else {
+            throw FileSystem.failure("read", path)
+        }
+        return bytes
+    }
+
     /// Returns the chunk with its hash. Nothing may be written afterwards.
-    func finish() throws(StorageFailure) -> MediaChunk {
+    package func finish() throws(StorageFailure) -> MediaChunk {
         var whole = SHA256()
         swap(&whole, &hash)
         let digest = whole.finish()

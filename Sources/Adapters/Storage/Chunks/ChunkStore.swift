@@ -20,6 +20,14 @@ package final class ChunkStore: Sendable {
         var chunks: [ChunkHash: UInt64] = [:]
     }
 
+    /// Numbers the calls of `hold`.
+    private struct RecentHolds: Sendable {
+        var count: UInt64 = 0
+        var last: [MediaID: UInt64] = [:]
+        /// Holds up to this one are no longer in `last`.
+        var forgotten: UInt64 = 0
+    }
+
     let directory: String
     private let drafts = Atomic<UInt64>(0)
     /// Chunks that are being read or copied, and must not be removed yet.
@@ -27,6 +35,7 @@ package final class ChunkStore: Sendable {
     private let verified = Mutex(Verified())
     /// Files whose directories have been synced.
     private let durable = Mutex<Set<MediaID>>([])
+    private let holds = Mutex(RecentHolds())
 
     private static let verifiedMicroseconds: UInt64 = 600_000_000
     private static let rememberedMax = 8_192
@@ -86,6 +95,11 @@ package final class ChunkStore: Sendable {
     package func hold(
         _ chunk: ChunkHash, for media: MediaID, in partition: PartitionID
     ) throws(StorageFailure) -> Bool {
+        holds.withLock { holds in
+            if holds.last.count >= Self.rememberedMax { (holds.last, holds.forgotten) = ([:], holds.count) }
+            holds.count += 1
+            holds.last[media] = holds.count
+        }
         let source = path(of: chunk)
         guard isRight(chunk, at: source) else { return false }
         do {
@@ -202,6 +216,18 @@ package final class ChunkStore: Sendable {
         for chunk in chunks(of: media, in: partition) { release(chunk, of: media, in: partition) }
         durable.withLock { _ = $0.remove(media) }
         rmdir(path(of: media, in: partition))
+    }
+
+    /// How many calls of `hold` have begun.
+    package var holdCount: UInt64 { holds.withLock { $0.count } }
+
+    /// Removes a file, unless it may have got a chunk since `holdCount` had this value.
+    package func release(_ media: MediaID, in partition: PartitionID, unlessHeldSince count: UInt64) -> Bool {
+        holds.withLock { holds in
+            guard holds.last[media] ?? holds.forgotten <= count else { return false }
+            release(media, in: partition)
+            return true
+        }
     }
 
     /// Call this when the partition has moved to other nodes.

@@ -3,16 +3,17 @@ import Backup
 import Foundation
 import MartletClient
 import NodeConfig
+import ObjectStorage
 
 /// `martlet backup DIR` and its subcommands.
 struct BackupCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "backup", abstract: "Back up a running cluster into a directory.",
+        commandName: "backup", abstract: "Back up a running cluster into a directory or a bucket.",
         discussion: """
             Each run adds a generation, which shares unchanged data with the others; --keep says how many stay. \
             An interrupted backup resumes.
             """,
-        subcommands: [BackupCopy.self, BackupList.self, BackupCheck.self],
+        subcommands: [BackupCopy.self, BackupList.self, BackupCheck.self, BackupVerify.self],
         defaultSubcommand: BackupCopy.self)
 }
 
@@ -22,12 +23,11 @@ struct BackupCopy: AsyncParsableCommand {
 
     @OptionGroup var options: AdminOptions
 
-    @Argument(help: "Backup directory. Created if it does not exist.", completion: .directory)
-    var directory: String
+    @OptionGroup var backup: BackupOptions
 
     @Option(
         help:
-            "Keep this many generations, from 1 to 1000. (default: as in the last run into this directory, or 1)"
+            "Keep this many generations, from 1 to 1000. (default: as in the last run into this backup, or 1)"
     )
     var keep: Int?
 
@@ -38,12 +38,13 @@ struct BackupCopy: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let endpoint = try options.endpoint()
+        let address = try backup.address()
         let token = try options.readToken()
-        let first = try await BackupNode(endpoint, token: token)
-        let folder = try BackupFolder(path: directory, isNew: true)
-        var run = try await BackupRun(folder: folder, first: first, token: token, isSilent: options.json)
-        let summary = try await run.run(keep: keep)
+        let first = try await BackupNode(options.endpoint(), token: token)
+        let summary = try await BackupFolder.open(address, for: .write) { folder in
+            var run = try await BackupRun(folder: folder, first: first, token: token, isSilent: options.json)
+            return try await run.run(keep: keep)
+        }
         if options.json { return try CommandJSON.show(summary) }
         print(
             """
@@ -54,15 +55,14 @@ struct BackupCopy: AsyncParsableCommand {
     }
 }
 
-struct BackupCheck: ParsableCommand {
+struct BackupCheck: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "check", abstract: "Verify the checksums of all files in a backup.",
         discussion:
             "Checks all generations, or the one that --at selects. Exits with 65 if any file is missing or damaged."
     )
 
-    @Argument(help: "Backup directory.", completion: .directory)
-    var directory: String
+    @OptionGroup var backup: BackupOptions
 
     @OptionGroup var generation: GenerationOption
 
@@ -77,30 +77,31 @@ struct BackupCheck: ParsableCommand {
         var bytes: Int
     }
 
-    func run() throws {
-        let folder = try BackupFolder(path: directory, isNew: false)
-        let manifest = try folder.requireManifest(at: generation.time)
+    func run() async throws { try await backup.open(for: .read, check) }
+
+    private func check(_ folder: BackupFolder) async throws {
+        let manifest = try await folder.generation(at: generation.time)
         var files = Set(manifest.files)
         var count = 1
         if generation.time == nil {
             count = 0
-            let failures = try folder.readGenerations { each in
+            let failures = try await folder.readGenerations { each in
                 files.formUnion(each.files)
                 count += 1
             }
             if let failure = failures.first { throw failure }
         }
         let progress = CopyProgress("files", of: files.count, isSilent: json)
-        var damaged: [String: BackupFailure] = [:]
-        for name in files {
-            do {
-                progress.add(bytes: try folder.read(name).count, done: 1)
-            } catch let failure as BackupFailure {
-                damaged[name] = failure
+        let results = try await files.map(atOnce: 4) { name -> (String, BackupFailure)? in
+            do { progress.add(bytes: try await folder.read(name).count, done: 1) } catch let failure
+                as BackupFailure
+            {
+                return (name, failure)
             }
+            return nil
         }
         progress.finish()
-        try report(damaged, in: folder)
+        try await report(Dictionary(results.compactMap(\.self)) { first, _ in first }, in: folder)
         let summary = Summary(
             cluster: manifest.cluster, time: manifest.time, generations: count, files: files.count,
             bytes: progress.bytes)
@@ -114,10 +115,10 @@ struct BackupCheck: ParsableCommand {
     }
 
     /// Throws the first damage, with the generations that cannot be restored.
-    private func report(_ damaged: [String: BackupFailure], in folder: BackupFolder) throws {
+    private func report(_ damaged: [String: BackupFailure], in folder: BackupFolder) async throws {
         guard let first = damaged.keys.min(), var failure = damaged[first] else { return }
         var times: [String] = []
-        _ = try folder.readGenerations { each in
+        _ = try await folder.readGenerations { each in
             if each.files.contains(where: { damaged[$0] != nil }) { times.append(each.time) }
         }
         failure.description +=

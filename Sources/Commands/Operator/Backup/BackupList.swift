@@ -4,14 +4,13 @@ import Foundation
 import NodeConfig
 
 /// `martlet backup list DIR`.
-struct BackupList: ParsableCommand {
+struct BackupList: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "List the generations in a backup directory, oldest first.",
+        commandName: "list", abstract: "List the generations of a backup, oldest first.",
         discussion:
             "Pass a time from the list to 'martlet restore --at'. 'martlet backup check' verifies the data.")
 
-    @Argument(help: "Backup directory.", completion: .directory)
-    var directory: String
+    @OptionGroup var backup: BackupOptions
 
     @Flag(help: "Print the result as JSON.")
     var json = false
@@ -41,31 +40,34 @@ struct BackupList: ParsableCommand {
         var bytes: Int
     }
 
-    func run() throws {
-        // Without the lock, so that monitoring can ask during a run.
-        let folder = try BackupFolder(path: directory, isNew: false, locks: false)
+    /// Takes no lock, so that monitoring can ask during a run.
+    func run() async throws { try await backup.open(for: .list, list) }
+
+    private func list(_ folder: BackupFolder) async throws {
         var generations: [Generation] = []
         var sizes: [String: Int] = [:]
-        let failures = try folder.readGenerations { manifest in
+        let failures = try await folder.readGenerations { manifest in
             var generation = Generation(
                 time: manifest.time, cluster: manifest.cluster, clusterID: manifest.clusterID,
                 version: manifest.version, bytes: 0, addedBytes: 0, missingFiles: 0)
             for name in manifest.files {
-                let size = sizes[name] ?? folder.size(of: name)
+                guard let size = sizes[name] != nil ? sizes[name] : try await folder.size(of: name) else {
+                    generation.missingFiles += 1
+                    continue
+                }
                 if sizes.updateValue(size, forKey: name) == nil { generation.addedBytes += size }
                 generation.bytes += size
-                if size == 0, !folder.has(name) { generation.missingFiles += 1 }
             }
             generations.append(generation)
         }
         let summary = Summary(
-            generations: generations, keep: try folder.keptCount(), bytes: sizes.values.reduce(0, +))
+            generations: generations, keep: try await folder.keptCount(), bytes: sizes.values.reduce(0, +))
         if json { try CommandJSON.show(summary) } else { show(summary) }
         if let failure = failures.first { throw failure }
     }
 
     private func show(_ summary: Summary) {
-        guard !summary.generations.isEmpty else { return print("\(directory) holds no finished backup") }
+        guard !summary.generations.isEmpty else { return print("\(backup.backup) holds no finished backup") }
         var table = TextTable(["time", "cluster", "size", "added", "files"])
         for generation in summary.generations {
             table.add([

@@ -3,6 +3,7 @@ import CommandKit
 import Foundation
 import MartletClient
 import NodeConfig
+import ObjectStorage
 import Vocabulary
 
 /// One run of `martlet backup`.
@@ -52,11 +53,11 @@ struct BackupRun {
 
     init(folder: BackupFolder, first: BackupNode, token: String?, isSilent: Bool) async throws {
         self.folder = folder
-        manifest = try Self.lastManifest(in: folder)
+        manifest = try await Self.lastManifest(in: folder)
         begun = Date()
         overview = try await first.overview()
         if manifest?.clusterID != overview.clusterID {
-            try folder.requireOwner(overview.clusterID, named: overview.cluster)
+            try await folder.requireOwner(overview.clusterID, named: overview.cluster)
         }
         nodes = await Self.open(overview.nodes, beside: first, token: token)
         progress = CopyProgress("partitions", of: overview.partitions.count, isSilent: isSilent)
@@ -65,16 +66,15 @@ struct BackupRun {
         changes = previous?.changes ?? []
         changesSince = previous.map { $0.changesSince ?? $0.time }
         partitions = Dictionary((previous?.partitions ?? []).map { ($0.id, $0) }) { $1 }
-        let unfinished = folder.readUnfinished(of: overview.clusterID)
-        if unfinished.isEmpty { folder.forgetUnfinished() }
-        for partition in unfinished { resume(partition) }
+        for partition in await folder.resume(overview.clusterID) { resume(partition) }
     }
 
     /// A damaged manifest is not replaced unasked, because only it says whose backup this is.
-    private static func lastManifest(in folder: BackupFolder) throws -> BackupManifest? {
-        do { return try folder.readManifest() } catch var failure as BackupFailure
+    private static func lastManifest(in folder: BackupFolder) async throws -> BackupManifest? {
+        do { return try await folder.readManifest() } catch var failure as BackupFailure
             where failure.exit == .storageCorrupt
         {
+            if !folder.isEncrypted { failure.description += "; if the backup is encrypted, pass --key-file" }
             failure.description +=
                 "; to repair the backup, delete \(folder.path)/\(BackupManifest.fileName) and run this command again"
             throw failure
@@ -114,7 +114,7 @@ struct BackupRun {
     // MARK: The run
 
     mutating func run(keep: Int?) async throws -> Summary {
-        warnOfDamage()
+        try await warnOfDamage()
         let current = try await continuePartitions()
         let missing = overview.partitions.filter { !current.contains(PartitionID($0.partition)) }
         progress.add(done: current.count)
@@ -124,19 +124,23 @@ struct BackupRun {
         }
         // Reading took its time: this brings all partitions close to one moment.
         if !missing.isEmpty { _ = try await copyChanges(of: overview.partitions) }
-        let media = try await copyMedia()
+        let media = try await MediaCopy(folder: folder, progress: progress).copy(
+            overview, from: nodes, known: manifest?.media ?? [], holders: holders)
         progress.finish()
-        let summary = try finish(media, keep: keep)
+        let summary = try await finish(media, keep: keep)
         await tellNodes()
         return summary
     }
 
     /// Brings partitions up to date without reading their rows; returns those for which that was possible.
     private mutating func continuePartitions() async throws -> Set<PartitionID> {
-        let isContinuable = areChangesContinuable()
-        let known = overview.partitions.filter { partition in
+        let isContinuable = await areChangesContinuable()
+        var known: [BackupOverview.Partition] = []
+        for partition in overview.partitions {
             let id = PartitionID(partition.partition)
-            return isComplete(id) && (isContinuable || partitions[id]?.isUnchanged == true)
+            if try await isComplete(id), isContinuable || partitions[id]?.isUnchanged == true {
+                known.append(partition)
+            }
         }
         let outdated = try await copyChanges(of: known)
         var current = Set(known.map { PartitionID($0.partition) }).subtracting(outdated)
@@ -164,14 +168,15 @@ struct BackupRun {
 
     /// Whether this generation can build on the changes of the last one. Damaged changes cannot be copied again, because
     /// the nodes' logs may no longer have them.
-    private func areChangesContinuable() -> Bool {
+    private func areChangesContinuable() async -> Bool {
         guard !hasManyChanges, manifest?.isContinuable(at: begun) ?? true else { return false }
-        return changes.allSatisfy { file in
-            guard let bytes = try? folder.read(file.hash),
-                let list = try? PartitionChanges.list(BackupPiece.unpack(.changes, bytes))
+        for file in changes {
+            guard let bytes = try? await folder.read(file.hash),
+                let list = try? PartitionChanges.list(BackupPiece.unpack(.changes, bytes)),
+                list.allSatisfy({ ChangeReview.onlyAdds($0) })
             else { return false }
-            return list.allSatisfy { ChangeReview.onlyAdds($0) }
         }
+        return true
     }
 
     /// For the nodes' metrics. The backup is complete without this.
@@ -185,39 +190,13 @@ struct BackupRun {
         }
     }
 
-    private func warnOfDamage() {
-        let count = manifest?.files.count { !folder.isIntact($0) } ?? 0
+    private func warnOfDamage() async throws {
+        let files = manifest?.files ?? []
+        let count = files.count - (try await folder.intact(among: files).count)
         guard count > 0 else { return }
         StandardStream.error.write(
             "warning: missing or damaged files in \(folder.path): \(count). Their data is copied again; check the disk.\n"
         )
-    }
-
-    /// Each replica may lack a chunk for a while, so all nodes are asked: what one has sent the next need not send.
-    private func copyMedia() async throws -> [BackupManifest.Media] {
-        var chunks = Set((manifest?.media ?? []).flatMap(\.hashes).filter { folder.isIntact($0) })
-        var files: [String: BackupManifest.Media] = [:]
-        var unsettled = 0
-        for node in nodes.values.sorted(by: { $0.id < $1.id }) {
-            try await node.read("/backup/media", MediaRequest(known: chunks.sorted())) { block in
-                switch block {
-                case .piece(let bytes):
-                    chunks.insert(try folder.write(bytes))
-                    progress.add(bytes: bytes.count)
-                    unsettled += bytes.count
-                    if unsettled > Self.settledBytes {
-                        try folder.settle()
-                        unsettled = 0
-                    }
-                case .file(var media):
-                    let id = "\(media.partition)/\(media.mediaID)"
-                    media.hashes = Set(media.hashes + (files[id]?.hashes ?? [])).intersection(chunks).sorted()
-                    files[id] = media
-                default: break
-                }
-            }
-        }
-        return files.sorted { $0.key < $1.key }.map(\.value)
     }
 
     /// Applying them would take longer than reading the rows again.
@@ -226,23 +205,27 @@ struct BackupRun {
         return changes.reduce(0) { $0 + $1.bytes } > max(rows / 2, 16 << 20)
     }
 
-    private func isComplete(_ id: PartitionID) -> Bool {
+    private func isComplete(_ id: PartitionID) async throws -> Bool {
         guard let known = partitions[id], known.index > 0 else { return false }
-        return known.hashes.allSatisfy { folder.isIntact($0) }
+        return try await folder.intact(among: known.hashes) == known.hashes
     }
 
-    private func finish(_ media: [BackupManifest.Media], keep: Int?) throws -> Summary {
+    private func finish(_ media: [BackupManifest.Media], keep: Int?) async throws -> Summary {
         let settings = BackupPiece.pack(.settings, try overview.settings.content())
         var manifest = BackupManifest(
             cluster: overview.cluster, clusterID: overview.clusterID, time: begun,
             version: SoftwareVersion.text,
             partitions: partitions.values.sorted { $0.partition < $1.partition },
             changes: changes,
-            settings: BackupManifest.File(hash: try folder.write(settings), bytes: settings.count))
+            settings: BackupManifest.File(hash: try await folder.write(settings), bytes: settings.count))
         manifest.media = media
         manifest.changesSince = changesSince
-        try folder.finish(manifest, keep: keep)
-        let sizes = folder.sizes(of: manifest)
+        // As long as the cluster can go back to an earlier release, that release can read its backup.
+        if !Feature.release5.isEnabled(at: overview.settings.featureLevel), !folder.isEncrypted {
+            manifest.format = 1
+        }
+        try await folder.finish(&manifest, keep: keep, after: self.manifest)
+        let sizes = try await folder.sizes(of: manifest)
         return Summary(
             cluster: manifest.cluster, time: manifest.time, partitions: manifest.partitions.count,
             bytes: sizes.total, copiedBytes: sizes.new, seconds: (progress.seconds * 1_000).rounded() / 1_000)
@@ -288,17 +271,17 @@ struct BackupRun {
                 default: break
                 }
             }
-            if new.reduce(0, { $0 + $1.byteCount }) > Self.changesPerPiece { try write(&new) }
+            if new.reduce(0, { $0 + $1.byteCount }) > Self.changesPerPiece { try await write(&new) }
         }
-        try write(&new)
+        try await write(&new)
         return outdated
     }
 
-    private mutating func write(_ new: inout [PartitionChanges]) throws {
+    private mutating func write(_ new: inout [PartitionChanges]) async throws {
         guard !new.isEmpty else { return }
         let piece = BackupPiece.pack(.changes, PartitionChanges.content(new))
         new = []
-        changes.append(BackupManifest.File(hash: try folder.write(piece), bytes: piece.count))
+        changes.append(BackupManifest.File(hash: try await folder.write(piece), bytes: piece.count))
         progress.add(bytes: piece.count)
     }
 
@@ -306,13 +289,13 @@ struct BackupRun {
 
     private mutating func copyRows(of partition: BackupOverview.Partition) async throws {
         let id = PartitionID(partition.partition)
-        var known = ((partitions[id]?.hashes ?? []) + (spare[id] ?? [])).filter { folder.isIntact($0) }
+        var known = try await folder.intact(among: (partitions[id]?.hashes ?? []) + (spare[id] ?? []))
         var attempt = 0
         while true {
             let holders = try holders(of: partition)
             do {
                 return try await copyRows(of: partition, from: holders[attempt % holders.count], &known)
-            } catch let error as BackupFailure {
+            } catch  where error is BackupFailure || error is BucketFailure {
                 throw error
             } catch {
                 attempt += 1
@@ -335,7 +318,7 @@ struct BackupRun {
         try await node.read("/backup/partitions/\(partition.partition)", request) { block in
             switch block {
             case .piece(let bytes):
-                let name = try folder.write(bytes)
+                let name = try await folder.write(bytes)
                 copy.hashes.append(name)
                 known.append(name)
                 copy.bytes += bytes.count
@@ -343,21 +326,21 @@ struct BackupRun {
                 progress.add(bytes: bytes.count)
                 guard unsettled > Self.settledBytes else { return }
                 unsettled = 0
-                try folder.settle()
-                try folder.note(copy, of: overview.clusterID)
+                try await folder.settle()
+                try await folder.note(copy, of: overview.clusterID)
             case .known(let name):
                 copy.hashes.append(name)
-                copy.bytes += folder.size(of: name)
+                copy.bytes += try await folder.size(of: name) ?? 0
                 progress.add()
             case .end(_, let state): end = state
             case .changes, .outdated, .failed, .file: break
             }
         }
         guard let end else { throw node.truncation }
-        try folder.settle()
+        try await folder.settle()
         copy = BackupManifest.Partition(
             partition: id, state: end, rows: end, node: node.id, bytes: copy.bytes, hashes: copy.hashes)
-        try folder.note(copy, of: overview.clusterID)
+        try await folder.note(copy, of: overview.clusterID)
         partitions[id] = copy
     }
 

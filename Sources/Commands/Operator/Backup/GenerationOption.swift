@@ -1,7 +1,7 @@
 import ArgumentParser
 import Backup
 
-/// `--at TIME`: chooses one generation of a backup directory.
+/// `--at TIME`: chooses one generation of a backup.
 struct GenerationOption: ParsableArguments {
     @Option(
         help: ArgumentHelp(

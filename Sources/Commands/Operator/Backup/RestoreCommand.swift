@@ -5,17 +5,17 @@ import Node
 import NodeConfig
 
 /// `martlet restore DIR --config FILE`.
-struct RestoreCommand: ParsableCommand {
+struct RestoreCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "restore", abstract: "Create a new cluster from a backup.",
         discussion: """
             Run this once, on the first node, with an unused data directory. Start that node, then start the others \
             with empty data directories and the first node as a seed; they join and receive their replicas. \
-            An interrupted restore can be run again.
+            With more nodes than replicas, with --partitions or with media.s3, the first node loads the backup once all \
+            nodes are up, and sends each only its share. An interrupted restore can be run again.
             """)
 
-    @Argument(help: "Backup directory.", completion: .directory)
-    var directory: String
+    @OptionGroup var backup: BackupOptions
 
     @OptionGroup var generation: GenerationOption
 
@@ -23,6 +23,12 @@ struct RestoreCommand: ParsableCommand {
 
     @Option(help: "Reject clients until this many nodes are up and all partitions are replicated.")
     var expectNodes = 1
+
+    @Option(help: "The new cluster's number of partitions, a power of two. (default: as in the backup)")
+    var partitions: Int?
+
+    @Flag(help: "Load the whole backup into this node's disk now, so that the nodes need no access to it.")
+    var loadNow = false
 
     @Flag(help: "Print the result as JSON.")
     var json = false
@@ -35,9 +41,10 @@ struct RestoreCommand: ParsableCommand {
         var restoreNumber: Int
         var bytes: Int
         var seconds: Double
+        var loaded: Bool
 
         private enum CodingKeys: String, CodingKey {
-            case cluster, time, partitions, bytes, seconds
+            case cluster, time, partitions, bytes, seconds, loaded
             case clusterID = "cluster_id"
             case restoreNumber = "restore_number"
         }
@@ -47,41 +54,67 @@ struct RestoreCommand: ParsableCommand {
         guard (1...1_000).contains(expectNodes) else {
             throw ValidationError("--expect-nodes must be between 1 and 1000")
         }
+        guard let partitions else { return }
+        guard (1...65_536).contains(partitions), partitions.nonzeroBitCount == 1 else {
+            throw ValidationError("--partitions must be a power of two from 1 to 65536")
+        }
+        if loadNow { throw ValidationError("--load-now cannot be combined with --partitions") }
     }
 
-    func run() throws {
+    func run() async throws {
         let configuration = try options.load()
-        let folder = try BackupFolder(path: directory, isNew: false)
-        let manifest = try folder.requireManifest(at: generation.time)
-        let progress = CopyProgress("partitions", of: manifest.partitions.count, isSilent: json)
-        let outcome = try ClusterRestorer.restore(
-            manifest, from: folder, configuration: configuration, expectNodes: expectNodes
-        ) { bytes, partitions in progress.add(bytes: bytes, done: partitions) }
+        let address = try backup.address()
+        let (manifest, outcome, progress) = try await BackupFolder.open(address, for: .read) { folder in
+            let manifest = try await folder.generation(at: generation.time)
+            let progress = CopyProgress("partitions", of: manifest.partitions.count, isSilent: json)
+            let restorer = ClusterRestorer(
+                try await BackupGeneration(manifest, in: folder) { progress.add(bytes: $0) }, at: address,
+                configuration: configuration, expectNodes: expectNodes, partitions: partitions)
+            return (
+                manifest, try await restorer.restore(loadsNow: loadNow) { progress.add(done: 1) }, progress
+            )
+        }
         progress.finish()
-        if outcome.cluster != configuration.cluster.name {
+        warn(manifest, outcome, configuration)
+        if json {
+            return try CommandJSON.show(
+                Summary(
+                    cluster: manifest.cluster, clusterID: outcome.clusterID, time: manifest.time,
+                    partitions: outcome.partitions, restoreNumber: outcome.restoreNumber,
+                    bytes: progress.bytes,
+                    seconds: (progress.seconds * 1_000).rounded() / 1_000, loaded: outcome.isLoaded))
+        }
+        let next =
+            "next: run 'martlet node' with this configuration, then start the other nodes with empty data directories"
+        guard outcome.isLoaded else {
+            return print(
+                """
+                prepared \(configuration.dataDirectory) to restore '\(manifest.cluster)' as of \(manifest.time) \
+                into \(outcome.partitions) partitions
+                \(next)
+                This node loads the backup once \(expectNodes == 1 ? "it is" : "\(expectNodes) nodes are") up; keep \
+                \(address.text) readable for it until /readyz on its admin port reports ready.
+                """)
+        }
+        print(
+            "restored '\(manifest.cluster)' as of \(manifest.time) into \(configuration.dataDirectory)\n\(next)"
+        )
+    }
+
+    private func warn(
+        _ manifest: BackupManifest, _ outcome: ClusterRestorer.Outcome, _ configuration: NodeConfiguration
+    ) {
+        if manifest.cluster != configuration.cluster.name {
             StandardStream.error.write(
-                "note: the cluster keeps its name '\(outcome.cluster)'; set cluster.name to that on every node\n"
+                "note: the cluster keeps its name '\(manifest.cluster)'; set cluster.name to that on every node\n"
             )
         }
         if !outcome.isNumberNoted {
             StandardStream.error.write(
                 """
-                warning: \(directory) is read-only, so this restore was not recorded. Before you restore this backup \
+                warning: \(backup.backup) is read-only, so this restore was not recorded. Before you restore this backup \
                 again, copy it to a writable location; otherwise message IDs may be reused.\n
                 """)
         }
-        if json {
-            return try CommandJSON.show(
-                Summary(
-                    cluster: outcome.cluster, clusterID: outcome.clusterID, time: outcome.time,
-                    partitions: outcome.partitions, restoreNumber: outcome.restoreNumber,
-                    bytes: progress.bytes,
-                    seconds: (progress.seconds * 1_000).rounded() / 1_000))
-        }
-        print(
-            """
-            restored '\(outcome.cluster)' as of \(outcome.time) into \(configuration.dataDirectory)
-            next: run 'martlet node' with this configuration, then start the other nodes with empty data directories
-            """)
     }
 }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import CommandKit
+import Foundation
 import NodeConfig
 
 struct Doctor: AsyncParsableCommand {
@@ -7,8 +8,8 @@ struct Doctor: AsyncParsableCommand {
         commandName: "doctor", abstract: "Check this server through its public address.",
         discussion: """
             Checks DNS, the port, the certificate, a WebSocket, an upload, the push keys, the relay for calls, the \
-            clock, the disk and the age of the backup, and says what to do about each failure. Exits with 1 if any \
-            check fails. Run it as root: it signs a token for a temporary user, and erases that user afterward.
+            bucket, the clock, the disk and the age of the backup, and says what to do about each failure. \
+            Exits with 1 if any check fails. Run it as root: it signs a token for a temporary user, and erases that user afterward.
             """)
 
     @Option(name: [.short, .long], help: "The node's YAML file.")
@@ -28,6 +29,12 @@ struct Doctor: AsyncParsableCommand {
         findings += outside.findings
         findings.append(host.pushKey(served: outside.server))
         findings += await RelayChecks(node: service.node, authorityFile: ca).findings()
+        // Containers are configured through their environment.
+        let overridden = try? NodeConfiguration.load(
+            file: config, environment: ProcessInfo.processInfo.environment)
+        if let media = (overridden ?? service.node).media {
+            findings.append(await BucketCheck.finding(media.bucket))
+        }
         if let renewal = host.renewal() { findings.append(renewal) }
         findings += [
             await host.clock(proxyOffset: outside.proxyClockOffset), host.disk(), await host.backup(),

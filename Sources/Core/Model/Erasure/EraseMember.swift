@@ -26,6 +26,9 @@ package struct EraseMemberCommand: Hashable, Sendable {
     /// Always zero. Earlier releases matched the answer with its request by this number.
     package var token: UInt64
 
+    /// Whether the member's row records the erasure. From `Feature.release5` on.
+    package var marksMember = false
+
     package init(request: EraseMemberRequest, at: Timestamp, token: UInt64 = 0) {
         self.request = request
         self.at = at

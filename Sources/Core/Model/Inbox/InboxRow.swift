@@ -29,7 +29,7 @@ package struct InboxRow: Hashable, Sendable {
     package var settings: RowSettings
     /// The user has removed everything up to here from its list. The row is hidden until a later message arrives.
     package var cleared = Seq.zero
-    /// The restores that the row went through. Never sent to other nodes.
+    /// The restores that the row went through. Only a restore sends them to other nodes.
     package var restores: [RestoreMark] = []
 
     package init(

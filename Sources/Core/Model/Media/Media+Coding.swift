@@ -4,7 +4,10 @@ import Vocabulary
 extension MediaFile: BinaryCodable {
     package func write(into writer: inout ByteWriter) {
         writer.write(id, owner, size, received, type)
-        writer.write(name, hash, use, expires)
+        writer.write(name, hash)
+        // Added later, as a prefix of `use`: other files keep their old bytes.
+        if location != .disks { writer.write(tag: Self.locationTag, location) }
+        writer.write(use, expires)
     }
 
     package init(from reader: inout ByteReader) throws(DecodingFailure) {
@@ -15,9 +18,16 @@ extension MediaFile: BinaryCodable {
         type = try reader.read()
         name = try reader.read()
         hash = try reader.read()
-        use = try reader.read()
+        var tag = try reader.u8()
+        if tag == Self.locationTag {
+            location = try reader.read()
+            tag = try reader.u8()
+        }
+        use = try Use(tag: tag, from: &reader)
         expires = try reader.read()
     }
+
+    private static var locationTag: UInt8 { 128 }
 }
 
 extension MediaFile.Use: BinaryCodable {
@@ -30,7 +40,11 @@ extension MediaFile.Use: BinaryCodable {
     }
 
     package init(from reader: inout ByteReader) throws(DecodingFailure) {
-        switch try reader.u8() {
+        try self.init(tag: reader.u8(), from: &reader)
+    }
+
+    fileprivate init(tag: UInt8, from reader: inout ByteReader) throws(DecodingFailure) {
+        switch tag {
         case 0: self = .nothing
         case 1: self = try .message(reader.read())
         case 2: self = .profile
@@ -81,6 +95,8 @@ extension FileRequest: BinaryCodable {
         case .read(.inventory(let after)): writer.write(tag: 3, after)
         case .read(.errands): writer.write(tag: 4)
         case .read(.imports(let user, let after)): writer.write(tag: 5, user, after)
+        case .read(.stored(let after)): writer.write(tag: 6, after)
+        case .read(.cleanups): writer.write(tag: 7)
         }
     }
 
@@ -93,6 +109,8 @@ extension FileRequest: BinaryCodable {
         case 3: self = try .read(.inventory(after: reader.read()))
         case 4: self = .read(.errands)
         case 5: self = try .read(.imports(of: reader.read(), after: reader.read()))
+        case 6: self = try .read(.stored(after: reader.read()))
+        case 7: self = .read(.cleanups)
         case let tag: throw .unknown(field: "media request", value: UInt64(tag))
         }
     }
@@ -101,7 +119,7 @@ extension FileRequest: BinaryCodable {
 extension MediaChange: BinaryCodable {
     package func write(into writer: inout ByteWriter) {
         switch self {
-        case .begin(let file): writer.write(tag: 1, file)
+        case .begin(let file): writer.write(tag: file.isInBucket ? 11 : 1, file)
         case .append(let part): writer.write(tag: 2, part)
         case .remove(let media, let owner): writer.write(tag: 3, media, owner)
         case .claim(let files, let owner, let message): writer.write(tag: 4, files, owner, message)
@@ -112,6 +130,9 @@ extension MediaChange: BinaryCodable {
         case .void(let media, let message, let sender): writer.write(tag: 8, media, message, sender)
         case .released(let files): writer.write(tag: 9, files)
         case .waste(let media, let owner, let bytes, let max): writer.write(tag: 10, media, owner, bytes, max)
+        case .advance(let media, let location): writer.write(tag: 12, media, location)
+        case .discard(let objects): writer.write(tag: 13, objects)
+        case .cleaned(let objects): writer.write(tag: 14, objects)
         }
     }
 
@@ -130,6 +151,13 @@ extension MediaChange: BinaryCodable {
         case 10:
             self = try .waste(
                 reader.read(), by: reader.read(), bytes: reader.read(), bytesPerUser: reader.read())
+        case 11:
+            var file: MediaBeginning = try reader.read()
+            file.isInBucket = true
+            self = .begin(file)
+        case 12: self = try .advance(reader.read(), from: reader.read())
+        case 13: self = try .discard(reader.read())
+        case 14: self = try .cleaned(reader.read())
         case let tag: throw .unknown(field: "media change", value: UInt64(tag))
         }
     }
@@ -167,6 +195,8 @@ extension MediaAnswer: BinaryCodable {
         case .inventory(let page): writer.write(tag: 4, page)
         case .errands(let errands): writer.write(tag: 5, errands)
         case .imports(let conversations, let next): writer.write(tag: 6, conversations, next)
+        case .stored(let files, let hasMore): writer.write(tag: 7, files, hasMore)
+        case .cleanups(let objects): writer.write(tag: 8, objects)
         }
     }
 
@@ -178,6 +208,8 @@ extension MediaAnswer: BinaryCodable {
         case 4: self = try .inventory(reader.read())
         case 5: self = try .errands(reader.read())
         case 6: self = try .imports(reader.read(), next: reader.read())
+        case 7: self = try .stored(reader.read(), hasMore: reader.read())
+        case 8: self = try .cleanups(reader.read())
         case let tag: throw .unknown(field: "media answer", value: UInt64(tag))
         }
     }

@@ -4,8 +4,7 @@ import Vocabulary
 package struct MediaFile: Hashable, Sendable {
     package var id: MediaID
     package var owner: UserID
-    /// The size of the complete file, and how many bytes have arrived: those are durable on a majority of the
-    /// partition's replicas.
+    /// The size of the complete file, and how many bytes have arrived: those are durable at `location`.
     package var size: Int
     package var received = 0
     /// The media type that the client gave, such as `image/png`.
@@ -16,6 +15,7 @@ package struct MediaFile: Hashable, Sendable {
     package var use = Use.nothing
     /// When an unused file is removed. For a claimed file: when its conversation is asked whether the message exists.
     package var expires: Timestamp?
+    package var location = FileLocation.disks
 
     package enum Use: Hashable, Sendable {
         case nothing
@@ -79,6 +79,10 @@ package enum MediaQuery: Hashable, Sendable {
     /// The conversations in which a page of the user's files carries an import. It does not raise the feature level, so its
     /// sender checks that every node supports `Feature.release5`.
     case imports(of: UserID, after: MediaID?)
+    /// A page of the partition's files, wherever they are, ordered by id.
+    case stored(after: MediaID?)
+    /// Some of the objects that are queued for a cleanup.
+    case cleanups
 }
 
 package enum MediaChange: Hashable, Sendable {
@@ -97,6 +101,12 @@ package enum MediaChange: Hashable, Sendable {
     case release([MediaID])
     /// Removes files that were unused for too long. A request without ids means all of them.
     case expire([MediaID])
+    /// The file's bytes are durable at the location that follows this one. Does nothing if the file is elsewhere by now.
+    case advance(MediaID, from: FileLocation)
+    /// Queues objects for a cleanup, and ensures that no move comes to rely on them. Those that a file uses stay.
+    case discard([FileObjects])
+    /// These cleanups are done.
+    case cleaned([FileCleanup])
 
     // On the conversation's partition. Asks whether the message contains the file. If it does not, the message can no
     // longer be stored.
@@ -114,6 +124,8 @@ package struct MediaBeginning: Hashable, Sendable {
     package var type: String
     package var name: String?
     package var bytesPerUser: Int
+    /// The tag of `MediaChange.begin` carries it.
+    package var isInBucket = false
 
     package init(owner: UserID, salt: UInt64, size: Int, type: String, name: String?, bytesPerUser: Int) {
         self.owner = owner
@@ -125,7 +137,7 @@ package struct MediaBeginning: Hashable, Sendable {
     }
 }
 
-/// Chunks that are durable on a majority of the partition's replicas.
+/// Chunks that are durable at the file's location.
 package struct MediaAppend: Hashable, Sendable {
     package var id: MediaID
     package var owner: UserID
@@ -159,6 +171,8 @@ package enum MediaAnswer: Hashable, Sendable {
     case errands(MediaErrands)
     /// `next` is `nil` on the last page.
     case imports([ConversationID], next: MediaID?)
+    case stored([StoredFile], hasMore: Bool)
+    case cleanups([FileObjects])
 }
 
 /// A page of the files that every replica should have.

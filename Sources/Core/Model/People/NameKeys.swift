@@ -43,6 +43,15 @@ package enum NameKeys {
         return keys + others.filter { !keys.contains($0) }
     }
 
+    /// False if no key of a name begins with `word`.
+    ///
+    /// - Parameter whole: the name's first key, which may have been cut.
+    package static func mayHave(_ word: Substring, whole: String) -> Bool {
+        let letters = whole.utf8.filter { $0 != UInt8(ascii: " ") }
+        return whole.unicodeScalars.count >= lengthMax
+            || letters.indices.contains { letters[$0...].starts(with: word.utf8) }
+    }
+
     private static func key(_ tokens: ArraySlice<SearchText.Token>) -> String {
         let text = SearchText.joined(tokens.prefix(lengthMax))
         return text.utf8.count <= lengthMax ? text : String(Substring(text.unicodeScalars.prefix(lengthMax)))

@@ -42,14 +42,16 @@ extension Command: BinaryCodable {
         case .inboxBatch(let updates): writer.write(tag: 18, updates)
         case .deviceAcks(let batch): writer.write(tag: 19, batch)
         case .lastSeen(let marks): writer.write(tag: 20, marks)
-        case .attendance(let attendance): writer.write(tag: 21, attendance)
+        case .attendance(let attendance): writer.write(tag: attendance.isAgreed ? 22 : 21, attendance)
         case .changeMessage(let change): writer.write(tag: change.isSeenByMembersOnly ? 43 : 40, change)
         case .expireMessages(let expiry): writer.write(tag: 41, expiry)
         case .setDisappearing(let request, let at): writer.write(tag: 42, at, request)
         case .privacy(let command): writer.write(tag: 80, command)
         case .memberFlags(let updates): writer.write(tag: 81, updates)
         case .account(let command): writer.write(tag: 90, command)
-        case .eraseMember(let command): writer.write(tag: command.request.keepsImports ? 92 : 91, command)
+        case .eraseMember(let command):
+            writer.write(
+                tag: (command.marksMember ? 93 : 91) + (command.request.keepsImports ? 1 : 0), command)
         case .pushed(let marks): writer.write(tag: 120, marks)
         case .admin(let command): writer.write(tag: 140, command)
         case .webhook(let command): writer.write(tag: 160, command)
@@ -59,6 +61,8 @@ extension Command: BinaryCodable {
         case .retention(let command): writer.write(tag: 221, command)
         case .redate(let command): writer.write(tag: 222, command)
         case .media(let command): writer.write(tag: 230, command)
+        case .index(let command): writer.write(tag: 240, command)
+        case .restore(let step): writer.write(tag: 241, step)
         }
     }
 
@@ -84,6 +88,10 @@ extension Command: BinaryCodable {
         case 19: self = try .deviceAcks(reader.read())
         case 20: self = try .lastSeen(reader.read())
         case 21: self = try .attendance(reader.read())
+        case 22:
+            var attendance: Attendance = try reader.read()
+            attendance.isAgreed = true
+            self = .attendance(attendance)
         case 40: self = try .changeMessage(reader.read())
         case 41: self = try .expireMessages(reader.read())
         case 42:
@@ -96,10 +104,10 @@ extension Command: BinaryCodable {
         case 80: self = try .privacy(reader.read())
         case 81: self = try .memberFlags(reader.read())
         case 90: self = try .account(reader.read())
-        case 91: self = try .eraseMember(reader.read())
-        case 92:
+        case let tag where (91...94).contains(tag):
             var step: EraseMemberCommand = try reader.read()
-            step.request.keepsImports = true
+            step.request.keepsImports = tag == 92 || tag == 94
+            step.marksMember = tag >= 93
             self = .eraseMember(step)
         case 120: self = try .pushed(reader.read())
         case 140: self = try .admin(reader.read())
@@ -115,6 +123,8 @@ extension Command: BinaryCodable {
             send.request.media = try reader.read()
             send.request.claim = try reader.read()
             self = .sendMessage(send)
+        case 240: self = try .index(reader.read())
+        case 241: self = try .restore(reader.read())
         case let tag: throw .unknown(field: "command", value: UInt64(tag))
         }
     }

@@ -42,4 +42,7 @@ package indirect enum Command: Hashable, Sendable {
     case encryption(EncryptionChange, at: Timestamp)
     /// Proposed from `Feature.release4` on.
     case call(CallCommand)
+    /// Proposed from `Feature.release5` on.
+    case index(IndexCommand)
+    case restore(RestoreStep)
 }

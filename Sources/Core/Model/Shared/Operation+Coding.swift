@@ -69,6 +69,8 @@ extension Operation {
             writer.write(tag: 201, conversation, user)
         case .conversation(_, .write(.clear(let request))): writer.write(tag: 220, request)
         case .media(let place, let request): writer.write(tag: 230, place, request)
+        case .index(_, let command): writer.write(tag: 240, command)
+        case .restore(_, let step): writer.write(tag: 241, step)
         }
     }
 
@@ -121,6 +123,8 @@ extension Operation {
         case 201: self = try .conversation(reader.read(), .read(.call(by: reader.read())))
         case 220: self = try .clear(reader.read())
         case 230: self = try .media(reader.read(), reader.read())
+        case 240: self = try .index(partition, reader.read())
+        case 241: self = try .restore(partition, reader.read())
         case let tag: throw .unknown(field: "operation", value: UInt64(tag))
         }
     }
@@ -158,6 +162,8 @@ extension OperationResult: BinaryCodable {
         case .encryption(let result): writer.write(tag: 180, result)
         case .call(let call, let at): writer.write(tag: 200, call, at)
         case .media(let answer): writer.write(tag: 230, answer)
+        case .incomplete: writer.write(tag: 240)
+        case .restored(let progress): writer.write(tag: 241, progress)
         }
     }
 
@@ -198,6 +204,8 @@ extension OperationResult: BinaryCodable {
         case 180: self = try .encryption(reader.read())
         case 200: self = try .call(reader.read(), at: reader.read())
         case 230: self = try .media(reader.read())
+        case 240: self = .incomplete
+        case 241: self = try .restored(reader.read())
         case let tag: throw .unknown(field: "operation result", value: UInt64(tag))
         }
     }

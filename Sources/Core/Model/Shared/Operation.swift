@@ -16,6 +16,8 @@ package indirect enum Operation: Hashable, Sendable {
     case media(MediaPlace, FileRequest)
     case admin(AdminRequest)
     case encryption(EncryptionRequest)
+    case index(PartitionID, IndexCommand)
+    case restore(PartitionID, RestoreStep)
 }
 
 /// The answer to an operation.
@@ -48,4 +50,7 @@ package indirect enum OperationResult: Hashable, Sendable {
     case encryption(EncryptionResult)
     /// With the leader's time.
     case call(Call, at: Timestamp)
+    /// The work has advanced. Repeat the request to continue it.
+    case incomplete
+    case restored(RestoreProgress)
 }

@@ -5,7 +5,7 @@ import Vocabulary
 package enum SurveyQuestion: Hashable, Sendable {
     /// The same read on every partition.
     case read(BatchRequest.Read)
-    /// People search, on every partition.
+    /// People search.
     case people(PeopleQuery)
     /// The IDs of a user's conversations, most recently active first.
     case conversations(of: UserID)
@@ -13,13 +13,17 @@ package enum SurveyQuestion: Hashable, Sendable {
     case messages(MessageSearch, in: [ConversationID])
     /// Asked from `Feature.release4` on. The finding is `messages`.
     case annotated(AnnotationQuery)
+    /// The lookups in the cluster-wide indexes that tell where to ask `people` and `annotated`. Asked from
+    /// `Feature.release5` on.
+    case candidates(PeopleQuery)
+    case positions(AnnotationQuery)
 
     /// The read that gives the same result if it is sent to each partition; `nil` if there is none.
     package var batchRead: BatchRequest.Read? {
         switch self {
         case .read(let read): read
         case .people(let query): .people(.find(query))
-        case .conversations, .details, .messages, .annotated: nil
+        case .conversations, .details, .messages, .annotated, .candidates, .positions: nil
         }
     }
 }
@@ -31,6 +35,10 @@ package enum SurveyFinding: Hashable, Sendable {
     case conversations([ConversationID], hasMore: Bool)
     case details([ConversationDetails])
     case messages(SearchHits)
+    /// One list for each lookup, best matches first.
+    case candidates([[UserID]])
+    /// Newest first.
+    case positions([SearchPosition], hasMore: Bool)
 }
 
 package struct SurveyRequest: Hashable, Sendable {
@@ -99,6 +107,8 @@ extension SurveyQuestion: BinaryCodable {
         case .details(let conversations, let user): writer.write(tag: 3, conversations, user)
         case .messages(let search, let conversations): writer.write(tag: 4, search, conversations)
         case .annotated(let query): writer.write(tag: 200, query)
+        case .candidates(let query): writer.write(tag: 240, query)
+        case .positions(let query): writer.write(tag: 241, query)
         }
     }
 
@@ -114,6 +124,8 @@ extension SurveyQuestion: BinaryCodable {
         case 3: self = try .details(reader.read(), for: reader.read())
         case 4: self = try .messages(reader.read(), in: reader.read())
         case 200: self = try .annotated(reader.read())
+        case 240: self = try .candidates(reader.read())
+        case 241: self = try .positions(reader.read())
         case let tag: throw .unknown(field: "survey question", value: UInt64(tag))
         }
     }
@@ -127,6 +139,8 @@ extension SurveyFinding: BinaryCodable {
         case .conversations(let conversations, let hasMore): writer.write(tag: 2, conversations, hasMore)
         case .details(let details): writer.write(tag: 3, details)
         case .messages(let hits): writer.write(tag: 4, hits)
+        case .candidates(let lists): writer.write(tag: 240, lists)
+        case .positions(let positions, let hasMore): writer.write(tag: 241, positions, hasMore)
         }
     }
 
@@ -137,6 +151,8 @@ extension SurveyFinding: BinaryCodable {
         case 2: self = try .conversations(reader.read(), hasMore: reader.read())
         case 3: self = try .details(reader.read())
         case 4: self = try .messages(reader.read())
+        case 240: self = try .candidates(reader.read())
+        case 241: self = try .positions(reader.read(), hasMore: reader.read())
         case let tag: throw .unknown(field: "survey finding", value: UInt64(tag))
         }
     }

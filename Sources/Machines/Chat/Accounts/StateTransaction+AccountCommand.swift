@@ -78,6 +78,7 @@ extension StateTransaction {
         guard record.created == nil else { return }
         record.created = at
         put(user, record)
+        if record.erased == nil { reindex(from: [:], to: PeopleIndex.rows(ofID: user)) }
     }
 }
 

@@ -56,7 +56,7 @@ extension UserPartition {
         guard let record = reader.user(user), let created = record.created,
             let profile = reader.profile(of: user)
         else { return nil }
-        let presence = presence(of: user, reader)
+        let presence = presence(of: user, now, reader)
         let uses = record.devices.map(\.usedAt) + [presence.lastSeen].compactMap(\.self)
         var result = UserSummary(
             profile: profile, createdAt: created,

@@ -79,8 +79,8 @@ extension StateTransaction {
         let record = AnnotationRecord(
             annotation: annotation, rev: nextRev(&place, .annotation, kind), head: place.record.head)
         set(Tables.annotation(place.id, seq, user, kind), record.encoded())
-        let own = Tables.ownAnnotation(user, kind, place.message.listPosition)
-        if content.value == nil { remove(own) } else { set(own, []) }
+        setOwnAnnotation(
+            Tables.ownAnnotation(user, kind, place.message.listPosition), exists: content.value != nil)
         if !place.message.amendments.isAnnotated {
             place.message.amendments.isAnnotated = true
             set(Tables.message(place.id, seq), StoredMessage.bytes(of: place.message))
@@ -119,7 +119,7 @@ extension StateTransaction {
         for record in annotations(in: range) {
             let (user, kind) = (record.annotation.user, record.annotation.content.kind)
             remove(Tables.annotation(message.conversation, message.seq, user, kind))
-            remove(Tables.ownAnnotation(user, kind, message.listPosition))
+            setOwnAnnotation(Tables.ownAnnotation(user, kind, message.listPosition), exists: false)
             remove(Tables.change(message.conversation, record.rev))
         }
     }

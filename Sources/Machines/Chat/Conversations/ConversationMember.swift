@@ -17,6 +17,9 @@ package struct ConversationMember: Hashable, Sendable {
     package var leftSeq: Seq = .zero
     /// An admin ended the latest period. False in rows that were written before `Feature.release3`.
     package var isRemoved = false
+
+    /// The user has deleted the account. Its requests that were still on their way are refused.
+    package var isErased = false
     /// The periods of membership before the one that began with `joinedSeq`, oldest first.
     package var earlier: [MembershipPeriod] = []
     /// The conversation's member epoch when it joined. Shows which member is the oldest.
@@ -76,6 +79,8 @@ extension ConversationMember: BinaryCodable {
         var marks: UInt8 = (isReadPrivate ? 1 : 0) | (hasFloorOfItsOwn ? 2 : 0)
         if isRemoved { marks |= 4 }
         if !earlier.isEmpty { marks |= 8 }
+
+        if isErased { marks |= 16 }
         writer.u8(marks)
         if hasFloorOfItsOwn { writer.write(cleared) }
         if !earlier.isEmpty { writer.write(earlier) }
@@ -105,11 +110,13 @@ extension ConversationMember: BinaryCodable {
         flags = try reader.read()
         isDeliveredPrivate = try reader.read()
         let marks = try reader.u8()
-        guard marks < 16 else { throw .unknown(field: "member marks", value: UInt64(marks)) }
+        guard marks < 32 else { throw .unknown(field: "member marks", value: UInt64(marks)) }
         isReadPrivate = marks & 1 != 0
         cleared = impliedFloor
         if marks & 2 != 0 { cleared = try reader.read() }
         isRemoved = marks & 4 != 0
+
+        isErased = marks & 16 != 0
         if marks & 8 != 0 { earlier = try reader.read() }
     }
 }

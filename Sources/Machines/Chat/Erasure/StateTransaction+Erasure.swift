@@ -20,6 +20,7 @@ extension StateTransaction {
         for range in ranges { for pair in pairs(in: range) { remove(pair.key) } }
         remove(Tables.privacy(command.user))
         removeProfile(of: command.user)
+        reindex(from: PeopleIndex.rows(ofID: command.user), to: [:])
         removeLogin(of: command.user)
         removeAccess(of: command.user)
         removeRecovery(of: command.user)
@@ -52,6 +53,8 @@ extension StateTransaction {
         var outcome = MemberErasure(next: nil)
         if let change = leaveGroup(command) { outcome.changes.append(change) }
         removePicture(of: request.conversation, ownedBy: request.user)
+
+        if command.marksMember { markErased(request) }
         guard let record = conversation(request.conversation) else { return outcome }
         if request.from == Seq(1) { removeReports(of: request.user, in: request.conversation) }
         let last = min(record.head, request.from.advanced(by: ChatRules.erasureStep - 1))
@@ -69,6 +72,15 @@ extension StateTransaction {
             outcome.changes.append(change)
         }
         return outcome
+    }
+
+    private mutating func markErased(_ request: EraseMemberRequest) {
+        guard var record = conversation(request.conversation),
+            var member = member(request.user, of: request.conversation, record), !member.isErased
+        else { return }
+        member.isErased = true
+        store(member, of: request.conversation, in: &record)
+        put(request.conversation, record)
     }
 
     private mutating func leaveGroup(_ command: EraseMemberCommand) -> ConversationChange? {

@@ -105,8 +105,9 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
             return [.propose(.webhook(command), for: [token])]
         case .clear(let request): return [.propose(.clear(ClearCommand(request: request)), for: [token])]
         case .eraseMember(let request):
-            let step = ChatDirective.propose(
-                .eraseMember(EraseMemberCommand(request: request, at: now.wall)), for: [token])
+            var command = EraseMemberCommand(request: request, at: now.wall)
+            command.marksMember = now.allows(.release5)
+            let step = ChatDirective.propose(.eraseMember(command), for: [token])
             guard request.from == Seq(1) else { return [step] }
             let group = GroupMachine(group: id, limits: limits, now: now.tick)
             return group.revokeInvites(of: request.user, now: now, reader: reader) + [step]
@@ -232,7 +233,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
             retention.lookAgain()
             return []
         case .fanoutProgressed, .usersEnsured, .deviceRegistered, .inbox, .deviceAcks, .lastSeen,
-            .account, .privacy, .pushed, .media:
+            .account, .privacy, .pushed, .media, .index, .restore:
             return []
         }
     }
@@ -266,7 +267,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
         case .receipts, .eraseMember, .clear, .changeGroup, .memberFlags, .fanoutProgress, .redate,
             .ensureUsers, .registerDevice, .inboxBatch, .deviceAcks, .lastSeen, .account, .privacy, .pushed,
             .attendance,
-            .media, .admin:
+            .media, .admin, .index, .restore:
             break
         }
     }

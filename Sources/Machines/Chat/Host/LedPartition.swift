@@ -78,6 +78,7 @@ struct LedPartition<Home: MachineHome>: Sendable {
     /// Whether conversations are to be told of members' flags: hardly ever. Asked in place (`mutating`), because a copy of
     /// the machines costs more than the answer.
     var hasCopies: Bool { mutating get { machines.users.hasCopies } }
+    var isRestoring: Bool { mutating get { machines.isRestoring } }
 
     /// Everybody who waits, in the order they came.
     var allCallers: [Caller] { callers.sorted { $0.key < $1.key }.map(\.value) }

@@ -124,7 +124,7 @@ package struct NodeHost: Sendable {
         case .conversation(let id, .read(.history(let query))) where query.isStaleAllowed:
             readsHere[client] = query
             out.append(.readHere(client, RaftGroupID(.of(id, count: view.partitionCount)), query))
-        case .conversation, .message, .user, .batch, .media, .admin, .encryption:
+        case .conversation, .message, .user, .batch, .media, .admin, .encryption, .index, .restore:
             route(client, operation, now, view)
         }
     }

@@ -13,7 +13,7 @@ extension PartitionHost {
         var live = LiveBatch()
         for item in items {
             let group = RaftGroupID(item.partition)
-            guard led[group] != nil else { continue }
+            guard led[group]?.value.isRestoring == false else { continue }
             let state = states(group)
             let directives = led[group]?.value.machines.users.received(
                 item, now: state.now, reader: state.reader, live: &live)
@@ -110,6 +110,8 @@ extension PartitionHost {
             directives = led[group]?.value.machines.users.erased(request, result, now: now)
         case .autoJoin(let step):
             directives = led[group]?.value.machines.users.autoJoins.answered(step, result, now: now)
+        case .index(let delivery):
+            directives = led[group]?.value.machines.indexes.answered(delivery, result, now: now.tick)
         }
         perform(directives ?? [], group, now: now, &logs)
     }

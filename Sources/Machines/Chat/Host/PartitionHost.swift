@@ -72,7 +72,7 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
             partition: partition, partitionCount: partitionCount, limits: limits, push: pushRules, home: home)
         machines.started(state.reader, now: state.now)
         led[group] = InPlace(LedPartition(term: term, machines: machines))
-        resumeEvents(group, state)
+        if !machines.isRestoring { resumeEvents(group, state) }
         groups.insert(group, at: groups.firstIndex { $0 > group } ?? groups.count)
         withFanout.insert(group)
         // Many begin at once when a node dies: their first looks are spread out.
@@ -194,12 +194,20 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
                 look(at: group, now: state.now.tick) { $0.conversations.pause(now: state.now) }
             case .inbox, .deviceAcks:
                 look(at: group, now: state.now.tick) { $0.users.pause(now: state.now.tick) }
+            case .restore(let outcome) where outcome.stage == .finished: endRestore(group, state)
             default: stir(group, now: state.now.tick)
             }
         }
         if hasEvents { driveEvents(group, state, &logs) }
         withFanout.insert(group)
         tellConversations(group, state)
+    }
+
+    /// Starts the partition as after an election. It has proposed nothing but steps of the restore.
+    private mutating func endRestore<View: StateView>(_ group: RaftGroupID, _ state: PartitionState<View>) {
+        guard let partition = led[group]?.value, partition.machines.isRestoring else { return }
+        stopLeading(group)
+        startLeading(group, term: partition.term, partitionCount: partitionCount, state)
     }
 
     // MARK: Orders of the machines
@@ -220,6 +228,8 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
             case .eraseMember(let request):
                 out.errands.append(Errand(group: group, question: .erasure(request)))
             case .autoJoin(let step): out.errands.append(Errand(group: group, question: .autoJoin(step)))
+            case .feedIndex(let delivery):
+                out.errands.append(Errand(group: group, question: .index(delivery)))
             case .notify(let job):
                 guard let term = led[group]?.value.term else { continue }
                 out.pushJobs.append(PushOrder(job: job, group: group, term: term))

@@ -10,10 +10,14 @@ package struct PartitionMachines<Home: MachineHome>: Sendable {
     package var conversations: ConversationPartition<Home>
     package var users: UserPartition<Home>
     package var media = MediaMachine()
+    var indexes: IndexFeed
+    /// The state is incomplete, so the machines must not act on it. They are replaced when the restore has finished.
+    private(set) var isRestoring = false
 
     package init(
         partition: PartitionID, partitionCount: Int, limits: Limits, push: PushMachine.Rules, home: Home
     ) {
+        indexes = IndexFeed(partition: partition, partitionCount: partitionCount)
         conversations = ConversationPartition(partitionCount: partitionCount, limits: limits, home: home)
         users = UserPartition(
             partition: partition, partitionCount: partitionCount, limits: limits, push: push, home: home)
@@ -21,6 +25,9 @@ package struct PartitionMachines<Home: MachineHome>: Sendable {
 
     /// Begins: takes up what an earlier leader may not have finished; then `conversations.takeFanout`.
     package mutating func started<View: StateView>(_ reader: ChatReader<View>, now: Moment) {
+        isRestoring = reader.view.restoreStage.map { $0 < .finished } ?? false
+        if isRestoring { return }
+        indexes.started(reader)
         conversations.started(reader, now: now)
         users.started(reader, now: now)
     }
@@ -31,6 +38,10 @@ package struct PartitionMachines<Home: MachineHome>: Sendable {
         _ token: UInt64, _ operation: Operation, now: Moment, reader: ChatReader<View>
     ) -> [ChatDirective] {
         switch operation {
+        case .restore(_, let step):
+            [step.isWrite ? .propose(.restore(step), for: [token]) : .reply(token, reader.answer(step))]
+        case _ where isRestoring: [.reply(token, .refused(.restoring))]
+        case .index(_, let command): indexes.handle(token, command, reader: reader)
         case .conversation(let id, .read(let query)):
             [.reply(token, conversations.answer(query, of: id, now: now, reader: reader))]
         case .conversation(let id, .write(let request)):
@@ -74,15 +85,25 @@ package struct PartitionMachines<Home: MachineHome>: Sendable {
     package mutating func applied<View: StateView>(
         _ outcome: CommandOutcome, for tokens: [UInt64], now: Moment, reader: ChatReader<View>
     ) -> [ChatDirective] {
-        conversations.applied(outcome, for: tokens, now: now, reader: reader)
+        if case .restore(let outcome) = outcome {
+            if outcome.stage < .finished {
+                isRestoring = true
+                conversations.events = nil
+            }
+            return tokens.map { .reply($0, .restored(outcome.progress)) }
+        }
+        let directives =
+            conversations.applied(outcome, for: tokens, now: now, reader: reader)
             + users.applied(outcome, for: tokens, now: now, reader: reader)
             + media.applied(outcome, for: tokens)
+        return indexes.applied(outcome, for: tokens, after: directives, now: now.tick, reader: reader)
     }
 
     /// A command was not proposed after all. Returns the tokens of requests that waited for it without having asked
     /// for it.
     package mutating func refused(_ command: Command, now: Tick) -> [UInt64] {
         conversations.refused(command)
+        indexes.refused(command)
         return users.refused(command, now: now)
     }
 
@@ -90,12 +111,16 @@ package struct PartitionMachines<Home: MachineHome>: Sendable {
     ///
     /// - Parameter isForced: also those that would wait for more to merge with.
     mutating func takeBookkeeping(now: Moment, isForced: Bool, into commands: inout [Command]) {
+        if isRestoring { return }
         users.takeBookkeeping(now: now, isForced: isForced, into: &commands)
         conversations.takeBookkeeping(now: now.tick, isForced: isForced, into: &commands)
     }
 
     /// For how many milliseconds `tick` has nothing to do, unless something happens. Zero: it has.
-    func pause(now: Moment) -> UInt64 { min(conversations.pause(now: now), users.pause(now: now.tick)) }
+    func pause(now: Moment) -> UInt64 {
+        if isRestoring { return .max }
+        return indexes.isQuiet ? min(conversations.pause(now: now), users.pause(now: now.tick)) : 0
+    }
 
     /// Does what is due; call every 50 ms or so, or after `pause`. Returns what to order, and fan-out to send again.
     ///
@@ -103,7 +128,9 @@ package struct PartitionMachines<Home: MachineHome>: Sendable {
     package mutating func tick<View: StateView>(
         now: Moment, reader: ChatReader<View>, isQuiet: (QuietHours, Timestamp) -> Bool
     ) -> (directives: [ChatDirective], resends: [FanoutItem]) {
+        if isRestoring { return ([], []) }
         var due = conversations.tick(now: now, reader: reader)
+        due.directives += indexes.tick(now: now.tick, reader: reader)
         due.directives += users.tick(now: now, reader: reader, isQuiet: isQuiet)
         return due
     }
@@ -124,7 +151,8 @@ extension Operation {
             reader.message(message, for: request.user) == nil
         case .message(let message, .write(.change)): reader.conversation(of: message) == nil
         case .conversation(_, .write), .user(_, .write), .batch(_, .write), .media(_, .write): false
-        case .media(_, .read(.errands)): false
+        case .media(_, .read(.errands)), .media(_, .read(.cleanups)), .index: false
+        case .restore(_, let step): !step.isWrite
         case .media(_, .read): true
         case .admin(let request): !request.isWrite
         case .encryption(let request): !request.isWrite

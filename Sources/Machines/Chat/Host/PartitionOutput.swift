@@ -73,6 +73,7 @@ package struct Errand: Hashable, Sendable {
         /// Asks a conversation to remove the messages of a deleted user.
         case erasure(EraseMemberRequest)
         case autoJoin(AutoJoinStep)
+        case index(IndexDelivery)
     }
 
     /// The partition that asks.
@@ -84,6 +85,7 @@ package struct Errand: Hashable, Sendable {
         case .flags(let partition, let updates): .batch(partition, .write(.memberFlags(updates)))
         case .erasure(let request): .eraseMember(request)
         case .autoJoin(let step): step.operation
+        case .index(let delivery): delivery.operation
         }
     }
 }

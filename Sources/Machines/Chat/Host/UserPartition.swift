@@ -125,9 +125,9 @@ package struct UserPartition<Home: MachineHome>: Sendable {
         switch query {
         case .usersExist(let users): .usersExist(users.map { reader.userExists($0) })
         case .mayAdd(let actor, let asked): .mayAdd(asked.map { reader.mayAdd($0, by: actor) })
-        case .presence(_, let asked): .presence(asked.map { presence(of: $0, reader) })
+        case .presence(_, let asked): .presence(asked.map { presence(of: $0, now, reader) })
         case .presenceOf(let queries, let viewer):
-            .presence(queries.map { reader.shown(presence(of: $0.user, reader), to: viewer, $0.sight) })
+            .presence(queries.map { reader.shown(presence(of: $0.user, now, reader), to: viewer, $0.sight) })
         case .people(let request): reader.answer(request)
         case .list(let query): list(query, now, reader)
         }
@@ -137,7 +137,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
     package mutating func watch<View: StateView>(
         _ token: UInt64, _ watches: [PresenceWatch], now: Moment, reader: ChatReader<View>
     ) -> [ChatDirective] {
-        let states = states(reader)
+        let states = states(now, reader)
         return [.reply(token, .ok)] + board.watch(watches, now: now.tick, states: states, reader: reader)
     }
 
@@ -214,7 +214,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
             return []
         case .message, .receipts, .group, .fanoutProgressed, .lastSeen, .messageChanged, .messagesExpired,
             .disappearingSet, .memberFlags, .memberErased, .cleared, .webhook, .forgotten, .redated, .media,
-            .call:
+            .call, .index, .restore:
             return []
         }
     }
@@ -250,7 +250,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
         case .admin, .media, .sendMessage, .receipts, .changeGroup, .changeMessage, .setDisappearing,
             .memberFlags,
             .eraseMember, .clear, .webhook, .encryption, .expireMessages, .retention, .redate,
-            .fanoutProgress, .call:
+            .fanoutProgress, .call, .index, .restore:
             break
         }
         return []
@@ -264,7 +264,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
     ) -> [ChatDirective] {
         var directives: [ChatDirective] = []
         if board.isDue(now.tick) {
-            directives += board.tick(now: now.tick, states: states(reader), reader: reader)
+            directives += board.tick(now: now.tick, states: states(now, reader), reader: reader)
         }
         directives += takePushes(now, reader, isQuiet)
         if let updates = inbox.takeBatch(now: now.tick) { directives.append(.propose(.inboxBatch(updates))) }
@@ -334,7 +334,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
                 leased.toggle(checksum, of: node)
                 return false
             case .propose, .reply, .share, .push, .acknowledge, .askMembers, .notify, .typing, .eraseMember,
-                .autoJoin, .calls:
+                .autoJoin, .calls, .feedIndex:
                 return true
             }
         }

@@ -19,6 +19,12 @@ extension ChatReader {
         case .inventory(let after): return .media(.inventory(inventory(after: after)))
         case .errands: return .media(.errands(errands(at: now)))
         case .imports(let user, let after): return .media(imports(of: user, after: after))
+        case .stored(let after):
+            let page = storedFiles(after: after) { _ in true }
+            return .media(.stored(page.files, hasMore: page.hasMore))
+        case .cleanups:
+            let pairs = view.pairs(in: Tables.allFileCleanups, limit: Self.errandsMax)
+            return .media(.cleanups(pairs.compactMap { Tables.objects(ofCleanup: $0.key) }))
         }
     }
 
@@ -61,24 +67,26 @@ extension ChatReader {
         view.number(Tables.fileRevision) > 0 || !view.pairs(in: Tables.allFileReleases, limit: 1).isEmpty
     }
 
-    /// A page of the partition's files, with their chunks.
+    /// A page of the partition's files, with the chunks that belong on the disks.
     package func inventory(after: MediaID?) -> MediaInventory {
-        var page = MediaInventory(revision: view.number(Tables.fileRevision), items: [], hasMore: false)
+        let page = storedFiles(after: after, withChunks: \.location.isOnDisks)
+        return MediaInventory(
+            revision: view.number(Tables.fileRevision), items: page.files.map { .init($0) },
+            hasMore: page.hasMore)
+    }
+
+    private func storedFiles(after: MediaID?, withChunks: (MediaFile) -> Bool) -> (
+        files: [StoredFile], hasMore: Bool
+    ) {
+        var page: [StoredFile] = []
         var left = Self.chunksMax
-        let files = view.files(in: Tables.files(after: after), limit: Self.filesMax + 1)
-        for file in files {
-            guard page.items.count < Self.filesMax, left > 0 else {
-                page.hasMore = true
-                break
-            }
-            let chunks = view.chunks(of: file.id, from: 0, limit: .max)
+        for file in view.files(in: Tables.files(after: after), limit: Self.filesMax + 1) {
+            guard page.count < Self.filesMax, left > 0 else { return (page, true) }
+            let chunks = withChunks(file) ? view.chunks(of: file.id, from: 0, limit: .max) : []
             left -= chunks.count
-            page.items.append(
-                MediaInventory.Item(
-                    id: file.id, isComplete: file.isComplete,
-                    kind: file.kind, chunks: chunks))
+            page.append(StoredFile(file, chunks: chunks))
         }
-        return page
+        return (page, false)
     }
 
     private func imports(of user: UserID, after: MediaID?) -> MediaAnswer {

@@ -94,7 +94,11 @@ package struct FileChanges: Sendable {
             ids.append(id)
         }
         for id in ids {
-            let (old, new) = (transaction.base.file(id), transaction.file(id))
+            let (old, new) = (transaction.base.file(id)?.onDisks, transaction.file(id)?.onDisks)
+            // A file that is only in the bucket concerns no replica.
+            if old == nil, new == nil, transaction.base.file(id) != nil || transaction.file(id) != nil {
+                continue
+            }
             let isOnlyUsed = new != nil && old?.received == new?.received && old?.size == new?.size
             if !isOnlyUsed { files.append((id, old, new)) }
         }
@@ -106,14 +110,28 @@ extension MediaInventory {
     package init?(found: OperationResult) {
         switch found {
         case .media(.file(let file, let chunks)):
-            // Chunks that the answer left out would count as unwanted.
-            let isWhole = chunks.reduce(0) { $0 + $1.size } == file.received
-            let item = Item(
-                id: file.id, isComplete: file.isComplete && isWhole, kind: file.kind, chunks: chunks)
-            self.init(revision: 0, items: [item], hasMore: false)
+            self.init(revision: 0, items: [Item(StoredFile(file, chunks: chunks))], hasMore: false)
         case .refused(let refusal) where refusal.code == .mediaUnknown:
             self.init(revision: 0, items: [], hasMore: false)
         default: return nil
         }
     }
+}
+
+extension MediaInventory.Item {
+    /// To the replicas, a file that is only in the bucket is complete and has no chunks.
+    init(_ stored: StoredFile) {
+        let file = stored.file
+        guard file.location.isOnDisks else {
+            self.init(id: file.id, isComplete: true, kind: file.kind, chunks: [])
+            return
+        }
+        // Chunks that an answer has left out would count as unwanted.
+        let isWhole = stored.chunks.reduce(0) { $0 + $1.size } == file.received
+        self.init(id: file.id, isComplete: file.isComplete && isWhole, kind: file.kind, chunks: stored.chunks)
+    }
+}
+
+extension MediaFile {
+    fileprivate var onDisks: MediaFile? { location.isOnDisks ? self : nil }
 }

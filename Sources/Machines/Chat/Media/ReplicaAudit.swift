@@ -4,7 +4,8 @@ import Vocabulary
 /// Compares the chunks on one node's disk with what the partition's leader says that replicas should have.
 ///
 /// What is on the disk must be listed before the leader is asked. A file exists in the log before the first chunk of it
-/// is on any disk, so a file that the leader does not know any more is gone for good, and its chunks can go.
+/// is on any disk, so a file that the leader does not know any more is gone for good, and its chunks can go. A file
+/// that has moved to the bucket may come back, so the caller must not release one that it was told to hold meanwhile.
 package struct ReplicaAudit: Sendable {
     package enum Order: Hashable, Sendable {
         /// Get the chunk from another replica.
@@ -32,6 +33,10 @@ package struct ReplicaAudit: Sendable {
             while let file = files.first, file < item.id { orders.append(.release(files.removeFirst())) }
             if files.first == item.id { files.removeFirst() }
             let here = chunks(item.id)
+            if item.isComplete, item.chunks.isEmpty {
+                if !here.isEmpty { orders.append(.release(item.id)) }
+                continue
+            }
             let wanted = Set(item.chunks.map(\.hash))
             for chunk in item.chunks where !here.contains(chunk.hash) {
                 orders.append(.fetch(item.id, chunk))

@@ -34,6 +34,9 @@ extension StateTransaction {
         case .void(let media, let message, let sender):
             return .success(.isThere(void(media, message, by: sender, at: now)))
         case .released(let files): for media in files { remove(Tables.fileRelease(media)) }
+        case .advance(let media, let location): return advance(media, from: location)
+        case .discard(let list): for objects in list { discard(objects) }
+        case .cleaned(let list): for cleanup in list { cleaned(cleanup) }
         }
         return .success(nil)
     }
@@ -50,6 +53,7 @@ extension StateTransaction {
         }
         if user(new.owner)?.erased != nil { return .failure(.accountErased) }
         var file = MediaFile(id: id, owner: new.owner, size: new.size, type: new.type, name: new.name)
+        if new.isInBucket { file.location = .bucket }
         let used = number(Tables.fileBytes(new.owner)).addingSaturated(file.chargedBytes)
         guard used <= UInt64(clamping: new.bytesPerUser) else {
             return .failure(.mediaQuota(new.bytesPerUser))
@@ -213,7 +217,7 @@ extension StateTransaction {
     // MARK: Rows
 
     /// The one place where a file's row changes, and with it all that is derived from it.
-    private mutating func replace(_ old: MediaFile?, by new: MediaFile?) {
+    mutating func replace(_ old: MediaFile?, by new: MediaFile?) {
         guard let id = (new ?? old)?.id, let owner = (new ?? old)?.owner else { return }
         if old?.expires != new?.expires {
             if let due = old?.expires { remove(Tables.fileDue(due, id)) }
@@ -225,6 +229,10 @@ extension StateTransaction {
             let wasted = number(Tables.fileWaste(id))
             if wasted > 0 { remove(Tables.fileWaste(id)) }
             freed = freed.addingSaturated(wasted)
+            if wasted > 0, let new, new.location.isInBucket { set(Tables.fileCleanup(new.objects), []) }
+        }
+        if let old, old.location.isInBucket, new?.location.isInBucket != true {
+            set(Tables.fileCleanup(old.objects), [])
         }
         if charged != freed {
             let used = number(Tables.fileBytes(owner)).addingSaturated(charged)

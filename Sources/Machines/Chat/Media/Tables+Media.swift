@@ -49,6 +49,19 @@ extension Tables {
 
     static func fileWaste(_ media: MediaID) -> [UInt8] { key(.fileWaste, media).bytes }
 
+    static func fileCleanup(_ objects: FileObjects) -> [UInt8] {
+        var writer = key(.fileCleanups, objects.file)
+        writer.u32BigEndian(objects.stay)
+        return writer.bytes
+    }
+
+    static let allFileCleanups = KeyRange(prefix: [Table.fileCleanups.rawValue])
+
+    static func objects(ofCleanup key: [UInt8]) -> FileObjects? {
+        var reader = ByteReader(key.dropFirst())
+        return try? FileObjects(reader.identity(MediaID.self), stay: reader.u32BigEndian())
+    }
+
     static let fileRevision: [UInt8] = [Table.fileRevision.rawValue]
 
     static func fileRelease(_ media: MediaID) -> [UInt8] { key(.fileReleases, media).bytes }

@@ -60,7 +60,7 @@ extension StateTransaction {
 
     private func place(of message: MessageID, for user: UserID, in id: ConversationID) -> Place? {
         guard let record = conversation(id), let member = member(user, of: id, record),
-            record.shows(message, to: member),
+            !member.isErased, record.shows(message, to: member),
             let stored = self.message(id, message.seq, hash60: record.hash60)
         else { return nil }
         return Place(id: id, record: record, member: member, message: stored)

@@ -34,6 +34,7 @@ extension StateTransaction {
         for word in old where !new.contains(word) { remove(Tables.name(word, user)) }
         for word in new where !old.contains(word) { set(Tables.name(word, user), []) }
         set(Tables.profile(user), record.encoded())
+        reindex(from: PeopleIndex.rows(of: before, user), to: PeopleIndex.rows(of: record, user))
         return record.shown(of: user)
     }
 
@@ -41,5 +42,6 @@ extension StateTransaction {
         guard let record = profile(user) else { return }
         for word in record.words + record.usernameWords { remove(Tables.name(word, user)) }
         remove(Tables.profile(user))
+        reindex(from: PeopleIndex.rows(of: record, user), to: [:])
     }
 }

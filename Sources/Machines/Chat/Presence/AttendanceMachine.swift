@@ -38,7 +38,10 @@ struct AttendanceMachine: Sendable {
         let left = hasUsers ? interval - (now.tick.raw + offset) % interval : 0
         next = now.tick + left
         isOwed = false
-        return Attendance(since: since, until: now.wall.advanced(by: left), online: online, offline: offline)
+        var attendance = Attendance(
+            since: since, until: now.wall.advanced(by: left), online: online, offline: offline)
+        attendance.isAgreed = now.knowsFuture && now.allows(.release5)
+        return attendance
     }
 
     /// The command could not be proposed.

@@ -16,14 +16,22 @@ extension StateTransaction {
             set(Tables.endedLeadership(since: previous.since), previous.ended(by: attendance.since).encoded())
         }
         set(Tables.latestLeadership, Leadership(since: attendance.since, until: attendance.until).encoded())
-        for mark in attendance.online { apply(mark, onlineUnder: attendance.since) }
-        for mark in attendance.offline { apply(mark, onlineUnder: nil) }
+        for mark in attendance.online {
+            apply(mark, onlineUnder: attendance.since, isAgreed: attendance.isAgreed)
+        }
+        for mark in attendance.offline { apply(mark, onlineUnder: nil, isAgreed: attendance.isAgreed) }
     }
 
-    private mutating func apply(_ mark: LastSeenMark, onlineUnder leadership: Timestamp?) {
+    private mutating func apply(_ mark: LastSeenMark, onlineUnder leadership: Timestamp?, isAgreed: Bool) {
         guard var record = user(mark.user), record.erased == nil else { return }
+        if isAgreed, record.lastSeen?.isWrong(at: mark.at) == true { record.lastSeen = nil }
         record.lastSeen = max(record.lastSeen ?? mark.at, mark.at)
         record.onlineUnder = leadership
         put(mark.user, record)
     }
+}
+
+extension Timestamp {
+    /// Whether a clock that agrees with the one that shows `now` cannot have shown this time yet.
+    func isWrong(at now: Timestamp) -> Bool { since(now) > 60_000 }
 }

@@ -8,56 +8,61 @@ import Vocabulary
 /// conversation is right. And whatever happened after the backup is gone, but devices may know it: every counter that they
 /// compare goes on above it (see `RestoreNumber`).
 ///
-/// The caller takes each stage through all partitions before it begins the next one.
+/// The caller takes each of `stages` through all partitions before it begins the next one. Every step is idempotent.
 package struct Restoration: Sendable {
-    package enum Stage: CaseIterable, Sendable {
-        case users, keys, keyPackages, privacy, conversations, inboxes
-    }
-
-    /// How far a stage has come in one partition.
-    package struct Progress: Sendable {
-        /// Where the next step begins; `nil` when the stage is through.
-        package var next: [UInt8]?
-        /// What users are to know of the conversations of this step, by their partitions; hand them to `take`.
-        package var updates: [PartitionID: [InboxUpdate]] = [:]
-    }
+    package static let stages = RestoreStage.allCases.filter { $0.range != nil }
 
     private static let rowsPerStep = 256
+    private static let updatesPerStep = 1_024
     /// Conversations forget an erased user within this time.
     private static let erasureMilliseconds: Int64 = 24 * 3_600_000
 
-    private let number: RestoreNumber
-    private let partitionCount: Int
-    private let begun: Timestamp
+    private let settings: RestoreSettings
+    private var number: RestoreNumber { settings.number }
 
-    /// - Parameter begun: when the backup was begun.
-    package init(number: RestoreNumber, partitionCount: Int, begun: Timestamp) {
-        self.number = number
-        self.partitionCount = partitionCount
-        self.begun = begun
-    }
+    package init(_ settings: RestoreSettings) { self.settings = settings }
 
-    /// Takes some rows of a partition further.
+    /// Takes some rows of a partition through a stage. Hand the result's `updates` to `take`, in their users' partitions.
     package func step<Base: StateView>(
-        _ stage: Stage, from key: [UInt8]?, in transaction: inout StateTransaction<Base>
-    ) -> Progress {
-        if stage == .users, key == nil { transaction.set(Tables.restore, number.encoded()) }
-        var range = stage.range
-        if let key { range.lower = key }
+        _ stage: RestoreStage, from cursor: RestoreCursor?, in transaction: inout StateTransaction<Base>
+    ) -> RestoreProgress {
+        guard var range = stage.range else { return RestoreProgress() }
+        if stage == .users, cursor == nil { transaction.set(Tables.restore, number.encoded()) }
+        if let cursor, range.contains(cursor.key) { range.lower = cursor.key }
         let pairs = transaction.pairs(
             from: range.lower, to: range.upper, limit: Self.rowsPerStep, bytesMax: 1 << 20, reverse: false)
-        var progress = Progress(next: pairs.last.map { $0.key + [0] })
+        var progress = RestoreProgress(next: pairs.last.map { RestoreCursor(key: $0.key + [0]) })
         for pair in pairs {
             switch stage {
             case .users: restoreUser(pair.key, in: &transaction)
             case .keys: restoreKeys(pair, in: &transaction)
-            case .keyPackages: transaction.remove(pair.key)
+            case .keyPackages, .indexes: transaction.remove(pair.key)
             case .privacy: restorePrivacy(pair, in: &transaction)
-            case .conversations: restoreConversation(pair.key, in: &transaction, &progress.updates)
+            case .files: restoreFile(pair, in: &transaction)
+            case .members:
+                let done = cursor?.key == pair.key ? cursor?.members ?? 0 : 0
+                let updates = inboxUpdates(pair.key, transaction).dropFirst(done)
+                let room = Self.updatesPerStep - progress.updates.count
+                progress.updates += updates.prefix(room)
+                guard updates.count > room else { continue }
+                progress.next = RestoreCursor(key: pair.key, members: done + room)
+                return progress
+            case .conversations: restoreConversation(pair.key, in: &transaction)
             case .inboxes: removeIfLost(pair.key, in: &transaction)
+            case .rows, .finished: break
             }
         }
         return progress
+    }
+
+    // MARK: Files
+
+    /// The restore writes all files anew, and leaves the objects of the old cluster alone.
+    private func restoreFile<Base>(_ pair: StatePair, in transaction: inout StateTransaction<Base>) {
+        var file: MediaFile = transaction.decoded(pair)
+        guard file.location != settings.files else { return }
+        file.location = settings.files
+        transaction.set(pair.key, file.encoded())
     }
 
     // MARK: Users
@@ -68,7 +73,9 @@ package struct Restoration: Sendable {
         record.inboxVersion = max(record.inboxVersion, number.floor())
         transaction.put(user, record)
         // A conversation that had forgotten the user may be back from before that.
-        guard let erased = record.erased, erased.since(begun) > -Self.erasureMilliseconds else { return }
+        guard let erased = record.erased, erased.since(settings.begun) > -Self.erasureMilliseconds else {
+            return
+        }
         for pair in transaction.pairs(in: Tables.inbox(user, after: nil)) {
             if let id = Tables.conversation(atEndOf: pair.key) {
                 transaction.set(Tables.erasure(user, id), [])
@@ -96,21 +103,25 @@ package struct Restoration: Sendable {
 
     // MARK: Conversations
 
-    private func restoreConversation<Base>(
-        _ key: [UInt8], in transaction: inout StateTransaction<Base>,
-        _ updates: inout [PartitionID: [InboxUpdate]]
-    ) {
-        guard let id = Tables.conversation(atEndOf: key), var record = transaction.conversation(id) else {
-            return
-        }
-        let rows = inboxRows(of: id, record, transaction)
+    private func restoreConversation<Base>(_ key: [UInt8], in transaction: inout StateTransaction<Base>) {
+        guard let id = Tables.conversation(atEndOf: key), var record = transaction.conversation(id),
+            record.restores.last?.number != number
+        else { return }
         record.restores.append(RestoreMark(number: number, through: record.head))
         record.rev = max(record.rev, number.floor())
         transaction.closeGeneration(of: id, &record, after: number)
         transaction.put(id, record)
-        for var row in rows {
-            row.row.restores = record.restores
-            updates[.of(row.user, count: partitionCount), default: []].append(row)
+    }
+
+    /// The rows of a conversation's members, with the mark that `restoreConversation` will add.
+    private func inboxUpdates<View: StateView>(_ key: [UInt8], _ view: View) -> [InboxUpdate] {
+        guard let id = Tables.conversation(atEndOf: key), let record = view.conversation(id) else {
+            return []
+        }
+        return inboxRows(of: id, record, view).map { update in
+            var update = update
+            update.row.restores = record.restores + [RestoreMark(number: number, through: record.head)]
+            return update
         }
     }
 
@@ -122,7 +133,7 @@ package struct Restoration: Sendable {
         var change = ConversationChange(
             id, record, message: last, members: view.members(of: id, record), audience: .none)
         if record.isHeadGone { change.showsNothing(of: record) }
-        var fanout = FanoutMachine(partitionCount: partitionCount)
+        var fanout = FanoutMachine(partitionCount: 1)
         fanout.committed(change, roster: nil)
         return fanout.takeItems(now: .zero).flatMap { item in
             item.targets.map { InboxUpdate(user: $0.user, row: InboxRow(item, $0)) }
@@ -130,7 +141,7 @@ package struct Restoration: Sendable {
     }
 
     /// Brings users' rows in line with their conversations.
-    package func take<Base: StateView>(
+    package static func take<Base: StateView>(
         _ updates: [InboxUpdate], in transaction: inout StateTransaction<Base>
     ) {
         for update in updates {
@@ -168,16 +179,20 @@ package struct Restoration: Sendable {
     }
 }
 
-extension Restoration.Stage {
-    fileprivate var range: KeyRange {
+extension RestoreStage {
+    /// The rows that the stage converts.
+    fileprivate var range: KeyRange? {
         switch self {
+        case .rows, .finished: nil
+        case .files: Tables.files(after: nil)
+        case .indexes: Tables.allIndexes
         case .users: KeyRange(prefix: [Tables.Table.users.rawValue])
         case .keys:
             // The keys of devices, the one-time keys and what was handed out lie side by side.
             KeyRange(lower: [Tables.Table.deviceKeys.rawValue], upper: [Tables.Table.keyFetches.rawValue + 1])
         case .keyPackages: KeyRange(prefix: [Tables.Table.keyPackages.rawValue])
         case .privacy: KeyRange(prefix: [Tables.Table.privacy.rawValue])
-        case .conversations: KeyRange(prefix: [Tables.Table.conversations.rawValue])
+        case .members, .conversations: KeyRange(prefix: [Tables.Table.conversations.rawValue])
         case .inboxes: KeyRange(prefix: [Tables.Table.inbox.rawValue])
         }
     }

@@ -4,6 +4,7 @@ import Vocabulary
 /// Keys and reads of what a restore leaves in a partition's state.
 extension Tables {
     static let restore: [UInt8] = [Table.restore.rawValue]
+    static let restoreStage: [UInt8] = [Table.restoreStage.rawValue]
 }
 
 extension StateView {
@@ -11,6 +12,9 @@ extension StateView {
     package var restoreNumber: RestoreNumber {
         record(Tables.restore) ?? .none
     }
+
+    /// `nil` unless the partition is being, or was, restored through its log.
+    var restoreStage: RestoreStage? { record(Tables.restoreStage) }
 
     /// A user of whom nothing was heard: its devices may know an earlier one, whose versions must not come again.
     var newUser: UserRecord {

@@ -34,6 +34,10 @@ extension Operation {
             case .eraseMember(let request): request.keepsImports ? .release5 : .base
             case .receipt, .disappearing, .typing, .clear: .base
             }
+        case .media(_, .write(.begin(let file))): file.isInBucket ? .release5 : .release2
+        case .media(_, .write(.advance)), .media(_, .write(.discard)), .media(_, .write(.cleaned)),
+            .media(_, .read(.stored)), .media(_, .read(.cleanups)), .index, .restore:
+            .release5
         case .media: .release2
         case .admin(.write(.setRole, _)), .admin(.read(.access)), .admin(.read(.invite)): .release4
         case .encryption(let request): request.feature

@@ -2,7 +2,7 @@ import Model
 import Vocabulary
 
 extension SurveyQuestion {
-    /// The partitions that must be asked.
+    /// The partitions that must be asked, unless `IndexedSurvey` narrows them down.
     package func partitions(count: Int) -> Set<PartitionID> {
         switch self {
         case .read, .people: Set((0..<count).map { PartitionID(UInt32($0)) })
@@ -10,6 +10,8 @@ extension SurveyQuestion {
             query.conversation.map { [.of($0, count: count)] }
                 ?? Set((0..<count).map { PartitionID(UInt32($0)) })
         case .conversations(let user): [.of(user, count: count)]
+        case .candidates(let query): Set(PeopleLookup.all(for: query).map { $0.partition(count: count) })
+        case .positions(let query): [.of(query.user, count: count)]
         case .details(let conversations, _), .messages(_, let conversations):
             Set(conversations.map { .of($0, count: count) })
         }
@@ -21,7 +23,7 @@ extension SurveyQuestion {
             conversations.filter { partitions.contains(.of($0, count: count)) }
         }
         return switch self {
-        case .read, .people, .conversations, .annotated: self
+        case .read, .people, .conversations, .annotated, .candidates, .positions: self
         case .details(let conversations, let user): .details(own(conversations), for: user)
         case .messages(let search, let conversations): .messages(search, in: own(conversations))
         }

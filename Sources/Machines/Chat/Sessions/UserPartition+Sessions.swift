@@ -56,19 +56,25 @@ extension UserPartition {
             .map { .attendance($0) }
     }
 
-    func states<View: StateView>(_ reader: ChatReader<View>) -> PresenceBoard.States {
+    func states<View: StateView>(_ now: Moment, _ reader: ChatReader<View>) -> PresenceBoard.States {
         let (users, acks, since) = (users, acks, attendance.since)
         return { user in
             let committed = acks.lastSeen(user) ?? reader.lastSeen(user, under: since)
-            return users[user]?.read { $0.presence(lastSeen: committed) }
+            var state =
+                users[user]?.read { $0.presence(lastSeen: committed) }
                 ?? PresenceState(user: user, online: false, lastSeen: committed)
+            // A leader that had to guess the time may have recorded one in the future (rule H11).
+            if now.knowsFuture, state.lastSeen?.isWrong(at: now.wall) == true {
+                state.lastSeen = state.online ? now.wall : nil
+            }
+            return state
         }
     }
 
-    func presence<View: StateView>(of user: UserID, _ reader: ChatReader<View>) -> PresenceState {
-        let committed = acks.lastSeen(user) ?? reader.lastSeen(user, under: attendance.since)
-        return users[user]?.read { $0.presence(lastSeen: committed) }
-            ?? PresenceState(user: user, online: false, lastSeen: committed)
+    func presence<View: StateView>(of user: UserID, _ now: Moment, _ reader: ChatReader<View>)
+        -> PresenceState
+    {
+        states(now, reader)(user)
     }
 
     /// Ends sessions that no refresh or lease has kept alive. Checks some of the users with each call.

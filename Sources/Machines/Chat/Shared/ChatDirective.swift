@@ -34,6 +34,8 @@ package indirect enum ChatDirective: Hashable, Sendable {
     case eraseMember(EraseMemberRequest)
     /// Ask the leader of the step's partition, and return its answer.
     case autoJoin(AutoJoinStep)
+    /// Have the leader of the target partition store the changes, and return its answer.
+    case feedIndex(IndexDelivery)
 }
 
 /// The time of an input on both clocks, and the cluster's feature level.

@@ -8,7 +8,8 @@ import Vocabulary
 /// commands. It knows nothing of leaders, sessions or other partitions.
 package struct ChatMachine: Sendable {
     /// The first bytes of the tables that are ordered by time, and whose oldest rows are removed first.
-    package static let queues = [Tables.Table.expiries, .oldestMessages, .filesDue, .renewals].map(\.rawValue)
+    package static let queues = [Tables.Table.expiries, .oldestMessages, .filesDue, .renewals, .indexQueue]
+        .map(\.rawValue)
 
     private let isLeading: Bool
 
@@ -75,6 +76,10 @@ package struct ChatMachine: Sendable {
         case .call(let command): return .call(state.apply(command))
         case .admin(let command): return state.apply(command)
         case .encryption(let change, let at): return .encryption(state.apply(change, at: at))
+        case .index(let command):
+            state.apply(command)
+            return .index(command)
+        case .restore(let step): return .restore(state.apply(step))
         }
     }
 }

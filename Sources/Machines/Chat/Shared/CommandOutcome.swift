@@ -35,4 +35,6 @@ package indirect enum CommandOutcome: Hashable, Sendable {
     case call(CallOutcome)
     /// The response to an `AdminCommand` that concerns neither sessions nor members.
     case admin(OperationResult)
+    case index(IndexCommand)
+    case restore(RestoreOutcome)
 }

@@ -32,3 +32,12 @@ extension PartitionID {
         PlacementHash.partition(hash: media.hash60 << 4, count: count)
     }
 }
+
+extension MediaID {
+    /// The IDs that the files of a partition can have.
+    package static func range(of partition: PartitionID, count: Int) -> ClosedRange<MediaID> {
+        let first = PlacementHash.start(of: partition, count: count)
+        let last = first | UInt64.max >> UInt64(count.trailingZeroBitCount)
+        return MediaID(hash60: first >> 4, salt: 0)...MediaID(hash60: last >> 4, salt: .max)
+    }
+}

@@ -75,6 +75,17 @@ extension Tables {
         case seats = 0x24
         /// user in lower case -> the only spelling of this id that may sign up
         case spellings = 0x25
+        /// `PeopleIndex.Kind` (1), length of the placing prefix (1), text, 0, user -> the whole name's key; on the
+        /// partition of that prefix
+        case peopleIndex = 0x26
+        /// nothing -> `IndexFeedRecord`: changes are queued for the cluster-wide indexes
+        case indexFeed = 0x27
+        /// generation (8), number (8) -> `IndexChange`
+        case indexQueue = 0x28
+        /// partition (4) -> the last `IndexPosition` that was stored from its queue
+        case indexSources = 0x29
+        /// like `ownAnnotations`, but on the user's partition
+        case annotationIndex = 0x2A
         /// nothing -> the latest `Leadership`; its start (8) -> an earlier one
         case leaderships = 0x2C
         /// time (8), conversation (16): of its oldest message, one row for each that has one -> nothing
@@ -89,6 +100,8 @@ extension Tables {
         case autoJoins = 0x35
         /// user -> nothing: the person may not have joined those groups yet
         case newcomers = 0x3A
+        /// nothing -> `RestoreStage`, if the partition was restored through its log
+        case restoreStage = 0x3E
         /// nothing -> the number of the latest restore
         case restore = 0x3F
         /// media (16) -> `MediaFile`; on the owner's partition, like the other file tables unless noted
@@ -109,6 +122,8 @@ extension Tables {
         case voidSends = 0x46
         /// media (16) -> bytes that its unfinished upload has on disks in vain
         case fileWaste = 0x47
+        /// media (16), stay (4) -> nothing: the bucket may have objects that the file does not need
+        case fileCleanups = 0x48
         /// user -> `LoginRecord`
         case logins = 0x82
         /// SHA-256 of the alias, so that no username outlives its account -> `AliasClaim`

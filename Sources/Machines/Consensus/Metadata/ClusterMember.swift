@@ -81,4 +81,6 @@ package struct ClusterMember: Hashable, Sendable {
 
     package var node: NodeID { profile.node }
     package var name: String { profile.name }
+    /// It serves clients, but holds no partition and does not vote in group 0.
+    package var isGateway: Bool { profile.weight == 0 }
 }

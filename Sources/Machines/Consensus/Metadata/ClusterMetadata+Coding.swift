@@ -6,8 +6,12 @@ extension ClusterMetadata: BinaryCodable {
     package func write(into writer: inout ByteWriter) {
         writer.write(tag: Self.version, formation, epoch, featureLevel, nextReplica, nextNumber)
         writer.write(members.values.sorted { $0.node < $1.node }, Array(partitions), losses)
-        // Absent in what builds of the first release wrote and read.
-        if let accountKey { writer.write(accountKey) }
+        // Added later: a state without these fields keeps its old bytes.
+        if isRestoring || builtIndexes > 0 {
+            writer.write(accountKey ?? [], isRestoring, builtIndexes)
+        } else if let accountKey {
+            writer.write(accountKey)
+        }
     }
 
     package init(from reader: inout ByteReader) throws(DecodingFailure) {
@@ -22,6 +26,10 @@ extension ClusterMetadata: BinaryCodable {
         partitions = PartitionTable(try reader.read())
         losses = try reader.read()
         if !reader.isAtEnd { accountKey = try reader.read([UInt8].self) }
+        if reader.isAtEnd { return }
+        if accountKey == [] { accountKey = nil }
+        isRestoring = try reader.read()
+        builtIndexes = try reader.read()
     }
 
     private static let version: UInt8 = 1

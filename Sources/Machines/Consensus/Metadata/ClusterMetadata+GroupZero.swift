@@ -6,7 +6,7 @@ extension ClusterMetadata {
     /// Voters of group 0 at most.
     package static let metadataVotersMax = 5
 
-    /// The configuration that group 0 should have: 1, 2, 3 or 5 voters, every other member a learner.
+    /// The configuration that group 0 should have: 1, 2, 3 or 5 voters; gateways and all other members are learners.
     ///
     /// Those that vote now go on voting while they are members that stay; a voter is not replaced because it
     /// is silent, only because its state says that it is leaving, left or dead, or because its zone has too many
@@ -21,7 +21,7 @@ extension ClusterMetadata {
 
     /// The nodes that should vote in group 0, sorted.
     package func desiredMetadataVoters(current: [NodeID]) -> [NodeID] {
-        let staying = membersByNumber.filter { [.up, .draining].contains($0.state) }
+        let staying = storingMembers
         let wanted = staying.count >= Self.metadataVotersMax ? 5 : staying.count == 4 ? 3 : staying.count
         let keeping = staying.filter { current.contains($0.node) }
         let coming = staying.filter { !current.contains($0.node) }

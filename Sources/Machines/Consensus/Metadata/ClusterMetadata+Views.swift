@@ -25,6 +25,12 @@ extension ClusterMetadata {
         accountKey == nil && formation != nil && Feature.release2.isEnabled(at: featureLevel)
     }
 
+    /// The generation of the cluster-wide indexes that the cluster needs. A recovery may have lost rows of the last one.
+    package var indexGeneration: UInt64 { (losses.last?.epoch.raw ?? 0) + 1 }
+
+    /// Until the indexes are complete, people search and lists of annotations ask all partitions.
+    package var hasIndexes: Bool { builtIndexes >= indexGeneration }
+
     /// Members that have neither left nor been given up, whether they take clients or not.
     package var present: [ClusterMember] { members.values.filter { ![.left, .dead].contains($0.state) } }
 
@@ -40,6 +46,12 @@ extension ClusterMetadata {
     /// Members in the order of their numbers.
     package var membersByNumber: [ClusterMember] { members.values.sorted { $0.number < $1.number } }
 
+    /// The members that stay and hold data, in the order of their numbers. Gateways count only if there are no others.
+    var storingMembers: [ClusterMember] {
+        let staying = membersByNumber.filter { [.up, .draining].contains($0.state) }
+        return staying.allSatisfy(\.isGateway) ? staying : staying.filter { !$0.isGateway }
+    }
+
     /// The partition's assignment; `nil` when there is no such partition.
     package func assignment(of partition: PartitionID) -> PartitionAssignment? {
         let index = Int(partition.raw)
@@ -49,7 +61,7 @@ extension ClusterMetadata {
     /// True once every partition has as many voters as the cluster was formed for: clients are held off
     /// before that.
     package var isReadyForClients: Bool {
-        guard let formation else { return false }
+        guard let formation, !isRestoring else { return false }
         let wanted = max(1, min(formation.replicationFactor, formation.expectedNodes))
         return partitions.allSatisfy { $0.voters.count >= Int(wanted) || $0.version > 1 }
     }
@@ -91,8 +103,9 @@ extension ClusterMetadata {
     /// Dead members count, and so do the nodes that it was formed for. After a recovery, nodes are missing by accident.
     package var replicasWanted: Int {
         guard let formation, losses.isEmpty, isReadyForClients else { return replicationFactor }
-        let staying = members.values.filter { $0.state != .left }.count
-        return staying == 1 ? 1 : min(replicationFactor, max(staying, Int(formation.expectedNodes)))
+        let staying = members.values.filter { $0.state != .left && !$0.isGateway }.count
+        let expected = Int(formation.expectedNodes) - members.values.count(where: \.isGateway)
+        return staying <= 1 ? 1 : min(replicationFactor, max(staying, expected))
     }
 
     /// Partitions with fewer living voters than they should have.
@@ -107,6 +120,9 @@ extension ClusterMetadata {
         let nodes = "\(members.count) of \(formation.expectedNodes) nodes"
         if partitions.contains(where: { $0.version == 0 }) {
             return "partitions are not assigned yet: \(nodes)"
+        }
+        if isRestoring {
+            return "loading the backup; the node that ran 'martlet restore' reports the progress"
         }
         // Only a restore assigns partitions before the other nodes are there.
         if members.count < Int(formation.expectedNodes) {
@@ -127,10 +143,11 @@ extension ClusterMetadata {
 
     /// Why taking `node` out for good would lose a quorum; `nil` when it would not.
     package func refusalToRemove(_ node: NodeID, alive: Set<NodeID>) -> String? {
-        let staying = members.values.filter {
-            $0.node != node && [.up, .draining].contains($0.state)
+        let staying = storingMembers.filter { $0.node != node }
+        guard !staying.isEmpty else {
+            return isLastToStay(node)
+                ? "it is the last member" : "the other members are gateways, which hold no data"
         }
-        guard !staying.isEmpty else { return "it is the last member" }
         let width = min(replicationFactor, staying.count)
         let living = staying.filter { alive.contains($0.node) }.count
         guard living > width / 2 else {

@@ -28,6 +28,9 @@ package struct ClusterMetadata: Hashable, Sendable {
     package internal(set) var losses: [LossEvent] = []
     /// The random, secret key that signs account tokens; `nil` until a leader of group 0 has drawn it.
     package internal(set) var accountKey: [UInt8]?
+    package internal(set) var isRestoring = false
+    /// The last generation of the cluster-wide indexes that is complete; zero for none.
+    var builtIndexes: UInt64 = 0
 
     package init() {}
 
@@ -73,6 +76,12 @@ package struct ClusterMetadata: Hashable, Sendable {
             guard key.count == Self.accountKeyByteCount else { return .malformed }
             // The first key stays, because there are tokens signed with it.
             accountKey = accountKey ?? key
+            return nil
+        case .setRestoring(let isRestoring):
+            self.isRestoring = isRestoring
+            return nil
+        case .indexesBuilt(let generation):
+            builtIndexes = max(builtIndexes, generation)
             return nil
         }
     }

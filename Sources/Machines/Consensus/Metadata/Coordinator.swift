@@ -216,7 +216,7 @@ package struct Coordinator: Sendable {
     ) -> [PlacementMember] {
         let members = state.membersByNumber
         let receiving = members.filter { $0.state == .up && liveness[$0.node]?.isAlive == true }
-        let canReplace = receiving.count >= state.replicationFactor
+        let canReplace = receiving.count { !$0.isGateway } >= state.replicationFactor
         return members.compactMap { member in
             switch member.state {
             case .up: member.placement(isReceiving: liveness[member.node]?.isAlive == true)

@@ -20,6 +20,8 @@ extension MetadataCommand: BinaryCodable {
         case .expel(let node): writer.write(tag: 150, node)
         case .recover(let event, let version): writer.write(tag: 151, event, version)
         case .keepAccountKey(let key): writer.write(tag: 160, key)
+        case .setRestoring(let isRestoring): writer.write(tag: 170, isRestoring)
+        case .indexesBuilt(let generation): writer.write(tag: 171, generation)
         }
     }
 
@@ -38,6 +40,8 @@ extension MetadataCommand: BinaryCodable {
         case 150: self = try .expel(reader.read())
         case 151: self = try .recover(reader.read(), version: reader.read())
         case 160: self = try .keepAccountKey(reader.read())
+        case 170: self = try .setRestoring(reader.read())
+        case 171: self = try .indexesBuilt(generation: reader.read())
         case let tag: throw .unknown(field: "metadata command", value: UInt64(tag))
         }
     }

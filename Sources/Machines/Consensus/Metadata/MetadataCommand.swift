@@ -30,6 +30,10 @@ package enum MetadataCommand: Hashable, Sendable {
     case recover(LossEvent, version: UInt64)
     /// What tokens of accounts are signed with; the first that is committed stays.
     case keepAccountKey([UInt8])
+    /// While a backup is loaded through the partitions' logs, clients are refused. From `Feature.release5` on.
+    case setRestoring(Bool)
+    /// All partitions have built this generation of the cluster-wide indexes. From `Feature.release5` on.
+    case indexesBuilt(generation: UInt64)
 }
 
 /// What `init` decides for the life of a cluster.

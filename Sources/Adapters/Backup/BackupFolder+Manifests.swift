@@ -1,0 +1,80 @@
+import Foundation
+import ObjectStorage
+
+/// From format 2 on, a generation's manifest is a small root that names one piece for each partition. That piece lists the
+/// partition's rows and uploaded files, so generations share it while the partition is unchanged.
+extension BackupFolder {
+    struct Listing: Codable, Sendable {
+        var hashes: [String]
+        var media: [BackupManifest.Media]
+    }
+
+    /// Without the partitions' lists; `nil` if no run has finished here.
+    func readRoot(_ file: String = BackupManifest.fileName) async throws -> BackupManifest? {
+        try await contents(of: file).map { try BackupManifest(sealed: Data($0), file: file) }
+    }
+
+    /// The newest generation, even if some of its partitions' lists are damaged; `nil` if no run has finished here.
+    package func readManifest() async throws -> BackupManifest? {
+        guard let root = try await readRoot() else { return nil }
+        var known: [String: Listing] = [:]
+        return try await expand(root, known: &known)
+    }
+
+    /// Adds the partitions' lists to a root. A partition whose list is damaged gets the index zero.
+    ///
+    /// - Parameter known: the lists of the previous call, which need not be read again.
+    func expand(_ root: BackupManifest, known: inout [String: Listing]) async throws -> BackupManifest {
+        guard root.format >= 2 else { return root }
+        var manifest = root
+        manifest.listings = root.partitions.map { $0.hashes.first ?? "" }
+        let names = Set(manifest.listings)
+        known = known.filter { names.contains($0.key) }
+        let read = try await names.subtracting(known.keys).map(atOnce: 16) {
+            ($0, try await self.readListing($0))
+        }
+        for (name, result) in read {
+            switch result {
+            case .success(let listing): known[name] = listing
+            case .failure(let failure): manifest.damage[name] = failure
+            }
+        }
+        for (place, name) in manifest.listings.enumerated() {
+            manifest.partitions[place].hashes = known[name]?.hashes ?? []
+            manifest.media += known[name]?.media ?? []
+            if known[name] == nil { manifest.partitions[place].index = 0 }
+        }
+        return manifest
+    }
+
+    private func readListing(_ name: String) async throws -> Result<Listing, BackupFailure> {
+        let bytes: [UInt8]
+        do { bytes = try await read(name) } catch let failure as BackupFailure { return .failure(failure) }
+        guard let content = try? BackupPiece.unpack(.listing, bytes),
+            let listing = try? JSONDecoder().decode(Listing.self, from: Data(content))
+        else { return .failure(.damaged("piece \(name) is not the manifest of a partition")) }
+        return .success(listing)
+    }
+
+    /// Writes the partitions' lists, and returns the root.
+    ///
+    /// - Parameter damaged: lists that must be written even if they seem to be there.
+    func writeListings(of manifest: inout BackupManifest, damaged: Set<String>) async throws -> BackupManifest
+    {
+        guard manifest.format >= 2 else { return manifest }
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys]
+        let media = Dictionary(grouping: manifest.media, by: \.partition)
+        var root = manifest
+        root.media = []
+        manifest.listings = []
+        for (place, partition) in manifest.partitions.enumerated() {
+            let listing = Listing(hashes: partition.hashes, media: media[partition.partition] ?? [])
+            let piece = BackupPiece.pack(.listing, Array(try encoder.encode(listing)))
+            let name = try await write(piece, isDoubted: damaged.contains(BackupPiece.name(of: piece)))
+            root.partitions[place].hashes = [name]
+            manifest.listings.append(name)
+        }
+        return root
+    }
+}

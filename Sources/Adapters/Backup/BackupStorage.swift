@@ -1,0 +1,36 @@
+/// The files of a backup, by their relative paths.
+package protocol BackupStorage: Sendable {
+    /// Whether each run reads all files that it keeps. A bucket verifies its objects itself, and charges for reading them.
+    var needsScrubbing: Bool { get }
+
+    /// `nil` if there is no such file.
+    func read(_ file: String) async throws -> [UInt8]?
+    /// Of a file under `pieces/`; `nil` if it is missing.
+    func size(ofPiece file: String) async throws -> Int?
+    /// The paths of all files under a folder.
+    func files(in folder: String) async throws -> [String]
+
+    /// Adds a file under `pieces/`, which is durable after `settle`.
+    func write(piece file: String, _ bytes: [UInt8]) async throws
+    func settle() async throws
+    /// Writes a file atomically and durably.
+    func replace(_ file: String, _ bytes: [UInt8]) async throws
+    /// Removes files durably.
+    func remove(_ files: [String]) async throws
+
+    /// The journal is a list of lines that an interrupted run leaves for the next. Any of them may be lost.
+    func journal() async -> [String]
+    func append(toJournal line: String) async throws
+    func clearJournal() async
+
+    /// Releases the lock.
+    func close() async
+}
+
+/// What a process does with a backup, and so which lock it takes.
+package enum BackupAccess: Sendable {
+    /// No lock, for a reader that tolerates changes.
+    case list
+    case read
+    case write
+}

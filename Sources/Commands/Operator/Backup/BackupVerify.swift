@@ -1,0 +1,68 @@
+import ArgumentParser
+import Backup
+import Foundation
+import Node
+import NodeConfig
+
+/// `martlet backup verify DIR`.
+struct BackupVerify: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "verify", abstract: "Prove that a generation can be restored.",
+        discussion: """
+            Reads the newest generation, or the one that --at selects, as a restore does: it rebuilds each partition, \
+            compares its state hash and reads every uploaded file. Exits with 65 if it cannot be restored.
+            """)
+
+    @OptionGroup var backup: BackupOptions
+
+    @OptionGroup var generation: GenerationOption
+
+    @Option(
+        help: "Directory with room for one partition, unencrypted. (default: $TMPDIR or /tmp)",
+        completion: .directory)
+    var scratch: String?
+
+    @Flag(help: "Print the result as JSON.")
+    var json = false
+
+    private struct Summary: Encodable {
+        var cluster: String
+        var time: String
+        var partitions: Int
+        var rows: Int
+        var uploads: Int
+        var incompleteUploads: [String]
+        var bytes: Int
+
+        private enum CodingKeys: String, CodingKey {
+            case cluster, time, partitions, rows, uploads, bytes
+            case incompleteUploads = "incomplete_uploads"
+        }
+    }
+
+    func run() async throws {
+        let summary = try await backup.open(for: .read) { folder in
+            let manifest = try await folder.generation(at: generation.time)
+            let progress = CopyProgress("partitions", of: manifest.partitions.count, isSilent: json)
+            let opened = try await BackupGeneration(manifest, in: folder) { progress.add(bytes: $0) }
+            let outcome = try await BackupVerifier.verify(opened, scratch: scratch ?? NSTemporaryDirectory())
+            { progress.add(done: 1) }
+            progress.finish()
+            return Summary(
+                cluster: manifest.cluster, time: manifest.time, partitions: manifest.partitions.count,
+                rows: outcome.rows,
+                uploads: outcome.files, incompleteUploads: outcome.incompleteFiles, bytes: progress.bytes)
+        }
+        if let first = summary.incompleteUploads.first {
+            StandardStream.error.write(
+                "warning: uploaded files that were deleted during the backup or were unreadable, and cannot be restored: "
+                    + "\(summary.incompleteUploads.count), such as \(first)\n")
+        }
+        if json { return try CommandJSON.show(summary) }
+        print(
+            """
+            the backup of '\(summary.cluster)' as of \(summary.time) can be restored: \(summary.partitions) partitions, \
+            \(summary.rows) rows, \(summary.uploads) uploaded files, \(CopyProgress.size(summary.bytes))
+            """)
+    }
+}

@@ -1,0 +1,98 @@
+import ArgumentParser
+import CommandKit
+import NIOCore
+import NodeConfig
+
+/// `martlet media` and its subcommands.
+struct MediaCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "media", abstract: "Manage the storage of uploaded files.", subcommands: [MoveMedia.self]
+    )
+}
+
+struct MoveMedia: AsyncParsableCommand {
+    enum Target: String, ExpressibleByArgument, CaseIterable { case s3, local }
+
+    static let configuration = CommandConfiguration(
+        commandName: "move", abstract: "Move all uploaded files to the bucket, or back to the nodes' disks.",
+        discussion: """
+            All nodes need the media.s3 settings. Files stay readable meanwhile. To resume after an interruption, \
+            run the command again.
+            """)
+
+    @OptionGroup var options: AdminOptions
+
+    @Option(help: "Where the files go.")
+    var to: Target
+
+    private struct Step: Decodable {
+        var next_cursor: String?
+        var partitions_done, partitions, moved, bytes, unfinished: Int
+        var failed: [String]
+        var uploads: String
+    }
+
+    private struct Summary: Encodable {
+        var moved = 0
+        var bytes = 0
+        var unfinished = 0
+        var failed: [String] = []
+    }
+
+    func run() async throws {
+        var summary = Summary()
+        var step = try await step(from: "0")
+        let progress = CopyProgress("partitions", of: step.partitions, isSilent: options.json)
+        var done = 0
+        while true {
+            progress.add(bytes: step.bytes, done: step.partitions_done - done)
+            done = step.partitions_done
+            summary.moved += step.moved
+            summary.bytes += step.bytes
+            summary.unfinished += step.unfinished
+            summary.failed += step.failed
+            guard let cursor = step.next_cursor else { break }
+            step = try await self.step(from: cursor)
+        }
+        progress.finish()
+        try report(summary, uploads: step.uploads)
+    }
+
+    private func step(from cursor: String) async throws -> Step {
+        do {
+            // A step ends only between files, and a file may have 8 GB.
+            return try options.decode(
+                Step.self,
+                from: await options.post("/media/move?to=\(to.rawValue)&cursor=\(cursor)", timeout: .hours(2))
+            )
+        } catch let failure as CommandFailure where cursor != "0" || failure.exit == .tryAgain {
+            throw CommandFailure(failure.exit, "\(failure)\nRun the command again to resume.")
+        }
+    }
+
+    private func report(_ summary: Summary, uploads: String) throws {
+        if options.json {
+            try CommandJSON.show(summary)
+        } else {
+            print(
+                "moved \(summary.moved) files, \(CopyProgress.size(summary.bytes)), to \(to == .s3 ? "the bucket" : "the nodes' disks")"
+            )
+        }
+        _ = StandardStream.flushPrinted()
+        if uploads != to.rawValue {
+            StandardStream.error.write(
+                "note: new files still go to \(to == .s3 ? "the disks" : "the bucket"); set media.s3.uploads to \(to == .s3) "
+                    + "on all nodes, and run this command again\n")
+        }
+        if summary.unfinished > 0 {
+            StandardStream.error.write(
+                "note: uploads in progress were not moved: \(summary.unfinished). They finish or expire within a day; "
+                    + "run this command again then\n")
+        }
+        guard let first = summary.failed.first else { return }
+        throw CommandFailure(
+            .failed,
+            "files with a missing or unreachable part were not moved: \(summary.failed.count), such as \(first). "
+                + "Check that all nodes are up, and run the command again")
+    }
+}

@@ -1,0 +1,80 @@
+import Codec
+import Vocabulary
+
+/// A place in a partition's queue of index changes.
+package struct IndexPosition: Hashable, Comparable, Sendable {
+    /// Rises when the indexes are built again, because a recovery may have lost entries and reuses their numbers.
+    package var generation: UInt64
+    package var number: UInt64
+
+    package static let zero = IndexPosition(generation: 0, number: 0)
+
+    package init(generation: UInt64, number: UInt64) {
+        self.generation = generation
+        self.number = number
+    }
+
+    package var next: IndexPosition { IndexPosition(generation: generation, number: number &+ 1) }
+
+    package static func < (a: Self, b: Self) -> Bool { (a.generation, a.number) < (b.generation, b.number) }
+}
+
+/// A write to a row of a cluster-wide index. The key determines the partition that stores the row.
+package struct IndexChange: Hashable, Sendable {
+    package var position: IndexPosition
+    package var key: [UInt8]
+    /// `nil` removes the row.
+    package var value: [UInt8]?
+
+    package init(position: IndexPosition, key: [UInt8], value: [UInt8]?) {
+        self.position = position
+        self.key = key
+        self.value = value
+    }
+}
+
+/// Maintains the cluster-wide indexes. Sent and proposed from `Feature.release5` on.
+package enum IndexCommand: Hashable, Sendable {
+    /// Starts to queue changes, and queues some more of the rows that existed before. The result is `ok` once all of
+    /// those are in their indexes, and `incomplete` before.
+    case build(generation: UInt64)
+    /// Changes from another partition's queue, in their order.
+    case store([IndexChange], from: PartitionID)
+    /// Removes the changes before this position from the queue.
+    case delivered(before: IndexPosition)
+}
+
+extension IndexCommand: BinaryCodable {
+    package func write(into writer: inout ByteWriter) {
+        switch self {
+        case .build(let generation): writer.write(tag: 1, generation)
+        case .store(let changes, let source): writer.write(tag: 2, changes, source)
+        case .delivered(let position): writer.write(tag: 3, position)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        switch try reader.u8() {
+        case 1: self = try .build(generation: reader.read())
+        case 2: self = try .store(reader.read(), from: reader.read())
+        case 3: self = try .delivered(before: reader.read())
+        case let tag: throw .unknown(field: "index command", value: UInt64(tag))
+        }
+    }
+}
+
+extension IndexPosition: BinaryCodable {
+    package func write(into writer: inout ByteWriter) { writer.write(generation, number) }
+
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        try self.init(generation: reader.read(), number: reader.read())
+    }
+}
+
+extension IndexChange: BinaryCodable {
+    package func write(into writer: inout ByteWriter) { writer.write(position, key, value) }
+
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        try self.init(position: reader.read(), key: reader.read(), value: reader.read())
+    }
+}

@@ -1,0 +1,70 @@
+import Model
+import Vocabulary
+
+/// One read of the people index.
+struct PeopleLookup {
+    var prefix: [UInt8]
+    /// The search text, if rows that equal it rank first.
+    var text: String?
+    /// Words that the name must also have.
+    var words: [Substring] = []
+
+    /// The reads that together find everybody whom `ChatReader.answer(.find(query))` would find.
+    static func all(for query: PeopleQuery) -> [PeopleLookup] {
+        if query.id == PeopleQuery.everybody { return [PeopleLookup(prefix: PeopleIndex.prefix(.name, ""))] }
+        var lookups: [PeopleLookup] = []
+        if !query.id.isEmpty { lookups.append(PeopleLookup(prefix: PeopleIndex.prefix(.id, query.id))) }
+        if !query.text.isEmpty {
+            lookups.append(PeopleLookup(prefix: PeopleIndex.prefix(.name, query.text), text: query.text))
+        }
+        let words = query.text.split(separator: " ")
+        if words.count > 1, let longest = words.max(by: { $0.utf8.count < $1.utf8.count }) {
+            lookups.append(PeopleLookup(prefix: PeopleIndex.prefix(.name, String(longest)), words: words))
+        }
+        return lookups
+    }
+
+    func partition(count: Int) -> PartitionID { PeopleIndex.partition(of: prefix, count: count) }
+}
+
+/// The indexes only tell where to look. The partitions that they name check each hit.
+extension ChatReader {
+    private static var rowsMax: Int { 2_048 }
+    private static var candidatesMax: Int { 512 }
+
+    /// The results of those lookups that this partition serves.
+    package func candidates(for query: PeopleQuery, in partition: PartitionID, count: Int) -> [[UserID]] {
+        PeopleLookup.all(for: query).filter { $0.partition(count: count) == partition }.map(candidates)
+    }
+
+    private func candidates(_ lookup: PeopleLookup) -> [UserID] {
+        var ranked: [(match: PersonMatch, whole: String, place: Int, user: UserID)] = []
+        for (place, pair) in view.pairs(in: KeyRange(prefix: lookup.prefix), limit: Self.rowsMax).enumerated()
+        {
+            guard let user = Tables.user(ofName: pair.key) else { continue }
+            let (own, whole) = (PeopleIndex.text(of: pair.key), String(decoding: pair.value, as: UTF8.self))
+            guard lookup.words.allSatisfy({ NameKeys.mayHave($0, whole: whole) }) else { continue }
+            let query = lookup.text.map { PeopleQuery(viewer: user, text: $0, id: "", limit: 0) }
+            ranked.append(
+                (
+                    query.map { PersonMatch($0, user: user, keys: [whole, own]) } ?? .prefix, whole, place,
+                    user
+                ))
+        }
+        ranked.sort { ($0.match, $0.whole, $0.place) < ($1.match, $1.whole, $1.place) }
+        var seen: Set<UserID> = []
+        return Array(ranked.map(\.user).filter { seen.insert($0).inserted }.prefix(Self.candidatesMax))
+    }
+
+    /// The messages of the query's page, including some that the user may no longer see.
+    package func positions(for query: AnnotationQuery) -> SurveyFinding {
+        let own = Tables.ownAnnotations(query.user, query.kind, before: query.before)
+        let range = KeyRange(
+            lower: Tables.annotationIndex(own.lower), upper: Tables.annotationIndex(own.upper))
+        let count = 2 * query.limit
+        let positions = view.pairs(in: range, limit: count + 1, reverse: true).compactMap {
+            Tables.position(atEndOf: $0.key)
+        }
+        return .positions(Array(positions.prefix(count)), hasMore: positions.count > count)
+    }
+}

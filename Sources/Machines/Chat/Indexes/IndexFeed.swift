@@ -1,0 +1,162 @@
+import Model
+import Vocabulary
+
+/// Delivers the queued index changes of one led partition to the partitions that store them.
+///
+/// Each target has one delivery in flight, which begins with its oldest undelivered change. The response to a request that
+/// has queued changes waits for their delivery, so that a search finds what was just written.
+struct IndexFeed: Sendable {
+    private struct Held: Sendable {
+        var reply: ChatDirective
+        var position: IndexPosition
+        var until: Tick
+    }
+
+    /// The most changes in memory.
+    private static let windowMax = 512
+    /// A target without a leader delays a response by this time at most.
+    private static let holdMilliseconds: UInt64 = 500
+    private static let retryMilliseconds: UInt64 = 1_000
+    private static let patienceMilliseconds: UInt64 = 15_000
+
+    private let partition: PartitionID
+    private let partitionCount: Int
+    /// Read from the queue and not yet delivered, in order.
+    private var window: [(target: PartitionID, change: IndexChange)] = []
+    /// The last change that was read, and the last one that was queued.
+    private var read = IndexPosition.zero
+    private var queued = IndexPosition.zero
+    private var queuedAt: Tick?
+    /// When each target may get its next delivery.
+    private var busy: [PartitionID: Tick] = [:]
+    /// The queue may contain changes that were delivered.
+    private var needsTrim = false
+    private var held: [Held] = []
+
+    init(partition: PartitionID, partitionCount: Int) {
+        self.partition = partition
+        self.partitionCount = partitionCount
+    }
+
+    var isQuiet: Bool { window.isEmpty && read >= queued && !needsTrim && held.isEmpty }
+
+    private var firstUndelivered: IndexPosition { window.first?.change.position ?? read.next }
+
+    mutating func started<View: StateView>(_ reader: ChatReader<View>) {
+        queued = reader.view.indexFeed?.last ?? .zero
+        fill(reader)
+    }
+
+    func handle<View: StateView>(_ token: UInt64, _ command: IndexCommand, reader: ChatReader<View>)
+        -> [ChatDirective]
+    {
+        if case .build(let generation) = command, let feed = reader.view.indexFeed,
+            feed.last.generation >= generation
+        {
+            if feed.cursor == nil {
+                return [.reply(token, feed.built < firstUndelivered ? .ok : .incomplete)]
+            }
+            // The build must not outrun the deliveries.
+            if read < queued { return [.reply(token, .incomplete)] }
+        }
+        return [.propose(.index(command), for: [token])]
+    }
+
+    /// Takes the other machines' directives for an outcome, and returns those to carry out now.
+    mutating func applied<View: StateView>(
+        _ outcome: CommandOutcome, for tokens: [UInt64], after directives: [ChatDirective], now: Tick,
+        reader: ChatReader<View>
+    ) -> [ChatDirective] {
+        switch outcome {
+        case .message, .receipts, .fanoutProgressed, .inbox, .deviceAcks, .lastSeen, .pushed,
+            .index(.delivered):
+            // These are frequent, and never queue a change.
+            return directives
+        case .index(.store): return tokens.map { .reply($0, .ok) }
+        case .index(.build): return holding(tokens.map { .reply($0, .incomplete) }, now, reader)
+        case .account, .usersEnsured, .admin, .messageChanged: return holding(directives, now, reader)
+        default:
+            readQueue(now, reader)
+            return directives
+        }
+    }
+
+    private mutating func readQueue<View: StateView>(_ now: Tick, _ reader: ChatReader<View>) {
+        guard let last = reader.view.indexFeed?.last, last > queued else { return }
+        (queued, queuedAt) = (last, now)
+        fill(reader)
+    }
+
+    private mutating func holding<View: StateView>(
+        _ directives: [ChatDirective], _ now: Tick, _ reader: ChatReader<View>
+    ) -> [ChatDirective] {
+        readQueue(now, reader)
+        // Commands are applied in batches, so any command of this moment may have queued the changes.
+        guard queuedAt == now, queued >= firstUndelivered else { return directives }
+        var others: [ChatDirective] = []
+        for directive in directives {
+            if case .reply = directive {
+                held.append(Held(reply: directive, position: queued, until: now + Self.holdMilliseconds))
+            } else {
+                others.append(directive)
+            }
+        }
+        return others + takeDue(now)
+    }
+
+    mutating func answered(_ delivery: IndexDelivery, _ result: OperationResult, now: Tick) -> [ChatDirective]
+    {
+        guard result == .ok || Mutant.plants(.refusedIndexRowsDropped), let last = delivery.changes.last
+        else {
+            busy[delivery.target] = now + Self.retryMilliseconds
+            return []
+        }
+        busy[delivery.target] = nil
+        window.removeAll { $0.target == delivery.target && $0.change.position <= last.position }
+        needsTrim = true
+        return takeDue(now)
+    }
+
+    mutating func refused(_ command: Command) {
+        if case .index(.delivered) = command { needsTrim = true }
+    }
+
+    mutating func tick<View: StateView>(now: Tick, reader: ChatReader<View>) -> [ChatDirective] {
+        if isQuiet { return [] }
+        fill(reader)
+        defer { needsTrim = false }
+        return takeDue(now) + (needsTrim ? [.propose(.index(.delivered(before: firstUndelivered)))] : [])
+    }
+
+    private mutating func fill<View: StateView>(_ reader: ChatReader<View>) {
+        let room = Self.windowMax - window.count
+        guard read < queued, room > 0 else { return }
+        var range = Tables.allIndexChanges
+        if read > .zero { range.lower = Tables.indexChange(read.next) }
+        let changes: [IndexChange] = reader.view.pairs(in: range, limit: room).map { reader.view.decoded($0) }
+        window += changes.map { ($0.target(count: partitionCount), $0) }
+        read = max(changes.last?.position ?? read, changes.count < room ? queued : read)
+    }
+
+    private mutating func takeDue(_ now: Tick) -> [ChatDirective] {
+        let free = window.filter { busy[$0.target].map { $0 <= now } ?? true }
+        var directives: [ChatDirective] = []
+        for (target, entries) in Dictionary(grouping: free, by: \.target).sorted(by: { $0.key < $1.key }) {
+            busy[target] = now + Self.patienceMilliseconds
+            directives.append(
+                .feedIndex(IndexDelivery(source: partition, target: target, changes: entries.map(\.change))))
+        }
+        let due = held.prefix { $0.position < firstUndelivered || $0.until <= now }
+        held.removeFirst(due.count)
+        return directives + due.map(\.reply)
+    }
+}
+
+/// Index changes on their way from one partition to another.
+package struct IndexDelivery: Hashable, Sendable {
+    var source: PartitionID
+    var target: PartitionID
+    var changes: [IndexChange]
+
+    var operation: Operation { .index(target, .store(changes, from: source)) }
+}

@@ -1,0 +1,70 @@
+import Model
+import Vocabulary
+
+/// Answers a question that could concern any partition, by asking an index first and then only the partitions that it
+/// names. If the index does not respond, all partitions are asked.
+package struct IndexedSurvey: Sendable {
+    private let question: SurveyQuestion
+    private let count: Int
+    private var hasLookedUp = false
+    private var asked: Set<PartitionID> = []
+    private var candidates: [[UserID]] = []
+    /// How many candidates of each list have been checked.
+    private var checked = 0
+
+    /// What to ask now; `nil` when `result` is complete.
+    package private(set) var next: SurveyRequest?
+    package private(set) var result = Survey()
+
+    /// `nil` if no index serves the question.
+    package init?(_ question: SurveyQuestion, partitionCount: Int) {
+        let lookup: SurveyQuestion
+        switch question {
+        case .people(let query): lookup = .candidates(query)
+        case .annotated(let query) where query.conversation == nil: lookup = .positions(query)
+        default: return nil
+        }
+        self.question = question
+        count = partitionCount
+        next = SurveyRequest(lookup, partitions: lookup.partitions(count: count).sorted())
+    }
+
+    /// Takes the answer to `next`.
+    package mutating func answered(_ survey: Survey) {
+        next = nil
+        if hasLookedUp {
+            result.findings += survey.findings
+            result.missing += survey.missing
+        } else {
+            hasLookedUp = true
+            if survey.isPartial { return ask(question.partitions(count: count)) }
+            for finding in survey.findings { take(finding) }
+        }
+        checkMorePeople()
+    }
+
+    private mutating func take(_ finding: SurveyFinding) {
+        if case .candidates(let lists) = finding { candidates += lists }
+        guard case .positions(let positions, let hasMore) = finding else { return }
+        // Older messages may be in partitions that are not asked, so the page must end here.
+        if hasMore { result.findings.append(.messages(SearchHits(resumeAt: positions.last))) }
+        ask(Set(positions.map { .of($0.conversation, count: count) }))
+    }
+
+    /// Suspended and blocking people do not count, so several rounds may be needed. The viewer's own blocks are removed
+    /// later, which is why it looks for twice the limit.
+    private mutating func checkMorePeople() {
+        guard case .people(let query) = question else { return }
+        let wanted = 2 * max(1, query.limit)
+        while next == nil, result.people.count < wanted, candidates.contains(where: { $0.count > checked }) {
+            checked = max(wanted, 2 * checked)
+            ask(Set(candidates.flatMap { $0.prefix(checked) }.map { .of($0, count: count) }))
+        }
+    }
+
+    private mutating func ask(_ partitions: Set<PartitionID>) {
+        let new = partitions.subtracting(asked)
+        asked.formUnion(new)
+        if !new.isEmpty { next = SurveyRequest(question, partitions: new.sorted()) }
+    }
+}

@@ -1,0 +1,65 @@
+import Codec
+import Model
+import Vocabulary
+
+/// Keys of the cluster-wide indexes, and of the queue that feeds them.
+extension Tables {
+    static let indexFeed = [Table.indexFeed.rawValue]
+
+    /// The indexes and everything that feeds them.
+    static let allIndexes = KeyRange(
+        lower: [Table.peopleIndex.rawValue], upper: [Table.annotationIndex.rawValue + 1])
+
+    static let allIndexChanges = KeyRange(prefix: [Table.indexQueue.rawValue])
+
+    static func indexChange(_ position: IndexPosition) -> [UInt8] {
+        var writer = start(.indexQueue, 16)
+        writer.u64BigEndian(position.generation)
+        writer.u64BigEndian(position.number)
+        return writer.bytes
+    }
+
+    static func indexSource(_ partition: PartitionID) -> [UInt8] {
+        var writer = start(.indexSources, 4)
+        writer.u32BigEndian(partition.raw)
+        return writer.bytes
+    }
+
+    /// The counterpart of a key of `ownAnnotations`.
+    static func annotationIndex(_ own: [UInt8]) -> [UInt8] {
+        [Table.annotationIndex.rawValue] + own.dropFirst()
+    }
+}
+
+extension IndexChange {
+    /// The partition that stores the row.
+    package func target(count: Int) -> PartitionID {
+        guard key.first == Tables.Table.annotationIndex.rawValue, let (user, _) = Tables.user(ofKey: key)
+        else {
+            return PeopleIndex.partition(of: key, count: count)
+        }
+        return .of(user, count: count)
+    }
+}
+
+/// Exists once a partition queues changes for the indexes.
+struct IndexFeedRecord: Hashable, Sendable {
+    /// Of the last change that was queued.
+    var last: IndexPosition
+    /// The next of the older rows to queue; `nil` when all have been.
+    var cursor: [UInt8]?
+    /// The last change that the build has queued.
+    var built = IndexPosition.zero
+}
+
+extension IndexFeedRecord: BinaryCodable {
+    func write(into writer: inout ByteWriter) { writer.write(last, cursor, built) }
+
+    init(from reader: inout ByteReader) throws(DecodingFailure) {
+        try self.init(last: reader.read(), cursor: reader.read(), built: reader.read())
+    }
+}
+
+extension StateView {
+    var indexFeed: IndexFeedRecord? { record(Tables.indexFeed) }
+}

@@ -1,0 +1,55 @@
+import Codec
+import Model
+import Vocabulary
+
+/// The result of a `RestoreStep`.
+package struct RestoreOutcome: Hashable, Sendable {
+    var progress = RestoreProgress()
+    /// The partition's stage after the step.
+    var stage: RestoreStage
+}
+
+/// A restore through the partition's log.
+extension StateTransaction {
+    mutating func apply(_ step: RestoreStep) -> RestoreOutcome {
+        let reached = restoreStage
+        if let reached, reached > step.stage { return RestoreOutcome(stage: reached) }
+        if reached != step.stage { set(Tables.restoreStage, step.stage.encoded()) }
+        var outcome = RestoreOutcome(stage: step.stage)
+        switch step {
+        case .rows(let rows): for row in rows where supersedes(row) { set(row.key, row.value) }
+        case .convert(let stage, let cursor, let settings):
+            outcome.progress = Restoration(settings).step(stage, from: cursor, in: &self)
+        case .inbox(let updates): Restoration.take(updates, in: &self)
+        case .finish: break
+        }
+        return outcome
+    }
+
+    /// If partitions are merged, several of them may have a row with the same key.
+    private func supersedes(_ row: StatePair) -> Bool {
+        switch row.key.first.flatMap(Tables.Table.init) {
+        case nil: return false
+        case .fileRevision?:
+            // Claims are numbered from it.
+            return (try? UInt64(decoding: row.value)) ?? 0 > number(row.key)
+        case .aliases?:
+            guard let known: AliasClaim = record(row.key) else { return true }
+            return (try? AliasClaim(decoding: row.value))?.at ?? .zero > known.at
+        default: return true
+        }
+    }
+}
+
+extension ChatReader {
+    /// Answers a step that only reads.
+    func answer(_ step: RestoreStep) -> OperationResult {
+        var unwritten = StateTransaction(base: view)
+        return .restored(unwritten.apply(step).progress)
+    }
+}
+
+extension Refusal {
+    static let restoring = Refusal(
+        .unavailable, "The cluster is loading a backup.", retryAfterMilliseconds: 5_000)
+}

@@ -1,0 +1,104 @@
+import Backup
+import Chat
+import Foundation
+import Model
+import NodeConfig
+import ObjectStorage
+import Vocabulary
+
+/// One generation of a backup, opened for a restore.
+package struct BackupGeneration: Sendable {
+    /// Pieces that are fetched at once.
+    private static let readAhead = 4
+
+    package let folder: BackupFolder
+    package let manifest: BackupManifest
+    package let settings: ClusterSettings
+    /// Told the size of each piece that is read.
+    private let progress: @Sendable (Int) -> Void
+
+    /// - Throws: `BackupFailure` if a piece is missing. That is checked first, because a restore may take hours.
+    package init(
+        _ manifest: BackupManifest, in folder: BackupFolder,
+        progress: @escaping @Sendable (Int) -> Void = { _ in }
+    )
+        async throws
+    {
+        if let failure = manifest.damage.values.first { throw failure }
+        for name in manifest.files where try await folder.size(of: name) == nil {
+            _ = try await folder.read(name)
+        }
+        self.folder = folder
+        self.manifest = manifest
+        self.progress = progress
+        let bytes = try await folder.read(manifest.settings.hash)
+        settings = try Self.readable(manifest.settings.hash) {
+            try ClusterSettings(content: BackupPiece.unpack(.settings, bytes))
+        }
+        guard settings.featureLevel <= FeatureLevel.supported else {
+            throw BackupFailure(
+                .badConfiguration, "the backup was made by a newer release; restore it with that release")
+        }
+        guard settings.partitionCount.nonzeroBitCount == 1,
+            manifest.partitions.count == settings.partitionCount,
+            manifest.partitions.enumerated().allSatisfy({ $0 == $1.partition })
+        else { throw BackupFailure.damaged("some partitions are missing") }
+    }
+
+    var begun: Timestamp { Timestamp(Int64((manifest.begun ?? .distantPast).timeIntervalSince1970 * 1_000)) }
+
+    /// Reports data that cannot be read although its hash is correct.
+    static func readable<T>(_ name: String, _ read: () throws -> T) throws -> T {
+        do { return try read() } catch {
+            throw BackupFailure.damaged("piece \(name) cannot be read: \(error)")
+        }
+    }
+
+    /// Hands over the pieces in their order.
+    func read(_ names: [String], take: (_ name: String, _ bytes: [UInt8]) async throws -> Void) async throws {
+        for start in stride(from: 0, to: names.count, by: Self.readAhead) {
+            let some = names[start...].prefix(Self.readAhead)
+            let read = try await some.map(atOnce: Self.readAhead) { [folder] in
+                ($0, try await folder.read($0))
+            }
+            for name in some {
+                guard let bytes = read.first(where: { $0.0 == name })?.1 else { continue }
+                progress(bytes.count)
+                try await take(name, bytes)
+            }
+        }
+    }
+
+    /// The rows as they were copied, without the changes since.
+    func readRows(of partition: BackupManifest.Partition, take: ([StatePair]) async throws -> Void)
+        async throws
+    {
+        try await read(partition.hashes) { name, bytes in
+            try await take(Self.readable(name) { try RowCutter.rows(BackupPiece.unpack(.rows, bytes)) })
+        }
+    }
+
+    func readChanges(take: (PartitionChanges) throws -> Void) async throws {
+        // One at a time, because each may be large.
+        for file in manifest.changes {
+            try await read([file.hash]) { name, bytes in
+                try Self.readable(name) { try PartitionChanges.list(BackupPiece.unpack(.changes, bytes)) }
+                    .forEach(take)
+            }
+        }
+    }
+
+    /// Draws the number that the new cluster puts into its message IDs.
+    func drawRestoreNumber() async throws -> (number: RestoreNumber, isNoted: Bool) {
+        // A restore gives the same number to all partitions, and no change alters it.
+        var known = RestoreNumber.none
+        if let smallest = manifest.partitions.min(by: { $0.bytes < $1.bytes }) {
+            try await readRows(of: smallest) { known = $0.lazy.compactMap(\.restoreNumber).first ?? known }
+        }
+        guard known < .greatest else {
+            throw BackupFailure.failed("the cluster has reached the maximum number of restores")
+        }
+        let drawn = try await folder.drawRestoreNumber(after: known.raw)
+        return (RestoreNumber(min(drawn.number, RestoreNumber.greatest.raw)), drawn.isNoted)
+    }
+}

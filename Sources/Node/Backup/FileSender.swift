@@ -1,0 +1,79 @@
+import Admin
+import Backup
+import Model
+import NodeConfig
+import ObjectStorage
+import Vocabulary
+
+/// Sends the uploaded files of some partitions to `martlet backup`. It follows their rows, so it misses no file that moves
+/// between the disks and the bucket meanwhile.
+struct FileSender {
+    private static let chunksAtOnce = 8
+
+    private let running: RunningNode
+    private let pace: BackupPace
+    /// Chunks that the backup has.
+    private var known: Set<String>
+
+    init(running: RunningNode, known: Set<String>) {
+        self.running = running
+        self.known = known
+        pace = BackupPace(bytesPerSecond: running.configuration.thresholds.moveBytesPerSecond)
+    }
+
+    mutating func send(_ partitions: [UInt32], to sink: BackupSink) async throws {
+        let cluster = running.clusterAccess
+        for partition in partitions where partition < running.state.partitionCount {
+            try await cluster.readFiles(of: PartitionID(partition)) { page in
+                let deleted = try await sendChunks(of: page, to: sink)
+                for stored in page where !deleted.contains(stored.file.id) && !stored.chunks.isEmpty {
+                    let hashes = stored.chunks.map(\.hash.description)
+                    try await sink(
+                        .file(
+                            BackupManifest.Media(
+                                partition: partition, mediaID: "\(stored.file.id)", hashes: hashes)))
+                }
+                return true
+            }
+        }
+    }
+
+    /// Returns the files that were deleted before they could be read.
+    private mutating func sendChunks(of page: [StoredFile], to sink: BackupSink) async throws -> Set<MediaID>
+    {
+        var deleted: Set<MediaID> = []
+        var rest = page.flatMap { stored in stored.chunks.map { (chunk: $0, file: stored.file) } }[...]
+        while !rest.isEmpty {
+            var batch: [(chunk: MediaChunk, file: MediaFile)] = []
+            while batch.count < Self.chunksAtOnce, let next = rest.popFirst() {
+                if !known.contains("\(next.chunk.hash)"), !deleted.contains(next.file.id) {
+                    batch.append(next)
+                }
+            }
+            let results = try await batch.map(atOnce: Self.chunksAtOnce) { [running] in
+                ($0.chunk, $0.file.id, try await Self.read($0.chunk, of: $0.file, running))
+            }
+            for (chunk, file, result) in results {
+                if result.isDeleted { deleted.insert(file) }
+                guard let bytes = result.bytes, known.insert("\(chunk.hash)").inserted else { continue }
+                try await sink(.piece(bytes))
+                try await pace.spend(bytes.count)
+            }
+        }
+        return deleted
+    }
+
+    /// The file may have moved, or been deleted, since it was listed.
+    private static func read(
+        _ chunk: MediaChunk, of file: MediaFile, _ running: RunningNode
+    ) async throws -> (bytes: [UInt8]?, isDeleted: Bool) {
+        if let bytes = try await running.media.files.read(chunk, of: file) { return (bytes, false) }
+        switch await running.clusterAccess.perform(
+            .media(.file(file.id), .read(.find(file.id, chunk: 0, limit: 0))))
+        {
+        case .media(.file(let file, _)): return (try await running.media.files.read(chunk, of: file), false)
+        case .refused(let refusal) where refusal.code == .mediaUnknown: return (nil, true)
+        case let result: throw result.failure
+        }
+    }
+}

@@ -1,0 +1,81 @@
+import Backup
+import Chat
+import Codec
+import RocksStorage
+import Storage
+import Vocabulary
+
+/// Rebuilds partitions of a backup in a state store: their rows, and then the changes since.
+struct PartitionLoader {
+    private static let commandsPerWrite = 256
+
+    let store: RocksStateStore
+    /// The state of each partition in the store.
+    private(set) var states: [RaftGroupID: StateMark] = [:]
+
+    init(store: RocksStateStore) { self.store = store }
+
+    mutating func load(_ partition: BackupManifest.Partition, from backup: BackupGeneration) async throws {
+        let group = RaftGroupID(partition.id)
+        try await backup.readRows(of: partition) { [store] rows in
+            try store.ingest(rows, group: group, generation: 0)
+        }
+        try write(StateChanges(digest: partition.rowsState.digest), group, at: partition.rowsState.index)
+    }
+
+    /// Applies changes as the partition did.
+    mutating func apply(_ changes: PartitionChanges) throws {
+        let group = RaftGroupID(changes.partition)
+        // The rows may be newer than these changes.
+        guard let state = states[group], changes.state.index > state.index else { return }
+        guard changes.after == state.index else {
+            throw BackupFailure.damaged("the changes of partition \(changes.partition) have a gap")
+        }
+        let machine = ChatMachine()
+        var rest = changes.commands[...]
+        while !rest.isEmpty {
+            var transaction = transaction(group)
+            for command in rest.prefix(Self.commandsPerWrite) {
+                do { _ = try machine.apply(entry: command.bytes, at: command.index, in: &transaction) } catch
+                {
+                    throw BackupFailure.damaged(
+                        "a change of partition \(changes.partition) cannot be read: \(error)")
+                }
+            }
+            try write(transaction.changes, group, at: rest.prefix(Self.commandsPerWrite).last?.index ?? .zero)
+            rest = rest.dropFirst(Self.commandsPerWrite)
+        }
+        try write(StateChanges(digest: states[group]?.digest ?? .zero), group, at: changes.state.index)
+        guard states[group] == changes.state else {
+            throw BackupFailure.damaged(
+                "the changes of partition \(changes.partition) do not produce the recorded state hash")
+        }
+    }
+
+    /// Call this when all changes are applied.
+    func check(_ partition: BackupManifest.Partition) throws {
+        guard states[RaftGroupID(partition.id)] != partition.state else { return }
+        throw BackupFailure.damaged("partition \(partition.partition) does not match its recorded state hash")
+    }
+
+    /// Changes a partition's rows without advancing its index.
+    mutating func change<Result>(
+        _ partition: PartitionID, _ body: (inout StateTransaction<RocksStateView>) -> Result
+    ) throws -> Result {
+        let group = RaftGroupID(partition)
+        var transaction = transaction(group)
+        let result = body(&transaction)
+        try write(transaction.changes, group, at: states[group]?.index ?? .zero)
+        return result
+    }
+
+    private mutating func write(_ changes: StateChanges, _ group: RaftGroupID, at index: LogIndex) throws {
+        try store.write(changes, group: group, generation: 0, applied: index)
+        states[group] = StateMark(index: index, digest: changes.digest)
+    }
+
+    private func transaction(_ group: RaftGroupID) -> StateTransaction<RocksStateView> {
+        StateTransaction(
+            base: store.view(group: group, generation: 0), digest: states[group]?.digest ?? .zero)
+    }
+}

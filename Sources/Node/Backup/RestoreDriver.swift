@@ -1,0 +1,194 @@
+import Backup
+import Chat
+import Codec
+import Consensus
+import Logging
+import Model
+import NIOConcurrencyHelpers
+import ObjectStorage
+import Vocabulary
+
+/// Loads a backup into a new cluster through the partitions' logs, so that each node receives only its share.
+///
+/// It runs on the node where `martlet restore` has left a `RestorePlan`. Every step is idempotent and the plan records the
+/// progress, so the restore resumes after any node has been killed.
+struct RestoreDriver: Sendable {
+    /// The rows of one log entry.
+    private static let batchBytes = 256 << 10
+    /// The most rows in memory, for all targets together.
+    private static let bufferBytes = 4 << 20
+    private static let requestsAtOnce = 8
+    private static let retryPause = Duration.seconds(10)
+
+    let directory: DataDirectory
+    let running: RunningNode
+    /// For the readiness check.
+    let status: NIOLockedValueBox<String?>
+    let logger: Logger
+
+    private var partitionCount: Int { running.state.partitionCount }
+
+    /// Returns when the restore has finished, or at once if there is none.
+    func run() async throws {
+        while let plan = try RestorePlan.read(in: directory) {
+            do {
+                try await finish(plan)
+                RestorePlan.remove(from: directory)
+                status.withLockedValue { $0 = nil }
+                logger.notice("the restore has finished")
+            } catch  where !Task.isCancelled {
+                let reason = (error as? Refusal)?.message ?? "\(error)"
+                logger.error(
+                    "the restore cannot continue, and will be retried", metadata: ["error": "\(reason)"])
+                // Anybody can read the status, and the reason may name the bucket or its key.
+                status.withLockedValue { $0 = "the restore is stalled; this node's log has the reason" }
+                try await Task.sleep(for: Self.retryPause)
+            }
+        }
+    }
+
+    private func finish(_ first: RestorePlan) async throws {
+        var plan = first
+        while partitionCount == 0 || running.state.metadata.partitions.contains(where: { $0.version == 0 }) {
+            try await Task.sleep(for: .milliseconds(100))
+        }
+        if plan.stage < RestoreStage.finished.rawValue {
+            try await BackupFolder.open(plan.address, for: .read) { folder in
+                let backup = try await BackupGeneration(
+                    folder.generation(sha256: plan.generation), in: folder)
+                if plan.stage == RestoreStage.rows.rawValue { try await load(backup, &plan) }
+                try await convert(backup, &plan)
+            }
+        }
+        try await forAllPartitions { _ = try await perform(.finish, in: $0) }
+        while running.state.metadata.isRestoring {
+            running.ports.proposeMetadata(MetadataCommand.setRestoring(false).encoded())
+            try await Task.sleep(for: .milliseconds(200))
+        }
+    }
+
+    // MARK: Rows and files
+
+    private func load(_ backup: BackupGeneration, _ plan: inout RestorePlan) async throws {
+        let reader = try await PartitionReader(backup, scratch: directory.path + "/.restore-scratch")
+        let repartition = Repartition(from: backup.settings.partitionCount, to: partitionCount)
+        let media = Dictionary(grouping: backup.manifest.media, by: \.partition)
+        var loggedAt = ContinuousClock.now
+        for partition in backup.manifest.partitions.dropFirst(plan.loaded) {
+            let progress =
+                "restoring: \(plan.loaded) of \(backup.settings.partitionCount) partitions of the backup are loaded"
+            status.withLockedValue { $0 = progress }
+            if .now - loggedAt > .seconds(10) {
+                logger.notice("\(progress)")
+                loggedAt = .now
+            }
+            var buffer = RowBuffer(batchBytes: Self.batchBytes)
+            try await reader.read(partition) { rows in
+                for row in rows {
+                    let placed = try repartition.require(row, of: partition.id)
+                    for target in placed.in { buffer.add(placed.row, for: target) }
+                }
+                if buffer.bytes >= Self.bufferBytes { try await send(buffer.take()) }
+            }
+            try await send(buffer.take())
+            try await store(
+                media[partition.partition] ?? [], from: backup.folder, toBucket: plan.storesFilesInBucket)
+            plan.loaded += 1
+            try plan.write(to: directory)
+        }
+    }
+
+    private func send(_ batches: [(PartitionID, [StatePair])]) async throws {
+        try await batches.forEach(atOnce: Self.requestsAtOnce) { _ = try await perform(.rows($1), in: $0) }
+    }
+
+    private func store(_ media: [BackupManifest.Media], from folder: BackupFolder, toBucket: Bool)
+        async throws
+    {
+        let chunks = media.lazy.flatMap { file in file.hashes.map { (file.mediaID, $0) } }
+        try await chunks.forEach(atOnce: Self.requestsAtOnce) { id, name in
+            guard let file = MediaID(id), let hash = ChunkHash(name) else {
+                throw BackupFailure.damaged("'\(id)' is not a valid media ID")
+            }
+            let bytes = try await folder.read(name)
+            try await running.media.files.write(
+                bytes, as: MediaChunk(hash: hash, size: bytes.count), of: FileObjects(file, stay: 0),
+                toBucket: toBucket)
+        }
+    }
+
+    // MARK: Stages
+
+    private func convert(_ backup: BackupGeneration, _ plan: inout RestorePlan) async throws {
+        let settings = RestoreSettings(
+            number: RestoreNumber(plan.number), begun: backup.begun,
+            files: plan.storesFilesInBucket ? .bucket : .disks)
+        for (number, stage) in Restoration.stages.enumerated() where stage.rawValue >= plan.stage {
+            plan.stage = stage.rawValue
+            try plan.write(to: directory)
+            status.withLockedValue {
+                $0 = "restoring: the backup is loaded; step \(number + 1) of \(Restoration.stages.count)"
+            }
+            try await forAllPartitions { try await convert($0, stage, settings) }
+        }
+        plan.stage = RestoreStage.finished.rawValue
+        try plan.write(to: directory)
+    }
+
+    private func convert(_ partition: PartitionID, _ stage: RestoreStage, _ settings: RestoreSettings)
+        async throws
+    {
+        var cursor: RestoreCursor?
+        repeat {
+            let progress = try await perform(.convert(stage, from: cursor, settings), in: partition)
+            let count = partitionCount
+            try await Dictionary(grouping: progress.updates) { PartitionID.of($0.user, count: count) }
+                .forEach(atOnce: Self.requestsAtOnce) { _ = try await perform(.inbox($1), in: $0) }
+            cursor = progress.next
+        } while cursor != nil
+    }
+
+    private func forAllPartitions(_ body: @escaping @Sendable (PartitionID) async throws -> Void) async throws
+    {
+        try await (0..<UInt32(partitionCount)).forEach(atOnce: Self.requestsAtOnce) {
+            try await body(PartitionID($0))
+        }
+    }
+
+    /// Repeats a step while its partition is overloaded or between leaders.
+    private func perform(_ step: RestoreStep, in partition: PartitionID) async throws -> RestoreProgress {
+        let deadline = ContinuousClock.now + .seconds(30)
+        while true {
+            let result = await running.clusterAccess.perform(.restore(partition, step))
+            if case .restored(let progress) = result { return progress }
+            guard .now < deadline else { throw result.failure }
+            try await Task.sleep(for: .milliseconds(100))
+        }
+    }
+}
+
+/// Collects rows into batches for their partitions.
+private struct RowBuffer {
+    let batchBytes: Int
+    private(set) var bytes = 0
+    private var open: [PartitionID: (rows: [StatePair], bytes: Int)] = [:]
+    private var full: [(PartitionID, [StatePair])] = []
+
+    init(batchBytes: Int) { self.batchBytes = batchBytes }
+
+    mutating func add(_ row: StatePair, for partition: PartitionID) {
+        let size = row.key.count + row.value.count
+        if let batch = open[partition], batch.bytes + size > batchBytes {
+            full.append((partition, batch.rows))
+            open[partition] = nil
+        }
+        open[partition, default: ([], 0)].rows.append(row)
+        open[partition]?.bytes += size
+        bytes += size
+    }
+
+    mutating func take() -> [(PartitionID, [StatePair])] {
+        defer { self = RowBuffer(batchBytes: batchBytes) }
+        return full + open.map { ($0, $1.rows) }
+    }
+}

@@ -1,0 +1,35 @@
+import Backup
+import Foundation
+
+/// The file `RESTORE_PLAN` in the first node's data directory: a restore that this node still has to finish. It contains the
+/// backup's key and credentials, and is removed at the end.
+struct RestorePlan: Codable, Sendable {
+    private static let fileName = "RESTORE_PLAN"
+
+    var address: BackupAddress
+    /// The checksum of the generation's manifest.
+    var generation: String
+    var number: UInt16
+    var isNumberNoted: Bool
+    var partitions: Int
+    var expectedNodes: Int
+    var storesFilesInBucket: Bool
+    /// The raw value of the `RestoreStage` in progress.
+    var stage: UInt8 = 0
+    /// How many of the backup's partitions have their rows and files in the new cluster.
+    var loaded = 0
+
+    static func read(in directory: DataDirectory) throws -> RestorePlan? {
+        try directory.read(Self.self, named: fileName)
+    }
+
+    func write(to directory: DataDirectory) throws {
+        // The file is written under this name first, and keeps its permissions.
+        _ = FileManager.default.createFile(
+            atPath: "\(directory.path)/\(Self.fileName).new", contents: nil,
+            attributes: [.posixPermissions: 0o600])
+        try directory.write(self, named: Self.fileName)
+    }
+
+    static func remove(from directory: DataDirectory) { unlink("\(directory.path)/\(fileName)") }
+}

@@ -1,0 +1,110 @@
+import Admin
+import Model
+import ObjectStorage
+import Vocabulary
+
+/// Moves files between the disks and the bucket, for `martlet media move`.
+///
+/// A file's row changes only when all its chunks are durable at the new location, and the old copies are removed only after
+/// that. So a move can be interrupted at any moment.
+struct FileRelocation: Sendable {
+    private enum Outcome {
+        case moved(bytes: Int)
+        case gone
+        case failed(MediaID)
+    }
+
+    private static let stepTime = Duration.seconds(1)
+    private static let filesAtOnce = 4
+    /// A sweep or another move may change a file's location meanwhile.
+    private static let attemptsMax = 5
+
+    let toBucket: Bool
+    let partitionCount: Int
+    let cluster: NodeClusterAccess
+    let files: FileStore
+    let upkeep: BucketUpkeep
+    let pace: BackupPace
+
+    /// - Parameter cursor: a partition, and optionally a colon and the last of its files that is done.
+    func step(from cursor: String?) async throws -> MediaMoveStep {
+        let parts = (cursor ?? "0").split(separator: ":").map(String.init)
+        var after = parts.dropFirst().first.flatMap { MediaID($0) }
+        guard var partition = parts.first.flatMap({ UInt32($0) }), parts.count == (after == nil ? 1 : 2)
+        else {
+            throw AdminRefusal.invalid("invalid cursor; use next_cursor from the previous step")
+        }
+        var step = MediaMoveStep()
+        let deadline = ContinuousClock.now + Self.stepTime
+        while partition < partitionCount, .now < deadline {
+            after = try await move(PartitionID(partition), after: after, until: deadline, &step)
+            guard after == nil else { break }
+            // An interrupted move may have left objects.
+            try await upkeep.sweep(PartitionID(partition))
+            partition += 1
+        }
+        step.nextCursor = partition < partitionCount ? "\(partition)" + (after.map { ":\($0)" } ?? "") : nil
+        (step.partitionsDone, step.partitions) = (min(Int(partition), partitionCount), partitionCount)
+        step.uploads = files.uploadsToBucket ? "s3" : "local"
+        return step
+    }
+
+    /// Returns the last file that is done, if the time ended before the partition did.
+    private func move(
+        _ partition: PartitionID, after: MediaID?, until deadline: ContinuousClock.Instant,
+        _ step: inout MediaMoveStep
+    ) async throws -> MediaID? {
+        var last: MediaID?
+        try await cluster.readFiles(of: partition, after: after) { page in
+            for start in stride(from: 0, to: page.count, by: Self.filesAtOnce) {
+                let some = page[start...].prefix(Self.filesAtOnce)
+                let due = some.filter { !isThere($0.file) }
+                step.unfinished += due.count { !$0.file.isComplete }
+                for outcome in try await due.filter(\.file.isComplete).map(atOnce: Self.filesAtOnce, move) {
+                    switch outcome {
+                    case .moved(let bytes): (step.moved, step.bytes) = (step.moved + 1, step.bytes + bytes)
+                    case .failed(let file): step.failed.append(file.description)
+                    case .gone: break
+                    }
+                }
+                guard .now >= deadline else { continue }
+                last = some.last?.file.id
+                return false
+            }
+            return true
+        }
+        return last
+    }
+
+    private func isThere(_ file: MediaFile) -> Bool { file.location.kind == (toBucket ? .bucket : .disks) }
+
+    @Sendable private func move(_ stored: StoredFile) async throws -> Outcome {
+        var file = stored.file
+        for _ in 0..<Self.attemptsMax {
+            // From `bucket` to `both` nothing is copied: the replicas must first learn that they may keep the chunks.
+            let isCopied = file.location.kind == .bucket ? true : try await copy(stored.chunks, of: file)
+            let request: FileRequest =
+                isCopied
+                ? .write(.advance(file.id, from: file.location)) : .read(.find(file.id, chunk: 0, limit: 0))
+            switch await cluster.perform(.media(.file(file.id), request)) {
+            case .media(.file(let now, _)):
+                if isThere(now) { return .moved(bytes: file.size) }
+                guard isCopied || now.location != file.location else { return .failed(file.id) }
+                file = now
+            case .refused(let refusal) where refusal.code == .mediaUnknown: return .gone
+            case let result: throw result.failure
+            }
+        }
+        return .failed(file.id)
+    }
+
+    /// Copies the chunks to the file's next location. Returns false if one is missing.
+    private func copy(_ chunks: [MediaChunk], of file: MediaFile) async throws -> Bool {
+        for chunk in chunks {
+            guard let bytes = try await files.read(chunk, of: file) else { return false }
+            try await files.write(bytes, as: chunk, of: file.objects, toBucket: !file.location.isInBucket)
+            try await pace.spend(bytes.count)
+        }
+        return true
+    }
+}

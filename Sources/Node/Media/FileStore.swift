@@ -1,0 +1,166 @@
+import Consensus
+import Gateway
+import Model
+import NIOCore
+import NodeConfig
+import Storage
+import Vocabulary
+
+/// Stores and finds the chunks of each file at its location: on the replicas' disks, or in the bucket.
+final class FileStore: MediaStore {
+    let keeper: ChunkKeeper
+    /// `nil` without `media.s3`.
+    let bucket: MediaBucket?
+    let cache: ChunkCache
+    private let takesUploads: Bool
+
+    private static let noBucket = Refusal(
+        .unavailable, "the file is in a bucket, but this node has no media.s3 settings",
+        retryAfterMilliseconds: 10_000)
+    private static let missing = Refusal(
+        .unavailable, "a part of the file is missing from the bucket", retryAfterMilliseconds: 10_000)
+
+    init(keeper: ChunkKeeper, bucket: MediaBucket?, settings: MediaSection?) throws {
+        self.keeper = keeper
+        self.bucket = bucket
+        cache = try ChunkCache(beside: keeper.store, bytesMax: settings?.cacheBytes ?? 0)
+        takesUploads = settings?.takesUploads ?? false
+    }
+
+    /// During an upgrade, files stay on the disks until every node can read the bucket.
+    var uploadsToBucket: Bool {
+        takesUploads && Feature.release5.isEnabled(at: keeper.state.metadata.featureMax)
+    }
+
+    func requireBucket() throws(Refusal) -> MediaBucket {
+        guard let bucket else { throw Self.noBucket }
+        return bucket
+    }
+
+    // MARK: Writing
+
+    func draft(of file: MediaFile, after tail: MediaChunk?) async throws(Refusal) -> any MediaDraft {
+        if file.location.isInBucket { _ = try requireBucket() }
+        let draft = try await keeper.onDisk { [store = keeper.store] in try store.draft() }
+        if let tail {
+            let bytes = try await open(tail, of: file)
+            while draft.size < tail.size {
+                let piece = try await bytes.read(at: draft.size, count: 128 << 10)
+                guard piece.readableBytes > 0 else {
+                    throw Refusal(.unavailable, "a part of the file cannot be read")
+                }
+                try await keeper.onDisk { try piece.withUnsafeReadableBytes { try draft.write($0) } }
+            }
+        }
+        return FileDraft(draft, of: file, store: self)
+    }
+
+    fileprivate func keep(_ draft: ChunkDraft, of file: MediaFile) async throws(Refusal) -> MediaChunk {
+        guard file.location.isInBucket else { return try await keeper.keep(draft, of: file.id) }
+        let chunk = try await keeper.onDisk { try draft.finish() }
+        try await requireBucket().put(chunk, in: file.objects) { () async throws(Refusal) in
+            try await keeper.onDisk { try draft.contents() }
+        }
+        // The recipients will ask for it soon.
+        _ = try? await keeper.onDisk { [cache] in
+            try cache.add(draft, as: chunk, now: monotonicMicroseconds())
+        }
+        return chunk
+    }
+
+    /// Returns when the chunk is durable in the bucket, or on a majority of the file's replicas.
+    func write(_ bytes: [UInt8], as chunk: MediaChunk, of objects: FileObjects, toBucket: Bool)
+        async throws(Refusal)
+    {
+        if toBucket { return try await requireBucket().put(chunk, in: objects) { bytes } }
+        _ = try await keeper.keep(draft(with: bytes), of: objects.file)
+    }
+
+    func copy(_ chunk: MediaChunk, of file: MediaFile, to other: MediaFile) async throws(Refusal) {
+        switch (file.location.isInBucket, other.location.isInBucket) {
+        case (false, false): try await keeper.copy(chunk, of: file.id, to: other.id)
+        case (true, true):
+            guard try await requireBucket().copy(chunk, from: file.objects, to: other.objects) else {
+                throw Self.missing
+            }
+        case (_, let toBucket):
+            guard let bytes = try await read(chunk, of: file) else { throw Self.missing }
+            try await write(bytes, as: chunk, of: other.objects, toBucket: toBucket)
+        }
+    }
+
+    private func draft(with bytes: [UInt8]) async throws(Refusal) -> ChunkDraft {
+        try await keeper.onDisk { [store = keeper.store] in
+            let draft = try store.draft()
+            try draft.write(bytes)
+            return draft
+        }
+    }
+
+    // MARK: Reading
+
+    func open(_ chunk: MediaChunk, of file: MediaFile) async throws(Refusal) -> any MediaBytes {
+        guard file.location.isInBucket else {
+            let (bytes, pin) = try await keeper.find(chunk, of: file.id)
+            return StoredBytes(bytes, pin, keeper: keeper)
+        }
+        var bytes = try await keeper.onDisk { [cache] in cache.open(chunk.hash, now: monotonicMicroseconds())
+        }
+        if bytes == nil {
+            bytes = try await requireBucket().get(chunk, in: file.objects) { (bytes) async throws(Refusal) in
+                let draft = try await draft(with: bytes)
+                return try await keeper.onDisk { [cache] in
+                    try cache.add(draft, as: chunk, now: monotonicMicroseconds())
+                }
+            }
+        }
+        guard let bytes else { throw Self.missing }
+        return StoredBytes(bytes, nil, keeper: keeper)
+    }
+
+    /// A whole chunk, bypassing the cache; `nil` if the bucket does not have it intact, or no reachable node does.
+    func read(_ chunk: MediaChunk, of file: MediaFile) async throws(Refusal) -> [UInt8]? {
+        if file.location.isInBucket { return try await requireBucket().get(chunk, in: file.objects) { $0 } }
+        guard let (bytes, pin) = try? await keeper.find(chunk, of: file.id) else { return nil }
+        defer { withExtendedLifetime(pin) {} }
+        return try await keeper.onDisk { bytes.read(at: 0, count: chunk.size) }
+    }
+}
+
+private final class FileDraft: MediaDraft {
+    private let draft: ChunkDraft
+    private let file: MediaFile
+    private let store: FileStore
+
+    init(_ draft: ChunkDraft, of file: MediaFile, store: FileStore) {
+        self.draft = draft
+        self.file = file
+        self.store = store
+    }
+
+    var size: Int { draft.size }
+
+    func write(_ bytes: ByteBuffer) async throws(Refusal) {
+        await store.keeper.wait(for: bytes.readableBytes)
+        try await store.keeper.onDisk { [draft] in try bytes.withUnsafeReadableBytes { try draft.write($0) } }
+    }
+
+    func keep() async throws(Refusal) -> MediaChunk { try await store.keep(draft, of: file) }
+}
+
+private final class StoredBytes: MediaBytes {
+    private let file: ChunkFile
+    private let pin: ChunkPin?
+    private let keeper: ChunkKeeper
+
+    init(_ file: ChunkFile, _ pin: ChunkPin?, keeper: ChunkKeeper) {
+        self.file = file
+        self.pin = pin
+        self.keeper = keeper
+    }
+
+    func read(at offset: Int, count: Int) async throws(Refusal) -> ByteBuffer {
+        let bytes = try await keeper.onDisk { [file] in file.read(at: offset, count: count) }
+        return ByteBuffer(bytes: bytes ?? [])
+    }
+}

@@ -1,0 +1,135 @@
+import Foundation
+import NodeConfig
+import ObjectStorage
+import Synchronization
+import Testing
+
+/// Responses in which the services differ.
+struct BucketTests {
+    private final class Script: BucketTransport {
+        let responses: Mutex<[BucketResponse]>
+        let requests = Mutex<[BucketRequest]>([])
+        let pauses = Mutex<[Duration]>([])
+
+        init(_ responses: [BucketResponse]) { self.responses = Mutex(responses) }
+
+        func send(_ request: BucketRequest, timeout: Duration) -> BucketResponse {
+            requests.withLock { $0.append(request) }
+            return responses.withLock { $0.count > 1 ? $0.removeFirst() : $0[0] }
+        }
+
+        func pause(_ duration: Duration) { pauses.withLock { $0.append(duration) } }
+
+        var count: Int { requests.withLock { $0.count } }
+    }
+
+    private static let stored = BucketResponse(status: 200, headers: ["etag": "x"])
+
+    private static func error(
+        _ status: Int, _ code: String, _ message: String = "", _ headers: [String: String] = [:]
+    ) -> BucketResponse {
+        let xml = "<?xml version=\"1.0\"?>\n<Error><Code>\(code)</Code><Message>\(message)</Message></Error>"
+        return BucketResponse(status: status, headers: headers, body: Array(xml.utf8))
+    }
+
+    private func bucket(_ script: Script, _ source: BucketSettings.CredentialSource? = nil) throws -> Bucket {
+        let source = try source ?? .fixed(#require(BucketCredentials(accessKey: "key", secretKey: "secret")))
+        let settings = BucketSettings(
+            endpoint: "https://s3.test", name: "files", region: "auto", credentials: source)
+        return try Bucket(settings, patience: .short, transport: script)
+    }
+
+    @Test func throttlingIsRetriedAfterTheTimeThatTheServiceNames() async throws {
+        let script = Script([
+            Self.error(503, "SlowDown"), Self.error(429, "TooManyRequests", "", ["retry-after": "2"]),
+            Self.stored,
+        ])
+        try await bucket(script).put("a", Array("hello".utf8))
+        #expect(script.count == 3 && script.pauses.withLock { $0.last } == .seconds(2))
+        #expect(script.requests.withLock { $0[0].headers["content-md5"] } == "XUFAKrxLKna5cZ2REBfFkg==")
+    }
+
+    @Test func anErrorInsideASuccessfulResponseIsAnError() async throws {
+        let done = BucketResponse(
+            status: 200, body: Array("\n\n<CopyObjectResult><ETag>x</ETag></CopyObjectResult>".utf8))
+        let script = Script([
+            Self.error(200, "InternalError"), BucketResponse(status: 200, body: [32, 32]), done,
+        ])
+        #expect(try await bucket(script).copy("a", to: "b") && script.count == 3)
+        await #expect(throws: BucketFailure.self) {
+            try await bucket(Script([Self.error(200, "InternalError")])).copy("a", to: "b")
+        }
+    }
+
+    @Test func aWebServerThatAcceptsEverythingStoresNothing() async {
+        await #expect(throws: BucketFailure.self) {
+            try await bucket(Script([BucketResponse(status: 200)])).put("a", [1])
+        }
+    }
+
+    @Test func onlyAMissingKeyIsMissing() async throws {
+        #expect(try await bucket(Script([Self.error(404, "NoSuchKey")])).get("a", bytesMax: 9) == nil)
+        for response in [Self.error(404, "NoSuchBucket"), BucketResponse(status: 404)] {
+            await #expect(throws: BucketFailure.self) {
+                try await bucket(Script([response])).get("a", bytesMax: 9)
+            }
+        }
+    }
+
+    @Test(arguments: [
+        (error(507, "XMinioStorageFull"), BucketFailure.Kind.full, 1),
+        (error(403, "AccessDenied", "Cannot upload files, storage cap exceeded"), .full, 1),
+        (error(403, "AccessDenied", "Forbidden: Bucket size quota is reached"), .full, 1),
+        (error(403, "SignatureDoesNotMatch"), .denied, 1),
+        (error(301, "PermanentRedirect", "", ["x-amz-bucket-region": "eu-west-1"]), .invalid, 1),
+        (error(501, "NotImplemented"), .invalid, 1),
+        (error(400, "RequestTimeout"), .unavailable, 4),
+        (BucketResponse(status: 502, body: Array("<html>".utf8)), .unavailable, 4),
+    ])
+    func failuresHaveKinds(response: BucketResponse, kind: BucketFailure.Kind, attempts: Int) async {
+        let script = Script([response])
+        let failure = await #expect(throws: BucketFailure.self) { try await bucket(script).put("a", [1]) }
+        #expect(failure?.kind == kind && script.count == attempts)
+    }
+
+    @Test func aListContinuesAfterAnEmptyPage() async throws {
+        func page(_ contents: String, next: String?) -> BucketResponse {
+            let more =
+                "<IsTruncated>\(next != nil)</IsTruncated><NextContinuationToken>\(next ?? "")</NextContinuationToken>"
+            return BucketResponse(
+                status: 200,
+                body: Array(
+                    "<ListBucketResult xmlns=\"x\"><KeyCount>1</KeyCount>\(more)\(contents)</ListBucketResult>"
+                        .utf8))
+        }
+        let object =
+            "<Contents><Key>p/a&amp;b&#39;</Key><LastModified>1970-01-01T00:01:00.000Z</LastModified><Size>7</Size></Contents>"
+        let script = Script([page("", next: "1/+="), page(object, next: nil)])
+        let objects = try await bucket(script).objects("p/")
+        #expect(
+            objects.map { "\($0.key) \($0.size) \($0.modified.timeIntervalSince1970)" } == ["p/a&b' 7 60.0"])
+        #expect(script.requests.withLock { $0[1].url }.contains("continuation-token=1%2F%2B%3D"))
+        await #expect(throws: BucketFailure.self) {
+            try await bucket(Script([page(object, next: "same")])).objects("p/")
+        }
+    }
+
+    @Test func rotatedCredentialsAreUsedAtOnceAndAnIncompleteFileIsIgnored() async throws {
+        let path = NSTemporaryDirectory() + "credentials-\(UUID())"
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        func save(_ text: String) throws { try text.write(toFile: path, atomically: true, encoding: .utf8) }
+        try save("[default]\naws_access_key_id=old\naws_secret_access_key=s")
+        let script = Script([
+            Self.error(403, "InvalidAccessKeyId"), Self.stored, Self.error(403, "AccessDenied"),
+        ])
+        let bucket = try bucket(script, .file(path: path, profile: "default"))
+        try save("[default]\naws_access_key_id=new\naws_secret_access_key=s\naws_session_token=t")
+        try? await bucket.put("a", [1])
+        try save("[default]\n")
+        try? await bucket.put("a", [1])
+        let last = try #require(script.requests.withLock { $0.last })
+        #expect(
+            last.headers["authorization"]?.contains("Credential=new/") == true
+                && last.headers["x-amz-security-token"] == "t")
+    }
+}

@@ -1,0 +1,93 @@
+import Chat
+import Consensus
+import Model
+import Shard
+import Storage
+import Vocabulary
+
+/// Builds the cluster-wide indexes while users already write, and compares them with their sources in the end.
+extension Simulation {
+    private static let buildPace: UInt64 = 700_000
+    private static let (users, names, people, annotations, ownAnnotations):
+        (UInt8, UInt8, UInt8, UInt8, UInt8) =
+            (0x10, 0x21, 0x26, 0x2A, 0xD2)
+    private static let (feed, queue): (UInt8, UInt8) = (0x27, 0x28)
+
+    func beginIndexes() {
+        if chat.plan.hasIndexes { schedule(.chat(.buildIndexes), after: 3 * Self.buildPace) }
+    }
+
+    /// Asks until every partition has begun. Each begins at another time, and one step covers a simulation's few rows.
+    func buildIndexes() {
+        schedule(.chat(.buildIndexes), after: Self.buildPace)
+        let ready = nodes.filter {
+            $0.isRunning && $0.chat.shell != nil && Feature.release5.isEnabled(at: $0.metadata.featureLevel)
+        }
+        guard !ready.isEmpty else { return }
+        let turn = Int(now / Self.buildPace)
+        let partition = PartitionID(UInt32(turn % plan.partitions))
+        step(ready[turn % ready.count]) { $0.perform(.index(partition, .build(generation: 1)), .nobody) }
+    }
+
+    /// The rows of a partition's leader, from a table or from all.
+    private func rows(of partition: PartitionID, in table: UInt8? = nil) -> [StatePair] {
+        let group = RaftGroupID(partition)
+        guard let node = nodes.first(where: { $0.isRunning && $0.raft.isLeader(of: group) }),
+            let replica = node.replicas[group]
+        else { return [] }
+        return node.store.view(group: group, generation: replica.generation)
+            .pairs(from: [table ?? 1], to: [table.map { $0 + 1 } ?? 0xFF], limit: .max, reverse: false)
+    }
+
+    private var allPartitions: [PartitionID] { (0..<UInt32(plan.partitions)).map { PartitionID($0) } }
+
+    private func keys(in table: UInt8) -> Set<[UInt8]> {
+        Set(allPartitions.flatMap { rows(of: $0, in: table) }.map { Array($0.key.dropFirst()) })
+    }
+
+    func whatIsWrongWithIndexes() -> String? {
+        guard chat.plan.hasIndexes, !chat.isScripted else { return nil }
+        for partition in allPartitions {
+            if rows(of: partition, in: Self.feed).isEmpty { return "partition \(partition) feeds no index" }
+            if !rows(of: partition, in: Self.queue).isEmpty {
+                return "partition \(partition) has undelivered index changes"
+            }
+        }
+        guard keys(in: Self.annotations) == keys(in: Self.ownAnnotations) else {
+            return "the index of annotations differs from the conversations"
+        }
+        let people = keys(in: Self.people)
+        // Each text has one row for its first letter, which begins with the kind and this length.
+        func indexed(_ kind: UInt8) -> Set<[UInt8]> {
+            Set(people.filter { $0.starts(with: [kind, 1]) }.map { Array($0.dropFirst(2)) })
+        }
+        guard indexed(1) == keys(in: Self.names).filter({ $0.first != UInt8(ascii: " ") }) else {
+            return "the index of names differs from the profiles"
+        }
+        let users = keys(in: Self.users).map { UserID(unchecked: String(decoding: $0, as: UTF8.self)) }
+            .filter(exists)
+        let ids = Set(users.map { Array($0.lowercased.text.utf8) + [0] + $0.text.utf8 })
+        return indexed(2) == ids ? nil : "the index of IDs differs from the users"
+    }
+
+    private func exists(_ user: UserID) -> Bool {
+        let group = RaftGroupID(PartitionID.of(user, count: plan.partitions))
+        return nodes.contains { node in
+            guard node.isRunning, node.raft.isLeader(of: group), let replica = node.replicas[group] else {
+                return false
+            }
+            return ChatReader(node.store.view(group: group, generation: replica.generation)).profile(of: user)
+                != nil
+        }
+    }
+
+    /// A restore into other partitions relies on knowing the owner of every row.
+    func checkRowOwners() {
+        let repartition = Repartition(from: plan.partitions, to: plan.partitions)
+        for partition in allPartitions {
+            guard let row = rows(of: partition).first(where: { !repartition.isAtHome($0.key, in: partition) })
+            else { continue }
+            checker.fail("partition \(partition) has a row of table \(row.key[0]) that belongs elsewhere")
+        }
+    }
+}
