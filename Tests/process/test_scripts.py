@@ -75,6 +75,8 @@ SCRIPTS = [
     slow("../chaos/chaos", root("netns", "loop")),
     slow("hostile", root),
     slow("rebuild --megabytes 200"),
+    slow("restore_share --megabytes 200"),
+    slow("search_frames --nodes 3 9"),
     slow("send_rate --messages 1 --seconds 3"),
 ]
 

@@ -29,7 +29,7 @@ from load import Texts
 parser = argparse.ArgumentParser()
 parser.add_argument("--megabytes", type=int, default=100, help="size of the large file")
 parser.add_argument("--only", nargs="*", default=[], help="parts of the test: basics resume rebuild deletion memory texts moves")
-options = parser.parse_args()
+options = parser.parse_args(None if __name__ == "__main__" else [])
 
 
 class Files:

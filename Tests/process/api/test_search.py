@@ -309,11 +309,17 @@ async def test_a_lost_node_makes_results_partial_and_a_damaged_index_is_rebuilt(
     leader = (await cluster.admin(1, f"/cluster/locate?user_id={ann}"))["leader"]
     kept = next(it["number"] for it in (await cluster.admin(1, "/cluster"))["members"] if it["node_id"] == leader)
     lost, words = 3 - kept, {1: "kingfisher", 2: "woodpecker"}
+    # People search asks only the partitions of its hits, so one of them must be on that node.
+    for number in range(100):
+        (other,) = await users(cluster, f"{ann}x{number}")
+        if (await cluster.admin(1, f"/cluster/locate?user_id={other}"))["leader"] != leader:
+            break
     await cluster.kill(lost)
     page = (await search(cluster, ann, node=kept, **{"from": ann})).json
     assert ([it["content"] for it in page["messages"]], page["partial"]) == ([words[kept]], True)
     people = (await search(cluster, ann, node=kept, path="/v1/users", query=ann)).json
-    assert ([it["user_id"] for it in people["users"]], people["partial"]) == ([ann], True)
+    assert [it["user_id"] for it in people["users"]] == [ann, *(f"{ann}x{it}" for it in range(number))]
+    assert people["partial"]
 
     for path in index_files(cluster):
         if f"/node{lost}/" in str(path):

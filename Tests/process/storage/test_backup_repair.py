@@ -1,12 +1,12 @@
 """`martlet backup` into a directory in which a file was lost or damaged."""
 
-import json
+import hashlib
 import shutil
 
 import pytest
 
 from administration import create_group, send
-from backup import run, succeed
+from backup import pieces, run, succeed
 from cluster import node_file
 
 DAMAGES = {
@@ -14,20 +14,19 @@ DAMAGES = {
     "truncated": lambda path: path.write_bytes(path.read_bytes()[:-1]),
     "changed": lambda path: path.write_bytes(path.read_bytes()[::-1]),
 }
-PIECES = {
-    "rows": lambda manifest: next(name for each in manifest["partitions"] for name in each["hashes"]),
-    "changes": lambda manifest: manifest["changes"][0]["hash"],
-    "settings": lambda manifest: manifest["settings"]["hash"],
-    "media": lambda manifest: manifest["media"][0]["hashes"][0],
-}
+UPLOAD = hashlib.sha256(b"an upload").hexdigest()
+# The fifth byte of a piece is its kind.
+KINDS = {"rows": 1, "changes": 2, "settings": 3, "a partition's manifest": 4, "media": None}
 
 
 def back_up(cluster, folder):
     return run("backup", folder, "--config", f"{cluster.directory}/node1/node.yaml")
 
 
-def manifest_of(folder):
-    return json.loads((folder / "manifest.json").read_text())
+def piece_of(folder, kind):
+    if KINDS[kind] is None:
+        return folder / "pieces" / UPLOAD[:2] / UPLOAD
+    return next(path for path in pieces(folder) if path.read_bytes().startswith(b"MRP1%c" % KINDS[kind]))
 
 
 @pytest.fixture(scope="module")
@@ -53,15 +52,15 @@ async def assert_repaired(cluster, folder):
     result = await back_up(cluster, folder)
     assert result.returncode == 0, result.stderr
     await succeed("backup", "check", folder)
-    assert manifest_of(folder)["media"][0]["hashes"]
+    verified = await succeed("backup", "verify", folder, "--json")
+    assert (verified["uploads"], verified["incomplete_uploads"]) == (1, [])
 
 
 @pytest.mark.parametrize("damage", DAMAGES)
-@pytest.mark.parametrize("piece", PIECES)
+@pytest.mark.parametrize("piece", KINDS)
 async def test_a_piece_is_repaired(copy, piece, damage):
     cluster, folder = copy
-    name = PIECES[piece](manifest_of(folder))
-    DAMAGES[damage](folder / "pieces" / name[:2] / name)
+    DAMAGES[damage](piece_of(folder, piece))
     await assert_repaired(cluster, folder)
     if damage == "lost":
         await succeed("restore", folder, "--config", node_file(cluster, folder.with_name("data"), 2, seeds=(2,)))
