@@ -25,6 +25,7 @@ nav:
       - docs/quick-start.md
       - docs/configuration.md
       - docs/operations.md
+      - docs/object-storage.md
       - docs/administration.md
       - docs/people.md
       - docs/single-sign-on.md
