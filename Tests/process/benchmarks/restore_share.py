@@ -66,7 +66,11 @@ async def test():
             for number in cluster.numbers:
                 disk[number] = max(disk[number], disk_bytes(cluster, number))
             loaded = re.search(r"restoring: (\d+) of", answer.text)
-            if loaded and kills < options.kills and int(loaded[1]) > options.partitions * (kills + 1) // (options.kills + 1):
+            if (
+                loaded
+                and kills < options.kills
+                and int(loaded[1]) > options.partitions * (kills + 1) // (options.kills + 1)
+            ):
                 victim = 2 + kills % (NODES - 1) if kills % 2 else 1
                 memory[victim] = max(memory[victim], peak_memory(cluster, victim))
                 await cluster.kill(victim)

@@ -50,7 +50,9 @@ async def measure(nodes, partitions):
             group = await create_group(cluster, token, "Club", [])
             await send(cluster, token, group, "a star")
             message = (await cluster.history(1, group, "reader"))[-1]["message_id"]
-            await cluster.rest(1, "PUT", f"/v1/messages/{message}/annotations/private.star", {"value": "1"}, token=token)
+            await cluster.rest(
+                1, "PUT", f"/v1/messages/{message}/annotations/private.star", {"value": "1"}, token=token
+            )
         # Lets the index be built, and deferred bookkeeping be written.
         await asyncio.sleep(35)
         return {
@@ -67,7 +69,9 @@ async def test():
     small, large = [await measure(nodes, options.partitions) for nodes in options.nodes]
     figures("search_frames", nodes=options.nodes, small=small, large=large)
     for request in small:
-        goal(large[request] <= 2 * small[request], f"{request}: the frames do not grow with the cluster", (small, large))
+        goal(
+            large[request] <= 2 * small[request], f"{request}: the frames do not grow with the cluster", (small, large)
+        )
 
 
 main(test, 3600)

@@ -57,7 +57,9 @@ async def prepare_restore(cluster, nodes, *arguments):
     before = os.environ.copy()
     os.environ.update(settings)
     try:
-        return await succeed("restore", *arguments, "--config", config_of(cluster), "--expect-nodes", str(nodes), "--json")
+        return await succeed(
+            "restore", *arguments, "--config", config_of(cluster), "--expect-nodes", str(nodes), "--json"
+        )
     finally:
         os.environ.clear()
         os.environ.update(before)

@@ -43,7 +43,9 @@ async def test_files_live_in_the_bucket_until_they_are_deleted(bucket, start_clu
     assert files.stored() == 0 and 0 < cached_bytes(cluster) <= 4 * MEBIBYTE
 
     path = f"/v1/media/{media}"
-    status, _, body = await files.asked(2, "GET", path, "bob", headers={"Range": f"bytes={MEBIBYTE - 5}-{MEBIBYTE + 4}"})
+    status, _, body = await files.asked(
+        2, "GET", path, "bob", headers={"Range": f"bytes={MEBIBYTE - 5}-{MEBIBYTE + 4}"}
+    )
     assert (status, body) == (206, data[MEBIBYTE - 5 : MEBIBYTE + 5])
     assert (await files.asked(2, "GET", path, "eve"))[0] == 404
 
@@ -66,7 +68,9 @@ async def test_a_resumed_upload_leaves_no_spare_objects_and_a_changed_object_is_
     media = headers["location"].rsplit("/", 1)[1]
     for offset in (0, 1_000, 2_000):
         headers = TUS | {"Upload-Offset": str(offset), "Content-Type": "application/offset+octet-stream"}
-        assert (await files.asked(1, "PATCH", f"/v1/media/uploads/{media}", "ann", data[offset:][:1_000], headers))[0] == 204
+        assert (await files.asked(1, "PATCH", f"/v1/media/uploads/{media}", "ann", data[offset:][:1_000], headers))[
+            0
+        ] == 204
     await eventually("only the last chunk remains", lambda: len(bucket.keys()) == 1)
     await assert_served(cluster, [(media, data, None)], "ann")
     bucket.put(bucket.keys()[0], data[::-1])
@@ -90,7 +94,9 @@ async def test_uploads_fail_clearly_and_texts_do_not(bucket, start_cluster, stat
 
 @SERVERS
 async def test_a_private_authority_and_rotated_credentials(bucket, start_cluster, tmp_path, monkeypatch):
-    command = "openssl req -x509 -newkey rsa:2048 -nodes -keyout key -out ca -subj /CN=s3 -addext subjectAltName=IP:127.0.0.1"
+    command = (
+        "openssl req -x509 -newkey rsa:2048 -nodes -keyout key -out ca -subj /CN=s3 -addext subjectAltName=IP:127.0.0.1"
+    )
     subprocess.run(command.split(), cwd=tmp_path, check=True, capture_output=True)
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(tmp_path / "ca", tmp_path / "key")

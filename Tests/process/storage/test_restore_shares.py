@@ -73,7 +73,9 @@ async def test_three_people_through_failures_and_a_restore_onto_five_nodes(bucke
         js = await Clients(program, urls(cluster), tmp_path).start()
         await js.run(HELPERS)
         await js.sign_up(*PEOPLE)
-        await js.run("ann.groups.create('Club', [bob.user_id, cat.user_id]).then((made) => globalThis.club = made.group_id)")
+        await js.run(
+            "ann.groups.create('Club', [bob.user_id, cat.user_id]).then((made) => globalThis.club = made.group_id)"
+        )
         await js.run("ann.encrypt(club).then(() => ann.send(club, 'secret marmalade'))")
         sent = [await js.run("post(ann, 'image', 200_000)")]
         await cluster.kill(2)
@@ -145,7 +147,9 @@ async def test_a_restore_resumes_after_kills(start_cluster, tmp_path, partitions
     with contextlib.suppress(ConnectionRefusedError):
         assert (await cluster.rest(2, "GET", "/v1/conversations", user="bob")).status == 503
     await cluster.kill(1)
-    await succeed("restore", tmp_path / "moved", "--config", config_of(cluster), "--expect-nodes", "4", "--partitions", partitions)
+    await succeed(
+        "restore", tmp_path / "moved", "--config", config_of(cluster), "--expect-nodes", "4", "--partitions", partitions
+    )
     for victims in ((1,), (1, 3)):
         last = plan.read_text() if plan.exists() else None
         await cluster.start(1)

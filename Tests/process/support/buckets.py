@@ -41,14 +41,24 @@ class Server:
 
         credentials = [{"accessKey": key, "secretKey": secret} for key, secret in KEYS.items()]
         identities = self.directory / "identities.json"
-        identities.write_text(json.dumps({"identities": [{"name": "test", "credentials": credentials, "actions": ["Admin"]}]}))
-        ports = ["s3.port.grpc"] + [f"{part}.port{more}" for part in ("master", "volume", "filer") for more in ("", ".grpc")]
+        identities.write_text(
+            json.dumps({"identities": [{"name": "test", "credentials": credentials, "actions": ["Admin"]}]})
+        )
+        ports = ["s3.port.grpc"] + [
+            f"{part}.port{more}" for part in ("master", "volume", "filer") for more in ("", ".grpc")
+        ]
         return [
             cached("seaweedfs", make=install) / "bin" / "weed",
             "server",
             *(f"-dir={self.directory}", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false"),
             *("-volume.max=200", "-master.volumeSizeLimitMB=256", "-volume.preStopSeconds=0"),
-            *("-s3", f"-s3.port={self.port}", "-s3.port.iceberg=0", f"-s3.config={identities}", "-s3.domainName=s3.test"),
+            *(
+                "-s3",
+                f"-s3.port={self.port}",
+                "-s3.port.iceberg=0",
+                f"-s3.config={identities}",
+                "-s3.domainName=s3.test",
+            ),
             *(f"-{name}={port}" for name, port in zip(ports, self.other_ports, strict=True)),
         ]
 
@@ -58,7 +68,9 @@ class Server:
 
         command = await asyncio.to_thread(self.command)
         with open(self.directory / "output.txt", "ab") as log:
-            self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd=self.directory)
+            self.process = subprocess.Popen(
+                command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd=self.directory
+            )
         self.client = boto3.client(
             "s3",
             "us-east-1",
@@ -96,7 +108,9 @@ class Bucket:
         server.client.create_bucket(Bucket=self.name)
 
     def use_key(self, key, secret=None):
-        self.credentials.write_text(f"[default]\naws_access_key_id = {key}\naws_secret_access_key = {secret or KEYS[key]}\n")
+        self.credentials.write_text(
+            f"[default]\naws_access_key_id = {key}\naws_secret_access_key = {secret or KEYS[key]}\n"
+        )
 
     @property
     def endpoint(self):
@@ -104,7 +118,12 @@ class Bucket:
 
     @property
     def config(self):
-        values = {"endpoint": self.endpoint, "bucket": self.name, "region": "us-east-1", "credentials_file": self.credentials}
+        values = {
+            "endpoint": self.endpoint,
+            "bucket": self.name,
+            "region": "us-east-1",
+            "credentials_file": self.credentials,
+        }
         return {f"media.s3.{key}": str(value) for key, value in values.items()}
 
     @property
@@ -167,7 +186,10 @@ class Bucket:
             else:
                 await reader.readuntil(b"\r\n\r\n")
                 if self.state == "full":
-                    writer.write(b"HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-length: %d\r\n\r\n%s" % (len(FULL), FULL))
+                    writer.write(
+                        b"HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-length: %d\r\n\r\n%s"
+                        % (len(FULL), FULL)
+                    )
                 await reader.read()
         writer.close()
         self._writers.discard(writer)
