@@ -218,13 +218,17 @@ export class Session {
 
   async #load() {
     const { host: { user_id: self }, vault, identity } = this.parts;
-    const [saved, own, pinsVersion] = await vault.get(["conversation " + this.id, "identity", PINS_VERSION]);
+    const [first, own, pinsVersion] = await vault.get(["conversation " + this.id, "identity", PINS_VERSION]);
     await identity.adopt(own);
+    let saved = first;
     if ((saved?.tag ?? "") !== this.#stored.tag) {
-      const [{ epochState, roster, pending, inUse } = /** @type {Json} */ ({}), state] = await vault.get([
+      // A copy holds no lock, so a commit may have been saved since. All parts must come from one read.
+      const [{ epochState, roster, pending, inUse } = /** @type {Json} */ ({}), state, current] = await vault.get([
         "epoch " + this.id,
         "admissions " + this.id,
+        "conversation " + this.id,
       ]);
+      saved = current;
       this.#stored = {
         tag: saved?.tag ?? "",
         group: epochState && loadGroup(epochState, saved.messageState),
