@@ -25,6 +25,12 @@ package struct BackupAddress: Codable, Sendable {
         self.text = text
         key = try keyFile.map(Self.key)
         guard text.lowercased().hasPrefix("s3://") else {
+            if text.prefixMatch(of: /(?i)s3:|[a-z0-9]+:\/\//) != nil,
+                !FileManager.default.fileExists(atPath: text)
+            {
+                throw BackupFailure(
+                    .usage, "'\(text)' is neither a directory nor an address such as s3://my-bucket/martlet")
+            }
             place = .directory(
                 text.hasPrefix("/") ? text : FileManager.default.currentDirectoryPath + "/" + text)
             return

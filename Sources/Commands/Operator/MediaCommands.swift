@@ -1,5 +1,6 @@
 import ArgumentParser
 import CommandKit
+import MartletClient
 import NIOCore
 import NodeConfig
 
@@ -40,6 +41,7 @@ struct MoveMedia: AsyncParsableCommand {
     }
 
     func run() async throws {
+        try await requireBucketOnAllNodes()
         var summary = Summary()
         var step = try await step(from: "0")
         let progress = CopyProgress("partitions", of: step.partitions, isSilent: options.json)
@@ -56,6 +58,29 @@ struct MoveMedia: AsyncParsableCommand {
         }
         progress.finish()
         try report(summary, uploads: step.uploads)
+    }
+
+    /// A node without the bucket could not serve the moved files. It refuses even a step that has nothing to do.
+    private func requireBucketOnAllNodes() async throws {
+        struct View: Decodable {
+            struct Member: Decodable { var name, admin, state: String }
+            var members: [Member]
+        }
+        let scheme = try options.endpoint().isSecure ? "https" : "http"
+        for member in try options.decode(View.self, from: await options.get("/cluster")).members
+        where to == .s3 && member.state == "up" {
+            var other = options
+            other.admin = "\(scheme)://" + (member.admin.split(separator: "://").last ?? "")
+            do {
+                _ = try await other.post("/media/move?to=s3&cursor=\(UInt32.max)")
+            } catch  where "\(error)".contains("has no bucket") {
+                throw CommandFailure(
+                    .failed, "\(member.name) has no bucket: set media.s3 on all nodes, and restart them")
+            } catch {
+                StandardStream.error.write(
+                    "note: cannot check that \(member.name) has the bucket: \(error)\n")
+            }
+        }
     }
 
     private func step(from cursor: String) async throws -> Step {

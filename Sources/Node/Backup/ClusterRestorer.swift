@@ -51,6 +51,15 @@ package struct ClusterRestorer {
         partitionCount = partitions ?? backup.settings.partitionCount
     }
 
+    /// Call this before the backup's pieces are read: if they are damaged, no node must start here as a new one.
+    package static func reserveDirectory(of configuration: NodeConfiguration) throws {
+        let directory = try DataDirectory(path: configuration.dataDirectory)
+        try directory.claimFormat()
+        guard try directory.readIdentity() == nil else { return }
+        try NodeProcess.refuseBesideACluster(configuration, secrets: configuration.secrets())
+        try directory.beginRestore()
+    }
+
     private var storesFilesInBucket: Bool { configuration.media?.takesUploads == true }
 
     /// - Parameters:

@@ -53,6 +53,7 @@ struct RestoreDriver: Sendable {
             try await Task.sleep(for: .milliseconds(100))
         }
         if plan.stage < RestoreStage.finished.rawValue {
+            status.withLockedValue { $0 = $0 ?? "restoring: opening the backup" }
             try await BackupFolder.open(plan.address, for: .read) { folder in
                 let backup = try await BackupGeneration(
                     folder.generation(sha256: plan.generation), in: folder)

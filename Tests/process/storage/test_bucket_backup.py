@@ -60,6 +60,8 @@ async def test_keys_damage_and_locks(bucket, start_cluster, tmp_path):
     result = await run("backup", url, *config)
     assert result.returncode == 2 and "--key-file" in result.stderr and bucket.keys() == []
 
+    assert (await run("backup", url.replace("//", "/"), *key, *config)).returncode == 2
+
     killed = subprocess.Popen([BINARY, "backup", url, *key, *config], stdout=subprocess.DEVNULL)
     await eventually("the run has its lock", lambda: bucket.keys("unfinished/"))
     killed.send_signal(signal.SIGSTOP)

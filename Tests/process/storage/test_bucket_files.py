@@ -132,7 +132,12 @@ async def test_files_move_both_ways_and_a_killed_move_resumes(bucket, start_clus
     files = Files(cluster)
     shared = [await share(cluster, MEBIBYTE + number, f"sender{number}") for number in range(10)]
     move = ("media", "move", "--config", config_of(cluster), "--to")
-    assert "media.s3" in (await run(*move, "s3")).stderr
+    assert "node1 has no bucket" in (await run(*move, "s3")).stderr
+    await cluster.kill(1)
+    cluster.environment |= variables(bucket.config)
+    await cluster.start(1)
+    await cluster.ready(1, 2, 3)
+    assert "node2 has no bucket" in (await run(*move, "s3")).stderr and bucket.keys() == []
     await restart(cluster, bucket.config)
 
     command = subprocess.Popen([BINARY, *move, "s3"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)

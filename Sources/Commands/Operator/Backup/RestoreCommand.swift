@@ -63,9 +63,15 @@ struct RestoreCommand: AsyncParsableCommand {
 
     func run() async throws {
         let configuration = try options.load()
+        if configuration.node.weight == 0, expectNodes == 1 {
+            throw ValidationError(
+                "this node is a gateway (node.weight is 0); count the storage nodes in --expect-nodes")
+        }
         let address = try backup.address()
         let (manifest, outcome, progress) = try await BackupFolder.open(address, for: .read) { folder in
             let manifest = try await folder.generation(at: generation.time)
+
+            try ClusterRestorer.reserveDirectory(of: configuration)
             let progress = CopyProgress("partitions", of: manifest.partitions.count, isSilent: json)
             let restorer = ClusterRestorer(
                 try await BackupGeneration(manifest, in: folder) { progress.add(bytes: $0) }, at: address,
