@@ -114,7 +114,9 @@ async def test_a_private_authority_and_rotated_credentials(bucket, start_cluster
 
     assert "not trusted" in (await doctor(bucket.config))["detail"]
     assert (await doctor({"media.s3.ca_file": tmp_path / "ca"}))["status"] == "ok" and bucket.keys("doctor") == []
-    assert "NoSuchBucket" in (await doctor({"media.s3.bucket": "absent"}))["detail"]
+    # SeaweedFS creates a missing bucket.
+    if bucket.server.kind == "moto":
+        assert "NoSuchBucket" in (await doctor({"media.s3.bucket": "absent"}))["detail"]
     for _ in range(1_000):
         bucket.requests.clear()
         await share(cluster, 100)

@@ -63,7 +63,11 @@ async def test_three_people_through_failures_and_a_restore_onto_five_nodes(bucke
     tokens = {name: account["token"] for name, account in accounts.items()}
     plain = await create_group(cluster, tokens["Dora"], "Plain", [accounts["Emil"]["user_id"]])
     await send(cluster, tokens["Dora"], plain, "plain marmalade")
-    [starred] = (await seen_by_the_server(cluster, tokens, 1))[1][1]
+
+    async def found_by_emil():
+        return (await seen_by_the_server(cluster, tokens, 1))[1][1]
+
+    [starred] = await poll("the group is in Emil's list", 30, found_by_emil)
     path = f"/v1/messages/{starred}/annotations/private.star"
     assert (await cluster.rest(1, "PUT", path, {"value": "1"}, token=tokens["Emil"])).status == 200
     media, data, _ = await share(cluster, 1_000)
