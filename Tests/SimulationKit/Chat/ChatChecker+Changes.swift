@@ -46,6 +46,8 @@ extension ChatChecker {
         case .unknown, .unavailable, .overloaded, .draining, .rateLimited, .storageFull: break
         case .notFound where !known.keeps(seq, for: request.actor): break
         case .notFound where seq <= known.gone: break
+
+        case .notFound where ledger.isErased(request.actor): break
         case .notMember: refused("not_member", user: request.actor, in: id, floor: floor)
         case .forbidden where message.isSystem || message.sender != request.actor: break
         case .forbidden where known.isGroup && request.change.isPin: break
