@@ -26,7 +26,10 @@ extension Simulation {
         repeat {
             node.shard.setTime(tick, wall: wallClock(of: node))
             for input in exchange(&node.inputs, with: []) { give(input, to: node) }
-            if node.shard.nextTick <= tick { node.shard.tick() }
+            if node.shard.nextTick <= tick {
+                node.chat.shell?.appliedAtTick = node.shard.replicas.groups.mapValues(\.applied)
+                node.shard.tick()
+            }
             done += node.shard.turn(isWorking: isWorking)
             isWorking = node.slowCPU == nil
             carryOutEffects(of: node)

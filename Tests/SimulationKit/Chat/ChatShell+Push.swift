@@ -39,7 +39,7 @@ extension ChatShell {
         lastPush += 1
         let id = lastPush
         pushes[id] = RunningPush(
-            job: job, group: group, term: term, applied: host.replicas[group]?.applied ?? .zero,
+            job: job, group: group, term: term, applied: appliedAtTick[group] ?? .zero,
             at: host.shard.replicas.moment(in: group).wall,
             through: job.through)
         // Whether a call rings is not judged.

@@ -32,6 +32,8 @@ final class ChatShell {
     // Notifications.
     var pushes: [UInt64: RunningPush] = [:]
     var lastPush: UInt64 = 0
+    /// Push jobs are decided in a tick, but handed over at the end of its turn, which can apply more entries.
+    var appliedAtTick: [RaftGroupID: LogIndex] = [:]
 
     // Out.
     var frames: [(to: NodeID, frame: PeerFrame)] = []
