@@ -57,6 +57,15 @@ import Vocabulary
         #expect(reader.profile(of: bob)?.version == 4)
     }
 
+    @Test func reindexingDoesNotUndoAnAuditedRename() throws {
+        try store(ann, "Łucja", ["łucja"])
+        let change = AccountChange.setProfile(ProfileChange(name: "Søren").indexed)
+        cluster.ask(.admin(.write(.personal(ann, change), cluster.audit())))
+        cluster.advance(500)
+        #expect(find("soren") == ["Søren"])
+        #expect(find("lucja").isEmpty)
+    }
+
     @Test func reindexingDoesNotUndoARename() throws {
         try store(ann, "Łucja", ["łucja"])
         // From a node of the previous release.

@@ -29,6 +29,7 @@ struct TableTests {
         .calls: 0xD8, .pastCalls: 0xD9,
         .peopleIndex: 0x26, .indexFeed: 0x27, .indexQueue: 0x28, .indexSources: 0x29, .annotationIndex: 0x2A,
         .restoreStage: 0x3E, .fileCleanups: 0x48,
+        .importListings: 0x3B, .personalAudit: 0x91,
     ]
 
     @Test func everyTableKeepsItsByte() {
@@ -53,7 +54,7 @@ struct TableTests {
             }
             counts[owner?.0 ?? "\(table)", default: 0] += 1
         }
-        #expect(counts == ["ann": 40, "club": 35])
+        #expect(counts == ["ann": 42, "club": 35])
     }
 
     @Test func aKeyNamesItsTable() {
@@ -151,6 +152,8 @@ struct TableTests {
         case .providerNames: Tables.providerName("lee", ann)
         case .providerSessions: Tables.providerSessions(ann)
         case .audit: Tables.audit(entry)
+        case .personalAudit: Tables.personalAudit(of: ann).lower + Tables.audit(entry).dropFirst()
+        case .importListings: Tables.importListing(ann)
         case .reports: Tables.report(report.id)
         case .reportTimes: Tables.indexes(of: report)[0]
         case .reportParties: Tables.indexes(of: report)[1]

@@ -30,6 +30,10 @@ package enum AdminChange: Hashable, Sendable {
     case setRole(UserID, RoleChange)
     /// A change that is otherwise made for the user, such as signing a device out. The user must exist.
     case account(UserID, AccountChange)
+    /// Like `account`, but the audit entry loses its detail when the user is erased. Needs `Feature.release5`.
+    case personal(UserID, AccountChange)
+    /// Needs `Feature.release5`.
+    case editGroup(ConversationID, GroupEdit)
     case closeGroup(ConversationID)
     case setOwner(ConversationID, UserID)
     case removeMember(ConversationID, UserID)
@@ -139,6 +143,8 @@ extension AdminChange: BinaryCodable {
         case .unsuspend(let user): writer.write(tag: 2, user)
         case .setRole(let user, let change): writer.write(tag: 12, user, change)
         case .account(let user, let change): writer.write(tag: 3, user, change)
+        case .personal(let user, let change): writer.write(tag: 31, user, change)
+        case .editGroup(let group, let edit): writer.write(tag: 32, group, edit)
         case .closeGroup(let group): writer.write(tag: 4, group)
         case .setOwner(let group, let user): writer.write(tag: 5, group, user)
         case .removeMember(let group, let user): writer.write(tag: 6, group, user)
@@ -157,6 +163,8 @@ extension AdminChange: BinaryCodable {
         case 2: self = try .unsuspend(reader.read())
         case 12: self = try .setRole(reader.read(), reader.read())
         case 3: self = try .account(reader.read(), reader.read())
+        case 31: self = try .personal(reader.read(), reader.read())
+        case 32: self = try .editGroup(reader.read(), reader.read())
         case 4: self = try .closeGroup(reader.read())
         case 5: self = try .setOwner(reader.read(), reader.read())
         case 6: self = try .removeMember(reader.read(), reader.read())

@@ -17,7 +17,7 @@ package struct AuditEntry: Hashable, Sendable {
     package var source: String
     /// The name of the node.
     package var node: String
-    /// The administrator who acted; `nil` for the operator, on the admin port.
+    /// The user who acted; `nil` for the operator, on the admin port.
     package var actor: UserID?
 
     package init(

@@ -7,6 +7,7 @@ extension ProvisionQuery: BinaryCodable {
         case .person(let user): writer.write(tag: 1, user)
         case .group(let group, let candidates): writer.write(tag: 2, group, candidates)
         case .autoJoinGroups: writer.write(tag: 3)
+        case .listing(let user): writer.write(tag: 31, user)
         }
     }
 
@@ -15,6 +16,7 @@ extension ProvisionQuery: BinaryCodable {
         case 1: self = try .person(reader.read())
         case 2: self = try .group(reader.read(), candidates: reader.read())
         case 3: self = .autoJoinGroups
+        case 31: self = try .listing(reader.read())
         case let tag: throw .unknown(field: "provision query", value: UInt64(tag))
         }
     }
@@ -34,6 +36,7 @@ extension ProvisionChange: BinaryCodable {
         case .setRetention(let group, let milliseconds): writer.write(tag: 6, group, milliseconds)
         case .createNewcomer(let user, let change): writer.write(tag: 7, user, change)
         case .joined(let user): writer.write(tag: 8, user)
+        case .setListing(let user, let listing): writer.write(tag: 31, user, listing)
         }
     }
 
@@ -52,6 +55,7 @@ extension ProvisionChange: BinaryCodable {
         case 6: self = try .setRetention(reader.read(), milliseconds: reader.read(UInt64?.self))
         case 7: self = try .createNewcomer(reader.read(), reader.read())
         case 8: self = try .joined(reader.read())
+        case 31: self = try .setListing(reader.read(), reader.read())
         case let tag: throw .unknown(field: "provision change", value: UInt64(tag))
         }
     }
@@ -63,6 +67,7 @@ extension ProvisionResult: BinaryCodable {
         case .person(let person): writer.write(tag: 1, person)
         case .group(let group): writer.write(tag: 2, group)
         case .groups(let groups): writer.write(tag: 3, groups)
+        case .listing(let listing): writer.write(tag: 31, listing)
         }
     }
 
@@ -71,6 +76,7 @@ extension ProvisionResult: BinaryCodable {
         case 1: self = try .person(reader.read())
         case 2: self = try .group(reader.read())
         case 3: self = try .groups(reader.read())
+        case 31: self = try .listing(reader.read(ImportListing?.self))
         case let tag: throw .unknown(field: "provision result", value: UInt64(tag))
         }
     }

@@ -9,6 +9,8 @@ package enum ProvisionQuery: Hashable, Sendable {
     case group(ConversationID, candidates: [UserID])
     /// The groups that every new person joins. The first partition keeps this list.
     case autoJoinGroups
+    /// Every node must support `Feature.release5`.
+    case listing(UserID)
 }
 
 /// Needs `Feature.release4`.
@@ -29,6 +31,8 @@ package enum ProvisionChange: Hashable, Sendable {
     case createNewcomer(UserID, AccountChange)
     /// The person is no longer waiting for those groups.
     case joined(UserID)
+    /// Needs `Feature.release5`.
+    case setListing(UserID, ImportListing)
 
     package static let autoJoinGroupsMax = 32
 }
@@ -37,6 +41,8 @@ package enum ProvisionResult: Hashable, Sendable {
     case person(PersonStatus)
     case group(GroupStatus)
     case groups([ConversationID])
+    /// `nil` unless an import has stored one.
+    case listing(ImportListing?)
 }
 
 /// What the cluster stores of an imported person's sign-in link.

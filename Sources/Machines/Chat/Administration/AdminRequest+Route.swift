@@ -7,11 +7,12 @@ extension AdminRequest {
     func partition(count: Int) -> PartitionID {
         switch self {
         case .read(.standing(let user)), .read(.user(let user)), .write(.suspend(let user, _), _),
-            .write(.unsuspend(let user), _), .write(.account(let user, _), _):
+            .write(.unsuspend(let user), _), .write(.account(let user, _), _),
+            .write(.personal(let user, _), _):
             .of(user, count: count)
         case .read(.group(let group, _, _)), .write(.closeGroup(let group), _),
             .write(.setOwner(let group, _), _), .write(.removeMember(let group, _), _),
-            .write(.revokeHook(let group, _), _):
+            .write(.revokeHook(let group, _), _), .write(.editGroup(let group, _), _):
             .of(group, count: count)
         case .read(.report(let report)), .write(.resolve(let report, _), _):
             .of(MessageID(raw: report.raw), count: count)

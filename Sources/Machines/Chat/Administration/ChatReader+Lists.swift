@@ -39,8 +39,12 @@ extension ChatReader {
                 view.report(atEndOf: pair.key).map { .report($0) }
             }
         case .audit:
-            return scan([KeyRange(prefix: [Tables.Table.audit.rawValue])], query) {
-                .audit(view.decoded($0))
+            return scan([KeyRange(prefix: [Tables.Table.audit.rawValue])], query) { pair in
+                let entry: AuditEntry = view.decoded(pair)
+                let isMatch =
+                    entry.action.utf8.starts(with: query.text.utf8) || entry.target == query.text
+                    || entry.actor?.text == query.text
+                return isMatch ? .audit(entry) : nil
             }
         }
     }

@@ -9,7 +9,7 @@ extension StateTransaction {
         switch change {
         case .setRole(let user, .grantByInvite) where accessRecord(user)?.isAdministrator != nil:
             return .admin(.ok)
-        case .suspend(let user, _), .unsuspend(let user), .account(let user, _):
+        case .suspend(let user, _), .unsuspend(let user), .account(let user, _), .personal(let user, _):
             // An administrator who could reset another's password would outlast their own revocation.
             guard let actor, actor != user, accessRecord(user)?.isAdministrator == true else { return nil }
             return .refused(.otherAdministrator)

@@ -8,7 +8,7 @@ extension StateTransaction {
     mutating func apply(_ command: AdminCommand) -> CommandOutcome {
         guard let audit = command.audit else { return apply(command.change, at: command.at) }
         // A late retry must not undo what another operator has done since.
-        guard value(of: Tables.audit(audit)) == nil else { return .admin(.ok) }
+        guard !has(audit, of: command.change) else { return .admin(.ok) }
         if let outcome = obstacle(to: command.change, by: audit.actor) { return outcome }
         if case .closeGroup(let group) = command.change, groupProfile(group) != nil,
             conversation(group)?.isClosed == true
@@ -16,7 +16,7 @@ extension StateTransaction {
             return .admin(.ok)
         }
         let outcome = apply(command.change, at: command.at)
-        if !outcome.isRefusal { set(Tables.audit(audit), audit.encoded()) }
+        if !outcome.isRefusal { record(audit, of: command.change) }
         return outcome
     }
 
@@ -33,7 +33,7 @@ extension StateTransaction {
             removeSuspension(of: id)
             return .admin(.ok)
         case .setRole(let id, let change): return setRole(of: id, change)
-        case .account(let id, let change):
+        case .account(let id, let change), .personal(let id, let change):
             guard let record = user(id), record.isActive else { return .refused(.noSuchUser) }
             if case .revokeTokens(let device) = change {
                 let isSignedOut = signedOutDevices(of: id).contains { $0.id == device }
@@ -42,6 +42,7 @@ extension StateTransaction {
                 removeSignedOutDevices(of: id) { $0 != device }
             }
             return .account(apply(AccountCommand(user: id, change: change, at: at)))
+        case .editGroup(let group, let edit): return applyAsOperator(.edit(edit), to: group, at: at)
         case .closeGroup(let group): return applyAsOperator(.close, to: group, at: at)
         case .setOwner(let group, let user): return applyAsOperator(.setRole(user, .owner), to: group, at: at)
         case .removeMember(let group, let user): return applyAsOperator(.remove(user), to: group, at: at)
@@ -71,10 +72,13 @@ extension StateTransaction {
     {
         guard var record = conversation(group), record.kind == .group else { return .refused(.noSuchGroup) }
         if record.isClosed { return .refused(.groupClosed) }
-        let command = GroupCommand(group: group, actor: .operator, change: change, membersMax: 0, at: at)
+        var command = GroupCommand(group: group, actor: .operator, change: change, membersMax: 0, at: at)
         var event = SystemEvent(event: .deleted, actor: .operator, isByOperator: true)
         var written: [ConversationMember] = []
         switch change {
+        case .edit(let edit):
+            command.tracksMembership = true
+            return .group(self.edit(edit, command, record, isByOperator: true))
         case .setRole(let user, _):
             guard var owner = member(user, of: group, record), owner.isMember else {
                 return .refused(.notInGroup(user))

@@ -14,6 +14,16 @@ extension Tables {
         [Table.audit.rawValue] + UInt128ID(high: ~entry.microseconds, low: entry.nonce).encoded()
     }
 
+    /// A personal entry ends with its user, so that it stays on that user's partition in a restore.
+    static func audit(at place: some Sequence<UInt8>, of user: UserID) -> [UInt8] {
+        [Table.audit.rawValue] + place + user.text.utf8
+    }
+
+    /// Each key continues with the place of an entry: its key without the table and the user.
+    static func personalAudit(of user: UserID) -> KeyRange {
+        KeyRange(prefix: key(.personalAudit, user.text + "\0"))
+    }
+
     static func report(_ id: ReportID) -> [UInt8] { [Table.reports.rawValue] + id.encoded() }
 
     /// The keys of a report in both indexes.

@@ -7,15 +7,16 @@ extension UserPartition {
     private static var conversationsMax: Int { 4_000 }
     private static var groupsMax: Int { 1_000 }
 
-    func handle<View: StateView>(
+    mutating func handle<View: StateView>(
         _ token: UInt64, _ request: AdminRequest, now: Moment, reader: ChatReader<View>
     ) -> [ChatDirective] {
         switch request {
-        case .read(let query): [.reply(token, answer(query, now, reader))]
+        case .read(let query): return [.reply(token, answer(query, now, reader))]
         case .write(let change, let audit):
-            reader.cancelResetLink(before: change, audit: audit, now: now) + [
-                .propose(.admin(AdminCommand(change, audit: audit, at: now.wall)), for: [token])
-            ]
+            let command = AdminCommand(change, audit: audit, at: now.wall)
+            if let command = command.ofAccount { names.proposed(command, for: token) }
+            return reader.cancelResetLink(before: change, audit: audit, now: now)
+                + [.propose(.admin(command), for: [token])]
         }
     }
 
@@ -83,6 +84,16 @@ extension UserPartition {
             groups: groups.prefix(Self.groupsMax).map { UserGroup(group: $0.conversation, name: $0.title) },
             hasMoreGroups: page.hasMore || groups.count > Self.groupsMax,
             isSignOnLapsed: reader.view.login(user)?.signOn?.isLapsed)
+    }
+}
+
+extension AdminCommand {
+    var ofAccount: AccountCommand? {
+        switch change {
+        case .account(let user, let change), .personal(let user, let change):
+            AccountCommand(user: user, change: change, at: at)
+        default: nil
+        }
     }
 }
 

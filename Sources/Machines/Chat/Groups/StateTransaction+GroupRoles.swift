@@ -59,13 +59,20 @@ extension StateTransaction {
         guard stored.settings.lets(actor, stored.settings.editInfo) else {
             return refused(.mayNotEdit, command)
         }
+        return self.edit(edit, command, stored, isByOperator: false)
+    }
+
+    /// Checks no permissions.
+    mutating func edit(
+        _ edit: GroupEdit, _ command: GroupCommand, _ stored: ConversationRecord, isByOperator: Bool
+    ) -> GroupOutcome {
         guard var profile = groupProfile(command.group) else {
             preconditionFailure("group without a profile: \(command.group)")
         }
         var record = stored
         record.name = edit.name ?? stored.name
         record.settings = stored.settings.applying(edit.settings)
-        var event = SystemEvent(event: .changed, actor: command.actor)
+        var event = SystemEvent(event: .changed, actor: command.actor, isByOperator: isByOperator)
         if record.name != stored.name { event.name = record.name }
         if record.settings != stored.settings { event.settings = record.settings }
         // Only entries of `Feature.release3`, because replicas of the release before store the message without it.

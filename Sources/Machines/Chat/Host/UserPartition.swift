@@ -207,7 +207,9 @@ package struct UserPartition<Home: MachineHome>: Sendable {
             }
             guard let user = outcome.userWithNewKeys else { return [] }
             return users[user]?.read { $0.devicesChanged(now: now) } ?? []
-        case .admin(let result): return tokens.map { .reply($0, result) }
+        case .admin(let result):
+            names.ended(tokens)
+            return tokens.map { .reply($0, result) }
         case .privacy(let outcome): return changed(outcome, for: tokens.first, now)
         case .pushed(let marks, let left):
             push.applied(marks, left: left, now: now.tick, reader: reader)
@@ -247,7 +249,8 @@ package struct UserPartition<Home: MachineHome>: Sendable {
         case .privacy(let command): privacy.refused(command)
         case .pushed(let marks): push.refused(marks, now: now)
         case .account(let command): names.refused(command)
-        case .admin, .media, .sendMessage, .receipts, .changeGroup, .changeMessage, .setDisappearing,
+        case .admin(let command): if let command = command.ofAccount { names.refused(command) }
+        case .media, .sendMessage, .receipts, .changeGroup, .changeMessage, .setDisappearing,
             .memberFlags,
             .eraseMember, .clear, .webhook, .encryption, .expireMessages, .retention, .redate,
             .fanoutProgress, .call, .index, .restore:

@@ -55,6 +55,11 @@ struct NameIndexMachine: Sendable {
         if renaming[user]?.isEmpty == true { renaming[user] = nil }
     }
 
+    /// These requests have ended without reaching an account.
+    mutating func ended(_ tokens: [UInt64]) {
+        for user in renaming.keys { for token in tokens { applied(to: user, for: token) } }
+    }
+
     /// The command that was proposed last did not enter the log.
     mutating func refused(_ command: AccountCommand) {
         if command.setsName { applied(to: command.user, for: renaming[command.user]?.last) }

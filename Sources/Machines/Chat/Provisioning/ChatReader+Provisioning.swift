@@ -9,6 +9,8 @@ extension ChatReader {
             guard let status = groupStatus(id, candidates) else { return .refused(.noSuchGroup) }
             return .admin(.provision(.group(status)))
         case .autoJoinGroups: return .admin(.provision(.groups(view.autoJoinGroups())))
+        case .listing(let id):
+            return .admin(.provision(.listing(view.record(Tables.importListing(id), ImportListing.self))))
         }
     }
 

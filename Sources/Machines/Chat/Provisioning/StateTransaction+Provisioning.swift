@@ -43,6 +43,10 @@ extension StateTransaction {
             outcome.isNewcomer = isNew && account(id) != nil
             if outcome.isNewcomer { set(Tables.newcomer(id), []) }
             return .account(outcome)
+        case .setListing(let id, let listing):
+            guard user(id)?.isActive == true else { return .refused(.noSuchUser) }
+            set(Tables.importListing(id), listing.encoded())
+            return .admin(.ok)
         case .joined(let id):
             removeNewcomer(id)
             return .admin(.ok)
@@ -54,6 +58,11 @@ extension StateTransaction {
     /// Writes nothing for a person who is not waiting, because the state's digest counts every removal.
     mutating func removeNewcomer(_ id: UserID) {
         if value(of: Tables.newcomer(id)) != nil { remove(Tables.newcomer(id)) }
+    }
+
+    /// Like `removeNewcomer`, it writes nothing for a person without one.
+    mutating func removeImportListing(of id: UserID) {
+        if value(of: Tables.importListing(id)) != nil { remove(Tables.importListing(id)) }
     }
 
     private mutating func createPerson(

@@ -6,6 +6,7 @@ extension Tables {
     static func autoJoin(_ group: ConversationID) -> [UInt8] { key(.autoJoins, group) }
     static func groupRetention(_ group: ConversationID) -> [UInt8] { key(.groupRetentions, group) }
     static func newcomer(_ user: UserID) -> [UInt8] { key(.newcomers, user.text) }
+    static func importListing(_ user: UserID) -> [UInt8] { key(.importListings, user.text) }
 }
 
 extension StateView {

@@ -41,6 +41,9 @@ extension Operation {
         case .media: .release2
         case .admin(.write(.setRole, _)), .admin(.read(.access)), .admin(.read(.invite)): .release4
         case .encryption(let request): request.feature
+        case .admin(.write(.personal, _)), .admin(.write(.editGroup, _)),
+            .admin(.write(.provision(.setListing), _)):
+            .release5
         case .admin(.write(.provision, _)): .release4
         case .admin(.write(.account(_, .eraseKeepingImports), _)): .release5
         case .admin(let request): request.isWrite ? .release3 : .base

@@ -100,6 +100,8 @@ extension Tables {
         case autoJoins = 0x35
         /// user -> nothing: the person may not have joined those groups yet
         case newcomers = 0x3A
+        /// user -> `ImportListing`
+        case importListings = 0x3B
         /// nothing -> `RestoreStage`, if the partition was restored through its log
         case restoreStage = 0x3E
         /// nothing -> the number of the latest restore
@@ -140,7 +142,7 @@ extension Tables {
         case providerSessions = 0x89
         /// user -> `Suspension`
         case suspensions = 0x8C
-        /// microseconds (8), nonce (8) -> `AuditEntry`, on the partition that it changed
+        /// microseconds (8), nonce (8), the user of a personal entry -> `AuditEntry`, on the partition that it changed
         case audit = 0x8D
         /// report (16) -> `Report`, on the partition of its conversation
         case reports = 0x8E
@@ -148,6 +150,8 @@ extension Tables {
         case reportTimes = 0x8F
         /// conversation (16), user, 0, `ReportRole` (1), report (16) -> nothing
         case reportParties = 0x90
+        /// user, 0, microseconds (8), nonce (8) -> nothing: this audit entry has a name of the user
+        case personalAudit = 0x91
         /// conversation (16), hook (16) -> `Hook`
         case hooks = 0xA0
         /// hook (16) -> its name; kept after a revocation, for the hook's old messages

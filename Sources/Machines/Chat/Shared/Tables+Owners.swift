@@ -44,7 +44,9 @@ extension Tables {
         case .filesDue, .reports, .reportTimes: return embeddedOwner(rest.suffix(16))
         case .leaderships, .restore, .fileRevision, .fileReleases, .aliases, .botNames, .eventRecording:
             return .partition
-        case .autoJoins, .audit: return .firstPartition
+        case .importListings, .personalAudit: return userOwner(rest.prefix { $0 != 0 })
+        case .audit: return rest.count > 16 ? userOwner(rest.dropFirst(16)) : .firstPartition
+        case .autoJoins: return .firstPartition
         case .peopleIndex, .indexFeed, .indexQueue, .indexSources, .annotationIndex, .restoreStage,
             .fileCleanups:
             return .nobody

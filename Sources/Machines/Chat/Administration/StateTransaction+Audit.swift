@@ -1,0 +1,29 @@
+import Codec
+import Model
+import Vocabulary
+
+/// The audit log. Its entries stay forever, but an erased user's names do not.
+extension StateTransaction {
+    func has(_ entry: AuditEntry, of change: AdminChange) -> Bool {
+        guard case .personal(let user, _) = change else { return value(of: Tables.audit(entry)) != nil }
+        return value(of: Tables.audit(at: Tables.audit(entry).dropFirst(), of: user)) != nil
+    }
+
+    mutating func record(_ entry: AuditEntry, of change: AdminChange) {
+        guard case .personal(let user, _) = change else { return set(Tables.audit(entry), entry.encoded()) }
+        let place = Tables.audit(entry).dropFirst()
+        set(Tables.audit(at: place, of: user), entry.encoded())
+        set(Tables.personalAudit(of: user).lower + place, [])
+    }
+
+    mutating func removeAuditDetails(of user: UserID) {
+        let range = Tables.personalAudit(of: user)
+        for pair in pairs(in: range) {
+            remove(pair.key)
+            let key = Tables.audit(at: pair.key.dropFirst(range.lower.count), of: user)
+            guard var entry = record(key, AuditEntry.self) else { continue }
+            entry.detail = ""
+            set(key, entry.encoded())
+        }
+    }
+}
