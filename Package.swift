@@ -257,7 +257,7 @@ let package = Package(
         cold(
             "Commands/Operator",
             [
-                "Vocabulary", "Sealing", "Model", "Backup", "Node", "NodeConfig", "Observability",
+                "Vocabulary", "Sealing", "Model", "Admin", "Backup", "Node", "NodeConfig", "Observability",
                 "MartletClient", "ClientProtocol", "ObjectStorage",
                 "CommandKit", arguments, log, ssl, .product(name: "Crypto", package: "swift-crypto"),
             ] + nio + nioHTTP),

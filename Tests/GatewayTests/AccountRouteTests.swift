@@ -263,10 +263,13 @@ import Vocabulary
                 #expect(answer.status == status, "\(user) \(path)")
                 if status == 200 { #expect(answer.body == #"{"user_id":"ann","deleted":true}"#) }
             }
-            let erased = rig.cluster.operations.filter {
-                $0 == .account(Self.ann, .erase)
+            let actors = rig.cluster.operations.compactMap { operation -> String? in
+                guard case .admin(.write(.account(Self.ann, .erase), let entry?)) = operation else {
+                    return nil
+                }
+                return entry.actor?.text ?? entry.source
             }
-            #expect(erased.count == 3)
+            #expect(actors == ["ann", "ann", "backend"])
         }
     }
 

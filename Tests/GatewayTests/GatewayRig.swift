@@ -26,7 +26,7 @@ struct GatewayRig {
 
     static func run<T>(
         limits: Limits = Limits(), signUp: NodeConfiguration.AccountsSection.SignUp = .off,
-        connectionsMax: Int = 10_000, trustedProxies: [String] = [],
+        connectionsMax: Int = 10_000, trustedProxies: [String] = [], isManaged: Bool = false,
         _ body: (GatewayRig) async throws -> T
     ) async throws -> T {
         // Beside tests that compute, a client here can wait for a processor longer than a stranger may take.
@@ -42,6 +42,8 @@ struct GatewayRig {
         var configuration = GatewayConfiguration(
             host: "127.0.0.1", port: 0, limits: limits, accounts: .init(signUp: signUp))
         configuration.connectionsMax = connectionsMax
+        configuration.accounts.allowsSelfRename = !isManaged
+        configuration.accounts.allowsSelfErase = !isManaged
         configuration.trustedProxies = trustedProxies.compactMap { AddressRange($0) }
         let server = GatewayServer(
             configuration: configuration,

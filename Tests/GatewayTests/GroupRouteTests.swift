@@ -74,7 +74,7 @@ import Vocabulary
         for (method, path, body, expected) in cases {
             let reply = try await ask(method, path, body)
             #expect(reply.status == 200, "\(method) \(path): \(reply.body)")
-            #expect(change(reply.operations.first) == expected, "\(method) \(path)")
+            #expect(reply.operations.compactMap { change($0) } == [expected], "\(method) \(path)")
             #expect(reply.body.hasPrefix(#"{"group_id":"\#(group)","conversation_id":"#))
         }
     }

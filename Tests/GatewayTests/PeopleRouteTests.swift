@@ -66,7 +66,8 @@ import Vocabulary
         try await GatewayRig.run { rig in
             rig.cluster.state.withLockedValue { state in
                 state.answers = { operation in
-                    guard case .user(let user, .write(.account(.setProfile(let change)))) = operation else {
+                    guard case .admin(.write(.personal(let user, .setProfile(let change)), _)) = operation
+                    else {
                         return nil
                     }
                     return .account(

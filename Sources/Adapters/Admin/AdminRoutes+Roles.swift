@@ -10,20 +10,20 @@ extension AdminRoutes {
         guard let administration = source.administration else { return }
         let users = router.group().add(middleware: UsernameHint(source: administration))
         users.post("/users/:id/admin") { _, context in
-            try await Self.setRole(.grant, "user.admin", administration, context)
+            let user = try context.user("id")
+            let url = try await administration.nameAdministrator(
+                user, audit: administration.auditEntry("user.admin", user, context))
+            return AdminAnswer.object { json in
+                json.field("status", "done")
+                if let url { json.field("url", url) }
+            }
         }
         users.delete("/users/:id/admin") { _, context in
-            try await Self.setRole(.revoke, "user.admin_revoke", administration, context)
+            let user = try context.user("id")
+            let audit = administration.auditEntry("user.admin_revoke", user, context)
+            _ = try await administration.perform(.admin(.write(.setRole(user, .revoke), audit)))
+            return AdminAnswer.object { $0.field("status", "done") }
         }
-    }
-
-    private static func setRole(
-        _ change: RoleChange, _ action: String, _ source: any AdministrationSource, _ context: AdminContext
-    ) async throws -> Response {
-        let user = try context.user("id")
-        _ = try await source.perform(
-            .admin(.write(.setRole(user, change), source.auditEntry(action, user, context))))
-        return AdminAnswer.object { $0.field("status", "done") }
     }
 
     private func invite(_ request: Request, _ context: AdminContext) async throws -> Response {
@@ -41,7 +41,7 @@ extension AdminRoutes {
             invite = try await source.invite(usesMax: order.usesMax, lastsSeconds: order.lastsSeconds)
         }
         if let administration = source.administration {
-            let detail = order.makesAdministrator ? "for an administrator" : ""
+            let detail = order.makesAdministrator ? AuditEntry.administratorInvite : ""
             await administration.record(
                 administration.auditEntry("invite.create", invite.code, detail: detail, context))
         }

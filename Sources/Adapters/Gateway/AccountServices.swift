@@ -11,6 +11,8 @@ final class AccountServices: Sendable {
     /// Whether people can find each other by name.
     let hasDirectory: Bool
     let allowsMemberInvites: Bool
+    let allowsSelfRename: Bool
+    let allowsSelfErase: Bool
     private let passwordMin: Int
     let passwords = PasswordHasher()
     /// `nil` without single sign-on.
@@ -32,6 +34,8 @@ final class AccountServices: Sendable {
         signUp = section.signUp
         hasDirectory = section.hasDirectory
         allowsMemberInvites = section.allowsMemberInvites
+        allowsSelfRename = section.allowsSelfRename
+        allowsSelfErase = section.allowsSelfErase
         passwordMin = section.passwordMin
         self.cluster = cluster
     }

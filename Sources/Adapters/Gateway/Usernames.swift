@@ -36,7 +36,7 @@ struct Usernames {
     /// Sets, changes or removes the username.
     ///
     /// - Throws: `user_exists` if it is somebody else's username or user ID.
-    func set(_ username: Username?, for user: UserID) async throws(Refusal) {
+    func set(_ username: Username?, for user: UserID, audit: AuditEntry? = nil) async throws(Refusal) {
         for _ in 0..<Self.attemptsMax {
             let state = try await cluster.loginState(of: user)
             if state.username == username { return }
@@ -46,10 +46,14 @@ struct Usernames {
             }
             let words = username.map { NameKeys.of($0.text) } ?? []
             let change = LoginChange.setUsername(username, words: words, epoch: state.usernameEpoch)
-            guard case .account(.profile(let profile)) = try await cluster.perform(.login(user, change))
-            else {
-                throw RestCluster.wrongKind
+            var operation = Operation.login(user, change)
+            if let audit {
+                // Each attempt has its own entry, or it would be taken for a retry of the first.
+                operation = cluster.audited(
+                    .login(change), of: user, audit.step(audit.action, audit.target, ""),
+                    names: AuditEntry.change(from: state.username?.text, to: username?.text))
             }
+            let profile = try await cluster.profile(of: user, after: operation)
             guard profile.username == username?.text else { continue }
             if let old = state.username, old.alias != username?.alias { try? await release(old) }
             return

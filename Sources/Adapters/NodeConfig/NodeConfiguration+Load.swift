@@ -62,6 +62,8 @@ extension NodeConfiguration {
         accounts.passwordMin = reader.number("accounts.password_min", in: 0...128) ?? 0
         // With single sign-on, any member's link would let strangers bypass the identity provider.
         accounts.allowsMemberInvites = reader.flag("accounts.member_invites") ?? (oidc == nil)
+        accounts.allowsSelfRename = reader.flag("accounts.self_rename") ?? true
+        accounts.allowsSelfErase = reader.flag("accounts.self_erase") ?? true
         hasSearch = reader.flag("search.enabled") ?? true
         encryptsByDefault = reader.flag("encryption.default") ?? false
         tls = TLSSection(

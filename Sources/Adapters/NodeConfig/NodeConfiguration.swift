@@ -62,6 +62,10 @@ package struct NodeConfiguration: Hashable, Sendable {
         package var oidc: OIDCSection?
         /// Users can invite friends, and a group's invite link also lets people sign up.
         package var allowsMemberInvites = true
+        /// Whether people can change their own name and username.
+        package var allowsSelfRename = true
+        /// Whether people can delete their own account.
+        package var allowsSelfErase = true
         /// Unicode scalars that a new password must have.
         package var passwordMin = 0
 

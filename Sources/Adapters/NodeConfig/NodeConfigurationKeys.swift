@@ -15,6 +15,7 @@ enum NodeConfigurationKeys {
             "listen.client", "listen.peer", "listen.admin",
             "advertise.client", "advertise.peer", "advertise.admin", "advertise.client_url",
             "accounts.sign_up", "accounts.directory", "accounts.member_invites", "accounts.password_min",
+            "accounts.self_rename", "accounts.self_erase",
             "cluster.name", "cluster.replication_factor", "cluster.partitions", "cluster.gossip_key_file",
             "cluster.expect_nodes",
             "auth.hs256_secret_file", "auth.jwks_file", "auth.jwks_url", "auth.jwks_ca_file",

@@ -36,6 +36,8 @@ package struct ServerDescription: Hashable, Sendable {
     package var hasCallRelay = false
     package var hasDirectory = false
     package var allowsFriendInvites = false
+    package var allowsSelfRename = true
+    package var allowsSelfErase = true
     /// False until all nodes support end-to-end encryption.
     package var hasEncryption = false
     package var encryptsByDefault = false
@@ -71,6 +73,8 @@ extension RestAnswer {
             if server.hasPreviews { json.field("previews", true) }
             if server.hasDirectory { json.field("directory", true) }
             if server.allowsFriendInvites { json.field("friend_invites", true) }
+            if !server.allowsSelfRename { json.field("self_rename", false) }
+            if !server.allowsSelfErase { json.field("self_erase", false) }
             if server.hasCalls {
                 json.key("calls")
                 json.beginObject()

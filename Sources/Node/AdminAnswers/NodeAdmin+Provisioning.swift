@@ -8,23 +8,56 @@ import Vocabulary
 extension NodeAdmin: ProvisioningSource {
     /// An import lists this many users or groups at once. In larger clusters, it searches for each.
     private static let importListMax = 20_000
+    /// A sync reads this many audit entries of imports.
+    private static let importEntriesMax = 500_000
 
     func provisioningLimits() throws(Refusal) -> Limits {
         try upgraded(to: .release4).gateway.provisioner.limits
     }
 
     func importPeople(_ body: BodyObject, audit: AuditEntry) async throws -> [UInt8] {
-        let provisioner = try upgraded(to: .release4).gateway.provisioner
+        let isSync = try body.optionalBool("sync") == true
+        let provisioner = try upgraded(to: isSync ? .release5 : .release4).gateway.provisioner
         guard let base = clientURL else {
             throw Refusal(.unavailable, "no node accepts clients at the moment")
         }
         return try await provisioner.importPeople(body, base: base, audit: audit) { kind, text in
-            try await self.all(kind, text: text, max: Self.importListMax)
+            try await self.all(
+                kind, text: text, max: kind == .audit ? Self.importEntriesMax : Self.importListMax)
         }
     }
 
     func export(_ user: UserID, cursor: String?, audit: AuditEntry) async throws -> [UInt8] {
         try await upgraded().gateway.provisioner.export(user, cursor: cursor, audit: audit)
+    }
+
+    func rename(_ user: UserID, name: String?, username: Username??, audit: AuditEntry)
+        async throws(Refusal) -> UserProfile
+    {
+        try await upgraded().gateway.provisioner.rename(user, name: name, username: username, audit: audit)
+    }
+
+    func nameAdministrator(_ user: UserID, audit: AuditEntry) async throws(Refusal) -> String? {
+        try await upgraded().gateway.provisioner.nameAdministrator(user, base: clientURL, audit: audit)
+    }
+
+    func ownedGroups(of user: UserDetail) async throws -> [(group: GroupSummary, heir: UserID?)] {
+        let succession = try upgraded(to: .release4).gateway.provisioner.succession
+        var owned: [(group: GroupSummary, heir: UserID?)] = []
+        for status in try await succession.groups(ownedBy: user) {
+            owned.append((status.summary, await succession.heir(of: status)))
+        }
+        return owned
+    }
+
+    func fittestOwner(among users: [UserID]) async -> UserID? {
+        try? await upgraded(to: .release4).gateway.provisioner.succession.fittest(in: users)
+    }
+
+    func prepareDeparture(of user: UserID, from group: ConversationID?, audit: AuditEntry) async {
+        guard let succession = try? upgraded().gateway.provisioner.succession else { return }
+        guard let group else { return await succession.prepare(groupsOf: user, audit: audit) }
+        await succession.prepare(group, without: user, audit: audit)
     }
 
     func groupsWithImports(by user: UserID) async throws(Refusal) -> [GroupSummary] {

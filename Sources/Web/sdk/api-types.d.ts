@@ -428,6 +428,10 @@ export namespace API {
     directory?: boolean;
     /** Present if users can invite people outside a group. */
     friend_invites?: boolean;
+    /** Present and false if users cannot change their name or an existing username. */
+    self_rename?: boolean;
+    /** Present and false if users cannot delete their own account. */
+    self_erase?: boolean;
     /** Absent until an upgrade is complete. */
     encryption?: {
       /** The value of encryption.default. */
@@ -2164,7 +2168,7 @@ export namespace API {
     };
     /**
      * Permanently deletes an account and the content of its messages. Only a backend may name another
-     * user.
+     * user, or delete at all if self_erase is false in /v1/server.
      */
     "DELETE /v1/users/{id}": {
       query: DeleteUserQuery;
@@ -2177,14 +2181,18 @@ export namespace API {
     };
     /**
      * Changes the given fields; null removes username, about or avatar. A taken username gets 409
-     * user_exists. The user's devices and presence subscribers receive a profile frame.
+     * user_exists. If self_rename is false in /v1/server, only a backend may change a name or an existing
+     * username. The user's devices and presence subscribers receive a profile frame.
      */
     "PATCH /v1/users/me": {
       query: SetProfileQuery;
       request: SetProfileRequest;
       response: Profile;
     };
-    /** Permanently deletes the caller's account and the content of its messages. */
+    /**
+     * Permanently deletes the caller's account and the content of its messages. If self_erase is false in
+     * /v1/server, only a backend may.
+     */
     "DELETE /v1/users/me": {
       query: DeleteMeQuery;
       response: DeleteMeResponse;

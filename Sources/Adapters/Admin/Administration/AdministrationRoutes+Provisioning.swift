@@ -28,9 +28,12 @@ extension AdministrationRoutes {
     // MARK: People
 
     private func importPeople(_ request: Request, _ context: AdminContext) async throws -> Response {
-        let body = try await request.object(allowing: ["people", "dry_run"], bytesMax: Self.importBytesMax)
+        let body = try await request.object(
+            allowing: ["people", "file", "dry_run", "sync", "force", "plan"], bytesMax: Self.importBytesMax)
         let audit = source.auditEntry("user.import", "", context)
-        return Self.answer(try await source.importPeople(body, audit: audit))
+        guard body.has("file") else { return Self.answer(try await source.importPeople(body, audit: audit)) }
+        let file = try ImportFile(body)
+        return Self.answer(try file.response(try await source.importPeople(file.request, audit: audit)))
     }
 
     private func imports(_ context: AdminContext) async throws -> Response {
@@ -91,7 +94,11 @@ extension AdministrationRoutes {
         let named = try body.texts("user_ids", max: Self.membersPerRequestMax)
         guard !named.isEmpty else { throw body.bad("user_ids", "must name at least one user") }
         let status = try await source.groupStatus(group)
-        let users = try await existing(named)
+        var users = try await existing(named)
+        // The first one gets a group without members.
+        if status.owner == nil, let owner = await source.fittestOwner(among: users) {
+            users = [owner] + users.filter { $0 != owner }
+        }
         let listed = users.count > 10 ? "\(users.count) people" : users.map(\.text).joined(separator: " ")
         let addition = ProvisionChange.addMembers(
             group, users, readmits: true, membersMax: limits.groupMembersMax)
@@ -105,13 +112,26 @@ extension AdministrationRoutes {
 
     private func setPolicy(_ request: Request, _ context: AdminContext) async throws -> Response {
         let group = try context.group()
-        let body = try await request.object(allowing: ["auto_join", "retention_ms"])
+        let body = try await request.object(allowing: [
+            "name", "announcement_only", "auto_join", "retention_ms",
+        ])
+        let edit = try edit(in: body)
         let joinsEverybody = try body.optionalBool("auto_join")
         let period = try body.optionalInteger("retention_ms", in: 0...Self.retentionMillisecondsMax)
         if let period, (1..<1_000).contains(period) {
             throw body.bad("retention_ms", "must be at least 1000, or 0 to keep messages forever")
         }
         let status = try await source.groupStatus(group)
+        if let name = edit.name {
+            let audit = source.auditEntry("group.rename", group, detail: name, context)
+            _ = try await source.perform(.admin(.write(.editGroup(group, GroupEdit(name: name)), audit)))
+        }
+        if let send = edit.settings.send {
+            let audit = source.auditEntry(
+                "group.announcement_only", group, detail: send == .admins ? "on" : "off", context)
+            let change = AdminChange.editGroup(group, GroupEdit(settings: edit.settings))
+            _ = try await source.perform(.admin(.write(change, audit)))
+        }
         if let joinsEverybody {
             if joinsEverybody, status.summary.isClosed { throw Refusal(.forbidden, "the group is closed") }
             try await setAutoJoin(joinsEverybody, of: group, context)
@@ -126,6 +146,26 @@ extension AdministrationRoutes {
             json.field("status", "done")
             json.field("encrypted", status.isEncrypted)
         }
+    }
+
+    private func edit(in body: BodyObject) throws(Refusal) -> GroupEdit {
+        var edit = GroupEdit()
+        edit.settings.send = try body.optionalBool("announcement_only").map { $0 ? .admins : .all }
+        guard body.has("name") else { return edit }
+        let limits = try source.provisioningLimits()
+        let name = try body.text("name", bytesMax: limits.groupNameBytesMax).withoutOuterSpaces
+        if let refusal = limits.refusal(ofGroupName: name) { throw refusal }
+        edit.name = name
+        return edit
+    }
+
+    /// Only a member can read a group's settings, so this asks in the owner's name.
+    private func settings(of status: GroupStatus?) async -> GroupSettings? {
+        guard let status, let owner = status.owner else { return nil }
+        let query = GroupQuery(group: status.summary.group, actor: owner, subject: .description)
+        guard case .groupAnswer(.description(let group))? = try? await source.perform(.groupQuery(query))
+        else { return nil }
+        return group.settings
     }
 
     private func setAutoJoin(_ isOn: Bool, of group: ConversationID, _ context: AdminContext) async throws {
@@ -157,8 +197,10 @@ extension AdministrationRoutes {
     func policy(of group: ConversationID) async -> @Sendable (inout JSONWriter) -> Void {
         let status = try? await source.groupStatus(group)
         let groups = try? await source.autoJoinGroups()
+        let settings = await settings(of: status)
         return { json in
             if let groups { json.field("auto_join", groups.contains(group)) }
+            if let settings { json.field("announcement_only", settings.send == .admins) }
             guard let status else { return }
             json.field("encrypted", status.isEncrypted)
             json.key("retention_ms")

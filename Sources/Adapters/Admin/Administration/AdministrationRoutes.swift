@@ -25,7 +25,12 @@ struct AdministrationRoutes: Sendable {
             }
         }
         router.get("/reports") { request, _ in try await list(.reports, as: "reports", request) }
-        router.get("/audit") { request, _ in try await list(.audit, as: "entries", request) }
+        router.get("/audit") { request, context in
+            try await list(.audit, as: "entries", request) { item in
+                guard context.actor != nil, case .audit(let entry) = item else { return true }
+                return entry.isForAdministrators
+            }
+        }
         addUsers(to: router)
         addGroups(to: router)
         addProvisioning(to: router)
@@ -44,6 +49,7 @@ struct AdministrationRoutes: Sendable {
             let user = try await detail(of: try context.user("id"))
             return AdminAnswer.object { $0.fields(of: user) }
         }
+        users.patch("/users/:id") { request, context in try await rename(request, context) }
         users.post("/users/:id/suspend") { request, context in
             let user = try context.user("id")
             let reason = try await request.object().optionalText("reason", bytesMax: NewReport.reasonBytesMax)
@@ -66,9 +72,9 @@ struct AdministrationRoutes: Sendable {
         users.delete("/users/:id") { request, context in
             let user = try context.user("id")
             let keepsImports = try request.flag("keep_imports")
-            await skipSuspendedHeirs(of: user, context)
             let audit = source.auditEntry(
                 "user.erase", user, detail: keepsImports ? "imports kept" : "", context)
+            await source.prepareDeparture(of: user, from: nil, audit: audit)
             return try await change(.account(user, keepsImports ? .eraseKeepingImports : .erase), audit)
         }
     }
@@ -97,12 +103,9 @@ struct AdministrationRoutes: Sendable {
         }
         groups.delete("/groups/:id/members/:user") { _, context in
             let (group, user) = try (context.group(), context.user("user"))
-            if let status = try? await source.groupStatus(group), status.owner == user {
-                await skipSuspendedHeirs(in: status, context)
-            }
-            return try await change(
-                .removeMember(group, user),
-                source.auditEntry("group.remove_member", group, detail: user.text, context))
+            let audit = source.auditEntry("group.remove_member", group, detail: user.text, context)
+            await source.prepareDeparture(of: user, from: group, audit: audit)
+            return try await change(.removeMember(group, user), audit)
         }
     }
 
@@ -196,6 +199,21 @@ struct AdministrationRoutes: Sendable {
         return AdminAnswer.object { $0.field("status", "done") }
     }
 
+    private func rename(_ request: Request, _ context: AdminContext) async throws(Refusal) -> Response {
+        let user = try context.user("id")
+        let body = try await request.object(allowing: ["name", "username"])
+        guard body.has("name") || body.has("username") else { throw body.missing("name") }
+        let profile = try await source.rename(
+            user, name: body.has("name") ? try body.personName().withoutOuterSpaces : nil,
+            username: body.has("username") ? .some(try body.username()) : .none,
+            audit: source.auditEntry("user.rename", user, context))
+        return AdminAnswer.object { json in
+            json.field("status", "done")
+            json.field("name", profile.name)
+            json.optional("username", profile.username)
+        }
+    }
+
     private func suspend(_ user: UserID, reason: String, _ context: AdminContext) async throws(Refusal)
         -> Response
     {
@@ -250,5 +268,16 @@ struct AdministrationRoutes: Sendable {
         return try await change(
             .resolve(id, deletesMessage: action == "delete"),
             source.auditEntry("report.\(action)", id, detail: subject, context))
+    }
+}
+
+extension AuditEntry {
+    /// The detail of the entry that has the code of an invite for an administrator.
+    static let administratorInvite = "for an administrator"
+
+    /// Whether this is about something that administrators manage.
+    fileprivate var isForAdministrators: Bool {
+        if action == "invite.create" { return detail != Self.administratorInvite }
+        return ["user.", "group.", "invite.", "report."].contains { action.hasPrefix($0) }
     }
 }

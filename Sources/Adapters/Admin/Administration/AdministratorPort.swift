@@ -9,7 +9,7 @@ import Vocabulary
 
 /// The admin routes that administrators reach on the client port, which has checked who they are.
 ///
-/// Backups, cluster actions, roles and the audit log are not in this router at all.
+/// Backups, cluster actions and roles are not in this router at all.
 package struct AdministratorPort: Sendable {
     private let responder: RouterResponder<AdminContext>
     private let logger: Logger
@@ -52,7 +52,9 @@ private struct AdministratorGuard: RouterMiddleware {
     typealias Context = AdminContext
     let source: any AdministrationSource
 
-    private static let subjects: Set<Substring> = ["session", "users", "groups", "invites", "reports"]
+    private static let subjects: Set<Substring> = [
+        "session", "users", "groups", "invites", "reports", "audit",
+    ]
 
     func handle(
         _ request: Request, context: Context, next: (Request, Context) async throws -> Response

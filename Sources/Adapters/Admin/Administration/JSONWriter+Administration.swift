@@ -9,10 +9,15 @@ extension ListItem {
         switch self {
         case .report(let report): [report.sender, report.request.reporter]
         case .invite(let invite): invite.inviter.map { [$0] } ?? []
-        case .audit(let entry): entry.actor.map { [$0] } ?? []
+        case .audit(let entry): [entry.actor, entry.person].compactMap(\.self)
         case .user, .group: []
         }
     }
+}
+
+extension AuditEntry {
+    /// The target, if that is a user.
+    fileprivate var person: UserID? { action.hasPrefix("user.") ? UserID(target) : nil }
 }
 
 /// The responses of `AdministrationRoutes`. Times are milliseconds since 1970, and absent values are null.
@@ -162,6 +167,7 @@ extension JSONWriter {
         field("time", entry.microseconds / 1_000)
         field("action", entry.action)
         field("target", entry.target)
+        optional("target_name", entry.person.flatMap { names[$0] })
         field("detail", entry.detail)
         optional("actor", entry.actor?.text)
         optional("actor_name", entry.actor.map { names[$0] ?? $0.text })

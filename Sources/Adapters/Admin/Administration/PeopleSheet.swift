@@ -1,5 +1,5 @@
 /// The people in a CSV file. The node checks their fields.
-struct PeopleSheet {
+package struct PeopleSheet {
     struct Person: Equatable {
         var line: Int
         var name: String
@@ -25,16 +25,29 @@ struct PeopleSheet {
         }
     }
 
-    static let bytesMax = 2 << 20
+    package static let bytesMax = 2 << 20
     static let peopleMax = 2_000
     /// Titles and notes may fill this many rows above the headings.
     private static let titleRowsMax = 20
 
     private(set) var people: [Person] = []
     /// The headings that mean nothing here.
-    private(set) var ignored: [String] = []
+    package private(set) var ignored: [String] = []
+    private let hasGroups: Bool
 
-    init(_ bytes: [UInt8]) throws(SheetFailure) {
+    /// `people` in the request. Without a column of groups, a sync must not take everybody out of theirs.
+    package var rows: [[String: Any]] {
+        people.map { person in
+            var row: [String: Any] = [
+                "line": person.line, "name": person.name, "username": person.username, "email": person.email,
+                "account": person.account,
+            ]
+            if hasGroups { row["groups"] = person.groups }
+            return row
+        }
+    }
+
+    package init(_ bytes: [UInt8]) throws(SheetFailure) {
         let rows = try Self.table(in: try SpreadsheetText.decode(bytes))
         let headings = rows[0]
         var places: [Column: Int] = [:]
@@ -48,6 +61,7 @@ struct PeopleSheet {
                     "line \(headings.line) has two columns for '\(column.rawValue)'; remove one")
             }
         }
+        hasGroups = places[.groups] != nil
         // Joined files repeat their headings.
         for row in rows.dropFirst() where row.cells != headings.cells {
             guard row.cells.dropFirst(headings.cells.count).allSatisfy({ $0.isEmpty }) else {

@@ -12,6 +12,17 @@ package protocol ProvisioningSource: Sendable {
     func export(_ user: UserID, cursor: String?, audit: AuditEntry) async throws -> [UInt8]
     /// The groups whose other members would lose an imported history with this user.
     func groupsWithImports(by user: UserID) async throws(Refusal) -> [GroupSummary]
+    /// - Parameter username: `nil` leaves it as it is, and `.some(nil)` removes it.
+    func rename(_ user: UserID, name: String?, username: Username??, audit: AuditEntry)
+        async throws(Refusal) -> UserProfile
+    /// Returns a new link if an imported person's first one has ended.
+    func nameAdministrator(_ user: UserID, audit: AuditEntry) async throws(Refusal) -> String?
+    /// The user's open groups, each with the member who would take it over.
+    func ownedGroups(of user: UserDetail) async throws -> [(group: GroupSummary, heir: UserID?)]
+    /// The first of these users who could manage a group.
+    func fittestOwner(among users: [UserID]) async -> UserID?
+    /// Hands over the group, or all of the user's, if it would otherwise go to a member who cannot manage it.
+    func prepareDeparture(of user: UserID, from group: ConversationID?, audit: AuditEntry) async
 }
 
 extension AdministrationSource {

@@ -2,8 +2,8 @@ import Foundation
 import NodeConfig
 
 /// Why a file is not a table of people.
-struct SheetFailure: Error, CustomStringConvertible {
-    let description: String
+package struct SheetFailure: Error, CustomStringConvertible {
+    package let description: String
 
     init(_ description: String) { self.description = description }
 }

@@ -592,7 +592,7 @@ paths:
         default: {$ref: '#/components/responses/Refusal'}
     delete:
       operationId: deleteUser
-      summary: Permanently deletes an account and the content of its messages. Only a backend may name another user.
+      summary: Permanently deletes an account and the content of its messages. Only a backend may name another user, or delete at all if self_erase is false in /v1/server.
       parameters: [&keepImports {name: keep_imports, in: query, description: Groups keep the user's messages that have files and a client_message_id that starts with import-., schema: {type: string, enum: ['0', '1', 'true', 'false']}}]
       responses: &erased
         '200': {description: Deleted, content: {application/json: {schema: {type: object, required: [user_id, deleted], properties: {user_id: {$ref: '#/components/schemas/UserID'}, deleted: {type: boolean}}}}}}
@@ -605,13 +605,13 @@ paths:
       responses: *profile
     patch:
       operationId: setProfile
-      summary: Changes the given fields; null removes username, about or avatar. A taken username gets 409 user_exists. The user's devices and presence subscribers receive a profile frame.
+      summary: Changes the given fields; null removes username, about or avatar. A taken username gets 409 user_exists. If self_rename is false in /v1/server, only a backend may change a name or an existing username. The user's devices and presence subscribers receive a profile frame.
       parameters: [{$ref: '#/components/parameters/ActingFor'}]
       requestBody: {required: true, content: {application/json: {schema: {type: object, properties: {name: {type: string, minLength: 1, maxLength: 64}, username: {type: [string, 'null'], maxLength: 64}, about: {type: [string, 'null'], maxLength: 140}, avatar: {type: [string, 'null'], description: A media_id., maxLength: 128}}}}}}
       responses: *profile
     delete:
       operationId: deleteMe
-      summary: Permanently deletes the caller's account and the content of its messages.
+      summary: Permanently deletes the caller's account and the content of its messages. If self_erase is false in /v1/server, only a backend may.
       parameters: [{$ref: '#/components/parameters/ActingFor'}, *keepImports]
       responses: *erased
   /v1/users/me/imports:
@@ -1301,6 +1301,8 @@ components:
         previews: {type: boolean, description: Present if link previews are on and no upgrade is under way.}
         directory: {type: boolean, description: Present if users can list and search each other.}
         friend_invites: {type: boolean, description: Present if users can invite people outside a group.}
+        self_rename: {type: boolean, description: Present and false if users cannot change their name or an existing username.}
+        self_erase: {type: boolean, description: Present and false if users cannot delete their own account.}
         encryption: {type: object, description: Absent until an upgrade is complete., properties: {default: {type: boolean, description: The value of encryption.default.}}}
         nodes: {type: array, description: Every node that accepts clients., items: {type: string}}
         oidc: {type: object, description: Present if single sign-on is configured., required: [url], properties: {url: {type: string, description: Where a browser starts.}, label: {type: string}}}

@@ -19,7 +19,14 @@ struct ImportPlan: Sendable {
         var user: UserID
         var state: State
         /// `nil` if there is no link to show.
-        var linkExpires: Timestamp?
+        var link: (secret: WelcomeLink, expires: Timestamp)?
+        /// A sync has suspended the person, who is listed again.
+        var returns = false
+        /// What earlier imports have stored, and what this one stores.
+        var listing: ImportListing?
+        var nextListing: ImportListing?
+        /// The groups of the row.
+        var listed: [ImportListing.Group] = []
         var lacksUsername = false
         var problem: String?
 
@@ -39,20 +46,26 @@ struct ImportPlan: Sendable {
         var creator: UserID?
         /// Those to add. The first one owns a new group.
         var members: [UserID] = []
+        /// Those whom a sync has taken out, and who are listed again.
+        var returning: [UserID] = []
     }
 
     var people: [Person]
     var groups: [Group]
+    /// `nil` unless this is a sync.
+    var departures: ImportDepartures?
 
     func carryOut(_ cluster: RestCluster, usernames: Usernames, audit: AuditEntry) async throws {
-        let key = try cluster.services.accounts.key()
         do {
             _ = try await people.concurrentMap { person -> Bool in
-                if person.getsLink, let expires = person.linkExpires {
-                    let digest = WelcomeLink(user: person.user, expires: expires, key: key).digest
+                if person.returns {
+                    let entry = audit.step("user.unsuspend", person.user.text, "listed in the import again")
+                    _ = try await cluster.perform(.admin(.write(.unsuspend(person.user), entry)))
+                }
+                if person.getsLink, let link = person.link {
                     let change = ProvisionChange.createPerson(
                         person.user, ProfileChange(name: person.row.name).indexed,
-                        WelcomeOffer(digest: digest, expires: expires))
+                        WelcomeOffer(digest: link.secret.digest, expires: link.expires))
                     let entry = audit.step(
                         "user.import", person.user.text, person.state == .renewed ? "new link" : "")
                     _ = try await cluster.perform(.provision(change, audit: entry))
@@ -62,6 +75,17 @@ struct ImportPlan: Sendable {
             }
             _ = try await groups.concurrentMap { group -> Bool in
                 try await Self.fill(group, cluster, audit)
+                return true
+            }
+            try await departures?.carryOut(cluster, audit: audit)
+            // Last, so that the next run still knows which groups an interrupted one has to follow.
+            _ = try await people.concurrentMap { person -> Bool in
+                guard let next = person.nextListing, next != person.listing else { return false }
+                // These entries tell a sync who has been imported.
+                let entry =
+                    person.listing == nil && !person.getsLink
+                    ? audit.step("user.import", person.user.text, "existing account") : nil
+                _ = try await cluster.perform(.provision(.setListing(person.user, next), audit: entry))
                 return true
             }
         } catch var refusal as Refusal {
@@ -78,15 +102,16 @@ struct ImportPlan: Sendable {
             let entry = audit.step("group.create", group.id.description, owner.text)
             _ = try await cluster.perform(.provision(change, audit: entry))
         }
-        if members.isEmpty { return }
-        let change = ProvisionChange.addMembers(
-            group.id, members, readmits: false, membersMax: cluster.services.limits.groupMembersMax)
-        let entry = audit.step("group.add_members", group.id.description, "\(members.count) by import")
-        _ = try await cluster.perform(.provision(change, audit: entry))
+        for (users, readmits) in [(members, false), (group.returning, true)] where !users.isEmpty {
+            let change = ProvisionChange.addMembers(
+                group.id, users, readmits: readmits, membersMax: cluster.services.limits.groupMembersMax)
+            let entry = audit.step("group.add_members", group.id.description, "\(users.count) by import")
+            _ = try await cluster.perform(.provision(change, audit: entry))
+        }
     }
 
     /// A dry run shows no links, and no IDs of what does not exist yet.
-    func json(base: String, key: [UInt8], isDryRun: Bool) -> [UInt8] {
+    func json(base: String, isDryRun: Bool) -> [UInt8] {
         var json = JSONWriter()
         json.beginObject()
         json.field("dry_run", isDryRun)
@@ -100,9 +125,10 @@ struct ImportPlan: Sendable {
             if let email = person.row.email { json.field("email", email) }
             if !isDryRun || person.state != .new { json.field("user_id", person.user) }
             json.field("status", person.state.rawValue)
-            if !isDryRun, let expires = person.linkExpires {
-                json.field("url", WelcomeLink(user: person.user, expires: expires, key: key).url(base: base))
-                json.field("expires_at", expires)
+            if person.returns { json.field("unsuspended", true) }
+            if !isDryRun, let link = person.link {
+                json.field("url", link.secret.url(base: base))
+                json.field("expires_at", link.expires)
             }
             json.endObject()
         }
@@ -115,24 +141,13 @@ struct ImportPlan: Sendable {
             json.field("name", group.name)
             json.field("new", group.isNew)
             if let creator = group.creator { json.field("created_by", creator) }
-            json.field("added", group.members.count)
+            json.field("added", group.members.count + group.returning.count)
             json.field("encrypted", group.isEncrypted)
             json.endObject()
         }
         json.endArray()
+        departures?.write(into: &json)
         json.endObject()
         return json.bytes
-    }
-}
-
-extension AuditEntry {
-    /// An entry of its own for one step of the same request.
-    fileprivate func step(_ action: String, _ target: String, _ detail: String) -> AuditEntry {
-        var entry = self
-        entry.nonce = .random(in: 0...UInt64.max)
-        entry.action = action
-        entry.target = target
-        entry.detail = detail
-        return entry
     }
 }

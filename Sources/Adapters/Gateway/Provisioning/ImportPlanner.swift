@@ -5,21 +5,26 @@ import Vocabulary
 struct ImportPlanner: Sendable {
     private static let groupsMax = 500
 
-    let key: [UInt8]
+    private let key: [UInt8]
     private let matcher: ImportMatcher
     private let cluster: RestCluster
     private let list: Provisioner.Lister
     private let now: Timestamp
-    private let isOperator: Bool
+    /// The administrator who imports; `nil` for the operator.
+    private let actor: UserID?
+    private let isSync: Bool
 
+    private var isOperator: Bool { actor == nil }
     var usernames: Usernames { matcher.usernames }
 
-    init(cluster: RestCluster, isOperator: Bool, list: @escaping Provisioner.Lister) async throws {
+    init(cluster: RestCluster, actor: UserID?, isSync: Bool, list: @escaping Provisioner.Lister) async throws
+    {
         self.matcher = try await ImportMatcher(cluster: cluster, list: list)
         self.key = try cluster.services.accounts.key()
         self.cluster = cluster
         self.list = list
-        self.isOperator = isOperator
+        self.actor = actor
+        self.isSync = isSync
         self.now = GatewayClock.wall
     }
 
@@ -39,7 +44,7 @@ struct ImportPlanner: Sendable {
                 }
             }
         }
-        let people = try await found.concurrentMap { row, user, status in
+        var people = try await found.concurrentMap { row, user, status in
             var planned = try await self.person(row, user, status)
             if planned.lacksUsername, let username = row.username {
                 planned.problem = try await self.obstacle(to: username, for: user)
@@ -49,9 +54,16 @@ struct ImportPlanner: Sendable {
         for person in people {
             if let problem = person.problem { problems.add(person.row.line, problem) }
         }
-        let groups = try await groups(of: people, &problems)
+        let groups = try await groups(of: &people, &problems)
         try problems.check()
-        return ImportPlan(people: people, groups: groups)
+        // Only a sync raises the feature level.
+        for index in people.indices where isSync || cluster.allows(.release5) {
+            let (person, old) = (people[index], people[index].listing ?? ImportListing())
+            let follows = isSync && person.row.namesGroups && person.state != .suspended
+            people[index].nextListing = follows ? old.replaced(by: person.listed) : old.adding(person.listed)
+        }
+        let departures = isSync ? try await ImportDepartures(people, actor: actor, cluster, list) : nil
+        return ImportPlan(people: people, groups: groups, departures: departures)
     }
 
     // MARK: People
@@ -69,7 +81,13 @@ struct ImportPlanner: Sendable {
         -> ImportPlan.Person
     {
         var planned = ImportPlan.Person(row: row, user: user, state: .active)
-        if status.isSuspended {
+        if status.profile != nil { planned.listing = try await cluster.listing(of: user) }
+        if status.isSuspended, isSync, let summary = try await cluster.detail(of: user)?.summary {
+            planned.returns =
+                summary.suspension?.reason == ImportDepartures.reason
+                && (isOperator || summary.access?.isAdministrator != true)
+        }
+        if status.isSuspended, !planned.returns {
             planned.state = .suspended
             return planned
         }
@@ -83,17 +101,21 @@ struct ImportPlanner: Sendable {
                 planned.state = .waiting
                 return planned
             }
-            let isOwn = WelcomeLink(user: user, expires: offer.expires, key: key).digest == offer.digest
+            let own = [false, true]
+                .map { WelcomeLink(user: user, expires: offer.expires, key: key, isForAdministrator: $0) }
+                .first { $0.digest == offer.digest }
             // A reset link that is still valid stays, but cannot be shown again.
             let isOver = offer.expires <= now || offer.digest.isEmpty
             planned.state = isOver ? .renewed : .waiting
             // Showing a link again leaves no entry in the audit log.
-            if isOwn, !isOver, isOperator { planned.linkExpires = offer.expires }
+            if let own, !isOver, isOperator { planned.link = (own, offer.expires) }
         } else {
             return planned
         }
         if planned.state != .waiting {
-            planned.linkExpires = now.advanced(by: WelcomeLink.lifetimeMilliseconds)
+            let expires = now.advanced(by: WelcomeLink.lifetimeMilliseconds)
+            let link = WelcomeLink(user: user, expires: expires, key: key, isForAdministrator: !isOperator)
+            planned.link = (link, expires)
         }
         planned.lacksUsername = row.username != nil && status.profile?.username == nil
         return planned
@@ -101,25 +123,38 @@ struct ImportPlanner: Sendable {
 
     // MARK: Groups
 
-    private func groups(of people: [ImportPlan.Person], _ problems: inout ImportProblems) async throws
+    private func groups(of everybody: inout [ImportPlan.Person], _ problems: inout ImportProblems)
+        async throws
         -> [ImportPlan.Group]
     {
-        let people = people.filter { $0.state != .suspended }
+        let people = everybody.filter { $0.state != .suspended }
+        var earlier: [String: Set<ConversationID>] = [:]
+        for group in everybody.flatMap({ $0.listing?.groups ?? [] }) {
+            earlier[group.label, default: []].insert(group.id)
+        }
         let all: [ListItem]? = people.allSatisfy { $0.row.groups.isEmpty } ? [] : try await list(.groups, "")
         var wanted: [ImportPlan.Group] = []
         var places: [String: Int] = [:]
-        for person in people {
+        for (index, person) in everybody.enumerated() where person.state != .suspended {
             for name in person.row.groups {
                 let key = ImportRow.comparable(name)
                 if places[key] == nil {
                     guard places.count < Self.groupsMax else {
                         throw Refusal(.invalidRequest, "an import can name at most \(Self.groupsMax) groups")
                     }
-                    let group = try await group(named: name, line: person.row.line, among: all, &problems)
+                    let group = try await group(
+                        named: name, line: person.row.line, earlier: earlier[key] ?? [], among: all, &problems
+                    )
                     places[key] = wanted.firstIndex { $0.id == group.id } ?? wanted.count
                     if places[key] == wanted.count { wanted.append(group) }
                 }
-                if let place = places[key] { wanted[place].members.append(person.user) }
+                guard let place = places[key] else { continue }
+                let id = wanted[place].id
+                wanted[place].members.append(person.user)
+                if isSync, person.listing?.dropped.contains(id) == true {
+                    wanted[place].returning.append(person.user)
+                }
+                everybody[index].listed.append(ImportListing.Group(label: key, id: id))
             }
         }
         // Those who are still waiting count too, so that the next run completes an interrupted one.
@@ -144,13 +179,22 @@ struct ImportPlanner: Sendable {
     }
 
     /// The open group with this name or ID, or else a new one.
+    ///
+    /// - Parameter earlier: what the name has meant in earlier imports. That counts first, so that renaming a group does
+    ///   not move its people to another one.
     private func group(
-        named name: String, line: Int, among all: [ListItem]?, _ problems: inout ImportProblems
+        named name: String, line: Int, earlier: Set<ConversationID>, among all: [ListItem]?,
+        _ problems: inout ImportProblems
     )
         async throws -> ImportPlan.Group
     {
         if let id = ConversationID(name) {
             return ImportPlan.Group(id: id, name: name, line: line, isNew: false)
+        }
+        let open = try await Array(earlier).concurrentMap { try await cluster.groupStatus($0)?.summary }
+            .compactMap(\.self).filter { !$0.isClosed && $0.memberCount > 0 }
+        if open.count == 1 {
+            return ImportPlan.Group(id: open[0].group, name: name, line: line, isNew: false)
         }
         var items = all
         if items == nil { items = try await list(.groups, name) }
@@ -191,9 +235,14 @@ struct ImportPlanner: Sendable {
             group.members = status.newcomers
             group.isEncrypted = status.isEncrypted
             count = status.summary.memberCount
+            if !group.returning.isEmpty {
+                var known = Set(try await cluster.members(of: group.id).map(\.user) + group.members)
+                group.returning = group.returning.filter { known.insert($0).inserted }
+            }
         }
         let membersMax = cluster.services.limits.groupMembersMax
-        if !group.members.isEmpty, count + group.members.count > membersMax {
+        let added = group.members.count + group.returning.count
+        if added > 0, count + added > membersMax {
             problems.add(
                 group.line, "the group '\(group.name)' would have more than \(membersMax) members")
         }

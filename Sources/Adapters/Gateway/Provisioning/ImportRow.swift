@@ -22,6 +22,8 @@ struct ImportRow: Sendable {
     var email: String?
     /// Names or IDs.
     var groups: [String] = []
+    /// False if the file has no such column. A sync then takes the person out of no group.
+    var namesGroups = false
     var account: Account?
 
     /// What recognises the person in a later import.
@@ -93,6 +95,7 @@ struct ImportRow: Sendable {
             }
             row.account = typed.lowercased() == "new" ? .new : .existing(user)
         }
+        row.namesGroups = object.has("groups")
         for typed in try object.texts("groups", max: groupsMax) {
             let group = typed.withoutOuterSpaces
             if let refusal = limits.refusal(ofGroupName: group) { throw refusal }

@@ -24,11 +24,19 @@ package struct Provisioner: Sendable {
         async throws -> [UInt8]
     {
         let isDryRun = try body.optionalBool("dry_run") ?? false
+        let isSync = try body.optionalBool("sync") ?? false
+        let (isForced, shown) = try (
+            body.optionalBool("force") ?? false, body.optionalText("plan", bytesMax: 64)
+        )
         let rows = try ImportRow.rows(in: body, limits: limits)
-        let planner = try await ImportPlanner(cluster: cluster, isOperator: audit.actor == nil, list: list)
+        let planner = try await ImportPlanner(
+            cluster: cluster, actor: audit.actor, isSync: isSync, list: list)
         let plan = try await planner.plan(rows)
-        if !isDryRun { try await plan.carryOut(cluster, usernames: planner.usernames, audit: audit) }
-        return plan.json(base: base, key: planner.key, isDryRun: isDryRun)
+        if !isDryRun {
+            try plan.departures?.check(isForced: isForced, shown: shown)
+            try await plan.carryOut(cluster, usernames: planner.usernames, audit: audit)
+        }
+        return plan.json(base: base, isDryRun: isDryRun)
     }
 
     package func groupsWithImports(by user: UserID) async throws(Refusal) -> [GroupSummary] {

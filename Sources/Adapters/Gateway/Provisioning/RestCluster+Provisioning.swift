@@ -23,6 +23,38 @@ extension RestCluster {
         return status
     }
 
+    /// `nil` if the user is erased or unknown.
+    func detail(of user: UserID) async throws(Refusal) -> UserDetail? {
+        do throws(Refusal) {
+            guard case .admin(.user(let detail)) = try await perform(.admin(.read(.user(user)))) else {
+                throw Self.wrongKind
+            }
+            return detail
+        } catch {
+            guard error.code == .notFound else { throw error }
+            return nil
+        }
+    }
+
+    func members(of group: ConversationID) async throws(Refusal) -> [GroupMember] {
+        var members: [GroupMember] = []
+        while true {
+            let query = AdminQuery.group(group, after: members.last?.user, limit: ListQuery.limitMax)
+            guard case .admin(.group(let page)) = try await perform(.admin(.read(query))) else {
+                throw Self.wrongKind
+            }
+            members += page.members
+            if !page.hasMoreMembers { return members }
+        }
+    }
+
+    func listing(of user: UserID) async throws(Refusal) -> ImportListing? {
+        guard allows(.release5) else { return nil }
+        guard case .admin(.provision(.listing(let listing))) = try await perform(.provision(.listing(user)))
+        else { throw Self.wrongKind }
+        return listing
+    }
+
     func autoJoinGroups() async throws(Refusal) -> [ConversationID] {
         let result = try await perform(.provision(ProvisionQuery.autoJoinGroups))
         guard case .admin(.provision(.groups(let groups))) = result else { return [] }

@@ -15,9 +15,11 @@ struct WelcomeLink: Sendable {
     let user: UserID
     private let secret: [UInt8]
 
-    init(user: UserID, expires: Timestamp, key: [UInt8]) {
+    /// - Parameter isForAdministrator: an administrator gets to see it, and not only the operator.
+    init(user: UserID, expires: Timestamp, key: [UInt8], isForAdministrator: Bool = false) {
         self.user = user
-        let message = Array("martlet welcome\n\(user.text)\n\(expires.milliseconds)".utf8)
+        let suffix = isForAdministrator ? "\nadministrator" : ""
+        let message = Array("martlet welcome\n\(user.text)\n\(expires.milliseconds)\(suffix)".utf8)
         secret = Array(HMACSHA256.code(for: message, key: key).prefix(Self.secretByteCount))
     }
 

@@ -132,6 +132,8 @@ struct RestResponder: Sendable {
             description.hasCallRelay = services.rules.calls?.hasTURN == true
             description.hasDirectory = services.accounts.hasDirectory
             description.allowsFriendInvites = services.accounts.allowsFriendInvites
+            description.allowsSelfRename = services.accounts.allowsSelfRename
+            description.allowsSelfErase = services.accounts.allowsSelfErase
             description.hasEncryption = Feature.release3.isEnabled(at: services.cluster.featureLevel)
             return .answer(.json(200, RestAnswer.server(description, nodes: nodes)))
         }

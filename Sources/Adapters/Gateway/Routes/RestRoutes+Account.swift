@@ -44,8 +44,7 @@ extension RestRoutes {
     private func erase(_ user: UserID, _ request: Request, _ context: RestContext) async throws(Refusal)
         -> Response
     {
-        let keepsImports = try Self.flag("keep_imports", request)
-        _ = try await context.change(user, keepsImports ? .eraseKeepingImports : .erase)
+        try await context.erase(user, keepingImports: try Self.flag("keep_imports", request))
         context.cluster.services.users.forget(user)
         return Self.json(.ok, RestAnswer.erased(user))
     }

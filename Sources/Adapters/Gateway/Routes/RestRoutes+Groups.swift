@@ -104,6 +104,7 @@ extension RestRoutes {
         // This reaches as many people as a message to the group.
         try context.admit(actor, isSend: true)
         if case .add(let users) = change { try context.admit(actor, more: Self.cost(ofAdding: users)) }
+        if change == .leave { await Succession(cluster: context.cluster).prepare(id, without: actor) }
         let operation = Operation.group(GroupRequest(group: id, actor: actor, change: change))
         var attempts = 0
         while true {

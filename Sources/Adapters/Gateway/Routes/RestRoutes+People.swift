@@ -34,16 +34,15 @@ extension RestRoutes {
         }
         router.patch("/v1/users/me") { request, context in
             let body = try context.object()
-            let change = context.cluster.indexed(try body.profileChange())
+            let change = try body.profileChange()
             let user = try await context.own(request)
+            var username: Username??
             if body.has("username") {
-                let username = try body.username()
+                username = .some(try body.username())
                 // This asks many partitions.
                 try context.admit(try owner(context), more: 50)
-                try await Usernames(cluster: context.cluster).set(username, for: user)
             }
-            guard case .profile(let profile) = try await context.change(user, .setProfile(change))
-            else { throw RestCluster.wrongKind }
+            let profile = try await context.changeProfile(of: user, change, username: username)
             return Self.json(.ok, RestAnswer.profile(profile))
         }
     }

@@ -33,11 +33,13 @@ struct SignOnAccounts {
             if let user = claim?.user {
                 let autoJoin = try await identity(of: user) == nil ? await AutoJoin(cluster) : nil
                 let operation = autoJoin?.operation(.login(change), of: user) ?? .login(user, change)
+                let before = autoJoin == nil ? try? await cluster.profile(of: user) : nil
                 do throws(Refusal) {
                     guard case .account(.signedIn(let grant)) = try await cluster.perform(operation) else {
                         throw RestCluster.wrongKind
                     }
                     await keepNames(of: person, for: user)
+                    if let before, before.name != person.name { await auditRename(of: before) }
                     await autoJoin?.complete(for: user)
                     return (user, grant)
                 } catch {
@@ -77,6 +79,14 @@ struct SignOnAccounts {
             : .link(proof(person), name: person.name)
         _ = try await cluster.perform(.login(user, change))
         await keepNames(of: person, for: user)
+    }
+
+    /// The account follows the provider's name when that changes.
+    private func auditRename(of before: UserProfile) async {
+        guard let name = try? await cluster.profile(of: before.user).name, name != before.name else { return }
+        await cluster.note(
+            cluster.auditEntry("user.rename", of: before.user, by: nil, source: "identity provider"),
+            of: before.user, names: AuditEntry.change(from: before.name, to: name))
     }
 
     /// Neither fails the sign-in nor raises the feature level: the next sign-in stores them again.

@@ -78,6 +78,10 @@ public struct ServerInfo: Codable, Hashable, Sendable {
     public var limits: [String: Int64]
     /// Present if calls are on.
     public var calls: Calls?
+    /// Whether people can change their own name, and their username once they have one.
+    public var allowsSelfRename = true
+    /// Whether people can delete their own account.
+    public var allowsSelfErase = true
 
     /// Creates a value from its parts.
     public init(
@@ -109,6 +113,8 @@ public struct ServerInfo: Codable, Hashable, Sendable {
         webPushKey = try fields[.webPushKey, default: nil]
         limits = try fields[.limits, default: [:]]
         calls = try fields[.calls, default: nil]
+        allowsSelfRename = try fields[.allowsSelfRename, default: true]
+        allowsSelfErase = try fields[.allowsSelfErase, default: true]
     }
 
     private enum CodingKeys: String, CodingKey {
@@ -117,5 +123,7 @@ public struct ServerInfo: Codable, Hashable, Sendable {
         case hasSearch = "search"
         case singleSignOn = "oidc"
         case webPushKey = "webpush_key"
+        case allowsSelfRename = "self_rename"
+        case allowsSelfErase = "self_erase"
     }
 }

@@ -2,6 +2,7 @@ import ArgumentParser
 import Foundation
 import MartletClient
 import NIOHTTP1
+import NodeConfig
 
 struct PageOptions: ParsableArguments {
     @Option(help: "Maximum number of rows, up to 1000. (default: all, or one page with --json)")

@@ -21,7 +21,7 @@ struct OpenConsole: AsyncParsableCommand {
 
 struct ShowAudit: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "audit", abstract: "List administrative changes, newest first.")
+        commandName: "audit", abstract: "List administrative changes, renames and erasures, newest first.")
 
     struct Entry: ListedItem {
         static let field = "entries"
@@ -35,11 +35,16 @@ struct ShowAudit: AsyncParsableCommand {
         var source: String
         var node: String
 
-        var cells: [String] { [time.text, action, target, self.actor ?? "(operator)", source, node, detail] }
+        var cells: [String] {
+            let nobody = ["backend", "identity provider"].contains(source) ? "-" : "(operator)"
+            return [time.text, action, target, self.actor ?? nobody, source, node, detail]
+        }
     }
 
     @OptionGroup var options: AdminOptions
     @OptionGroup var paging: PageOptions
+    @Argument(help: "The beginning of an action, such as user.rename, or the ID of a target or an actor.")
+    var query: String?
 
-    func run() async throws { try await options.list("/audit", paging, as: Entry.table) }
+    func run() async throws { try await options.list("/audit", query: query, paging, as: Entry.table) }
 }

@@ -11,7 +11,7 @@ struct EraseUser: AsyncParsableCommand {
         abstract: "Delete a user with all their messages and files. This cannot be undone.",
         discussion: """
             On a terminal, it asks who gets each group that the user owns. Otherwise the longest-standing admin or \
-            member who is not suspended does. It also asks whether groups keep the WhatsApp history that the user has \
+            member who has signed in and is not suspended does. It also asks whether groups keep the WhatsApp history that the user has \
             imported. Otherwise that is deleted too, unless you pass --keep-imports.
             """,
         aliases: ["delete"])

@@ -51,6 +51,30 @@ extension GroupCommand {
         }
     }
 
+    struct Rename: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "Change a group's name.")
+        @OptionGroup var target: Target
+        @Argument(help: "The new name.")
+        var name: String
+
+        func run() async throws {
+            try await target.options.change(.PATCH, target.path, ["name": name], done: "renamed the group")
+        }
+    }
+
+    struct AnnouncementOnly: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Let only a group's owner and admins write, or everybody again.")
+        @OptionGroup var target: Target
+        @Argument(help: "on or off.")
+        var state: AutoJoin.Switch
+
+        func run() async throws {
+            let text = try await target.options.send(.PATCH, target.path, ["announcement_only": state == .on])
+            try target.confirm(text, "announcement-only is \(state.rawValue)", addsPeople: false)
+        }
+    }
+
     struct AutoJoin: AsyncParsableCommand {
         enum Switch: String, CaseIterable, ExpressibleByArgument { case on, off }
 

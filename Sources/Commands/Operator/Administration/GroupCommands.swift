@@ -4,9 +4,11 @@ import NIOHTTP1
 
 struct GroupCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "group", abstract: "Create, find, hand over and close groups, and change their members.",
+        commandName: "group",
+        abstract: "Create, find, rename, hand over and close groups, and change their members.",
         subcommands: [
-            List.self, Show.self, Create.self, Add.self, AutoJoin.self, Retention.self, Owner.self,
+            List.self, Show.self, Create.self, Add.self, Rename.self, AnnouncementOnly.self, AutoJoin.self,
+            Retention.self, Owner.self,
             Remove.self,
             RevokeHook.self, Close.self,
         ])
@@ -34,6 +36,7 @@ struct GroupCommand: AsyncParsableCommand {
         var last_activity: ListedTime
         var hooks: [Hook]?
         var auto_join: Bool?
+        var announcement_only: Bool?
         var retention_ms: Int?
 
         var sortName: String? { name }
@@ -86,6 +89,7 @@ struct GroupCommand: AsyncParsableCommand {
                 let group = try options.decode(
                     Group.self, from: try await options.get(target.path + "?limit=1"))
                 print(Group.table([group]) + "\n")
+                if group.announcement_only == true { print("Only its admins can write.\n") }
                 if group.auto_join == true { print("Every new person joins this group.\n") }
                 if let period = group.retention_ms { print("retention: \(Retention.text(period))\n") }
                 if let hooks = group.hooks, !hooks.isEmpty { print(Hook.table(hooks) + "\n") }

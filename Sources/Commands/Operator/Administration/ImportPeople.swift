@@ -1,3 +1,4 @@
+import Admin
 import ArgumentParser
 import CommandKit
 import Foundation
@@ -13,6 +14,8 @@ struct ImportPeople: AsyncParsableCommand {
             semicolons. A group that does not exist is created, and its first person owns it. Running it again changes \
             nothing and prints the same links. If a row resembles an existing user, the column 'account' decides: that \
             user's ID, or 'new'.
+
+            With --sync, the file must list everybody. It prints the plan first, and on a terminal asks before it acts.
             """)
 
     @OptionGroup var options: AdminOptions
@@ -20,57 +23,66 @@ struct ImportPeople: AsyncParsableCommand {
     var file: String
     @Flag(help: "Check the file and show what would happen.")
     var dryRun = false
+    @Flag(help: "Also suspend imported people who are no longer listed, and follow changed groups.")
+    var sync = false
+    @Flag(help: "Let --sync suspend more than a tenth of the imported people.")
+    var force = false
+    @Flag(help: "Do not ask.")
+    var yes = false
 
-    private struct Outcome: Decodable {
-        struct Person: Decodable {
-            var name: String
-            var username: String?
-            var email: String?
-            var user_id: String?
-            var status: String
-            var url: String?
-        }
-
-        struct Group: Decodable {
-            var group_id: String?
-            var name: String
-            var new: Bool
-            var created_by: String?
-            var added: Int
-            var encrypted: Bool
-        }
-
-        var people: [Person]
-        var groups: [Group]
+    func validate() throws {
+        if force, !sync { throw ValidationError("--force needs --sync") }
     }
 
     func run() async throws {
         let sheet = try readSheet()
         for heading in sheet.ignored { Self.note("ignoring the column '\(heading)'") }
-        let people = sheet.people.map { person -> [String: Any] in
-            [
-                "line": person.line, "name": person.name, "username": person.username, "email": person.email,
-                "groups": person.groups, "account": person.account,
-            ]
+        var fields: [String: Any] = ["people": sheet.rows, "dry_run": dryRun]
+        if sync {
+            fields["sync"] = true
+            fields["force"] = force
+            if !dryRun { fields["plan"] = try await agreeOnPlan(fields) }
         }
-        let text: String
+        let text = try await send(fields)
+        if options.json { return print(text) }
+        let outcome = try options.decode(ImportOutcome.self, from: text)
+        print(outcome.csv, terminator: "")
+        if dryRun || !sync { describeChanges(outcome, isDone: !dryRun) }
+        Self.note((dryRun ? "dry run, nothing was changed: " : "") + Self.summary(outcome))
+        if dryRun, outcome.sync?.needs_force == true {
+            Self.note("That is more than a tenth, and needs --force.")
+        }
+        if outcome.people.contains(where: { $0.url != nil }) {
+            Self.note("Each link signs in once, within 30 days. Give it only to its owner.")
+        }
+    }
+
+    /// Shows what a sync would do. Returns the plan's digest, so that the node suspends and removes nobody else.
+    private func agreeOnPlan(_ fields: [String: Any]) async throws -> String? {
+        let text = try await send(fields.merging(["dry_run": true]) { $1 })
+        let outcome = try options.decode(ImportOutcome.self, from: text)
+        describeChanges(outcome, isDone: false)
+        Self.note("plan: " + Self.summary(outcome))
+        guard let plan = outcome.sync else { return nil }
+        let takesAway = !plan.suspended.isEmpty || !plan.removed.isEmpty
+        // Standard output is usually a file, for the links.
+        if takesAway, force || !plan.needs_force, !yes, file != "-", isatty(0) == 1, isatty(2) == 1 {
+            StandardStream.error.write("Carry this out? [y/N] ")
+            guard ["y", "yes"].contains(readLine()?.lowercased() ?? "") else {
+                throw CommandFailure(.failed, "stopped; nothing was changed")
+            }
+        }
+        return plan.plan
+    }
+
+    private func send(_ fields: [String: Any]) async throws -> String {
         do {
-            text = try await options.send(.POST, "/users", ["people": people, "dry_run": dryRun])
+            return try await options.send(.POST, "/users", fields)
         } catch var failure as CommandFailure {
             failure.description = failure.description.split(separator: "\n").map { String($0).printable }
                 .joined(separator: "\n")
             throw failure
         }
-        if options.json { return print(text) }
-        let outcome = try options.decode(Outcome.self, from: text)
-        print("name,username,email,user_id,status,link")
-        for person in outcome.people {
-            let cells: [String?] = [
-                person.name, person.username, person.email, person.user_id, person.status, person.url,
-            ]
-            print(SpreadsheetText.line(cells.map { $0 ?? "" }))
-        }
-        summarize(outcome)
     }
 
     private func readSheet() throws -> PeopleSheet {
@@ -92,27 +104,39 @@ struct ImportPeople: AsyncParsableCommand {
         }
     }
 
-    private func summarize(_ outcome: Outcome) {
+    private func describeChanges(_ outcome: ImportOutcome, isDone: Bool) {
         for group in outcome.groups where group.added > 0 {
             let members = group.added == 1 ? "1 person" : "\(group.added) people"
             if group.new {
-                let verb = dryRun ? "would create" : "created"
+                let verb = isDone ? "created" : "would create"
                 Self.note("\(verb) the unencrypted group '\(group.name)' with \(members)")
             } else {
-                let verb = dryRun ? "would add" : "added"
+                let verb = isDone ? "added" : "would add"
                 let origin = "(\(group.group_id ?? "")), created by \(group.created_by ?? "")"
                 Self.note("\(verb) \(members) to the group '\(group.name)' \(origin)")
                 if group.encrypted { Self.note(GroupCommand.encryptedNote) }
             }
         }
+        guard let plan = outcome.sync else { return }
+        func named(_ person: ImportOutcome.Person) -> String { "'\(person.name)' (\(person.user_id ?? ""))" }
+        for group in plan.removed {
+            for person in group.people {
+                Self.note("would remove \(named(person)) from the group '\(group.name)'")
+            }
+        }
+        for person in outcome.people where person.unsuspended == true {
+            Self.note("would unsuspend \(named(person))")
+        }
+        for person in plan.suspended { Self.note("would suspend \(named(person))") }
+    }
+
+    private static func summary(_ outcome: ImportOutcome) -> String {
         let created = outcome.people.filter { $0.status == "new" }.count
         let renewed = outcome.people.filter { $0.status == "renewed" }.count
         var summary = "\(created) new, \(outcome.people.count - created) already here"
         if renewed > 0 { summary += ", of whom \(renewed) get a new link" }
-        Self.note(dryRun ? "dry run, nothing was changed: \(summary)" : summary)
-        if outcome.people.contains(where: { $0.url != nil }) {
-            Self.note("Each link signs in once, within 30 days. Give it only to its owner.")
-        }
+        if let plan = outcome.sync { summary += "; \(plan.suspended.count) of \(plan.imported) suspended" }
+        return summary
     }
 
     private static func note(_ text: String) { StandardStream.error.write(text.printable + "\n") }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import NIOHTTP1
+import NodeConfig
 
 struct NameAdministrator: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -13,11 +14,21 @@ struct NameAdministrator: AsyncParsableCommand {
     @Flag(help: "Take the role away. This takes effect at once.")
     var revoke = false
 
+    private struct Outcome: Decodable {
+        var url: String?
+    }
+
     func run() async throws {
         let done =
             revoke
             ? "\(target.user) is not an administrator"
             : "\(target.user) is an administrator, and can open /admin with a secured account"
-        try await target.options.change(revoke ? .DELETE : .POST, target.path + "/admin", done: done)
+        let text = try await target.options.send(revoke ? .DELETE : .POST, target.path + "/admin")
+        if target.options.json { return print(text) }
+        print(done.printable)
+        if let url = try target.options.decode(Outcome.self, from: text).url {
+            print(
+                "They have not signed in yet, and their earlier link has ended. Give them this one:\n\(url)")
+        }
     }
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import MartletClient
 import NIOHTTP1
+import NodeConfig
 
 struct ReportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -5,11 +5,12 @@ import NodeConfig
 
 struct UserCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "user", abstract: "Import, find, suspend, reset, sign out, export and erase users.",
+        commandName: "user",
+        abstract: "Import, find, rename, suspend, reset, sign out, export and erase users.",
         subcommands: [
             List.self, Show.self, Suspend.self, Unsuspend.self, Reset.self, SignOut.self, EraseUser.self,
             ImportPeople.self, ExportUser.self,
-            NameAdministrator.self,
+            NameAdministrator.self, RenameUser.self,
         ])
 
     struct Target: ParsableArguments {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Backup
+import NodeConfig
 
 /// `--at TIME`: chooses one generation of a backup.
 struct GenerationOption: ParsableArguments {
