@@ -13,9 +13,16 @@ const ACTIONS = {
   "user.admin_revoke": "Removed an administrator",
   "user.sign_out": "Signed a device out",
   "user.erase": "Erased a person",
+  "user.erase_refused": "Was refused an erasure",
+  "user.rename": "Changed a name",
+  "user.rename_refused": "Was refused a new name",
+  "user.username": "Changed a username",
+  "user.username_refused": "Was refused a new username",
   "user.import": "Imported a person",
   "user.export": "Exported a person’s data",
   "group.create": "Created a group",
+  "group.rename": "Renamed a group",
+  "group.announcement_only": "Changed announcement-only",
   "group.add_members": "Added members",
   "group.auto_join": "Changed auto-join",
   "group.retention": "Changed a group’s retention",
@@ -36,9 +43,19 @@ const ACTIONS = {
   "partition.transfer": "Moved a partition’s leader",
 };
 
+/** Sources that are not an address. @type {Record<string, string>} */
+const SERVICES = { "backend": "A backend", "identity provider": "The identity provider" };
+
 /** @param {Json} entry */
-function target({ action, target }) {
-  if (action.startsWith("user.") && action !== "user.erase") return personLink(target, target);
+function author({ actor, actor_name, source, node }) {
+  const address = SERVICES[source] ? "" : source;
+  const who = actor ? personLink(actor, actor_name) : SERVICES[source] ?? "Operator";
+  return el("div", {}, who, note(`${address} on ${node}`.trim()));
+}
+
+/** @param {Json} entry */
+function target({ action, target, target_name }) {
+  if (action.startsWith("user.") && action !== "user.erase") return personLink(target, target_name);
   return action.startsWith("group.") ? groupLink(target, target) : target;
 }
 
@@ -47,12 +64,9 @@ export async function auditPage() {
     ACTIONS[entry.action] ?? entry.action,
     el("div", {}, target(entry), entry.detail && note(isolated(entry.detail))),
     date(entry.time),
-    el(
-      "div",
-      {},
-      entry.actor ? personLink(entry.actor, entry.actor_name) : "Operator",
-      note(`${entry.source} on ${entry.node}`),
-    ),
+    author(entry),
   ]);
-  return [section("Audit", await pagedList({ path: "/audit", field: "entries", ifEmpty: "No changes yet.", view }))];
+  const search = "Search by ID, or by action such as user.rename";
+  const list = { path: "/audit", field: "entries", ifEmpty: "No changes yet.", search, view };
+  return [section("Audit", await pagedList(list))];
 }

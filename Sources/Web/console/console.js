@@ -6,6 +6,7 @@ import { auditPage } from "./audit.js";
 import { clusterView, health } from "./cluster.js";
 import { actions, button, el, nodes, problem, section } from "./dom.js";
 import { groupPage, groupsPage } from "./groups.js";
+import { importPage } from "./import.js";
 import { invitesPage } from "./invites.js";
 import { peoplePage, personPage } from "./people.js";
 import { reportsPage } from "./reports.js";
@@ -25,13 +26,14 @@ const PAGES = new Map(Object.entries({
   },
   people: (/** @type {string} */ id) => id ? personPage(id) : peoplePage(),
   groups: (/** @type {string} */ id) => id ? groupPage(id) : groupsPage(),
+  import: importPage,
   reports: reportsPage,
   invites: invitesPage,
   audit: auditPage,
 }));
 
 /** Only the operator has these pages. */
-const OPERATOR_PAGES = ["cluster", "audit"];
+const OPERATOR_PAGES = ["cluster"];
 const HOME = isAdministrator ? "people" : "cluster";
 
 const chatLink = () => el("a", { href: chatURL, className: "button quiet" }, "Open the chat");
@@ -82,7 +84,7 @@ async function render(isSigningIn = false) {
   const [, wanted, id = ""] = location.hash.split("/");
   const name = PAGES.has(wanted) ? wanted : HOME;
   for (const link of document.querySelectorAll("nav a")) {
-    link.ariaCurrent = link.getAttribute("href") === "#/" + name ? "page" : null;
+    link.ariaCurrent = link.getAttribute("href") === "#/" + (name === "import" ? "people" : name) ? "page" : null;
   }
   const number = ++latest;
   const page = byID("page");

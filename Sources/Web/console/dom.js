@@ -88,3 +88,10 @@ export const facts = (entries) =>
 /** @param {unknown} error */
 export const problem = (error) =>
   el("p", { className: "error", role: "alert" }, error instanceof Error ? error.message : String(error));
+
+/** @param {Blob} file @param {string} name */
+export function download(file, name) {
+  const href = URL.createObjectURL(file);
+  el("a", { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60_000);
+}

@@ -53,6 +53,32 @@ export function addPeopleButton(group) {
 }
 
 /** @param {Json} group */
+export const renameButton = (group) =>
+  confirmButton({
+    label: "Rename",
+    title: `Rename ${group.name}`,
+    text: "Members see that an administrator renamed it.",
+    fields: [["Name", { value: group.name, required: true, maxLength: 256, dir: "auto" }]],
+    run: (name) => change(group, { name }),
+  });
+
+/** @param {Json} group */
+export const announcementButton = (group) =>
+  group.announcement_only
+    ? confirmButton({
+      label: "Let everybody write",
+      title: `Let all members write in ${group.name}?`,
+      text: "The group’s owner and admins can change this again.",
+      run: () => change(group, { announcement_only: false }),
+    })
+    : confirmButton({
+      label: "Announcements only",
+      title: `Make ${group.name} announcement-only?`,
+      text: "Only the group’s owner and admins can write in it. They can also change this again.",
+      run: () => change(group, { announcement_only: true }),
+    });
+
+/** @param {Json} group */
 export const autoJoinButton = (group) =>
   group.auto_join
     ? confirmButton({
@@ -113,6 +139,7 @@ function retentionText(milliseconds) {
 export const policyFacts = (group) =>
   group.encrypted === undefined || group.auto_join === undefined ? [] : [
     ["End-to-end encrypted", group.encrypted ? "Yes" : "No"],
+    ["Who can write", group.announcement_only ? "Owner and admins" : "All members"],
     ["New people join", group.auto_join ? "Automatically" : "When added"],
     ["Messages are kept", retentionText(group.retention_ms)],
   ];

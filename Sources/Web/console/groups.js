@@ -4,7 +4,15 @@ import { get, path, request } from "./api.js";
 import { confirmButton } from "./dialogs.js";
 import { actions, el, facts, filledTable, groupLink, isolated, note, personLink, section, tag } from "./dom.js";
 import { date } from "./format.js";
-import { addPeopleButton, autoJoinButton, newGroupButton, policyFacts, retentionButton } from "./group-setup.js";
+import {
+  addPeopleButton,
+  announcementButton,
+  autoJoinButton,
+  newGroupButton,
+  policyFacts,
+  renameButton,
+  retentionButton,
+} from "./group-setup.js";
 import { pagedList, tableView } from "./list.js";
 
 /** @type {Record<string, string>} */
@@ -75,6 +83,8 @@ export async function groupPage(id) {
       ]),
       actions(
         !group.closed && addPeopleButton(group),
+        !group.closed && renameButton(group),
+        !group.closed && announcementButton(group),
         autoJoinButton(group),
         retentionButton(group),
         !group.closed && close,
@@ -103,7 +113,7 @@ const removeButton = (group, member) =>
     label: "Remove",
     title: `Remove ${member.name} from the group?`,
     text: "Only a group admin can add them again." +
-      (member.role === "owner" ? " The longest-standing admin or member who is not suspended becomes the owner." : ""),
+      (member.role === "owner" ? " The longest-standing admin or member who is active becomes the owner." : ""),
     isDestructive: true,
     run: () => request("DELETE", group + path`/members/${member.user_id}`),
   });

@@ -44,7 +44,8 @@ export async function peoplePage() {
     sort = "";
     throw error;
   });
-  return [el("section", {}, el("div", { className: "heading" }, el("h2", {}, "People"), order), list)];
+  const tools = actions(order, el("a", { href: "#/import", className: "button quiet" }, "Import"));
+  return [el("section", {}, el("div", { className: "heading" }, el("h2", {}, "People"), tools), list)];
 }
 
 /** @param {string} id */
@@ -80,6 +81,7 @@ export async function personPage(id) {
         ["Files", size(user.media_bytes)],
       ]),
       actions(
+        renameButton(user),
         user.kind === "account" && resetButton(user),
         roleButton(user),
         suspensionButton(user),
@@ -100,6 +102,27 @@ export async function personPage(id) {
 function providerFacts(user) {
   const doubt = user.provider_email_verified === false && note("The provider has not verified the address.");
   return providerNames(user) ? [["At the provider", el("div", {}, isolated(providerNames(user)), doubt)]] : [];
+}
+
+/** @param {Json} user */
+function renameButton(user) {
+  /** @type {[string, Partial<HTMLInputElement>][]} */
+  const fields = [["Name", { value: user.name, required: true, maxLength: 64, dir: "auto" }]];
+  if (user.kind === "account") {
+    fields.push(["Username", { value: user.username ?? "", maxLength: 64, dir: "auto", autocapitalize: "off" }]);
+  }
+  return confirmButton({
+    label: "Rename",
+    title: `Rename ${user.name}`,
+    text: "Everybody sees the new name, also on earlier messages." +
+      (user.kind === "account" ? " If you change the username, tell them: they sign in with it." : ""),
+    fields,
+    run: (name, username) =>
+      request("PATCH", path`/users/${user.user_id}`, {
+        name,
+        username: username === (user.username ?? "") ? undefined : username,
+      }),
+  });
 }
 
 /** @param {Json} user */

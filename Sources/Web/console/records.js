@@ -4,7 +4,7 @@
 
 import { get, path, request } from "./api.js";
 import { confirmButton } from "./dialogs.js";
-import { el, isolated, note, problem } from "./dom.js";
+import { download, el, isolated, note, problem } from "./dom.js";
 
 /** @param {Json} user */
 export const exportButton = (user) =>
@@ -24,11 +24,7 @@ export const exportButton = (user) =>
       } while (cursor);
       return new Blob(parts, { type: "application/x-ndjson" });
     },
-    done(file) {
-      const href = URL.createObjectURL(file);
-      el("a", { href, download: user.user_id + ".ndjson" }).click();
-      setTimeout(() => URL.revokeObjectURL(href), 60_000);
-    },
+    done: (file) => download(file, user.user_id + ".ndjson"),
   });
 
 /** The other members of a group, starting with the one who would inherit it. @param {Json} group @param {Json} owner */

@@ -2,7 +2,7 @@
 
 import { isAdministrator } from "./administrator.js";
 import { path, request } from "./api.js";
-import { confirmButton } from "./dialogs.js";
+import { confirmButton, reload, showLink } from "./dialogs.js";
 import { tag } from "./dom.js";
 
 /** What a person may do, besides their status. @param {Json} user */
@@ -28,5 +28,9 @@ export function roleButton(user) {
       text: "They can manage people, groups, invites and reports at /admin on the chat’s address, once their account " +
         "has a password, a passkey or single sign-on. Check that all devices on this page are theirs.",
       run: () => request("POST", path`/users/${user.user_id}/admin`),
+      done({ url }) {
+        reload();
+        if (url) showLink("Welcome link", "They have not signed in yet. This link replaces their earlier one.", url);
+      },
     });
 }

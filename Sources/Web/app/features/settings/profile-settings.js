@@ -12,8 +12,8 @@ import { ExportButton } from "../export/screens.js";
 import { PhotoButtons } from "../media/screens.js";
 import { changeProfile } from "./actions.js";
 
-/** @param {{ session: Session }} props */
-export function Profile({ session }) {
+/** @param {{ session: Session, mayRename: boolean }} props */
+export function Profile({ session, mayRename }) {
   const { chat } = session, { me } = chat;
   // A field follows the profile until it is edited, because the profile can load or change while the form is open.
   const [editedName, setName] = useState(/** @type {string | null} */ (null));
@@ -33,7 +33,9 @@ export function Profile({ session }) {
       <${Avatar} id=${chat.user_id} name=${name || chat.user_id} size="large" />
       <${PhotoButtons} session=${session} hasPhoto=${!!me.avatar} onChange=${(/** @type {string} */ avatar) =>
         change({ avatar })} />
-      <label>${t("Name")}<input class="field" type="text" dir="auto" maxlength="64" ...${bind(name, setName)} /></label>
+      <label>${t("Name")}<input class="field" type="text" dir="auto" maxlength="64" readonly=${!mayRename}
+        ...${bind(name, setName)} /></label>
+      ${!mayRename && html`<p class="soft small">${t("Only an administrator can change your name.")}</p>`}
       <label>${t("About")}<input class="field" type="text" maxlength="140" placeholder=${t(
         "A few words about you",
       )} ...${bind(about, setAbout)} /></label>
@@ -65,8 +67,8 @@ async function askAboutImports(session) {
   return chosen < 0 ? undefined : chosen === 1;
 }
 
-/** @param {{ session: Session, onSignOut: (notice: string) => Promise<void> }} props */
-export function Data({ session, onSignOut }) {
+/** @param {{ session: Session, mayErase: boolean, onSignOut: (notice: string) => Promise<void> }} props */
+export function Data({ session, mayErase, onSignOut }) {
   const { chat } = session, username = chat.me.username ?? chat.user_id;
   const [run, isBusy, problem] = useAction();
   const [typed, setTyped] = useState("");
@@ -76,6 +78,12 @@ export function Data({ session, onSignOut }) {
     await chat.account.delete({ keep_imports });
     await onSignOut(t("Your account has been deleted."));
   };
+  if (!mayErase) {
+    return html`
+      <${ExportButton} session=${session} />
+      <p class="soft small">${t("Only an administrator can delete your account.")}</p>
+    `;
+  }
   return html`
     <${ExportButton} session=${session} />
     <p class="soft small">${rich(

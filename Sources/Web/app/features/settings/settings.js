@@ -35,7 +35,7 @@ export function Settings({ session, server, link, notifier, onOpen, onClose, onS
       </header>
       <div class="rows settings">
         ${link && html`<${Approve} chat=${chat} link=${withKey(link)} />`}
-        <${Profile} session=${session} />
+        <${Profile} session=${session} mayRename=${server?.self_rename !== false} />
         <${Administration} chat=${chat} />
         <${Language} />
         ${isIOSBrowser && html`
@@ -61,7 +61,9 @@ export function Settings({ session, server, link, notifier, onOpen, onClose, onS
           <${Notifications} notifier=${notifier} server=${server} />
           <${QuietHours} chat=${chat} notifier=${notifier} />
         <//>
-        <${Section} title=${t("My data")} icon="export"><${Data} session=${session} onSignOut=${onSignOut} /><//>
+        <${Section} title=${t("My data")} icon="export">
+          <${Data} session=${session} mayErase=${server?.self_erase !== false} onSignOut=${onSignOut} />
+        <//>
         <a class="item" href="guide.html" target="_blank"><${Icon} name="info" /><span>${t("User guide")}</span></a>
         <${CopyDiagnostics} session=${session} isItem />
         <${SignOut} chat=${chat} server=${server} onSignOut=${signOut} />

@@ -17,7 +17,7 @@ import { setRecoveryCodeSeen } from "../encryption/index.js";
 import { departTo, peekArrival, takeArrival, welcomeCode } from "./arrival.js";
 import { AddPasskey, canAddPasskey, passkeyHint, PasskeySettings, passkeysOf } from "./passkeys.js";
 
-/** @typedef {{ name?: string, sign_up?: string, oidc?: { url: string, label?: string } } | null | undefined} Server */
+/** @typedef {{ name?: string, sign_up?: string, self_rename?: boolean, oidc?: { url: string, label?: string } } | null | undefined} Server */
 
 const PASSWORD_LENGTH_MIN = 8;
 const REMINDER_PAUSE_MS = 3 * 86_400_000;
@@ -81,10 +81,10 @@ function checkPassword(password, names) {
 
 /**
  * Sets the username, the password or both.
- * @param {{ chat: Chat, login: LoginState, action: string, isRequired?: boolean, isAlternative?: boolean, onSaved: () => unknown }} props
+ * @param {{ chat: Chat, server: Server, login: LoginState, action: string, isRequired?: boolean, isAlternative?: boolean, onSaved: () => unknown }} props
  *   With `isRequired`, the account must end up with both.
  */
-function LoginForm({ chat, login, action, isRequired = false, isAlternative = false, onSaved }) {
+function LoginForm({ chat, server, login, action, isRequired = false, isAlternative = false, onSaved }) {
   const [username, setUsername] = useState(login.username ?? "");
   const [password, setPassword] = useState("");
   const [isSaved, setSaved] = useState(false);
@@ -92,6 +92,7 @@ function LoginForm({ chat, login, action, isRequired = false, isAlternative = fa
     invalid_request: t("A username has 2 to 64 letters or digits. It can also contain . _ - and @, but no spaces."),
   });
   const needsPassword = !login.has_password || login.needs_password;
+  const isFixed = server?.self_rename === false && !!login.username;
   const wanted = username.trim();
   const isRenamed = wanted !== (login.username ?? "");
   const save = async () => {
@@ -128,8 +129,9 @@ function LoginForm({ chat, login, action, isRequired = false, isAlternative = fa
       <label>${t("Username")}
         <input class="field" type="text" dir="auto" aria-label=${t("Username")} maxlength="64" autocomplete="username"
           autocapitalize="off" spellcheck=${false} data-first=${!login.username || undefined} value=${username}
-          onInput=${(/** @type {any} */ event) => edit(setUsername)(event.target.value)} />
+          readonly=${isFixed} onInput=${(/** @type {any} */ event) => edit(setUsername)(event.target.value)} />
       </label>
+      ${isFixed && html`<p class="soft small">${t("Only an administrator can change your username.")}</p>`}
       ${(needsPassword || !isRequired) && html`
         <label>${t("New password")}
           <${PasswordField} label=${t("New password")} autocomplete="new-password" data-first value=${password}
@@ -156,7 +158,7 @@ export function AccountSettings({ chat, server }) {
         ? t("Forgot your password? Just enter a new one. Your other devices will be notified.")
         : t("With a username and password, you can sign in on any device.")}
     </p>
-    <${LoginForm} chat=${chat} login=${login} action=${t("Save")} onSaved=${reload} />
+    <${LoginForm} chat=${chat} server=${server} login=${login} action=${t("Save")} onSaved=${reload} />
     <p class="soft small">${t("You can also sign in with your user ID: {id}", { id: chat.user_id })}</p>
     ${oidc && login.oidc_linked && html`<p class="soft small">${t("This account is linked to single sign-on.")}</p>`}
     ${canLink && html`
@@ -297,9 +299,10 @@ export function AccountNotices({ session, server }) {
         `}
         ${(isReset || needsSignIn) && html`
           <p class="soft">${passwordHint}</p>
-          <${LoginForm} chat=${chat} login=${own} action=${t(
+          <${LoginForm} chat=${chat} server=${server} login=${own} action=${t(
             "Save",
-          )} isRequired=${!isReset} isAlternative=${offersPasskey}
+          )} isRequired=${!isReset}
+            isAlternative=${offersPasskey}
             onSaved=${onSaved} />
         `}
         ${needsCode && !needsSignIn && html`
@@ -351,8 +354,8 @@ export function SignOut({ chat, server, onSignOut }) {
     ${problem} ${unsecured && html`
       <${Dialog} title=${t("Secure your account")} onClose=${() => setUnsecured(null)}>
         <p class="soft">${t("This is your only device. You need a username and password to sign in again.")}</p>
-        <${LoginForm} chat=${chat} login=${unsecured} action=${t("Save and sign out")} isRequired onSaved=${() =>
-          onSignOut()} />
+        <${LoginForm} chat=${chat} server=${server} login=${unsecured} action=${t("Save and sign out")} isRequired
+          onSaved=${() => onSignOut()} />
         <button type="button" class="button bad" onClick=${() => signOutAnyway(loss)}>${t("Sign out anyway")}</button>
         <//>
     `}

@@ -1,0 +1,190 @@
+// Importing people from a CSV file: first the plan, then the links.
+
+/** @import { Json } from "./api.js" */
+/** @import { Child } from "./dom.js" */
+
+import { isAdministrator } from "./administrator.js";
+import { request } from "./api.js";
+import {
+  actions,
+  button,
+  download,
+  el,
+  facts,
+  filledTable,
+  groupLink,
+  isolated,
+  nodes,
+  note,
+  personLink,
+  problem,
+  section,
+  tag,
+} from "./dom.js";
+
+/** In base64, an administrator's file must fit into a request of the client port. */
+const FILE_KB_MAX = isAdministrator ? 700 : 2_000;
+
+/** @param {File} file */
+async function base64(file) {
+  if (file.size > FILE_KB_MAX * 1_000) {
+    throw new Error(`The file is larger than ${FILE_KB_MAX} KB. Remove the columns that the import does not need.`);
+  }
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
+}
+
+/** @param {number} count */
+const people = (count) => count === 1 ? "1 person" : `${count} people`;
+
+/** @param {Json} entry A person or a group, which has no ID before it exists. */
+function link({ user_id, group_id, name }) {
+  return user_id ? personLink(user_id, name) : group_id ? groupLink(group_id, name) : isolated(name);
+}
+
+/** Everything that an import changes, with what it takes away first. @param {Json} outcome @returns {Child[][]} */
+function changes({ people: rows, groups, sync }) {
+  /** @type {(list: Json[] | undefined, cells: (each: Json) => Child[]) => Child[][]} */
+  const each = (list = [], cells) => list.map(cells);
+  /** @param {(row: Json) => boolean} isWanted @returns {Json[]} */
+  const listed = (isWanted) => rows.filter(isWanted);
+  return [
+    ...each(sync?.suspended, (person) => [link(person), tag("Suspend", "bad"), "No longer listed"]),
+    ...each(sync?.spared, (person) => [
+      link(person),
+      tag("No change"),
+      "No longer listed, but only the operator can suspend an administrator",
+    ]),
+    ...(sync?.removed ?? []).flatMap((/** @type {Json} */ group) =>
+      each(group.people, (person) => [link(person), tag("Remove", "bad"), el("span", {}, "From ", link(group))])
+    ),
+    ...each(listed((row) => row.unsuspended), (person) => [link(person), tag("Unsuspend", "good"), "Listed again"]),
+    ...each(groups.filter((/** @type {Json} */ group) => group.added), (group) => [
+      link(group),
+      tag(group.new ? "New group" : "Add members", "good"),
+      el(
+        "div",
+        {},
+        people(group.added),
+        group.new ? note("Not end-to-end encrypted") : note("Group created by ", personLink(group.created_by, "")),
+        group.encrypted && note("Encrypted: a member must let them in"),
+      ),
+    ]),
+    ...each(listed((row) => ["new", "renewed"].includes(row.status)), (person) => [
+      link(person),
+      tag(person.status === "new" ? "New person" : "New link", "good"),
+      isolated(person.email ?? person.username ?? `Line ${person.line}`),
+    ]),
+  ];
+}
+
+/** @param {Json} outcome */
+function summary(outcome) {
+  const created = outcome.people.filter((/** @type {Json} */ row) => row.status === "new").length;
+  /** @type {[string, Child][]} */
+  const figures = [["New", created], ["Already here", outcome.people.length - created]];
+  if (outcome.sync) figures.push(["Suspended", `${outcome.sync.suspended.length} of ${outcome.sync.imported}`]);
+  const ignored = outcome.ignored_columns.join(", ");
+  return [facts(figures), ignored && note("Ignored columns: ", isolated(ignored))];
+}
+
+/** @param {Json} outcome */
+const changesTable = (outcome) => filledTable(["Name", "Change", "Detail"], changes(outcome), "Nothing changes.");
+
+/** @param {Json} outcome */
+function resultView(outcome) {
+  const hasLinks = outcome.people.some((/** @type {Json} */ row) => row.url);
+  // The byte order mark makes spreadsheets read it as UTF-8.
+  const save = () => download(new Blob(["\ufeff", outcome.csv], { type: "text/csv" }), "links.csv");
+  const advice = "Each link signs in once, within 30 days. Give it only to its owner." +
+    (isAdministrator ? " Download them now: they are not shown again." : "");
+  const links = hasLinks &&
+    el("div", { className: "step" }, el("p", {}, advice), actions(button("Download links", save, "")));
+  return section("Imported", ...summary(outcome), links, changesTable(outcome));
+}
+
+/** @param {Json} outcome @param {(isForced: boolean) => Promise<void>} run */
+function planView(outcome, run) {
+  const force = el("input", { type: "checkbox", required: true });
+  const status = el("div", {}), submit = el("button", { className: "button" }, "Import");
+  const warning = outcome.sync?.needs_force && [
+    el("p", { className: "notice" }, "This suspends more than a tenth of the imported people. Is the file complete?"),
+    el("label", { className: "choice" }, force, `Suspend ${people(outcome.sync.suspended.length)}`),
+  ];
+  const form = el("form", { className: "step" }, ...warning || [], status, actions(submit));
+  form.onsubmit = async (event) => {
+    event.preventDefault();
+    submit.disabled = true;
+    status.replaceChildren();
+    await run(force.checked).catch((error) => status.replaceChildren(problem(error)));
+    submit.disabled = false;
+  };
+  return section("Plan", note("Nothing has changed yet."), ...summary(outcome), changesTable(outcome), form);
+}
+
+/** The plan or the result. It stays while the operator looks at a person, because the result has the only copy of links. */
+const output = el("div", {});
+let isPlanShown = false;
+
+/** @param {HTMLElement | undefined} view @param {boolean} isPlan */
+function show(view, isPlan) {
+  isPlanShown = isPlan;
+  output.replaceChildren(...nodes([view]));
+  view?.scrollIntoView({ block: "nearest" });
+}
+
+export async function importPage() {
+  // Fails like the other pages for somebody who is not signed in.
+  await request("GET", "/session");
+  const file = el("input", { type: "file", accept: ".csv,.tsv,.txt,text/csv", required: true, className: "field" });
+  const sync = el("input", { type: "checkbox" });
+  const submit = el("button", { className: "button" }, "Show the plan");
+  const status = el("div", {});
+  const form = el(
+    "form",
+    { className: "step" },
+    el(
+      "p",
+      {},
+      "The file needs a column “name”, and may have “username”, “email” and “groups”. Each new person gets a link to " +
+        "sign in.",
+    ),
+    el("label", {}, "CSV file", file),
+    el(
+      "label",
+      { className: "choice" },
+      sync,
+      "The file lists everybody: suspend imported people who are missing, and follow changed groups",
+    ),
+    status,
+    actions(submit),
+  );
+  const controls = el("fieldset", {}, form);
+
+  /** Nothing can be changed while a request is under way. @param {Json} body */
+  async function send(body) {
+    controls.disabled = true;
+    try {
+      return await request("POST", "/users", body);
+    } finally {
+      controls.disabled = false;
+    }
+  }
+
+  form.onchange = () => isPlanShown && show(undefined, false);
+  form.onsubmit = async (event) => {
+    event.preventDefault();
+    status.replaceChildren();
+    if (isPlanShown) show(undefined, false);
+    try {
+      const body = { file: await base64(/** @type {FileList} */ (file.files)[0]), sync: sync.checked };
+      const plan = await send({ ...body, dry_run: true });
+      /** @param {boolean} force */
+      const run = async (force) => show(resultView(await send({ ...body, force, plan: plan.sync?.plan })), false);
+      show(planView(plan, run), true);
+    } catch (error) {
+      status.replaceChildren(problem(error));
+    }
+  };
+  return [section("Import people", controls), output];
+}
