@@ -28,11 +28,9 @@ enum HeapSettings {
         }
         let variables = environment.map { strdup("\($0.key)=\($0.value)") }
         defer { for variable in variables { free(variable) } }
-        // The new program would keep this thread's blocked signals.
-        var none = sigset_t()
-        sigemptyset(&none)
-        pthread_sigmask(SIG_SETMASK, &none, nil)
+        EarlySignals.holdAcrossExec()
         execve(program, CommandLine.unsafeArgv, variables + [nil])
+        EarlySignals.handle()
     }
 
     /// The path of the library, if it is installed and can be used.

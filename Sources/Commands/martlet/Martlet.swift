@@ -25,7 +25,10 @@ struct Martlet: AsyncParsableCommand {
     func run() throws { throw CommandFailure(.usage, "missing subcommand\n\n" + Martlet.helpMessage()) }
 
     static func main() async {
+        if CommandLine.arguments.dropFirst().first == "node" { EarlySignals.handle() }
         StandardStream.prepare()
+        // Only Dispatch writes to syslog: a notice for each thread whose priority it may not raise, which is harmless.
+        setlogmask((1 << LOG_NOTICE) - 1)
         // Several commands open the state store, which keeps all its tables open.
         raiseFileLimit()
         do {

@@ -27,6 +27,8 @@ final class NodeAssembly: Sendable {
     private let configuration: NodeConfiguration
     private let secrets: NodeSecrets
     private let keys: NIOLockedValueBox<GossipKeyRing>
+    /// A reload while the node starts does not reach the parts that already have their keys, so it is repeated.
+    private let wasReloaded = NIOLockedValueBox(false)
     private let directory: DataDirectory
     private let logger: Logger
     private let group: MultiThreadedEventLoopGroup
@@ -181,6 +183,7 @@ final class NodeAssembly: Sendable {
         let running = try await assemble(
             identity, node: node, cluster: cluster, transport: transport, memory: memory)
         self.running.withLockedValue { $0 = running }
+        if wasReloaded.withLockedValue({ $0 }) { await reloadKeys() }
         if configuration.node.acceptsClients {
             _ = try await ListeningSockets.open(configuration.listen.client, key: "listen.client") {
                 try await running.gateway.start()
@@ -414,6 +417,7 @@ final class NodeAssembly: Sendable {
         do {
             let ring = try NodeProcess.gossipKeys(try configuration.secrets())
             keys.withLockedValue { $0 = ring }
+            wasReloaded.withLockedValue { $0 = true }
             if let running = running.withLockedValue({ $0 }) {
                 running.ports.transport.setKeys(ring.keys.map(\.bytes))
                 await running.gossip.rekey(

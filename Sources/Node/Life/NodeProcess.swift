@@ -70,11 +70,18 @@ package enum NodeProcess {
     /// second one stops it at once. SIGHUP reloads gossip keys, certificates and the identity provider's keys.
     package static func run(configuration: NodeConfiguration) async throws {
         let logger = Logger(label: "martlet")
+        // Signals wait in this sequence until the node can act on them.
+        let signals = await UnixSignalsSequence(trapping: .sigterm, .sigint, .sighup)
+        if let manager = ServiceManager() {
+            // An invalid file must fail the start. The files are read again below, because certbot's hook reloads only
+            // a service that has started, and may replace them until then.
+            _ = try await NodeCredentials(configuration)
+            if !manager.reportStarted() { logger.warning("cannot tell systemd that the node has started") }
+        }
         let credentials = try await NodeCredentials(configuration)
         for warning in configuration.warnings + credentials.secrets.warnings { logger.warning("\(warning)") }
         let assembly = try NodeAssembly(
             configuration: configuration, credentials: credentials, logger: logger)
-        let signals = await UnixSignalsSequence(trapping: .sigterm, .sigint, .sighup)
         let service = Task { try await assembly.run() }
         let watcher = Task {
             var count = 0

@@ -1,0 +1,27 @@
+import Foundation
+
+/// A node's signals from the start of the program until `NodeProcess` traps them.
+package enum EarlySignals {
+    /// The node has read no file yet, so SIGHUP has nothing to reload, and SIGTERM and SIGINT have nothing to drain.
+    package static func handle() {
+        signal(SIGHUP, SIG_IGN)
+        for number in [SIGTERM, SIGINT] { signal(number) { _ in _exit(0) } }
+        var held = endings
+        pthread_sigmask(SIG_UNBLOCK, &held, nil)
+    }
+
+    /// Call this before `execve`. The new program starts with this thread's mask and without handlers, so a signal must
+    /// wait there until it calls `handle`. An ignored signal stays ignored.
+    static func holdAcrossExec() {
+        var held = endings
+        pthread_sigmask(SIG_SETMASK, &held, nil)
+    }
+
+    private static var endings: sigset_t {
+        var set = sigset_t()
+        sigemptyset(&set)
+        sigaddset(&set, SIGTERM)
+        sigaddset(&set, SIGINT)
+        return set
+    }
+}
