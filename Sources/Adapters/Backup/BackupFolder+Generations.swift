@@ -79,6 +79,13 @@ extension BackupFolder {
         return try await expand(found, known: &known)
     }
 
+    /// The readable generations whose runs followed that of `manifest`, oldest first, without their partitions' lists.
+    package func generations(after manifest: BackupManifest) async throws -> [BackupManifest] {
+        var roots: [BackupManifest] = []
+        _ = try await readRoots { roots.append($0) }
+        return Array(roots.drop { $0.sha256 != manifest.sha256 }.dropFirst())
+    }
+
     /// `nil` if there are no generations.
     private func root(at time: BackupTime) async throws -> BackupManifest? {
         var found: (manifest: BackupManifest, begun: BackupTime)?

@@ -35,15 +35,19 @@ package struct ClusterRestorer {
     private let configuration: NodeConfiguration
     private let expectNodes: Int
     private let partitionCount: Int
+    private let commands: [AdminCommand]
 
     /// The new cluster gets the name in the backup, whatever `cluster.name` says.
     ///
-    /// - Parameter partitions: `nil` keeps the backup's count.
+    /// - Parameters:
+    ///   - partitions: `nil` keeps the backup's count.
+    ///   - commands: applied to the restored data before the cluster accepts clients.
     package init(
         _ backup: BackupGeneration, at address: BackupAddress, configuration: NodeConfiguration,
         expectNodes: Int,
-        partitions: Int?
+        partitions: Int?, commands: [AdminCommand] = []
     ) {
+        self.commands = commands
         self.backup = backup
         self.address = address
         self.configuration = configuration
@@ -58,6 +62,13 @@ package struct ClusterRestorer {
         guard try directory.readIdentity() == nil else { return }
         try NodeProcess.refuseBesideACluster(configuration, secrets: configuration.secrets())
         try directory.beginRestore()
+    }
+
+    /// Throws if the directory belongs to a cluster, unless that still waits for its backup.
+    static func requireUnfinished(_ configuration: NodeConfiguration) throws {
+        let directory = try DataDirectory(path: configuration.dataDirectory)
+        guard try directory.readIdentity() != nil, try RestorePlan.read(in: directory) == nil else { return }
+        throw DataDirectoryFailure.alreadyFormed(path: directory.path)
     }
 
     private var storesFilesInBucket: Bool { configuration.media?.takesUploads == true }
@@ -80,8 +91,14 @@ package struct ClusterRestorer {
         if loader != nil {
             try loader?.convert(
                 RestoreSettings(number: drawn.number, begun: backup.begun), count: partitionCount)
+            for command in commands {
+                _ = try loader?.change(command.partition(count: partitionCount)) {
+                    ChatMachine().apply(.admin(command), in: &$0)
+                }
+            }
             try loader?.store.flush()
         } else {
+            try RestorePlan.write(commands, to: directory)
             try RestorePlan(
                 address: address, generation: backup.manifest.sha256, number: drawn.number.raw,
                 isNumberNoted: drawn.isNoted, partitions: partitionCount, expectedNodes: expectNodes,
@@ -104,6 +121,7 @@ package struct ClusterRestorer {
             )
         else { return nil }
         plan.address = address
+        try RestorePlan.write(commands, to: directory)
         try plan.write(to: directory)
         return Outcome(
             clusterID: cluster, partitions: partitionCount, restoreNumber: Int(plan.number),
@@ -159,9 +177,10 @@ package struct ClusterRestorer {
         -> [LogItem]
     {
         var metadata = ClusterMetadata()
+        let isUnchanged = states != nil && self.commands.isEmpty
         var commands: [MetadataCommand] = [
             .form(formation),
-            .raiseFeatureLevel(states == nil ? FeatureLevel.supported : backup.settings.featureLevel),
+            .raiseFeatureLevel(isUnchanged ? backup.settings.featureLevel : FeatureLevel.supported),
         ]
         if let key = backup.settings.accountKey { commands.append(.keepAccountKey(try Self.bytes(key))) }
         for command in commands { _ = metadata.apply(command) }

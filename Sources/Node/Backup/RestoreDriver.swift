@@ -62,6 +62,7 @@ struct RestoreDriver: Sendable {
             }
         }
         try await forAllPartitions { _ = try await perform(.finish, in: $0) }
+        try await apply(RestorePlan.commands(in: directory))
         while running.state.metadata.isRestoring {
             running.ports.proposeMetadata(MetadataCommand.setRestoring(false).encoded())
             try await Task.sleep(for: .milliseconds(200))
@@ -147,6 +148,20 @@ struct RestoreDriver: Sendable {
                 .forEach(atOnce: Self.requestsAtOnce) { _ = try await perform(.inbox($1), in: $0) }
             cursor = progress.next
         } while cursor != nil
+    }
+
+    /// Each command has an audit entry, which makes it idempotent.
+    private func apply(_ commands: [AdminCommand]) async throws {
+        try await commands.filter { $0.change == .audit }.forEach(atOnce: Self.requestsAtOnce) {
+            try await apply($0)
+        }
+        for command in commands where command.change != .audit { try await apply(command) }
+    }
+
+    private func apply(_ command: AdminCommand) async throws {
+        let result = await running.clusterAccess.perform(.admin(.write(command.change, command.audit)))
+        // What is gone already needs no second removal.
+        if case .refused(let refusal) = result, refusal.code != .notFound { throw refusal }
     }
 
     private func forAllPartitions(_ body: @escaping @Sendable (PartitionID) async throws -> Void) async throws

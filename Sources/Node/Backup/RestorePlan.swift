@@ -1,10 +1,14 @@
 import Backup
+import Codec
 import Foundation
+import Model
 
 /// The file `RESTORE_PLAN` in the first node's data directory: a restore that this node still has to finish. It contains the
 /// backup's key and credentials, and is removed at the end.
 struct RestorePlan: Codable, Sendable {
     private static let fileName = "RESTORE_PLAN"
+    /// A file of its own, because the plan is written again after every partition.
+    private static let commandsFileName = "RESTORE_COMMANDS"
 
     var address: BackupAddress
     /// The checksum of the generation's manifest.
@@ -31,5 +35,18 @@ struct RestorePlan: Codable, Sendable {
         try directory.write(self, named: Self.fileName)
     }
 
-    static func remove(from directory: DataDirectory) { unlink("\(directory.path)/\(fileName)") }
+    /// What the cluster applies once the backup is loaded.
+    static func commands(in directory: DataDirectory) throws -> [AdminCommand] {
+        try (directory.read([Data].self, named: commandsFileName) ?? []).map {
+            try AdminCommand(decoding: Array($0))
+        }
+    }
+
+    static func write(_ commands: [AdminCommand], to directory: DataDirectory) throws {
+        try directory.write(commands.map { Data($0.encoded()) }, named: commandsFileName)
+    }
+
+    static func remove(from directory: DataDirectory) {
+        for name in [fileName, commandsFileName] { unlink("\(directory.path)/\(name)") }
+    }
 }

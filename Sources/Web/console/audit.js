@@ -35,6 +35,7 @@ const ACTIONS = {
   "report.dismiss": "Dismissed a report",
   "report.delete": "Deleted a reported message",
   "report.suspend": "Resolved a report by suspension",
+  "cluster.restore": "Restored an earlier backup",
   "node.drain": "Drained a node",
   "node.undrain": "Returned a node to service",
   "node.leave": "Removed a node",

@@ -19,6 +19,8 @@ struct RestoreCommand: AsyncParsableCommand {
 
     @OptionGroup var generation: GenerationOption
 
+    @OptionGroup var repetition: RepeatOptions
+
     @OptionGroup var options: ConfigurationOptions
 
     @Option(help: "Reject clients until this many nodes are up and all partitions are replicated.")
@@ -42,9 +44,11 @@ struct RestoreCommand: AsyncParsableCommand {
         var bytes: Int
         var seconds: Double
         var loaded: Bool
+        var repeated: [NewerGenerations.Item]
+        var undone: [NewerGenerations.Item]
 
         private enum CodingKeys: String, CodingKey {
-            case cluster, time, partitions, bytes, seconds, loaded
+            case cluster, time, partitions, bytes, seconds, loaded, repeated, undone
             case clusterID = "cluster_id"
             case restoreNumber = "restore_number"
         }
@@ -53,6 +57,10 @@ struct RestoreCommand: AsyncParsableCommand {
     func validate() throws {
         guard (1...1_000).contains(expectNodes) else {
             throw ValidationError("--expect-nodes must be between 1 and 1000")
+        }
+        if repetition.repeats != nil, generation.time == nil {
+            throw ValidationError(
+                "--repeat and --no-repeat need --at; the newest generation has none after it")
         }
         guard let partitions else { return }
         guard (1...65_536).contains(partitions), partitions.nonzeroBitCount == 1 else {
@@ -68,14 +76,21 @@ struct RestoreCommand: AsyncParsableCommand {
                 "this node is a gateway (node.weight is 0); count the storage nodes in --expect-nodes")
         }
         let address = try backup.address()
+        var (repeated, undone): ([NewerGenerations.Item], [NewerGenerations.Item]) = ([], [])
         let (manifest, outcome, progress) = try await BackupFolder.open(address, for: .read) { folder in
             let manifest = try await folder.generation(at: generation.time)
 
             try ClusterRestorer.reserveDirectory(of: configuration)
+            let newer = try await compare(manifest, in: folder, configuration)
+            let items = newer?.items ?? []
+            let chosen = try repetition.choose(among: items, since: manifest.time, mayAsk: !json)
+            repeated = chosen.sorted().map { items[$0] }
+            undone = items.indices.filter { !chosen.contains($0) }.map { items[$0] }
             let progress = CopyProgress("partitions", of: manifest.partitions.count, isSilent: json)
             let restorer = ClusterRestorer(
                 try await BackupGeneration(manifest, in: folder) { progress.add(bytes: $0) }, at: address,
-                configuration: configuration, expectNodes: expectNodes, partitions: partitions)
+                configuration: configuration, expectNodes: expectNodes, partitions: partitions,
+                commands: newer?.commands(repeating: chosen) ?? [])
             return (
                 manifest, try await restorer.restore(loadsNow: loadNow) { progress.add(done: 1) }, progress
             )
@@ -88,10 +103,13 @@ struct RestoreCommand: AsyncParsableCommand {
                     cluster: manifest.cluster, clusterID: outcome.clusterID, time: manifest.time,
                     partitions: outcome.partitions, restoreNumber: outcome.restoreNumber,
                     bytes: progress.bytes,
-                    seconds: (progress.seconds * 1_000).rounded() / 1_000, loaded: outcome.isLoaded))
+                    seconds: (progress.seconds * 1_000).rounded() / 1_000, loaded: outcome.isLoaded,
+                    repeated: repeated, undone: undone))
         }
-        let next =
-            "next: run 'martlet node' with this configuration, then start the other nodes with empty data directories"
+        if !repeated.isEmpty {
+            print("repeating \(repeated.count) of \(repeated.count + undone.count) later changes")
+        }
+        let next = Self.nextStep(for: configuration)
         guard outcome.isLoaded else {
             return print(
                 """
@@ -105,6 +123,36 @@ struct RestoreCommand: AsyncParsableCommand {
         print(
             "restored '\(manifest.cluster)' as of \(manifest.time) into \(configuration.dataDirectory)\n\(next)"
         )
+    }
+
+    private func compare(
+        _ manifest: BackupManifest, in folder: BackupFolder, _ configuration: NodeConfiguration
+    )
+        async throws -> NewerGenerations?
+    {
+        guard generation.time != nil, repetition.repeats != false else { return nil }
+        let newer = try await NewerGenerations(
+            than: BackupGeneration(manifest, in: folder), configuration: configuration)
+        for failure in newer?.failures ?? [] { StandardStream.error.write("warning: \(failure)\n") }
+        if let last = newer?.times.last {
+            StandardStream.error.write("note: the backup knows nothing that happened after \(last)\n")
+        }
+        return newer
+    }
+
+    private static func nextStep(for node: NodeConfiguration) -> String {
+        let others = "then start the other nodes with empty data directories"
+        guard node.file == PackagedService.file else {
+            return "next: run 'martlet node' with this configuration, \(others)"
+        }
+        let start =
+            "next: run 'sudo systemctl enable --now martlet'\(node.seeds.isEmpty ? "" : ", " + others)"
+        guard let name = Certbot(for: node)?.domain else {
+            return start + "\nOn a new server, also run 'sudo systemctl enable --now martlet-backup.timer'."
+        }
+        return start
+            + "\nOn a new server, backups, certificate renewal and the relay are off until you run "
+            + "'sudo martlet setup \(name) --email ADDRESS', with the options of its first run."
     }
 
     private func warn(

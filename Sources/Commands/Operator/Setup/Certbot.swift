@@ -71,3 +71,11 @@ struct Certbot {
         try SystemTool.require([Self.hook], environment: ["RENEWED_LINEAGE": lineage])
     }
 }
+
+extension Certbot {
+    /// `nil` if the node has no public URL.
+    init?(for node: NodeConfiguration) {
+        guard let address = node.clientURL.flatMap({ WebAddress($0) }) else { return nil }
+        self.init(domain: address.server.host)
+    }
+}

@@ -1,0 +1,93 @@
+import ArgumentParser
+import CommandKit
+import Foundation
+import Node
+import NodeConfig
+
+/// Decides which suspensions, erasures and revocations of the newer generations a restore repeats.
+struct RepeatOptions: ParsableArguments {
+    @Flag(
+        name: .customLong("repeat"), inversion: .prefixedNo,
+        help: ArgumentHelp(
+            "With --at, repeat what the newer generations suspended, erased and revoked.",
+            discussion:
+                "Without either flag, the command lists it, and asks if it runs on a terminal. --no-repeat does not read those generations."
+        ))
+    var repeats: Bool?
+
+    @Option(
+        help: ArgumentHelp("Repeat nothing about this target in the list; may be repeated.", valueName: "id"))
+    var except: [String] = []
+
+    func validate() throws {
+        if !except.isEmpty, repeats != true { throw ValidationError("--except needs --repeat") }
+    }
+
+    /// Lists the items on standard error.
+    ///
+    /// - Returns: the indices of those to repeat.
+    func choose(among items: [NewerGenerations.Item], since time: String, mayAsk: Bool) throws -> Set<Int> {
+        let offered = items.indices.filter { items[$0].repeatable }
+        if !items.isEmpty {
+            var table = TextTable(["change", "target", "name", "detail"])
+            for item in items { table.add([Self.label(item), item.target, item.name ?? "-", item.detail]) }
+            note("The restore undoes these changes, which were made after \(time):\n\n\(table.text)\n")
+        }
+        // A mistyped ID would erase the very person whom the restore is for.
+        if let unknown = except.first(where: { id in !items.contains { $0.target == id } }) {
+            throw CommandFailure(
+                .usage,
+                "--except names '\(unknown.printable)', which no newer generation has changed; nothing was restored"
+            )
+        }
+        if offered.count < items.count {
+            note(
+                "Changes marked * cannot be repeated here. Reset or suspend those users when the cluster is up."
+            )
+        }
+        if offered.isEmpty { return [] }
+        if repeats == true { return Set(offered.filter { !except.contains(items[$0].target) }) }
+        guard mayAsk, isatty(STDIN_FILENO) == 1, isatty(STDERR_FILENO) == 1 else {
+            note(
+                "warning: none of them is repeated. To repeat them, empty the data directory and run this command "
+                    + "again with --repeat.")
+            return []
+        }
+        switch try ask("Repeat them before the cluster accepts clients?", ["yes", "no", "choose"]) {
+        case "yes": return Set(offered)
+        case "no": return []
+        default:
+            return Set(
+                try offered.filter { index in
+                    let item = items[index]
+                    let words = [Self.label(item), item.target, item.name ?? "", item.detail].filter {
+                        !$0.isEmpty
+                    }
+                    return try ask("Repeat: \(words.joined(separator: ", ").printable)?", ["yes", "no"])
+                        == "yes"
+                })
+        }
+    }
+
+    private static func label(_ item: NewerGenerations.Item) -> String {
+        let labels = [
+            "user.erase": "erased", "user.suspend": "suspended", "user.admin_revoke": "administrator removed",
+            "user.sign_out": "device signed out", "user.password": "password changed",
+            "invite.revoke": "invite revoked or used up", "group.revoke_hook": "webhook revoked",
+        ]
+        return (labels[item.action] ?? item.action) + (item.repeatable ? "" : " *")
+    }
+
+    private func ask(_ question: String, _ answers: [String]) throws -> String {
+        while true {
+            StandardStream.error.write("\(question) [\(answers.joined(separator: "/"))] ")
+            guard let line = readLine() else {
+                throw CommandFailure(.failed, "stopped; nothing was restored")
+            }
+            let typed = line.trimmingCharacters(in: .whitespaces).lowercased()
+            if !typed.isEmpty, let answer = answers.first(where: { $0.hasPrefix(typed) }) { return answer }
+        }
+    }
+
+    private func note(_ text: String) { StandardStream.error.write(text + "\n") }
+}
