@@ -64,10 +64,29 @@ struct CheckConfiguration: AsyncParsableCommand {
             warnings += try await NodeCredentials(configuration).warnings
             try DataDirectory.check(configuration)
         }
-        for warning in warnings {
+        let missing = files ? [] : Self.missingFiles(of: configuration)
+        for warning in warnings + missing {
             StandardStream.error.write("\(file): warning: \(warning)\n")
         }
-        // The systemd unit runs this command before the node, so a log that cannot be written must not fail it.
-        StandardStream.output.write("\(file): fine\n")
+        // A unit may run this command before the node, so a log that cannot be written must not fail it.
+        let verdict = missing.isEmpty ? "fine" : "valid, but a node cannot start without the missing files"
+        StandardStream.output.write("\(file): \(verdict)\n")
+    }
+
+    /// No error, because the file may be meant for another host. Files that this user cannot read are not reported.
+    private static func missingFiles(of configuration: NodeConfiguration) -> [String] {
+        var problems: [(key: String, reason: String)] = []
+        do { _ = try configuration.secrets() } catch { problems = error.problems.map { ($0.key, $0.reason) } }
+        let suffix = ": no such file"
+        var paths = problems.filter { $0.reason.hasSuffix(suffix) }.map {
+            ($0.key, String($0.reason.dropLast(suffix.count)))
+        }
+        let tls = configuration.tls
+        for (port, files) in [("client", tls.client), ("peer", tls.peer), ("admin", tls.admin)] {
+            for (key, path) in [("cert", files?.certificate), ("key", files?.key), ("ca", files?.authority)] {
+                if let path { paths.append(("tls.\(port).\(key)", path)) }
+            }
+        }
+        return paths.filter { access($0.1, F_OK) != 0 && errno == ENOENT }.map { "\($0): \($1)\(suffix)" }
     }
 }
