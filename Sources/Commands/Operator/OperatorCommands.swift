@@ -5,7 +5,8 @@ package enum OperatorCommands {
     /// In the order in which `martlet --help` lists them.
     package static let all: [any ParsableCommand.Type] = [
         Setup.self, Doctor.self,
-        Initialise.self, RunNode.self, Status.self, Locate.self, Drain.self, Undrain.self, Leave.self,
+        Initialise.self, RunNode.self, Status.self, WaitForNode.self, Locate.self, Drain.self, Undrain.self,
+        Leave.self,
         Decommission.self, Replace.self, Transfer.self, MintToken.self, InviteCommand.self, UserCommand.self,
         GroupCommand.self, ReportCommand.self, ShowAudit.self, OpenConsole.self,
         CheckConfiguration.self, BackupCommand.self, RestoreCommand.self, MediaCommand.self, VerifyChain.self,

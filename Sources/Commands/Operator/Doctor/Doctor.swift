@@ -8,7 +8,7 @@ struct Doctor: AsyncParsableCommand {
         commandName: "doctor", abstract: "Check this server through its public address.",
         discussion: """
             Checks DNS, the port, the certificate, a WebSocket, an upload, the push keys, the relay for calls, the \
-            bucket, the clock, the disk and the age of the backup, and says what to do about each failure. \
+            bucket, the services and timers, the clock, the disk, the backup and its copy off site, and says what to do about each failure. \
             Exits with 1 if any check fails. Run it as root: it signs a token for a temporary user, and erases that user afterward.
             """)
 
@@ -35,7 +35,10 @@ struct Doctor: AsyncParsableCommand {
         if let media = (overridden ?? service.node).media {
             findings.append(await BucketCheck.finding(media.bucket))
         }
-        if let renewal = host.renewal() { findings.append(renewal) }
+        // The package's units say nothing about a node with another configuration.
+        if URL(fileURLWithPath: config).standardized.path == PackagedService.file {
+            findings += ServiceChecks(service.node).findings
+        }
         findings += [
             await host.clock(proxyOffset: outside.proxyClockOffset), host.disk(), await host.backup(),
         ]

@@ -16,24 +16,11 @@ struct HostChecks {
 
     let service: PackagedService
     private var node: NodeConfiguration { service.node }
-    private var certbot: Certbot? {
-        node.clientURL.flatMap { WebAddress($0) }.map { Certbot(domain: $0.server.host) }
-    }
 
     func readiness() async -> Finding {
-        guard let reason = await service.obstacle() else { return .ok("node", "ready") }
+        guard let reason = await service.admin.obstacle() else { return .ok("node", "ready") }
         return .failed(
             "node", reason, "Run 'sudo systemctl start martlet', and read 'journalctl -u martlet'.")
-    }
-
-    /// `nil` unless `martlet setup` has arranged the renewal on this host.
-    func renewal() -> Finding? {
-        guard access(Certbot.hook, F_OK) == 0, certbot?.authority != nil else { return nil }
-        return ["certbot.timer", "snap.certbot.renew.timer"].contains(where: Self.isActive)
-            ? .ok("renewal", "certbot's timer is running")
-            : .failed(
-                "renewal", "certbot's timer is not running",
-                "Run 'sudo systemctl enable --now certbot.timer'.")
     }
 
     func pushKey(served server: PublicChecks.Server?) -> Finding {
@@ -78,7 +65,7 @@ struct HostChecks {
     }
 
     private func authorityClockOffset() async -> Double? {
-        guard let endpoint = certbot?.authority.flatMap({ Endpoint($0) }),
+        guard let endpoint = Certbot(for: node)?.authority.flatMap({ Endpoint($0) }),
             let connection = try? await RESTConnection.connect(to: endpoint, timeout: .seconds(5))
         else { return nil }
         defer { connection.close() }
@@ -112,10 +99,10 @@ struct HostChecks {
     }
 
     func backup() async -> Finding {
-        guard let metrics = try? await service.get("/metrics"), metrics.status == 200 else {
+        guard let metrics = try? await service.admin.answer(to: "/metrics"), metrics.status == 200 else {
             return Finding(check: "backup", status: .skipped, detail: "not checked")
         }
-        let isScheduled = Self.isActive("martlet-backup.timer")
+        let isScheduled = UnitState(asking: "martlet-backup.timer").isActive
         let advice =
             isScheduled
             ? "Run 'sudo systemctl start martlet-backup', and read 'journalctl -u martlet-backup'."
@@ -141,9 +128,5 @@ struct HostChecks {
         return metrics.split(separator: "\n").first { $0.hasPrefix(name) }.flatMap {
             Double($0.dropFirst(name.count))
         }
-    }
-
-    private static func isActive(_ unit: String) -> Bool {
-        SystemTool.run(["systemctl", "is-active", "--quiet", unit]).succeeded
     }
 }

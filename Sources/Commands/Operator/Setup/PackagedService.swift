@@ -1,14 +1,12 @@
 import ArgumentParser
 import CommandKit
 import Foundation
-import MartletClient
-import NIOCore
-import NIOHTTP1
 import NodeConfig
 
 /// The node that the package's systemd unit runs.
 struct PackagedService {
     static let file = "/etc/martlet/martlet.yaml"
+    static let offsiteFile = "/etc/martlet/restic.env"
     static let user = "martlet"
     private static let readySeconds = 90
 
@@ -21,27 +19,6 @@ struct PackagedService {
         let tls = node.tls
         let authority = tls.admin.flatMap { $0.authority ?? tls.peer?.authority }
         admin = try AdminOptions.parse(["--config=\(file)"] + (authority.map { ["--ca=\($0)"] } ?? []))
-    }
-
-    /// Why the node accepts no clients; `nil` if it does.
-    func obstacle() async -> String? {
-        struct Health: Decodable {
-            var reasons: [String]
-        }
-        do {
-            let answer = try await get("/readyz")
-            if answer.status == 200 { return nil }
-            return try admin.decode(Health.self, from: answer.text).reasons.joined(separator: "; ")
-        } catch {
-            return "\(error)"
-        }
-    }
-
-    /// An answer of the admin port that need not be JSON or a success.
-    func get(_ path: String) async throws -> RESTConnection.Answer {
-        let connection = try await RESTConnection.connect(to: admin.endpoint(), timeout: .seconds(10))
-        defer { connection.close() }
-        return try await connection.call(.GET, path, token: admin.readToken())
     }
 
     /// Forms a cluster unless there is one, and leaves the node running with the present configuration.
@@ -62,15 +39,11 @@ struct PackagedService {
         let isStale = (SetupFile.age(of: Self.file) ?? 0) < (running?.uptime_ms ?? .infinity) / 1_000
         try SystemTool.require(["systemctl", "enable", "martlet"])
         if isChanged || isStale { try SystemTool.require(["systemctl", "restart", "martlet"]) }
-        let deadline = ContinuousClock.now + .seconds(Self.readySeconds)
-        while let reason = await obstacle() {
-            guard ContinuousClock.now < deadline else {
-                throw CommandFailure(
-                    .unavailable,
-                    "the node is not ready after \(Self.readySeconds) s: \(reason)\nRead 'journalctl -u martlet', and "
-                        + "run this command again.")
-            }
-            try await Task.sleep(for: .milliseconds(200))
+        if let reason = try await admin.obstacle(after: Self.readySeconds) {
+            throw CommandFailure(
+                .unavailable,
+                "the node is not ready after \(Self.readySeconds) s: \(reason)\nRead 'journalctl -u martlet', and "
+                    + "run this command again.")
         }
         return isNew
     }

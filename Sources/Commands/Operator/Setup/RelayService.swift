@@ -6,7 +6,8 @@ import NodeConfig
 /// Debian's coturn, run by the package's own unit with its own configuration. `/etc/turnserver.conf` is never touched.
 struct RelayService {
     static let file = "/etc/martlet/turnserver.conf"
-    private static let secretFile = "/etc/martlet/" + RelayPlan.secretName
+    static let table = "martlet_relay_ports"
+    static let secretFile = "/etc/martlet/" + RelayPlan.secretName
     private static let unit = "martlet-relay"
 
     /// Why there is no relay. People can still chat, so the setup continues.
@@ -38,7 +39,8 @@ struct RelayService {
             throw Obstacle(
                 description: "\(Self.file) was not written by this command; move it away to get a new one")
         }
-        if text != old { try SetupFile.write(text, to: Self.file, mode: 0o640, owner: 0, group: relayGroup) }
+        // Also if the text is the same: a file from another server has another group.
+        try SetupFile.write(text, to: Self.file, mode: 0o640, owner: 0, group: relayGroup)
         // A restart interrupts calls, so a relay that is up to date and passes the test is left alone.
         var needsRestart = !isRunning || text != old
         if !needsRestart { needsRestart = await fault(secret: secret) != nil }

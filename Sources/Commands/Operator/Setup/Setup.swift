@@ -108,6 +108,7 @@ struct Setup: AsyncParsableCommand {
         let service = try PackagedService(file: file)
         let isNew = try await service.start(isChanged: !settings.isEmpty || isSecretNew)
         enable("martlet-backup.timer", for: "the nightly backup")
+        if access(PackagedService.offsiteFile, F_OK) == 0 { enableOffsiteCopy() }
         if isNew {
             attempt(["systemctl", "start", "martlet-backup.service"], else: "the first backup failed")
         }
@@ -172,6 +173,15 @@ struct Setup: AsyncParsableCommand {
         {
             _ = try NodeConfiguration.load(file: $0)
         }
+    }
+
+    /// The settings may have come from another server.
+    private func enableOffsiteCopy() {
+        guard attempt(["systemctl", "enable", "martlet-offsite.service"], else: "the off-site copy is off")
+        else { return }
+        say("The off-site copy follows each backup (martlet-offsite.service).")
+        guard SystemTool.path(of: "restic") == nil else { return }
+        StandardStream.error.write("warning: the off-site copy needs restic; run 'sudo apt install restic'\n")
     }
 
     private func enable(_ timer: String, for purpose: String) {

@@ -1,0 +1,33 @@
+import Foundation
+
+/// What systemd says about a unit.
+struct UnitState {
+    private var properties: [Substring: Substring] = [:]
+
+    /// - Parameter shown: the output of `systemctl show`.
+    init(shown: String = "") {
+        for line in shown.split(separator: "\n") {
+            let parts = line.split(separator: "=", maxSplits: 1)
+            if parts.count == 2 { properties[parts[0]] = parts[1] }
+        }
+    }
+
+    init(asking unit: String) {
+        let command = ["systemctl", "show", "--property=LoadState,ActiveState,UnitFileState,Result", unit]
+        self.init(shown: SystemTool.run(command).output)
+    }
+
+    /// False without systemd, and for a unit that the operator has masked.
+    var isLoaded: Bool { properties["LoadState"] == "loaded" }
+    var isMasked: Bool { properties["LoadState"] == "masked" }
+    var isActive: Bool { properties["ActiveState"] == "active" }
+    /// Whether it starts at the next boot.
+    var isEnabled: Bool { properties["UnitFileState"] == "enabled" }
+    /// Since the last boot.
+    var hasFailed: Bool { (properties["Result"] ?? "success") != "success" }
+
+    /// Why the unit is not on, now and after a reboot; `nil` if it is.
+    var fault: String? {
+        !isActive ? "is not running" : isEnabled ? nil : "is disabled, so it will not start after a reboot"
+    }
+}
