@@ -135,6 +135,7 @@ let package = Package(
         .systemLibrary(
             name: "CRocksDB", path: "Sources/System/CRocksDB", providers: [.apt(["librocksdb-dev"])]),
         .target(name: "CAPIDocuments", path: "Sources/System/CAPIDocuments"),
+        .target(name: "CRocksPacer", path: "Sources/System/CRocksPacer"),
 
         // The web chat's files. The plugin bundles them and compiles them in.
         .plugin(name: "BundlePages", capability: .buildTool(), path: "tools/BundlePages"),
@@ -171,7 +172,7 @@ let package = Package(
         hot(
             "Adapters/Storage",
             ["Vocabulary", "Codec", "Sealing", "PeerProtocol", "Snapshots", "CLZ4", "CCRC32C"]),
-        hot("Adapters/RocksStorage", ["Vocabulary", "PeerProtocol", "Storage", "CRocksDB"]),
+        hot("Adapters/RocksStorage", ["Vocabulary", "PeerProtocol", "Storage", "CRocksDB", "CRocksPacer"]),
         hot("Adapters/SearchIndex", ["Vocabulary", "Codec", "Model", "Chat", "CSQLite"]),
         hot("Adapters/Observability", ["Vocabulary", log]),
         cold(
@@ -341,7 +342,8 @@ let package = Package(
                 "NodeConfig",
                 arguments,
             ] + nio + nioHTTP),
-    ]
+    ],
+    cxxLanguageStandard: .cxx17
 )
 
 // When it merges the ends of two branches that throw, the optimizer of Swift 6.3 can produce an async function that it then

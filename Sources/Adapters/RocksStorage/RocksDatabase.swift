@@ -99,10 +99,6 @@ final class RocksDatabase: @unchecked Sendable {
         throw StorageFailure(operation: "open \(path)", reason: String(cString: strerror(code)))
     }
 
-    /// How often what may be written is granted, and how often (one time of so many) compactions go before flushes.
-    private static let refillMicroseconds: Int64 = 10_000
-    private static let fairness: Int32 = 10
-
     /// Pinned, because newer RocksDB versions default to a format that 7.8 (Debian 12) cannot read.
     private static let tableFormatVersion: Int32 = 5
 
@@ -182,9 +178,6 @@ final class RocksDatabase: @unchecked Sendable {
         defer { rocksdb_env_destroy(environment) }
         rocksdb_env_lower_thread_pool_cpu_priority(environment)
         // A table that is written out at once holds up the loops and the log's syncs for as long as that takes.
-        let limiter = rocksdb_ratelimiter_create(
-            settings.writeBytesPerSecond, Self.refillMicroseconds, Self.fairness)
-        defer { rocksdb_ratelimiter_destroy(limiter) }
-        rocksdb_options_set_ratelimiter(options, limiter)
+        WritePacer.install(in: options, bytesPerSecond: settings.writeBytesPerSecond)
     }
 }

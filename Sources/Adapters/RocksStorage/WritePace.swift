@@ -1,0 +1,24 @@
+/// Spreads the writes of flushes and compactions over time. Flushes may take the whole rate, and compactions get what
+/// they leave.
+///
+/// Each write is told its time in advance, so no thread depends on another to wake it. RocksDB's own rate limiter can lose
+/// such a wakeup before version 8.5.3, which stops the flush for good, and soon all writes.
+struct WritePace {
+    private let bytesPerSecond: Int64
+    /// When the writes so far have been paid for, in nanoseconds: those of flushes, and all.
+    private var flushesPaid: Int64 = 0
+    private var allPaid: Int64 = 0
+
+    /// A thread that wakes late may make up for this much.
+    private static let creditNanoseconds: Int64 = 10_000_000
+
+    init(bytesPerSecond: Int64) { self.bytesPerSecond = bytesPerSecond }
+
+    /// Returns how many nanoseconds the write must wait.
+    mutating func reserve(bytes: Int64, isFlush: Bool, now: Int64) -> Int64 {
+        let (cost, earliest) = (bytes * 1_000_000_000 / bytesPerSecond, now - Self.creditNanoseconds)
+        allPaid = max(allPaid, earliest) + cost
+        if isFlush { flushesPaid = max(flushesPaid, earliest) + cost }
+        return max(0, (isFlush ? flushesPaid : allPaid) - now)
+    }
+}
