@@ -8,6 +8,7 @@ history differs afterwards. It needs about five times the size in disk space.
 
 import argparse
 import asyncio
+import collections
 import contextlib
 import os
 import pathlib
@@ -23,13 +24,19 @@ from stored_files import config_of, prepare_restore
 NODES = 6
 
 
-def disk_bytes(cluster, number):
-    size = 0
-    for folder, _, names in os.walk(f"{cluster.directory}/node{number}"):
+def disk_use(cluster, number):
+    """Bytes by top folder and file type, such as `state/*.sst`."""
+    root, use = pathlib.Path(f"{cluster.directory}/node{number}"), collections.Counter()
+    for folder, _, names in os.walk(root):
         for name in names:
+            path = pathlib.Path(folder, name)
             with contextlib.suppress(FileNotFoundError):
-                size += os.stat(f"{folder}/{name}").st_blocks * 512
-    return size
+                use[f"{path.relative_to(root).parts[0]}/*{path.suffix}"] += path.stat().st_blocks * 512
+    return use
+
+
+def megabytes(use):
+    return {kind: round(size / 1e6) for kind, size in use.most_common() if size >= 1e6}
 
 
 def peak_memory(cluster, number):
@@ -61,10 +68,11 @@ async def test():
         started = time.monotonic()
         await prepare_restore(cluster, NODES, folder)
         await cluster.start(*cluster.numbers)
-        disk, memory, kills = dict.fromkeys(cluster.numbers, 0), dict.fromkeys(cluster.numbers, 0), 0
+        disk = {number: collections.Counter() for number in cluster.numbers}
+        memory, kills = dict.fromkeys(cluster.numbers, 0), 0
         while (answer := await cluster.http(cluster.admin_port(1), "GET", "/readyz", seconds=60)).status != 200:
             for number in cluster.numbers:
-                disk[number] = max(disk[number], disk_bytes(cluster, number))
+                disk[number] = max(disk[number], disk_use(cluster, number), key=collections.Counter.total)
             loaded = re.search(r"restoring: (\d+) of", answer.text)
             if (
                 loaded
@@ -81,15 +89,17 @@ async def test():
         await cluster.ready(*cluster.numbers, seconds=300)
         memory = [max(memory[number], peak_memory(cluster, number)) for number in cluster.numbers]
         check(await sample(cluster) == before, "a list of conversations and a history are as before")
-        final = {number: disk_bytes(cluster, number) for number in cluster.numbers}
-        ratio = round(max(max(disk[number], final[number]) / final[number] for number in cluster.numbers), 2)
+        final = {number: disk_use(cluster, number) for number in cluster.numbers}
+        worst = max(cluster.numbers, key=lambda number: disk[number].total() / final[number].total())
+        ratio = round(max(1, disk[worst].total() / final[worst].total()), 2)
         figures(
             "restore_share",
             backup_mb=round(backup["bytes"] / 1e6),
             seconds=round(seconds),
             kills=kills,
             peak_over_final_share=ratio,
-            final_mb=[round(size / 1e6) for size in final.values()],
+            worst_node_mb={"peak": megabytes(disk[worst]), "final": megabytes(final[worst])},
+            final_mb=[round(use.total() / 1e6) for use in final.values()],
             peak_memory_mb=[round(size / 1e6) for size in memory],
         )
         goal(ratio <= 1.5, "no node holds more than 1.5 times its final share", ratio)
