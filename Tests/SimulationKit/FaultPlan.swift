@@ -112,6 +112,7 @@ struct FaultPlan {
         chat.sendsEvents = random.chance(percent: 20)
         chat.keepsImports = random.chance(percent: 50)
         chat.hasIndexes = Self.seedsWithIndexes.contains(seed) && random.chance(percent: 70)
+        chat.sendsChanges = chat.sendsEvents && Self.seedsWithIndexes.contains(seed) && seed % 3 != 1
     }
 
     /// How many nodes a run may ever have.

@@ -108,6 +108,7 @@ package enum FrequentScenario: String, CaseIterable, Sendable {
             plan.meanInterval = 1_500
             plan.chat.groupChanges = 15
             plan.chat.sendsEvents = true
+            plan.chat.sendsChanges = true
         case .racingCommits:
             plan.featureMax = FeatureLevel.supported
             plan.hosts = 4

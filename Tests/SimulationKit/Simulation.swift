@@ -110,7 +110,9 @@ final class Simulation {
             settings.push = PushMachine.Rules(
                 isEnabled: true, graceMilliseconds: 2_000, lifetimeMilliseconds: 24 * 3_600_000)
         }
-        settings.sendsEvents = plan.chat.sendsEvents
+        if plan.chat.sendsEvents {
+            settings.eventTypes = plan.chat.sendsChanges ? [.standard, .changes] : .standard
+        }
         settings.raft = plan.raft
         settings.keptOfGroup.entries = Int(plan.entriesKept)
         settings.flushMilliseconds = 0...4_000

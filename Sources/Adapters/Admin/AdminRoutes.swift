@@ -25,6 +25,7 @@ struct AdminRoutes: Sendable {
         addBackup(to: router)
         addMedia(to: router)
         source.administration.map(AdministrationRoutes.init)?.add(to: router)
+        source.bots.map(BotRoutes.init)?.add(to: router)
         WebConsole.add(to: router)
         return router
     }

@@ -31,6 +31,7 @@ package protocol AdminSource: Sendable {
     func invite(usesMax: Int?, lastsSeconds: Int?) async throws(AdminRefusal) -> InviteView
     /// `nil` where nothing can be backed up.
     var backup: (any BackupSource)? { get }
+    var bots: (any BotSource)? { get }
     /// `nil` where there are no partitions to ask.
     var administration: (any AdministrationSource)? { get }
     /// Starts an operation; returns when it is accepted, not when it is done.

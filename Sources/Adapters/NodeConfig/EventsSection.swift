@@ -1,20 +1,22 @@
 import Foundation
+import Vocabulary
 
-/// The operator's backend, which receives every new message and membership change.
+/// The operator's backend, which receives the events of every conversation.
 package struct EventsSection: Hashable, Sendable {
     package var url: WebAddress
     package var secretFile: String
     /// Certificate authorities in PEM, trusted in addition to the system's.
     package var caFile: String?
+    package var types = EventTypes.standard
 
-    static let keys = ["events.url", "events.secret_file", "events.ca_file"]
+    static let keys = ["events.url", "events.secret_file", "events.ca_file", "events.types"]
 
     /// `nil` if `events.url` is not set.
     init?(from reader: inout ConfigurationReader) {
         let (text, secretFile) = (reader.text("events.url"), reader.path("events.secret_file"))
-        let caFile = reader.path("events.ca_file")
+        let (caFile, names) = (reader.path("events.ca_file"), reader.texts("events.types"))
         guard let text else {
-            if secretFile != nil || caFile != nil {
+            if secretFile != nil || caFile != nil || !names.isEmpty {
                 reader.refuse("events.url", "is required with the other keys of events")
             }
             return nil
@@ -33,6 +35,11 @@ package struct EventsSection: Hashable, Sendable {
                 "events.url",
                 "must use https, or anyone on the network could read all messages; insecure: true allows http"
             )
+        }
+        if let types = EventTypes(names: names) {
+            self.types = types
+        } else if !names.isEmpty {
+            reader.refuse("events.types", "must list \(EventTypes.expectation)")
         }
         (self.url, self.secretFile, self.caFile) = (url, secretFile, caFile)
     }

@@ -1,7 +1,7 @@
 import Crypto
 import Foundation
 
-/// Posts events to the operator's backend, signed as Standard Webhooks 1.0.0 specifies. It follows no redirect.
+/// Posts events to the operator's backend and to bots, signed as Standard Webhooks 1.0.0 specifies. It follows no redirect.
 package struct EventSender: Sendable {
     package enum Outcome: Hashable, Sendable {
         case accepted
@@ -11,16 +11,12 @@ package struct EventSender: Sendable {
         case gone
     }
 
-    private let url: String
-    private let keys: [[UInt8]]
     private let transport: PushTransport
 
     /// A mistaken `Retry-After` should not stop events for a day.
     private static let pauseMillisecondsMax: UInt64 = 300_000
 
-    package init(url: String, keys: [[UInt8]], trustedCertificates: String?, connectionsMax: Int) throws {
-        self.url = url
-        self.keys = keys
+    package init(trustedCertificates: String?, connectionsMax: Int) throws {
         transport = try PushTransport(
             trustedCertificates: trustedCertificates, connectionsMax: connectionsMax)
     }
@@ -28,7 +24,9 @@ package struct EventSender: Sendable {
     package func shutdown() async { await transport.shutdown() }
 
     /// Signs each attempt anew, because receivers reject old timestamps.
-    package func send(_ body: [UInt8], id: String, now: Date) async -> Outcome {
+    package func send(_ body: [UInt8], id: String, to url: String, keys: [[UInt8]], now: Date) async
+        -> Outcome
+    {
         let timestamp = String(Int(now.timeIntervalSince1970))
         let headers = [
             ("content-type", "application/json"), ("user-agent", "Martlet"), ("webhook-id", id),

@@ -8,7 +8,7 @@ package enum OperatorCommands {
         Initialise.self, RunNode.self, Status.self, WaitForNode.self, Locate.self, Drain.self, Undrain.self,
         Leave.self,
         Decommission.self, Replace.self, Transfer.self, MintToken.self, InviteCommand.self, UserCommand.self,
-        GroupCommand.self, ReportCommand.self, ShowAudit.self, OpenConsole.self,
+        GroupCommand.self, BotCommand.self, ReportCommand.self, ShowAudit.self, OpenConsole.self,
         CheckConfiguration.self, BackupCommand.self, RestoreCommand.self, MediaCommand.self, VerifyChain.self,
         Recover.self,
         Rebuild.self, PushCommand.self, PrintVersion.self,

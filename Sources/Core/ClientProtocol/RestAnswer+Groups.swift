@@ -43,6 +43,11 @@ extension RestAnswer {
             json.field("conversation_id", group.group)
             json.field("name", group.name)
             json.field("description", group.description)
+            if !group.data.externalID.isEmpty { json.field("external_id", group.data.externalID) }
+            if !group.data.extras.isEmpty {
+                json.key("extras")
+                json.written(group.data.extras)
+            }
             json.detailFields(details)
             json.key("settings")
             json.groupSettings(group.settings)

@@ -3,27 +3,34 @@ import Model
 import Vocabulary
 
 extension SendBody {
+    static func extras(_ fields: ClientFields, type: MessageType) throws(Refusal) -> String {
+        let extras = try fields.extras()
+        guard extras.isEmpty || type != .encrypted else {
+            throw ClientFields.bad(.extras, "would not be encrypted; put it into the encrypted payload")
+        }
+        return extras
+    }
+}
+
+extension ClientFields {
     private static let extrasBytesMax = 16_384
     /// Pages nest a message a few levels deep, and clients' parsers have limits too.
     private static let extrasDepthMax = 8
 
-    /// The `extras` object as compact JSON; empty if there is none.
-    static func extras(_ fields: ClientFields, type: MessageType) throws(Refusal) -> String {
-        guard let value = fields[.extras] else { return "" }
+    /// The `extras` object of a message or a group as compact JSON; empty if there is none.
+    package func extras() throws(Refusal) -> String {
+        guard let value = self[.extras] else { return "" }
         guard case .object(let object) = value else { throw ClientFields.bad(.extras, "must be an object") }
         if object.members.isEmpty { return "" }
-        guard type != .encrypted else {
-            throw ClientFields.bad(.extras, "would not be encrypted; put it into the encrypted payload")
-        }
-        guard value.depth <= extrasDepthMax else {
-            throw ClientFields.bad(.extras, "has more than \(extrasDepthMax) levels of nesting")
+        guard value.depth <= Self.extrasDepthMax else {
+            throw ClientFields.bad(.extras, "has more than \(Self.extrasDepthMax) levels of nesting")
         }
         var json = JSONWriter()
         json.value(value)
-        guard json.bytes.count <= extrasBytesMax else {
+        guard json.bytes.count <= Self.extrasBytesMax else {
             throw Refusal(
-                .messageTooLong, "extras has more than \(extrasBytesMax) bytes as JSON",
-                details: [.init("max", .number(Int64(extrasBytesMax))), .init("field", .text("extras"))])
+                .messageTooLong, "extras has more than \(Self.extrasBytesMax) bytes as JSON",
+                details: [.init("max", .number(Int64(Self.extrasBytesMax))), .init("field", .text("extras"))])
         }
         return String(decoding: json.bytes, as: UTF8.self)
     }

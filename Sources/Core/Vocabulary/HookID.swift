@@ -19,6 +19,13 @@ extension UserID {
         return hook
     }
 
-    /// Whether the ID belongs to an incoming webhook. No user can have such an ID.
-    package var isBot: Bool { hook != nil }
+    /// The IDs of bot accounts end like this, so a message shows by itself that a bot has sent it.
+    package static let botAccountSuffix = "@bot.martlet"
+
+    package var isBotAccount: Bool {
+        text.utf8.reversed().starts(with: Self.botAccountSuffix.utf8.reversed())
+    }
+
+    /// Whether the ID belongs to an incoming webhook or a bot account.
+    package var isBot: Bool { hook != nil || isBotAccount }
 }

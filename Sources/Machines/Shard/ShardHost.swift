@@ -54,7 +54,7 @@ package struct ShardHost<Ports: ShardPorts> {
         replicas = Replicas(ports: ports, now: now)
         partitions = PartitionHost(
             node: settings.node, limits: settings.limits, push: settings.push, home: home)
-        partitions.sendsEvents = settings.sendsEvents
+        partitions.eventTypes = settings.eventTypes
         partitions.featureMax = Feature.base.level
         moves = ReplicaMoves(ports: ports, recovered: settings.recovered)
         snapshotsOut = OutgoingSnapshots(ports: ports, shard: settings.index, seed: seed)

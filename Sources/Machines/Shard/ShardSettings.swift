@@ -11,7 +11,7 @@ package struct ShardSettings: Sendable {
     package var limits: Limits
     package var coordinator: Coordinator
     package var push = PushMachine.Rules.off
-    package var sendsEvents = false
+    package var eventTypes: EventTypes = []
     /// Groups that lost their quorum and continue from this node's replica.
     package var recovered: [RaftGroupID: LossEvent] = [:]
     package var raft = RaftSettings()

@@ -10,82 +10,109 @@ import Push
 import Synchronization
 import Vocabulary
 
-/// Sends the events of the partitions that this node leads to `events.url`. The partitions decide what to send and when to
-/// retry; this limits how many requests run at once.
+/// Sends the events of the partitions that this node leads to `events.url` and to the URLs of bots. The partitions decide
+/// what to send and when to retry; this limits how many requests run at once.
 final class EventService: Sendable {
-    private typealias Order = (job: EventJob, answer: @Sendable (EventJobResult) -> Void)
+    private struct Receiver: Sendable {
+        var url: String
+        var keys: [[UInt8]]
+        var types: EventTypes
+    }
 
-    private static let jobsMax = 32
+    private static let backendJobsMax = 32
+    private static let botJobsMax = 8
     private static let pauseWhenGoneMilliseconds: UInt64 = 60_000
 
+    /// `nil` if `events.url` is not set.
+    private let backend: Receiver?
     private let sender: EventSender
     private let metrics: NodeMetrics
     private let logger: Logger
-    private let (orders, queue) = AsyncStream<Order>.makeStream()
-    private let worker = Mutex<Task<Void, Never>?>(nil)
-    private let failureLoggedAt = Mutex<ContinuousClock.Instant?>(nil)
-    private let isGone = Atomic<Bool>(false)
+    /// By bot, and `nil` for the backend.
+    private let lanes = Mutex<[UserID?: EventLane]>([:])
+    private let featureSwitch = Mutex<Task<Void, Never>?>(nil)
+    private let failuresLoggedAt = Mutex<[UserID?: ContinuousClock.Instant]>([:])
+    private let isBackendGone = Atomic<Bool>(false)
 
-    /// `nil` if `events.url` is not set.
-    init?(_ configuration: NodeConfiguration, _ secrets: NodeSecrets, metrics: NodeMetrics, logger: Logger)
+    init(_ configuration: NodeConfiguration, _ secrets: NodeSecrets, metrics: NodeMetrics, logger: Logger)
         throws
     {
-        guard let sender = try Self.sender(configuration, secrets) else { return nil }
-        self.sender = sender
+        backend = configuration.events.flatMap { section in
+            secrets.events.map { Receiver(url: section.url.text, keys: $0.keys, types: section.types) }
+        }
+        sender = try Self.sender(configuration, secrets)
         self.metrics = metrics
         self.logger = logger
     }
 
-    static func sender(_ configuration: NodeConfiguration, _ secrets: NodeSecrets) throws -> EventSender? {
-        guard let section = configuration.events, let secrets = secrets.events else { return nil }
+    static func sender(_ configuration: NodeConfiguration, _ secrets: NodeSecrets) throws -> EventSender {
         do {
             return try EventSender(
-                url: section.url.text, keys: secrets.keys, trustedCertificates: secrets.trustedCertificates,
-                connectionsMax: jobsMax)
+                trustedCertificates: secrets.events?.trustedCertificates, connectionsMax: backendJobsMax)
         } catch {
             throw configuration.failure(key: "events.ca_file", reason: "\(error)")
         }
     }
 
-    func start(ports: NodePorts) {
-        ports.onEvents { [queue] job, answer in queue.yield((job, answer)) }
+    func start(ports: NodePorts, cluster: NodeClusterAccess) {
+        ports.onEvents { [self] job, answer in
+            lane(of: job.bot).add { answer(await self.run(job, cluster)) }
+        }
+        guard let backend else { return }
         let task = Task {
-            await enableFeature(ports)
-            await withTaskGroup(of: Void.self) { group in
-                var running = 0
-                for await order in orders {
-                    if running == Self.jobsMax { await group.next() } else { running += 1 }
-                    group.addTask { order.answer(await self.run(order.job)) }
-                }
+            await enable(.release3, "events", ports)
+            if !backend.types.isDisjoint(with: .changes) {
+                await enable(.release5, "events for edits, deletions, reactions and reads", ports)
             }
         }
-        worker.withLock { $0 = task }
+        featureSwitch.withLock { $0 = task }
     }
 
     func stop() async {
-        queue.finish()
-        worker.withLock { $0?.cancel() }
+        featureSwitch.withLock { $0?.cancel() }
+        lanes.withLock { for lane in $0.values { lane.stop() } }
         await sender.shutdown()
     }
 
+    private func lane(of bot: UserID?) -> EventLane {
+        lanes.withLock { lanes in
+            let lane = lanes[bot] ?? EventLane(jobsMax: bot == nil ? Self.backendJobsMax : Self.botJobsMax)
+            lanes[bot] = lane
+            return lane
+        }
+    }
+
     /// Partitions record events only at a feature level that every replica understands.
-    private func enableFeature(_ ports: NodePorts) async {
+    private func enable(_ feature: Feature, _ subject: String, _ ports: NodePorts) async {
         var hasWarned = false
-        while !(await FeatureSwitch(state: ports.state, ports: ports).enable(.release3)) {
-            if !hasWarned, ports.state.partitionCount > 0,
-                ports.state.metadata.featureMax < Feature.release3.level
-            {
+        while !(await FeatureSwitch(state: ports.state, ports: ports).enable(feature)) {
+            if !hasWarned, ports.state.partitionCount > 0, ports.state.metadata.featureMax < feature.level {
                 hasWarned = true
-                logger.warning("events are not recorded until every node has been upgraded")
+                logger.warning("\(subject) are not recorded until every node has been upgraded")
             }
             guard (try? await Task.sleep(for: .milliseconds(200))) != nil else { return }
         }
     }
 
-    private func run(_ job: EventJob) async -> EventJobResult {
+    private func run(_ job: EventJob, _ cluster: NodeClusterAccess) async -> EventJobResult {
+        guard let bot = job.bot else { return await run(job, to: backend) }
+        // Read for each job, so that a new URL or a revocation takes effect at once.
+        switch await cluster.perform(.admin(.read(.bot(bot)))) {
+        case .admin(.bot(let summary)):
+            guard let url = summary.endpoint.url, let key = summary.credentials?.key, !summary.isSuspended
+            else { return await run(job, to: nil) }
+            return await run(job, to: Receiver(url: url, keys: [key], types: summary.endpoint.types))
+        case .refused(let refusal) where refusal.code == .notFound: return await run(job, to: nil)
+        default: return job.result(accepted: 0)
+        }
+    }
+
+    /// Without a receiver, the events are dropped.
+    private func run(_ job: EventJob, to receiver: Receiver?) async -> EventJobResult {
         for (count, event) in job.events.enumerated() {
-            let outcome = isGone.load(ordering: .relaxed) ? .gone : await send(event)
-            switch outcome {
+            guard let receiver, receiver.types.contains(event.type) else { continue }
+            let isGone = job.bot == nil && isBackendGone.load(ordering: .relaxed)
+            switch isGone ? .gone : await send(event, to: receiver, bot: job.bot) {
             case .accepted: continue
             case .failed(_, let pause): return job.result(accepted: count, pauseMilliseconds: pause)
             case .gone: return job.result(accepted: count, pauseMilliseconds: Self.pauseWhenGoneMilliseconds)
@@ -94,32 +121,38 @@ final class EventService: Sendable {
         return job.result(accepted: job.events.count)
     }
 
-    private func send(_ event: MessageRecord) async -> EventSender.Outcome {
+    private func send(_ event: OutgoingEvent, to receiver: Receiver, bot: UserID?) async
+        -> EventSender.Outcome
+    {
         let body = EventBody.json(event, date: Self.iso8601(event.timestamp))
-        let outcome = await sender.send(body, id: event.messageID.description, now: Date())
-        metrics.eventAttempts.add(outcome == .accepted ? "delivered" : "failed")
+        let outcome = await sender.send(
+            body, id: event.id, to: receiver.url, keys: receiver.keys, now: Date())
+        if bot == nil { metrics.eventAttempts.add(outcome == .accepted ? "delivered" : "failed") }
         switch outcome {
         case .accepted: break
-        case .failed(let reason, _): logFailure(reason, of: event)
+        case .failed(let reason, _): logFailure(reason, of: event, bot: bot)
+        case .gone where bot != nil: logFailure("status 410", of: event, bot: bot)
         case .gone:
-            guard !isGone.exchange(true, ordering: .relaxed) else { break }
+            guard !isBackendGone.exchange(true, ordering: .relaxed) else { break }
             logger.error(
                 "events.url responded with 410; events are kept, but not sent until this node restarts")
         }
         return outcome
     }
 
-    /// During an outage every attempt fails, so there is one line in ten seconds.
-    private func logFailure(_ reason: String, of event: MessageRecord) {
-        let isDue = failureLoggedAt.withLock { last in
-            if let last, last.duration(to: .now) < .seconds(10) { return false }
-            last = .now
+    /// During an outage every attempt fails, so each receiver gets one line in ten seconds.
+    private func logFailure(_ reason: String, of event: OutgoingEvent, bot: UserID?) {
+        let isDue = failuresLoggedAt.withLock { times in
+            if let last = times[bot], last.duration(to: .now) < .seconds(10) { return false }
+            times[bot] = .now
             return true
         }
         guard isDue, !Task.isCancelled else { return }
+        var metadata: Logger.Metadata = ["event.id": "\(event.id)", "error": "\(reason)"]
+        metadata["bot"] = bot.map { "\($0)" }
         logger.warning(
-            "events.url did not accept an event; will retry",
-            metadata: ["event.id": "\(event.messageID)", "error": "\(reason)"])
+            "\(bot == nil ? "events.url" : "a bot's URL") did not accept an event; will retry",
+            metadata: metadata)
     }
 
     private static func iso8601(_ timestamp: Timestamp) -> String {

@@ -268,7 +268,7 @@ final class NodeAssembly: Sendable {
             surveyor: Surveyor(responder: responder, ports: ports, roster: roster, loops: loops))
         let push = try await pushService(clusterAccess, ports: ports)
         let events = try EventService(configuration, secrets, metrics: metrics, logger: logger)
-        events?.start(ports: ports)
+        events.start(ports: ports, cluster: clusterAccess)
         let chunks = ChunkKeeper(
             store: try ChunkStore(dataDirectory: directory.path), node: node, state: state,
             peers: ChunkPeers(transport: transport, roster: roster, loops: loops), ledgers: ports.files,
@@ -367,7 +367,7 @@ final class NodeAssembly: Sendable {
                 replaceAfterMilliseconds: configuration.thresholds.replaceAfterMilliseconds))
         settings.count = loops.count
         settings.push = PushMachine.Rules(configuration.push)
-        settings.sendsEvents = configuration.events != nil
+        settings.eventTypes = configuration.events?.types ?? []
         settings.recovered = recoveries.events
         return loops.enumerated().map { index, loop in
             settings.index = index
@@ -445,7 +445,7 @@ final class NodeAssembly: Sendable {
         guard let running = running.withLockedValue({ $0 }) else { return }
         await running.gateway.stop()
         await running.push?.stop()
-        await running.events?.stop()
+        await running.events.stop()
         running.media.stop()
         for host in running.hosts {
             try? await host.loop.submit { host.assumeIsolated { $0.stop() } }.get()

@@ -21,7 +21,7 @@ package struct NodeCredentials: Sendable {
         security = try NodeSecurity(configuration.tls)
         keySet = try await Self.keySet(secrets.jwks, of: configuration)
         keySetDownload = try Self.download(configuration, certificates: secrets.jwksCertificates)
-        try await EventService.sender(configuration, secrets)?.shutdown()
+        try await EventService.sender(configuration, secrets).shutdown()
         _ = try NodeSignOn(configuration, secrets, logger: Logger(label: "martlet"))
         do { _ = try configuration.media.map { try Bucket($0.bucket, patience: .short) } } catch {
             throw configuration.failure(key: "media.s3.ca_file", reason: "\(error)")

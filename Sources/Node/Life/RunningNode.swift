@@ -30,8 +30,7 @@ struct RunningNode: Sendable {
     let clusterAccess: NodeClusterAccess
     /// `nil` if no push provider is configured.
     let push: PushService?
-    /// `nil` if `events.url` is not set.
-    let events: EventService?
+    let events: EventService
     let media: MediaUpkeep
 
     /// One report for each shard, in order. For the groups in `applied`, followers first apply the entries that they

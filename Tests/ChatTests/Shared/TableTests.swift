@@ -27,6 +27,7 @@ struct TableTests {
         .keyNotes: 0xC0, .keyNoteData: 0xC1,
         .annotations: 0xD0, .annotationSummaries: 0xD1, .ownAnnotations: 0xD2,
         .calls: 0xD8, .pastCalls: 0xD9,
+        .bots: 0xA4, .botRecording: 0xA5, .botBacklog: 0xA6,
         .peopleIndex: 0x26, .indexFeed: 0x27, .indexQueue: 0x28, .indexSources: 0x29, .annotationIndex: 0x2A,
         .restoreStage: 0x3E, .fileCleanups: 0x48,
         .importListings: 0x3B, .personalAudit: 0x91,
@@ -54,7 +55,7 @@ struct TableTests {
             }
             counts[owner?.0 ?? "\(table)", default: 0] += 1
         }
-        #expect(counts == ["ann": 42, "club": 35])
+        #expect(counts == ["ann": 43, "club": 36])
     }
 
     @Test func aKeyNamesItsTable() {
@@ -160,7 +161,10 @@ struct TableTests {
         case .hooks: Tables.hook(club, HookID(raw: id))
         case .botNames: Tables.botName(HookID(raw: id))
         case .eventRecording: Tables.eventRecording
-        case .eventBacklog: Tables.eventBacklog(club)
+        case .eventBacklog: Tables.eventBacklog(club, of: nil)
+        case .bots: Tables.bot(ann)
+        case .botRecording: Tables.botRecording
+        case .botBacklog: Tables.eventBacklog(club, of: ann)
         case .encryptionLog, .proofs, .welcomes, .groupInfos: Tables.encryption(table, club)
         case .accountKeys, .mlsDevices, .keyPackages, .archive, .archiveSizes, .signedOutDevices, .keyNotes,
             .keyNoteData:

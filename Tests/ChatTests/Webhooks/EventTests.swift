@@ -5,58 +5,6 @@ import Vocabulary
 
 @testable import Chat
 
-/// One partition's leader, and a receiver that responds at once.
-private final class EventRig {
-    let cluster = TestCluster(partitions: 1)
-    var received: [MessageRecord] = []
-    var attempts = 0
-    var accepts: (MessageRecord) -> Bool = { _ in true }
-    var pauseMilliseconds: UInt64 = 0
-
-    init(hasReceiver: Bool = true) { failover(hasReceiver: hasReceiver) }
-
-    var store: TestStore { cluster.partitions[0].store }
-    var backlogRows: Int { store.reader.eventBacklog(after: nil, limit: .max).count }
-
-    func failover(hasReceiver: Bool = true) {
-        cluster.eventJobs = []
-        cluster.host.sendsEvents = hasReceiver
-        cluster.failover(0)
-    }
-
-    func seqs(of conversation: ConversationID) -> [UInt64] {
-        received.filter { $0.conversation == conversation }.map(\.seq.raw)
-    }
-
-    func send(_ count: Int, to user: UserID = bob) {
-        for _ in 0..<count { _ = cluster.send(ann, to: .user(user), "\(cluster.number())") }
-    }
-
-    func respond() {
-        while !cluster.eventJobs.isEmpty {
-            let job = cluster.eventJobs.removeFirst()
-            let accepted = job.events.prefix(while: accepts)
-            received += accepted
-            attempts += 1
-            let result = job.result(accepted: accepted.count, pauseMilliseconds: pauseMilliseconds)
-            let state = PartitionState(now: cluster.now, reader: store.reader)
-            cluster.host.delivered(result, logs: &cluster.logs) { _ in state }
-            cluster.collect()
-        }
-    }
-
-    /// Lets time pass. The partition is looked at only when the host asks for it, as on a node.
-    func run(seconds: UInt64, step: UInt64 = 250) {
-        for _ in 0..<seconds * 1_000 / step {
-            respond()
-            cluster.now.tick = cluster.now.tick + step
-            cluster.now.wall = cluster.now.wall.advanced(by: step)
-            for group in cluster.host.takeDue(now: cluster.now.tick) { cluster.tick(group) }
-            cluster.settle()
-        }
-    }
-}
-
 struct EventTests {
     private let rig = EventRig()
 
@@ -70,11 +18,11 @@ struct EventTests {
     }
 
     @Test func nothingIsRecordedWithoutAReceiver() {
-        let rig = EventRig(hasReceiver: false)
+        let rig = EventRig(types: [])
         rig.send(2)
         rig.run(seconds: 1)
         #expect(rig.store.content.keys.allSatisfy { !(0xA0...0xA3).contains($0[0]) })
-        #expect(!rig.cluster.host.hasEvents)
+        #expect(rig.cluster.host.led.values.allSatisfy { $0.value.machines.conversations.events.isEmpty })
         rig.failover()
         rig.send(1)
         rig.run(seconds: 1)
@@ -147,13 +95,13 @@ struct EventTests {
 
     @Test func aLeaderWithoutAReceiverKeepsTheBacklogForADay() {
         rig.send(1)
-        rig.failover(hasReceiver: false)
+        rig.failover(types: [])
         rig.send(1)
         rig.run(seconds: 23 * 3_600, step: 3_600_000)
         #expect(rig.attempts == 0 && rig.cluster.host.eventBacklog.events == 2)
         rig.run(seconds: 3 * 3_600, step: 3_600_000)
         rig.send(1)
-        #expect(rig.backlogRows == 0 && !rig.store.isRecordingEvents)
+        #expect(rig.backlogRows == 0 && rig.store.eventRecording == nil)
         #expect(rig.cluster.host.eventBacklog == EventBacklog())
     }
 

@@ -180,6 +180,8 @@ struct ChatPlan {
     var usesLinks = false
     /// Leaders send outgoing events to an unreliable receiver.
     var sendsEvents = false
+    /// The backend also gets edits, deletions, reactions and reads.
+    var sendsChanges = false
     /// Devices commit and send in encrypted groups.
     var encrypts = false
     /// Messages are edited, deleted, reacted and replied to.

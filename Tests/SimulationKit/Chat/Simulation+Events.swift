@@ -8,6 +8,8 @@ struct EventReceiver {
     /// For each conversation, the last event that has arrived.
     var received: [ConversationID: Seq] = [:]
     var isDownUntil: UInt64 = 0
+    /// The newest change of each kind that has arrived.
+    var updates: [ConversationID: [UpdateKey: UpdateEvent]] = [:]
 }
 
 /// One step of an `EventJob`, as `EventService` runs it.
@@ -46,15 +48,22 @@ extension Simulation {
     }
 
     /// Returns whether the sender is told that the event was accepted.
-    private func receive(_ event: MessageRecord, from node: Int) -> Bool {
+    private func receive(_ event: OutgoingEvent, from node: Int) -> Bool {
         let dice = areFaultsOn ? Int.random(in: 0..<100, using: &chat.random) : 100
         if dice < 1, now >= chat.receiver.isDownUntil + 2_000_000 {
             chat.receiver.isDownUntil = now + UInt64.random(in: 500_000...5_000_000, using: &chat.random)
             note("the receiver of events goes down")
         }
         if areFaultsOn && now < chat.receiver.isDownUntil || dice < 5 { return false }
-        note("the receiver gets \(event.seq) of \(event.conversation) from \(node)")
-        check(event)
+        note("the receiver gets \(event.id) from \(node)")
+        switch event {
+        case .message(let message): check(message)
+        case .update(let update): check(update)
+        case .read(let status):
+            if status.seq > chat.checker.ledger[status.conversation]?.watermarks[status.user]?.read ?? .zero {
+                chat.checker.fail("event \(event.id) is a read that \(status.user) has not made")
+            }
+        }
         return dice >= 10
     }
 
@@ -72,12 +81,48 @@ extension Simulation {
         chat.receiver.received[id] = max(last, event.seq)
     }
 
+    private func check(_ update: UpdateEvent) {
+        let id = update.conversation
+        if update.seq > chat.receiver.received[id] ?? .zero {
+            chat.checker.fail("a change of \(update.seq) of \(id) arrives before the message")
+        }
+        let key = UpdateKey(update)
+        if update.rev > chat.receiver.updates[id]?[key]?.rev ?? .zero {
+            chat.receiver.updates[id, default: [:]][key] = update
+        }
+    }
+
+    /// The receiver knows what has become of every message that retention has left.
+    private func missingChange(of id: ConversationID, _ known: ChatLedger.Conversation) -> String? {
+        let updates = Dictionary(grouping: (chat.receiver.updates[id] ?? [:]).values, by: \.seq)
+        for message in known.messages where message.seq > known.gone {
+            var told = ChatLedger.Fate()
+            for update in updates[message.seq] ?? [] {
+                switch update.change {
+                case .edited(let content): told.edits = [content]
+                case .deleted: told.isDeleted = true
+                case .reaction(let emoji): told.reactions[update.user] = emoji
+                case .pinned, .annotation: return "the receiver is told of \(update)"
+                }
+            }
+            let fate = message.fate
+            let isSame =
+                told.edits.last == fate.edits.last
+                && told.reactions == fate.reactions.filter { !$0.value.isEmpty }
+            guard told.isDeleted == fate.isDeleted, fate.isDeleted || isSame else {
+                return "the receiver has \(told) for \(message.seq) of \(id), which is \(fate)"
+            }
+        }
+        return nil
+    }
+
     /// In the end, every message has arrived and no leader has a backlog.
     func missingEvents() -> String? {
         guard chat.plan.sendsEvents else { return nil }
         for (id, known) in chat.checker.ledger.conversations.sorted(by: { $0.key < $1.key }) {
             let last = max(chat.receiver.received[id] ?? .zero, known.gone)
             if last < known.head { return "the receiver has \(last) of the \(known.head) events of \(id)" }
+            if chat.plan.sendsChanges, let missing = missingChange(of: id, known) { return missing }
         }
         let busy = nodes.first { $0.isUp && $0.chat.shell?.partitions.eventBacklog.events ?? 0 > 0 }
         return busy.map { "node \($0.number) still has a backlog of events" }

@@ -10,7 +10,7 @@ extension ListItem {
         case .report(let report): [report.sender, report.request.reporter]
         case .invite(let invite): invite.inviter.map { [$0] } ?? []
         case .audit(let entry): [entry.actor, entry.person].compactMap(\.self)
-        case .user, .group: []
+        case .user, .group, .bot: []
         }
     }
 }
@@ -55,6 +55,7 @@ extension JSONWriter {
         case .invite(let invite): fields(of: invite, names: names, clientURL: clientURL)
         case .report(let report): fields(of: report, names: names)
         case .audit(let entry): fields(of: entry, names: names)
+        case .bot(let bot): fields(of: bot)
         }
         endObject()
     }

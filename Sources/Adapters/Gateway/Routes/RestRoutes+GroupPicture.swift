@@ -5,17 +5,22 @@ import Model
 import Vocabulary
 
 extension RestRoutes {
-    /// `PATCH /v1/groups/{id}`. A new picture is a change of its own, with its own system message.
+    /// `PATCH /v1/groups/{id}`. A new picture is a change of its own, with its own system message, and so are the extras,
+    /// without one.
     func editGroup(_ request: Request, _ context: RestContext) async throws(Refusal) -> GroupResult {
         let fields = try context.fields()
-        guard let body = try? context.object(), body.has("avatar") else {
+        guard let body = try? context.object(), body.has("avatar") || body.has("extras") else {
             return try await change(request, context, .edit(fields.groupEdit(limits)), fields)
         }
-        let edit = try fields.optionalGroupEdit(limits)
-        let picture = try await claim(
-            body.optionalText("avatar", bytesMax: 128) ?? "", request, context, fields)
-        if let edit { _ = try await change(request, context, .edit(edit), fields) }
-        return try await change(request, context, .setPicture(picture), fields)
+        var changes = try fields.optionalGroupEdit(limits).map { [GroupChange.edit($0)] } ?? []
+        if body.has("extras") { changes.append(.setExtras(try fields.extras())) }
+        if body.has("avatar") {
+            let picture = try body.optionalText("avatar", bytesMax: 128) ?? ""
+            changes.append(.setPicture(try await claim(picture, request, context, fields)))
+        }
+        let last = changes.removeLast()
+        for earlier in changes { _ = try await change(request, context, earlier, fields) }
+        return try await change(request, context, last, fields)
     }
 
     /// Reserves the file for the group; `nil` if the picture is to be removed. If the group refuses the change, the claim

@@ -49,11 +49,16 @@ extension RestRoutes {
         if context.cluster.allows(.release4) {
             creation.declinesEncryption = try body.optionalBool("encrypted") == false
         }
+        creation.data = try Self.groupData(fields, body, context)
         let actor = try await context.actor(try fields.optionalUser(.senderID))
         try context.admit(actor, isSend: true)
         try context.admit(actor, more: Self.cost(ofAdding: creation.members))
         let id: ConversationID
-        if let requestID {
+        if !creation.data.externalID.isEmpty {
+            id = .group(externalID: creation.data.externalID)
+            // So that only the group's partition lists members, whether it creates the group or finds it.
+            creation.idempotency = GroupCreation.Idempotency(digest: creation.digest)
+        } else if let requestID {
             id = .group(of: actor, requestID: requestID)
             creation.idempotency = GroupCreation.Idempotency(digest: creation.digest)
         } else {
@@ -63,7 +68,26 @@ extension RestRoutes {
         guard case .group(let group) = try await context.cluster.perform(.group(request)) else {
             throw RestCluster.wrongKind
         }
-        return Self.json(.created, RestAnswer.group(group, showsMembers: true))
+        return Self.json(group.isFound ? .ok : .created, RestAnswer.group(group, showsMembers: true))
+    }
+
+    private static func groupData(_ fields: ClientFields, _ body: BodyObject, _ context: RestContext)
+        throws(Refusal) -> GroupData
+    {
+        if try body.optionalText("group_id", bytesMax: 256)?.isEmpty == false {
+            throw body.bad(
+                "group_id", "is chosen by the server; a backend can give its own key as external_id")
+        }
+        var data = GroupData()
+        data.extras = try fields.extras()
+        guard let key = try body.optionalText("external_id", bytesMax: 256) else { return data }
+        guard context.caller.isServer else {
+            throw Refusal(
+                .forbidden, "only a backend may use external_id; use request_id to make retries safe")
+        }
+        if key.isEmpty { throw body.bad("external_id", "must not be empty") }
+        data.externalID = key
+        return data
     }
 
     /// Each new member is asked about and gets a row: about half the work of a request.

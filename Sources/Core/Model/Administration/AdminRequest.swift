@@ -17,6 +17,8 @@ package enum AdminQuery: Hashable, Sendable {
     case user(UserID)
     /// With a device, it is refused unless the user is in good standing and signed in there. Needs `Feature.release4`.
     case access(UserID, DeviceID?)
+    /// Every node must support `Feature.release5`.
+    case bot(UserID)
     /// Also one that has expired or is used up. Needs `Feature.release4`.
     case invite(InviteCode)
     /// A group with one page of its members.
@@ -40,6 +42,7 @@ package enum AdminChange: Hashable, Sendable {
     case revokeInvite(InviteCode)
     case revokeHook(ConversationID, HookID)
     case provision(ProvisionChange)
+    case bot(BotChange)
     case report(NewReport)
     case resolve(ReportID, deletesMessage: Bool)
     /// Only stores the audit entry, for an action outside the partitions.
@@ -48,6 +51,7 @@ package enum AdminChange: Hashable, Sendable {
 
 package enum AdminResult: Hashable, Sendable {
     case provision(ProvisionResult)
+    case bot(BotSummary)
     case user(UserDetail)
     case access(UserAccess)
     case invite(InviteSummary)
@@ -111,6 +115,7 @@ extension AdminQuery: BinaryCodable {
         switch self {
         case .standing(let user): writer.write(tag: 1, user)
         case .provision(let query): writer.write(tag: 21, query)
+        case .bot(let user): writer.write(tag: 40, user)
         case .user(let user): writer.write(tag: 2, user)
         case .access(let user, let device): writer.write(tag: 6, user, device)
         case .invite(let code): writer.write(tag: 8, code.group, code.secret)
@@ -130,6 +135,7 @@ extension AdminQuery: BinaryCodable {
                 reader.read(), after: reader.read(), limit: reader.length(max: ListQuery.limitMax))
         case 4: self = try .report(reader.read())
         case 21: self = try .provision(reader.read())
+        case 40: self = try .bot(reader.read())
         case let tag: throw .unknown(field: "admin query", value: UInt64(tag))
         }
     }
@@ -153,6 +159,7 @@ extension AdminChange: BinaryCodable {
         case .resolve(let report, let deletesMessage): writer.write(tag: 9, report, deletesMessage)
         case .audit: writer.write(tag: 10)
         case .provision(let change): writer.write(tag: 21, change)
+        case .bot(let change): writer.write(tag: 40, change)
         case .revokeHook(let group, let hook): writer.write(tag: 11, group, hook)
         }
     }
@@ -174,6 +181,7 @@ extension AdminChange: BinaryCodable {
         case 10: self = .audit
         case 11: self = try .revokeHook(reader.read(), reader.read())
         case 21: self = try .provision(reader.read())
+        case 40: self = try .bot(reader.read())
         case let tag: throw .unknown(field: "admin change", value: UInt64(tag))
         }
     }
@@ -189,6 +197,7 @@ extension AdminResult: BinaryCodable {
         case .report(let report): writer.write(tag: 3, report)
         case .reported(let id): writer.write(tag: 4, id)
         case .provision(let result): writer.write(tag: 21, result)
+        case .bot(let bot): writer.write(tag: 40, bot)
         case .page(let page): writer.write(tag: 5, page)
         }
     }
@@ -203,6 +212,7 @@ extension AdminResult: BinaryCodable {
         case 4: self = try .reported(reader.read())
         case 5: self = try .page(reader.read())
         case 21: self = try .provision(reader.read())
+        case 40: self = try .bot(reader.read())
         case let tag: throw .unknown(field: "admin result", value: UInt64(tag))
         }
     }

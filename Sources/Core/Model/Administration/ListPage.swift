@@ -4,6 +4,8 @@ import Vocabulary
 /// The lists of the admin port. Their items are spread over all partitions.
 package enum ListKind: UInt8, Hashable, Sendable, BinaryCodable {
     case users = 1, groups, invites, reports, audit
+    /// Every node must support `Feature.release5`.
+    case bots = 40
 }
 
 package enum ListItem: Hashable, Sendable {
@@ -12,6 +14,7 @@ package enum ListItem: Hashable, Sendable {
     case invite(InviteSummary)
     case report(Report)
     case audit(AuditEntry)
+    case bot(BotSummary)
 }
 
 /// Asks a partition for its next rows of a list. Sent like a read of `AdminRequest`.
@@ -69,6 +72,7 @@ extension ListItem: BinaryCodable {
         case .invite(let invite): writer.write(tag: 3, invite)
         case .report(let report): writer.write(tag: 4, report)
         case .audit(let entry): writer.write(tag: 5, entry)
+        case .bot(let bot): writer.write(tag: 40, bot)
         }
     }
 
@@ -79,6 +83,7 @@ extension ListItem: BinaryCodable {
         case 3: self = try .invite(reader.read())
         case 4: self = try .report(reader.read())
         case 5: self = try .audit(reader.read())
+        case 40: self = try .bot(reader.read())
         case let tag: throw .unknown(field: "list item", value: UInt64(tag))
         }
     }

@@ -6,7 +6,10 @@ extension GroupChange: BinaryCodable {
     package func write(into writer: inout ByteWriter) {
         switch self {
         case .create(let creation):
-            if creation.declinesEncryption {
+            if !creation.data.isEmpty {
+                writer.write(
+                    tag: 40, creation, creation.idempotency, creation.declinesEncryption, creation.data)
+            } else if creation.declinesEncryption {
                 writer.write(tag: 13, creation, creation.idempotency)
             } else if let idempotency = creation.idempotency {
                 writer.write(tag: 12, creation, idempotency)
@@ -26,6 +29,7 @@ extension GroupChange: BinaryCodable {
         case .offerSignUp(let offer): writer.write(tag: 100, offer)
         case .signUp(let secret): writer.write(tag: 101, secret)
         case .setPicture(let picture): writer.write(tag: 170, picture)
+        case .setExtras(let extras): writer.write(tag: 41, extras)
         }
     }
 
@@ -51,6 +55,13 @@ extension GroupChange: BinaryCodable {
             creation.idempotency = try reader.read(GroupCreation.Idempotency?.self)
             creation.declinesEncryption = true
             self = .create(creation)
+        case 40:
+            var creation: GroupCreation = try reader.read()
+            creation.idempotency = try reader.read(GroupCreation.Idempotency?.self)
+            creation.declinesEncryption = try reader.read()
+            creation.data = try reader.read()
+            self = .create(creation)
+        case 41: self = try .setExtras(reader.read())
         case 100: self = try .offerSignUp(reader.read())
         case 101: self = try .signUp(reader.read())
         case 170: self = try .setPicture(reader.read())
@@ -59,7 +70,7 @@ extension GroupChange: BinaryCodable {
     }
 }
 
-/// Without `idempotency` and `declinesEncryption`, which only some creations have: see `GroupChange`.
+/// Without `idempotency`, `declinesEncryption` and `data`, which only some creations have: see `GroupChange`.
 extension GroupCreation: BinaryCodable {
     package func write(into writer: inout ByteWriter) { writer.write(name, description, settings, members) }
     package init(from reader: inout ByteReader) throws(DecodingFailure) {

@@ -24,6 +24,8 @@ package enum GroupChange: Hashable, Sendable {
     case signUp(InviteSecret)
     /// `nil` removes the picture.
     case setPicture(GroupPictureClaim?)
+    /// Replaces `GroupData.extras`, without a system message.
+    case setExtras(String)
 
     package static func create(name: String, members: [UserID]) -> GroupChange {
         .create(GroupCreation(name: name, members: members))
@@ -41,6 +43,7 @@ package struct GroupCreation: Hashable, Sendable {
     package var idempotency: Idempotency?
     /// The group is not encrypted by default. `digest` leaves this out, because a retry may reach a node that ignores it.
     package var declinesEncryption = false
+    package var data = GroupData()
 
     package init(
         name: String, description: String = "", settings: GroupSettingsEdit = GroupSettingsEdit(),
@@ -149,6 +152,8 @@ extension GroupChange {
         switch self {
         case .offerSignUp, .signUp: .release2
         case .setPicture: .release3
+        case .setExtras: .release5
+        case .create(let creation) where !creation.data.isEmpty: .release5
         case .create(let creation): creation.declinesEncryption ? .release4 : .base
         case .add, .remove, .leave, .edit, .setRole, .close, .invite, .revokeInvites, .join, .decide: .base
         }

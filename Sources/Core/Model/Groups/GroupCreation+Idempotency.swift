@@ -20,6 +20,7 @@ extension GroupCreation {
     package var digest: UInt64 {
         var writer = ByteWriter()
         writer.write(name, description, settings, Set(members).sorted())
+        if !data.isEmpty { writer.write(data) }
         return SHA256.hash(writer.bytes).prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
     }
 }
@@ -45,7 +46,16 @@ extension ConversationID {
     /// reaches the same partition.
     package static func group(of creator: UserID, requestID: String) -> ConversationID {
         // User ids never contain a zero byte, so different pairs always give different bytes.
-        let hash = SHA256.hash("martlet/group/1\0\(creator.text)\0\(requestID)".utf8)
+        group(hashing: "martlet/group/1\0\(creator.text)\0\(requestID)")
+    }
+
+    /// The id of the group that a backend knows by this key.
+    package static func group(externalID: String) -> ConversationID {
+        group(hashing: "martlet/external-group/1\0\(externalID)")
+    }
+
+    private static func group(hashing text: String) -> ConversationID {
+        let hash = SHA256.hash(text.utf8)
         func half(_ bytes: ArraySlice<UInt8>) -> UInt64 { bytes.reduce(0) { $0 << 8 | UInt64($1) } }
         return group(high: half(hash[..<8]), low: half(hash[8..<16]))
     }

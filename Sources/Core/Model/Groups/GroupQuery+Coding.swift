@@ -34,6 +34,8 @@ extension GroupQuery.Subject: BinaryCodable {
 extension GroupAnswer: BinaryCodable {
     package func write(into writer: inout ByteWriter) {
         switch self {
+        case .description(let description) where !description.data.isEmpty:
+            writer.write(tag: 4, description, description.data)
         case .description(let description): writer.write(tag: 0, description)
         case .members(let members, let hasMore): writer.write(tag: 1, members, hasMore)
         case .requests(let requests, let hasMore): writer.write(tag: 2, requests, hasMore)
@@ -47,6 +49,10 @@ extension GroupAnswer: BinaryCodable {
         case 1: self = try .members(reader.read(), hasMore: reader.read())
         case 2: self = try .requests(reader.read(), hasMore: reader.read())
         case 3: self = try .invites(reader.read())
+        case 4:
+            var description: GroupDescription = try reader.read()
+            description.data = try reader.read()
+            self = .description(description)
         case let tag: throw .unknown(field: "group answer", value: UInt64(tag))
         }
     }

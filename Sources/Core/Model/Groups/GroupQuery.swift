@@ -48,6 +48,8 @@ package struct GroupDescription: Hashable, Sendable {
     package var role: GroupRole
     package var members: [GroupMember]
     package var hasMoreMembers: Bool
+    /// `GroupAnswer` encodes it.
+    package var data = GroupData()
 
     package init(
         group: ConversationID, name: String, description: String, settings: GroupSettings, head: Seq,

@@ -47,6 +47,8 @@ package struct GroupResult: Hashable, Sendable {
     package var invite: GroupInvite?
     /// The user becomes a member only after an admin has agreed.
     package var isPending: Bool
+    /// A creation has found the group by its external ID, and changed nothing.
+    package var isFound = false
 
     package init(
         group: ConversationID, name: String, seq: Seq, members: [Member], invite: GroupInvite? = nil,
@@ -70,13 +72,21 @@ extension GroupRequest: BinaryCodable {
 
 extension GroupResult: BinaryCodable {
     package func write(into writer: inout ByteWriter) {
-        writer.write(group, name, seq, members, invite, isPending)
+        // `isFound` shares the byte of `isPending`, so that other results keep their old bytes.
+        writer.write(group, name, seq, members, invite)
+        writer.u8(isFound ? 2 : isPending ? 1 : 0)
     }
 
     package init(from reader: inout ByteReader) throws(DecodingFailure) {
         try self.init(
             group: reader.read(), name: reader.read(), seq: reader.read(), members: reader.read(),
-            invite: reader.read(), isPending: reader.read())
+            invite: reader.read())
+        switch try reader.u8() {
+        case 0: break
+        case 1: isPending = true
+        case 2: isFound = true
+        case let mark: throw .unknown(field: "group result mark", value: UInt64(mark))
+        }
     }
 }
 

@@ -10,6 +10,10 @@ package enum WebhookCommand: Hashable, Sendable {
     /// Discards part of the backlog, and stops recording once it is empty.
     case stopEvents
     case eventsDelivered([EventMark])
+    /// Whether edits, deletions, reactions and reads enter the backend's backlog. From `Feature.release5` on.
+    case recordChanges(Bool)
+    /// Like `eventsDelivered`, with changes, and for a bot unless it is `nil`. From `Feature.release5` on.
+    case eventsAccepted([EventProgress], bot: UserID?)
 }
 
 /// The operator's backend has accepted a conversation's events up to and including this seq.
@@ -20,6 +24,24 @@ package struct EventMark: Hashable, Sendable {
     package init(conversation: ConversationID, through: Seq) {
         self.conversation = conversation
         self.through = through
+    }
+}
+
+/// A receiver has accepted a conversation's events up to and including this position.
+package struct EventProgress: Hashable, Sendable {
+    package var conversation: ConversationID
+    package var through: ConversationPosition
+
+    package init(conversation: ConversationID, through: ConversationPosition) {
+        self.conversation = conversation
+        self.through = through
+    }
+}
+
+extension EventProgress: BinaryCodable {
+    package func write(into writer: inout ByteWriter) { writer.write(conversation, through) }
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        try self.init(conversation: reader.read(), through: reader.read())
     }
 }
 
@@ -38,6 +60,8 @@ extension WebhookCommand: BinaryCodable {
         case .startEvents: writer.write(tag: 2)
         case .stopEvents: writer.write(tag: 3)
         case .eventsDelivered(let marks): writer.write(tag: 4, marks)
+        case .recordChanges(let isOn): writer.write(tag: 5, isOn)
+        case .eventsAccepted(let marks, let bot): writer.write(tag: 6, marks, bot)
         }
     }
 
@@ -48,6 +72,8 @@ extension WebhookCommand: BinaryCodable {
         case 2: self = .startEvents
         case 3: self = .stopEvents
         case 4: self = try .eventsDelivered(reader.read())
+        case 5: self = try .recordChanges(reader.read())
+        case 6: self = try .eventsAccepted(reader.read(), bot: reader.read())
         case let tag: throw .unknown(field: "webhook command", value: UInt64(tag))
         }
     }

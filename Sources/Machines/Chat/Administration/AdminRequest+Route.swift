@@ -22,6 +22,8 @@ extension AdminRequest {
         case .write(.report(let report), _): .of(report.message, count: count)
         case .read(.provision(let query)): query.partition(count: count)
         case .write(.provision(let change), _): change.partition(count: count)
+        case .read(.bot(let user)): .of(user, count: count)
+        case .write(.bot(let change), _): change.partition(count: count)
         case .write(.audit, _): PartitionID(0)
         }
     }

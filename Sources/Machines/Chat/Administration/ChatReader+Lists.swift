@@ -38,6 +38,10 @@ extension ChatReader {
             return scan([KeyRange(prefix: [Tables.Table.reportTimes.rawValue])], query) { pair in
                 view.report(atEndOf: pair.key).map { .report($0) }
             }
+        case .bots:
+            return scan([KeyRange(prefix: [Tables.Table.bots.rawValue])], query) {
+                botSummary(Tables.bot(atStartOf: $0.key)).map { .bot($0) }
+            }
         case .audit:
             return scan([KeyRange(prefix: [Tables.Table.audit.rawValue])], query) { pair in
                 let entry: AuditEntry = view.decoded(pair)

@@ -58,6 +58,7 @@ extension StateTransaction {
             return .admin(OperationResult(file(report, at: at)) { .admin(.reported($0)) })
         case .resolve(let report, let deletesMessage): return resolve(report, deletesMessage, at: at)
         case .provision(let change): return provision(change, at: at)
+        case .bot(let change): return apply(change, at: at)
         case .audit: return .admin(.ok)
         }
     }

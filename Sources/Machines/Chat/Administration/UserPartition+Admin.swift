@@ -40,6 +40,7 @@ extension UserPartition {
                 hooks: reader.view.hooks(of: id))
             return .admin(.group(detail))
         case .provision(let query): return reader.provision(query)
+        case .bot(let user): return reader.botSummary(user).map { .admin(.bot($0)) } ?? .refused(.noSuchBot)
         case .report(let id):
             return reader.view.report(id).map { .admin(.report($0)) } ?? .refused(.noSuchReport)
         }

@@ -27,6 +27,8 @@ package struct ConversationChange: Hashable, Sendable {
     package var updates: [UpdateEvent] = []
     /// The member whose receipt this is.
     package var receiver: ConversationMember?
+    /// The bot accounts among a group's members.
+    var bots: [UserID]
 
     /// Who should learn of a change, in addition to `members`.
     package enum Audience: Hashable, Sendable {
@@ -48,6 +50,7 @@ package struct ConversationChange: Hashable, Sendable {
         kind = conversation.kind
         pair = conversation.pair
         title = conversation.name
+        bots = conversation.bots
         memberEpoch = conversation.memberEpoch
         memberCount = conversation.memberCount
         head = conversation.head

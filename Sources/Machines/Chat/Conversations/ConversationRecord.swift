@@ -43,6 +43,8 @@ package struct ConversationRecord: Hashable, Sendable {
     package var pins: [Seq] = []
     /// Set for good once the conversation is end-to-end encrypted.
     package var encryption: EncryptionState?
+    /// The bot accounts among a group's members.
+    var bots: [UserID] = []
 
     /// Messages up to `through` with a later date than `at` count as sent at `at`.
     package struct Redated: Hashable, Sendable {
@@ -99,6 +101,7 @@ extension ConversationRecord: BinaryCodable {
         if let redated { writer.write(tag: 1, redated.through, redated.at) }
         if !restores.isEmpty { writer.write(tag: 2, restores) }
         if !pins.isEmpty { writer.write(tag: 3, pins) }
+        if !bots.isEmpty { writer.write(tag: 40, bots) }
         if let encryption { writer.write(tag: 180, encryption) }
     }
 
@@ -134,6 +137,7 @@ extension ConversationRecord: BinaryCodable {
             case 1: redated = try Redated(through: reader.read(), at: reader.read())
             case 2: restores = try reader.read()
             case 3: pins = try reader.read()
+            case 40: bots = try reader.read()
             case 180: encryption = try reader.read(EncryptionState.self)
             case let tag: throw .unknown(field: "conversation mark", value: UInt64(tag))
             }

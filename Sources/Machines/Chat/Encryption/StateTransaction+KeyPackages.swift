@@ -100,6 +100,10 @@ extension StateView {
         if mlsDevice(.standby, of: user) != nil, !devices.contains(where: { $0.id == .standby }) {
             devices.append(listed(.standby, of: user, isSignedOut: true))
         }
+        // Clients take a user without devices for a person who has yet to sign in, and would encrypt the chat for good.
+        if devices.isEmpty, bot(user) != nil {
+            devices = [ListedDevice(id: DeviceID(unchecked: "bot"), certificate: nil, packageCount: 0)]
+        }
         return .success(.keys(KeyListing(user: user, account: accountKey(of: user), devices: devices)))
     }
 

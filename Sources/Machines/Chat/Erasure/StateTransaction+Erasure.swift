@@ -31,6 +31,7 @@ extension StateTransaction {
         removeNewcomer(command.user)
         removeImportListing(of: command.user)
         removeAuditDetails(of: command.user)
+        removeBot(command.user)
         if account(command.user) != nil { remove(Tables.account(command.user)) }
         for pair in pairs(in: Tables.inbox(command.user, after: nil)) {
             guard let id = Tables.conversation(atEndOf: pair.key), let row = inboxRow(command.user, id) else {

@@ -37,11 +37,13 @@ extension ChatReader {
         _ actor: ConversationMember
     ) -> GroupDescription {
         let (members, hasMore) = members(id, after: nil, limit: Self.describedMembers)
-        return GroupDescription(
+        var description = GroupDescription(
             group: id, name: record.name, description: profile.description, settings: record.settings,
             head: record.head, memberEpoch: record.memberEpoch, memberCount: record.memberCount,
             createdAt: profile.createdAt, creator: profile.creator, isClosed: record.isClosed,
             role: actor.role, members: members, hasMoreMembers: hasMore)
+        description.data = profile.data
+        return description
     }
 
     private static var describedMembers: Int { 100 }

@@ -117,7 +117,7 @@ extension GroupChange {
             edit.name.flatMap { limits.refusal(ofGroupName: $0) }
                 ?? edit.description.flatMap { limits.refusal(ofGroupDescription: $0) }
         case .add, .remove, .leave, .setRole, .close, .invite, .revokeInvites, .join, .decide, .offerSignUp,
-            .signUp, .setPicture:
+            .signUp, .setPicture, .setExtras:
             nil
         }
     }

@@ -13,6 +13,7 @@ package struct GroupProfile: Hashable, Sendable {
     var picture: Picture?
     /// The creator has decided against encryption by default.
     var declinesEncryption = false
+    var data = GroupData()
 
     struct Picture: Hashable, Sendable {
         var media: MediaID
@@ -26,6 +27,7 @@ extension GroupProfile: BinaryCodable {
         // Added later: a profile without a picture keeps its old bytes.
         if let picture { writer.write(tag: 1, picture.media, picture.owner) }
         if declinesEncryption { writer.write(tag: 2) }
+        if !data.isEmpty { writer.write(tag: 40, data) }
     }
 
     package init(from reader: inout ByteReader) throws(DecodingFailure) {
@@ -37,6 +39,7 @@ extension GroupProfile: BinaryCodable {
             switch try reader.u8() {
             case 1: picture = try Picture(media: reader.read(), owner: reader.read())
             case 2: declinesEncryption = true
+            case 40: data = try reader.read()
             case let tag: throw .unknown(field: "group profile part", value: UInt64(tag))
             }
         }

@@ -28,6 +28,7 @@ extension StateTransaction {
         case .leave: return leave(actor, command, stored)
         case .edit(let edit): return self.edit(edit, actor, command, stored)
         case .setPicture(let picture): return setPicture(picture, actor, command, stored)
+        case .setExtras(let extras): return setExtras(extras, actor, command, stored)
         case .setRole(let user, let role): return set(role, of: user, actor, command, stored)
         case .close: return close(actor, command, stored)
         case .invite(let offer): return invite(offer, actor, command, stored)
@@ -52,6 +53,7 @@ extension StateTransaction {
         var profile = GroupProfile(
             description: creation.description, creator: command.actor, createdAt: command.at)
         profile.declinesEncryption = creation.declinesEncryption
+        profile.data = creation.data
         put(command.group, profile)
         var records = [ConversationMember(user: command.actor, role: .owner, joining: record)]
         records += others.map { ConversationMember(user: $0, role: .member, joining: record) }
@@ -74,6 +76,11 @@ extension StateTransaction {
     private func createdBefore(
         _ command: GroupCommand, _ creation: GroupCreation, _ others: [UserID], _ record: ConversationRecord
     ) -> GroupOutcome {
+        if !creation.data.externalID.isEmpty,
+            groupProfile(command.group)?.data.externalID == creation.data.externalID
+        {
+            return found(command, record)
+        }
         guard record.kind == .group, groupProfile(command.group)?.creator == command.actor else {
             return refused(.groupIDTaken, command)
         }
@@ -182,7 +189,7 @@ extension StateTransaction {
             messageID: record.messageID(seq), sender: command.actor, senderDevice: nil,
             recipient: .group(command.group), clientMessageID: ClientMessageID(unchecked: ""), type: .system,
             content: event.json, timestamp: record.nextTimestamp(command.at), clientTimestamp: nil)
-        write(message, to: &record)
+        write(message, changing: members, to: &record)
         for member in members { put(member, of: command.group) }
         put(command.group, record)
         var outcome = unchanged(command, record, named: named)

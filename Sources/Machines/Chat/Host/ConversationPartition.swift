@@ -27,8 +27,8 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
     private var expiry = ExpiryMachine()
     private var retention: RetentionMachine
     private var redates = RedateMachine()
-    /// `nil` unless outgoing events are configured or have a backlog. `PartitionHost` drives it.
-    var events: EventMachine?
+    /// `PartitionHost` drives them.
+    var events = EventReceivers()
 
     package init(partitionCount: Int, limits: Limits, home: Home) {
         self.home = home
@@ -242,7 +242,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
         _ change: ConversationChange?, _ now: Moment, _ reader: ChatReader<View>
     ) {
         guard let change else { return }
-        if let message = change.message { events?.committed(message, reader: reader) }
+        events.committed(change, reader: reader)
         fanout.takeUpInherited(change.conversation, reader)
         guard change.kind == .group else { return fanout.committed(change, roster: nil) }
         let count = partitionCount

@@ -211,7 +211,7 @@ extension PartitionHost {
         guard let due else { return }
         perform(due.directives, group, now: state.now, &logs)
         out.fanout += due.resends
-        if hasEvents { driveEvents(group, state, &logs) }
+        driveEvents(group, state, &logs)
         tellConversations(group, state)
         look(at: group, now: state.now.tick) { $0.pause(now: state.now) }
     }

@@ -45,10 +45,8 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
     package var isDiskLow = false
     /// The highest feature level that all members support.
     package var featureMax = FeatureLevel.supported
-    /// Whether this node has a receiver for outgoing events. Set it before any partition is led.
-    package var sendsEvents = false
-    /// Whether any led partition has had an `EventMachine`.
-    var hasEvents = false
+    /// The events that this node sends to the operator's backend; empty without one. Set it before any partition is led.
+    package var eventTypes: EventTypes = []
 
     package init(node: NodeID, limits: Limits, push pushRules: PushMachine.Rules, home: Home) {
         self.node = node
@@ -136,7 +134,7 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
         _ logs: inout some PartitionLogs
     ) {
         guard let token = led[group]?.value.token(for: caller) else { return }
-        if hasEvents { startEvents(group, now: state.now, &logs) }
+        startEvents(group, now: state.now, &logs)
         let directives = led[group]?.value.machines.handle(
             token, operation, now: state.now, reader: state.reader)
         perform(directives ?? [], group, now: state.now, &logs)
@@ -198,7 +196,7 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
             default: stir(group, now: state.now.tick)
             }
         }
-        if hasEvents { driveEvents(group, state, &logs) }
+        driveEvents(group, state, &logs)
         withFanout.insert(group)
         tellConversations(group, state)
     }

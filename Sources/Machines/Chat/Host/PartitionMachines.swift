@@ -50,10 +50,11 @@ package struct PartitionMachines<Home: MachineHome>: Sendable {
             [.reply(token, OperationResult(reader.info(query)) { .messageInfo($0) })]
         case .message(let id, .write(let request)):
             conversations.handle(token, request, of: id, now: now, reader: reader)
-        case .user(let id, _) where id.isBot: [.reply(token, .refused(.botIsNoUser))]
+        case .user(let id, _) where id.hook != nil: [.reply(token, .refused(.botIsNoUser))]
         case .user(let id, .read(let query)): users.handle(token, query, of: id, now: now, reader: reader)
         case .user(let id, .write(let request)):
-            users.handle(token, request, of: id, now: now, reader: reader)
+            reader.botRefusal(of: request, for: id).map { [.reply(token, .refused($0))] }
+                ?? users.handle(token, request, of: id, now: now, reader: reader)
         case .batch(_, .read(let query)): [.reply(token, users.answer(query, now: now, reader: reader))]
         case .batch(_, .write(let request)): handle(token, request, now: now, reader: reader)
         case .media(_, let request): media.handle(token, request, now: now, reader: reader)
@@ -88,7 +89,7 @@ package struct PartitionMachines<Home: MachineHome>: Sendable {
         if case .restore(let outcome) = outcome {
             if outcome.stage < .finished {
                 isRestoring = true
-                conversations.events = nil
+                conversations.events = EventReceivers()
             }
             return tokens.map { .reply($0, .restored(outcome.progress)) }
         }

@@ -39,7 +39,7 @@ extension ChatReader {
         return (events, end)
     }
 
-    private func event(
+    func event(
         _ change: ChangeRecord, _ rev: Rev, _ id: ConversationID, _ record: ConversationRecord
     ) -> UpdateEvent? {
         var event = UpdateEvent(

@@ -170,7 +170,7 @@ extension StateTransaction {
         }
         set(Tables.message(message.conversation, message.seq), StoredMessage.bytes(of: message))
         extendChain(with: message, in: &record)
-        recordEvent(message)
+        recordEvent(message, record)
         record.head = message.seq
         record.lastTimestamp = message.timestamp
         record.rev = record.rev.next

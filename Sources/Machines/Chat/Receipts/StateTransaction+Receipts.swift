@@ -26,6 +26,9 @@ extension StateTransaction {
         if member.read > before.read {
             member.markOrdinal = max(
                 member.markOrdinal, ordinal(of: member.read, in: record, mark.conversation))
+            if !member.isReadPrivate, record.memberCount <= ChatRules.statusMembersMax {
+                recordChange(by: mark.user, in: mark.conversation, record)
+            }
         }
         noteTimes(of: member, since: before, in: mark.conversation)
         store(member, of: mark.conversation, in: &record)

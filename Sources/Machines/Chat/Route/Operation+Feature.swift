@@ -44,6 +44,7 @@ extension Operation {
         case .admin(.write(.personal, _)), .admin(.write(.editGroup, _)),
             .admin(.write(.provision(.setListing), _)):
             .release5
+        case .admin(.write(.bot, _)): .release5
         case .admin(.write(.provision, _)): .release4
         case .admin(.write(.account(_, .eraseKeepingImports), _)): .release5
         case .admin(let request): request.isWrite ? .release3 : .base

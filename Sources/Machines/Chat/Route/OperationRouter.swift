@@ -365,7 +365,8 @@ extension Operation {
     fileprivate var isRepeatable: Bool {
         guard case .conversation(_, .write(.group(let request))) = self else { return true }
         switch request.change {
-        case .create, .edit, .close, .invite, .revokeInvites, .join, .offerSignUp, .signUp, .setPicture:
+        case .create, .edit, .close, .invite, .revokeInvites, .join, .offerSignUp, .signUp, .setPicture,
+            .setExtras:
             return true
         case .add, .remove, .leave, .setRole, .decide: return false
         }

@@ -160,6 +160,12 @@ extension Tables {
         case eventRecording = 0xA2
         /// conversation (16) -> the last seq that the backend has accepted; later ones are pending
         case eventBacklog = 0xA3
+        /// user, 0 -> `BotRecord`
+        case bots = 0xA4
+        /// -> nothing; exists once the partition records events for bots
+        case botRecording = 0xA5
+        /// bot, 0, conversation (16) -> `EventCursor`; on the conversation's partition
+        case botBacklog = 0xA6
         /// conversation (16), position (8) -> `EncryptionEntry`
         case encryptionLog = 0xB4
         /// conversation (16), position (8) -> a commit's `EncryptionEntry` without its message

@@ -28,6 +28,7 @@ extension Tables {
             return conversationOwner(rest)
         case .expiries, .oldestMessages: return conversationOwner(rest.dropFirst(8))
         case .ownAnnotations: return conversationOwner(rest.suffix(24))
+        case .botBacklog: return conversationOwner(rest.suffix(16))
         case .byMessage:
             var reader = ByteReader(rest)
             return (try? reader.u64BigEndian()).map { .hash($0 << 4) }
@@ -36,13 +37,14 @@ extension Tables {
             .spellings, .newcomers, .fileBytes, .logins, .recoveries, .access, .providerSessions,
             .suspensions,
             .accountKeys, .mlsDevices, .keyPackages, .archive, .archiveSizes, .signedOutDevices, .keyNotes,
-            .keyNoteData:
+            .keyNoteData, .bots:
             return userOwner(rest.prefix { $0 != 0 })
         case .names, .providerNames: return rest.lastIndex(of: 0).map { userOwner(rest[($0 + 1)...]) }
         case .renewals: return userOwner(rest.dropFirst(8))
         case .files, .fileChunks, .fileWaste: return embeddedOwner(rest)
         case .filesDue, .reports, .reportTimes: return embeddedOwner(rest.suffix(16))
-        case .leaderships, .restore, .fileRevision, .fileReleases, .aliases, .botNames, .eventRecording:
+        case .leaderships, .restore, .fileRevision, .fileReleases, .aliases, .botNames, .eventRecording,
+            .botRecording:
             return .partition
         case .importListings, .personalAudit: return userOwner(rest.prefix { $0 != 0 })
         case .audit: return rest.count > 16 ? userOwner(rest.dropFirst(16)) : .firstPartition

@@ -8,15 +8,21 @@ package struct EventJob: Hashable, Sendable {
     /// The leadership that ordered the job. Results for an earlier one are ignored.
     package var term: Term
     package var conversation: ConversationID
+    /// The receiver; `nil` for the operator's backend.
+    package var bot: UserID?
     /// Never empty.
-    package var events: [MessageRecord]
+    package var events: [OutgoingEvent]
+    /// The receiver's position once it has accepted all of them.
+    var end: ConversationPosition
 
     /// The result if the receiver accepted the first `count` events.
     ///
     /// - Parameter pauseMilliseconds: how long the receiver asked to be left alone.
     package func result(accepted count: Int, pauseMilliseconds: UInt64 = 0) -> EventJobResult {
-        EventJobResult(
-            group: group, term: term, conversation: conversation, through: events.prefix(count).last?.seq,
+        let through = events.prefix(count).reduce(ConversationPosition.start) { $0.merged(with: $1.position) }
+        return EventJobResult(
+            group: group, term: term, conversation: conversation, bot: bot,
+            through: count == events.count ? end : count == 0 ? nil : through,
             failedAt: events.dropFirst(count).first?.timestamp, pauseMilliseconds: pauseMilliseconds)
     }
 }
@@ -25,14 +31,15 @@ package struct EventJobResult: Hashable, Sendable {
     package var group: RaftGroupID
     var term: Term
     var conversation: ConversationID
-    /// The last event that was accepted.
-    var through: Seq?
+    var bot: UserID?
+    /// `nil` if no event was accepted.
+    var through: ConversationPosition?
     /// The date of the event that was not accepted; `nil` if all were.
     var failedAt: Timestamp?
     var pauseMilliseconds: UInt64
 }
 
-/// The size of the backlog, for metrics. It covers the conversations that leaders hold in memory, so both figures are
+/// The size of the backend's backlog, for metrics. It covers the conversations that leaders hold in memory, so both figures are
 /// lower bounds if a partition has more than `EventMachine.windowMax` with pending events.
 package struct EventBacklog: Hashable, Sendable {
     package var events = 0

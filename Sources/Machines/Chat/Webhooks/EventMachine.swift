@@ -1,7 +1,7 @@
 import Model
 import Vocabulary
 
-/// Works off one led partition's event backlog: at least once, and in order within each conversation.
+/// Works off one receiver's backlog in one led partition: at least once, and in order within each conversation.
 ///
 /// A conversation has at most one job at a time, and a job starts after the last accepted event. Progress is committed
 /// in batches, so a new leader repeats a few events but never skips one. Memory is bounded: the machine holds a window of
@@ -10,14 +10,13 @@ import Vocabulary
 /// Each conversation backs off on its own, so an event that the receiver always rejects holds up only its conversation.
 /// When several fail in a row, the receiver counts as down and gets one attempt at a time.
 struct EventMachine: Sendable {
-    typealias Batch = (conversation: ConversationID, events: [MessageRecord])
+    typealias Batch = (conversation: ConversationID, batch: EventBatch)
 
     static let windowMax = 256
     static let jobsMax = 4
     /// Rows that one turn reads from the backlog (rule H12).
     private static let scanStep = 64
     private static let jobEventsMax = 32
-    private static let jobBytesMax = 64 << 10
     /// The receiver counts as down when this many conversations have failed since its last success.
     private static let failedWhenDown = 4
     private static let commitMilliseconds: UInt64 = 250
@@ -27,16 +26,21 @@ struct EventMachine: Sendable {
 
     private struct Pending: Sendable {
         /// The last accepted event.
-        var position: Seq
-        var head: Seq
+        var position: ConversationPosition
+        /// The last message, and the last change or zero.
+        var end: ConversationPosition
         /// The date of the event after `position`, or of an earlier one.
         var since: Timestamp
         var failures = 0
     }
 
+    /// `nil` for the operator's backend.
+    private let bot: UserID?
     /// `nil` if this node has a receiver; otherwise when to give the backlog up.
     private var abandonAt: Tick?
     private var isRecording: Bool
+    private let wantsChanges: Bool
+    private var isRecordingChanges: Bool
     private var window: [ConversationID: Pending] = [:]
     /// Each conversation of the window is in exactly one of these three.
     private var ready: [ConversationID] = []
@@ -49,7 +53,7 @@ struct EventMachine: Sendable {
     private var needsRescan = false
 
     /// Accepted events that the replicated state does not reflect yet.
-    private var uncommitted: [ConversationID: Seq] = [:]
+    private var uncommitted: [ConversationID: ConversationPosition] = [:]
     private var nextCommit = Tick.zero
 
     private var failedSinceSuccess: Set<ConversationID> = []
@@ -57,31 +61,49 @@ struct EventMachine: Sendable {
     private var pausedUntil = Tick.zero
     private var isDown: Bool { failedSinceSuccess.count >= Self.failedWhenDown }
 
-    /// `nil` if there is neither a receiver nor a backlog.
-    init?<View: StateView>(hasReceiver: Bool, now: Tick, reader: ChatReader<View>) {
-        isRecording = reader.view.isRecordingEvents
-        guard hasReceiver || isRecording else { return nil }
-        abandonAt = hasReceiver ? nil : now + Self.abandonMilliseconds
+    /// The backend's machine; `nil` if there is neither a receiver nor a backlog.
+    ///
+    /// - Parameter types: what this node sends to the backend; empty without one.
+    init?<View: StateView>(types: EventTypes, now: Tick, reader: ChatReader<View>) {
+        let recording = reader.view.eventRecording
+        guard !types.isEmpty || recording != nil else { return nil }
+        bot = nil
+        (isRecording, isRecordingChanges) = (recording != nil, recording?.isEmpty == false)
+        wantsChanges = !types.isDisjoint(with: .changes)
+        abandonAt = types.isEmpty ? now + Self.abandonMilliseconds : nil
     }
+
+    init(bot: UserID) {
+        self.bot = bot
+        (isRecording, isRecordingChanges, wantsChanges) = (true, true, true)
+    }
+
+    var isIdle: Bool { window.isEmpty && uncommitted.isEmpty && !isScanning && !needsRescan }
 
     // MARK: Recording
 
-    /// The command that must precede the partition's first message with events.
-    mutating func takeStart(now: Moment) -> Command? {
-        guard !isRecording, abandonAt == nil, now.allows(.release3) else { return nil }
-        isRecording = true
-        return .webhook(.startEvents)
+    /// The commands that must precede the partition's first message or change with events. Call `started` once they
+    /// are proposed.
+    func start(now: Moment) -> [WebhookCommand] {
+        guard abandonAt == nil, now.allows(.release3) else { return [] }
+        let switchesChanges = wantsChanges != isRecordingChanges && now.allows(.release5)
+        return (isRecording ? [] : [.startEvents]) + (switchesChanges ? [.recordChanges(wantsChanges)] : [])
     }
 
-    /// The command of `takeStart` could not be proposed.
-    mutating func startRefused() { isRecording = false }
+    mutating func started(_ commands: [WebhookCommand]) {
+        isRecording = true
+        for case .recordChanges(let isOn) in commands { isRecordingChanges = isOn }
+    }
 
-    /// A message was committed.
-    mutating func committed<View: StateView>(_ message: MessageRecord, reader: ChatReader<View>) {
-        let id = message.conversation
-        if let pending = window[id] {
-            window[id]?.head = max(pending.head, message.seq)
-        } else if window.count < Self.windowMax {
+    /// A change of a conversation was committed.
+    mutating func committed<View: StateView>(_ change: ConversationChange, reader: ChatReader<View>) {
+        let id = change.conversation
+        let hasChanges =
+            isRecordingChanges && (!change.updates.isEmpty || change.statuses.contains { $0.status == .read })
+        guard hasChanges || change.message != nil else { return }
+        if bot == nil, !hasChanges, let pending = window[id] {
+            window[id]?.end.seq = max(pending.end.seq, change.head)
+        } else if window[id] != nil || window.count < Self.windowMax {
             load(id, reader)
         } else {
             needsRescan = true
@@ -94,21 +116,24 @@ struct EventMachine: Sendable {
     mutating func takeJobs<View: StateView>(now: Tick, reader: ChatReader<View>) -> [Batch] {
         scan(reader)
         var jobs: [Batch] = []
-        while canStartJob, now >= pausedUntil, let id = takeNext(now: now) {
+        for _ in 0..<Self.scanStep {
+            guard canStartJob, now >= pausedUntil, let id = takeNext(now: now) else { break }
             guard let pending = window[id], let record = reader.conversation(id) else { continue }
             // Until the receiver works again, one event is enough to find that out.
             let limit = pending.failures > 0 || isDown ? 1 : Self.jobEventsMax
-            let events = reader.events(
-                of: id, record, after: pending.position, limit: limit, bytesMax: Self.jobBytesMax)
-            guard let first = events.first else {
-                // Retention has removed them all.
-                uncommitted[id] = record.head
-                window[id] = nil
+            let batch = reader.events(
+                of: id, record, for: bot, after: pending.position,
+                hasChanges: pending.position.rev < pending.end.rev, limit: limit)
+            guard let first = batch.events.first else {
+                // They do not concern the receiver, or retention has removed them.
+                uncommitted[id] = batch.end
+                window[id]?.position = batch.end
+                if batch.end.covers(pending.end) { window[id] = nil } else { ready.append(id) }
                 continue
             }
             window[id]?.since = first.timestamp
             running.insert(id)
-            jobs.append((id, events))
+            jobs.append((id, batch))
         }
         return jobs
     }
@@ -126,8 +151,8 @@ struct EventMachine: Sendable {
         let id = result.conversation
         guard running.remove(id) != nil, var pending = window.removeValue(forKey: id) else { return }
         if let through = result.through {
-            (pending.position, pending.failures) = (through, 0)
-            uncommitted[id] = through
+            (pending.position, pending.failures) = (pending.position.merged(with: through), 0)
+            uncommitted[id] = pending.position
             (failedSinceSuccess, failuresWhileDown) = ([], 0)
         }
         if let date = result.failedAt {
@@ -135,7 +160,7 @@ struct EventMachine: Sendable {
             pending.failures += 1
             noteFailure(of: id, result, now: now)
         }
-        guard pending.position < pending.head else { return }
+        if pending.position.covers(pending.end) { return }
         if window.count + 1 >= Self.windowMax, isScanning || needsRescan {
             // Others are waiting for a place in the window. A later scan brings this one back.
             needsRescan = true
@@ -171,7 +196,7 @@ struct EventMachine: Sendable {
     private mutating func scan<View: StateView>(_ reader: ChatReader<View>) {
         guard canScan else { return }
         if !isScanning { (isScanning, needsRescan, scannedThrough) = (true, false, nil) }
-        let found = reader.eventBacklog(after: scannedThrough, limit: Self.scanStep)
+        let found = reader.eventBacklog(after: scannedThrough, of: bot, limit: Self.scanStep)
         for id in found {
             guard window.count < Self.windowMax else { return }
             if window[id] == nil { load(id, reader) }
@@ -180,13 +205,22 @@ struct EventMachine: Sendable {
         isScanning = found.count == Self.scanStep
     }
 
+    /// Adds a conversation to the window, or updates it there.
     private mutating func load<View: StateView>(_ id: ConversationID, _ reader: ChatReader<View>) {
-        guard let stored = reader.view.eventPosition(id), let record = reader.conversation(id) else { return }
-        let position = max(stored, uncommitted[id] ?? .zero)
-        guard position < record.head else { return }
-        let next = reader.view.message(id, max(position, record.gone).next, hash60: record.hash60)
-        window[id] = Pending(
-            position: position, head: record.head, since: next?.timestamp ?? record.lastTimestamp)
+        guard let cursor = reader.view.eventCursor(id, of: bot), let record = reader.conversation(id) else {
+            return
+        }
+        let position = cursor.accepted.merged(with: window[id]?.position ?? uncommitted[id] ?? .start)
+        let head = bot == nil ? record.head : reader.view.lastEvent(of: id, for: bot)
+        let end = ConversationPosition(seq: head, rev: cursor.lastChange)
+        if window[id] != nil {
+            window[id]?.position = position
+            window[id]?.end = end
+            return
+        }
+        if position.covers(end) { return }
+        let next = reader.view.message(id, max(position.seq, record.gone).next, hash60: record.hash60)
+        window[id] = Pending(position: position, end: end, since: next?.timestamp ?? record.lastTimestamp)
         ready.append(id)
     }
 
@@ -197,19 +231,26 @@ struct EventMachine: Sendable {
         if let due = abandonAt {
             guard now >= due else { return nil }
             (window, ready) = ([:], [])
-            isRecording = reader.view.isRecordingEvents
+            isRecording = reader.view.eventRecording != nil
             abandonAt = isRecording ? now + 1_000 : Tick(.max)
             return isRecording ? .webhook(.stopEvents) : nil
         }
         guard !uncommitted.isEmpty, now >= nextCommit else { return nil }
         nextCommit = now + Self.commitMilliseconds
         uncommitted = uncommitted.filter { id, through in
-            reader.view.eventPosition(id).map { $0 < through } ?? false
+            var cursor = reader.view.eventCursor(id, of: bot)
+            return cursor?.advance(to: through) == true
         }
         let marks = uncommitted.sorted { $0.key < $1.key }.map {
-            EventMark(conversation: $0.key, through: $0.value)
+            EventProgress(conversation: $0.key, through: $0.value)
         }
-        return marks.isEmpty ? nil : .webhook(.eventsDelivered(marks))
+        if marks.isEmpty { return nil }
+        // Only partitions at `Feature.release5` have bots or changes.
+        guard bot == nil, marks.allSatisfy({ $0.through.rev == .zero }) else {
+            return .webhook(.eventsAccepted(marks, bot: bot))
+        }
+        return .webhook(
+            .eventsDelivered(marks.map { EventMark(conversation: $0.conversation, through: $0.through.seq) }))
     }
 
     /// When the machine next has work that no message or result will trigger.
@@ -225,7 +266,9 @@ struct EventMachine: Sendable {
     var backlog: EventBacklog {
         var backlog = EventBacklog()
         for pending in window.values {
-            backlog.events += pending.head.distance(after: pending.position)
+            // Pending changes count as one.
+            backlog.events += max(pending.end.seq, pending.position.seq).distance(after: pending.position.seq)
+            if pending.position.rev < pending.end.rev { backlog.events += 1 }
             backlog.oldest = min(backlog.oldest ?? pending.since, pending.since)
         }
         return backlog

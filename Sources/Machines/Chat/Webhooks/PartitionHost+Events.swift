@@ -1,7 +1,7 @@
 import Model
 import Vocabulary
 
-/// Runs the `EventMachine` of each led partition that has one.
+/// Runs the `EventMachine`s of the led partitions.
 extension PartitionHost {
     /// The result of an `EventJob`.
     package mutating func delivered<View: StateView>(
@@ -10,7 +10,7 @@ extension PartitionHost {
         let group = result.group
         guard led[group]?.value.term == result.term else { return }
         let state = states(group)
-        led[group]?.value.machines.conversations.events?.finished(result, now: state.now.tick)
+        led[group]?.value.machines.conversations.events.finished(result, now: state.now.tick)
         driveEvents(group, state, &logs)
     }
 
@@ -18,43 +18,57 @@ extension PartitionHost {
     package var eventBacklog: EventBacklog {
         var total = EventBacklog()
         for partition in led.values {
-            if let events = partition.value.machines.conversations.events { total.add(events.backlog) }
+            if let events = partition.value.machines.conversations.events.backend {
+                total.add(events.backlog)
+            }
         }
         return total
     }
 
     mutating func resumeEvents<View: StateView>(_ group: RaftGroupID, _ state: PartitionState<View>) {
-        guard let events = EventMachine(hasReceiver: sendsEvents, now: state.now.tick, reader: state.reader)
-        else { return }
-        hasEvents = true
+        let events = EventReceivers(types: eventTypes, now: state.now.tick, reader: state.reader)
         led[group]?.value.machines.conversations.events = events
     }
 
     /// Called before every operation, so that no message precedes the command that starts the recording.
     mutating func startEvents(_ group: RaftGroupID, now: Moment, _ logs: inout some PartitionLogs) {
-        guard let start = led[group]?.value.machines.conversations.events?.takeStart(now: now) else { return }
-        if case .failure = logs.append([start], to: group) {
-            led[group]?.value.machines.conversations.events?.startRefused()
-        }
+        guard !eventTypes.isEmpty,
+            let start = led[group]?.value.machines.conversations.events.backend?.start(now: now),
+            !start.isEmpty,
+            case .success = logs.append(start.map { .webhook($0) }, to: group)
+        else { return }
+        led[group]?.value.machines.conversations.events.backend?.started(start)
     }
 
     mutating func driveEvents<View: StateView>(
         _ group: RaftGroupID, _ state: PartitionState<View>, _ logs: inout some PartitionLogs
     ) {
+        guard led[group]?.value.machines.conversations.events.isEmpty == false else { return }
         startEvents(group, now: state.now, &logs)
+        for receiver in led[group]?.value.machines.conversations.events.receivers ?? [] {
+            driveEvents(of: receiver, group, state, &logs)
+        }
+    }
+
+    private mutating func driveEvents<View: StateView>(
+        of receiver: UserID?, _ group: RaftGroupID, _ state: PartitionState<View>,
+        _ logs: inout some PartitionLogs
+    ) {
         guard let term = led[group]?.value.term,
-            var events = led[group]?.value.machines.conversations.events.take()
+            var events = led[group]?.value.machines.conversations.events.take(receiver)
         else { return }
         let now = state.now.tick
         for (conversation, batch) in events.takeJobs(now: now, reader: state.reader) {
             out.eventJobs.append(
-                EventJob(group: group, term: term, conversation: conversation, events: batch))
+                EventJob(
+                    group: group, term: term, conversation: conversation, bot: receiver, events: batch.events,
+                    end: batch.end))
         }
         if let command = events.takeCommand(now: now, reader: state.reader) {
             _ = logs.append([command], to: group)
         }
         let due = events.nextDue(now: now)
-        led[group]?.value.machines.conversations.events = events
+        led[group]?.value.machines.conversations.events.putBack(events, of: receiver)
         if let due { look(at: group, now: now) { _ in due.since(now) } }
     }
 }

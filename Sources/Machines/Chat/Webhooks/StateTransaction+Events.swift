@@ -2,32 +2,81 @@ import Codec
 import Model
 import Vocabulary
 
-/// The backlog of outgoing events. Events are not copied: the backlog has one row for each conversation with pending
-/// events, which points into its messages. So it is replicated, moved and backed up with them, and an outage of the
-/// receiver costs no more than that row.
+/// The backlogs of outgoing events: the backend's, and one for each bot. Events are not copied: a backlog has one row for
+/// each conversation with pending events, which points into its messages and changes. So it is replicated, moved and
+/// backed up with them, and an outage of the receiver costs no more than that row.
 extension StateTransaction {
     /// Backlog rows that one `stopEvents` discards.
     private static var discardedMax: Int { 512 }
 
-    /// Called for every new message.
-    mutating func recordEvent(_ message: MessageRecord) {
-        let isRecording = changes.written(Tables.eventRecording).map { $0 != nil } ?? base.isRecordingEvents
-        guard isRecording, eventPosition(message.conversation) == nil else { return }
-        add(Tables.eventBacklog(message.conversation), message.seq.previous.encoded(capacity: 10))
-    }
-
-    mutating func delivered(_ mark: EventMark) {
-        guard let position = eventPosition(mark.conversation), mark.through > position else { return }
-        let key = Tables.eventBacklog(mark.conversation)
-        if mark.through >= head(of: mark.conversation) ?? .zero {
-            remove(key)
-        } else {
-            set(key, mark.through.encoded(capacity: 10))
+    /// Called for every new message. A bot is not told of its own.
+    mutating func recordEvent(_ message: MessageRecord, _ record: ConversationRecord) {
+        if backendRecording != nil { recordMessage(message, for: nil) }
+        for bot in bots(in: record) where bot != message.sender || message.type == .system {
+            recordMessage(message, for: bot)
         }
     }
 
+    /// Called for every edit, deletion, reaction and read that others may see, when `record.rev` is its rev.
+    mutating func recordChange(by user: UserID, in id: ConversationID, _ record: ConversationRecord) {
+        if backendRecording?.isEmpty == false { recordChange(in: id, record, for: nil) }
+        for bot in bots(in: record) where bot != user { recordChange(in: id, record, for: bot) }
+    }
+
+    /// `nil` without a backend, and empty if it gets only messages.
+    private var backendRecording: [UInt8]? { changes.written(Tables.eventRecording) ?? base.eventRecording }
+
+    /// Earlier releases know no bots, so an ID counts as one only after `BotChange.prepare`.
+    private var isRecordingForBots: Bool { value(of: Tables.botRecording) != nil }
+
+    private func bots(in record: ConversationRecord) -> [UserID] {
+        guard record.sides.contains(where: \.user.isBotAccount), isRecordingForBots else {
+            return record.bots
+        }
+        return record.sides.map(\.user).filter(\.isBotAccount)
+    }
+
+    private mutating func recordMessage(_ message: MessageRecord, for bot: UserID?) {
+        guard eventCursor(message.conversation, of: bot) == nil else { return }
+        add(
+            Tables.eventBacklog(message.conversation, of: bot),
+            EventCursor(after: message.seq.previous).encoded(capacity: 10))
+    }
+
+    private mutating func recordChange(in id: ConversationID, _ record: ConversationRecord, for bot: UserID?)
+    {
+        var cursor = eventCursor(id, of: bot) ?? EventCursor(after: record.head)
+        if cursor.lastChange == .zero { cursor.accepted.rev = Rev(record.rev.raw - 1) }
+        cursor.lastChange = record.rev
+        set(Tables.eventBacklog(id, of: bot), cursor.encoded(capacity: 30))
+    }
+
+    /// Writes the system message of a change of these members. A bot is told of its own arrival and departure.
+    mutating func write(
+        _ message: MessageRecord, changing members: [ConversationMember], to record: inout ConversationRecord
+    ) {
+        let bots = members.filter { $0.user.isBotAccount && isRecordingForBots }
+        record.bots += bots.filter { $0.isMember && !record.bots.contains($0.user) }.map(\.user)
+        write(message, to: &record)
+        for bot in bots where !bot.isMember { record.bots.removeAll { $0 == bot.user } }
+    }
+
+    mutating func accepted(_ mark: EventProgress, by bot: UserID?) {
+        let id = mark.conversation
+        guard var cursor = eventCursor(id, of: bot), cursor.advance(to: mark.through) else { return }
+        if cursor.lastChange == .zero, cursor.accepted.seq >= lastEvent(of: id, for: bot) {
+            remove(Tables.eventBacklog(id, of: bot))
+        } else {
+            set(Tables.eventBacklog(id, of: bot), cursor.encoded(capacity: 30))
+        }
+    }
+
+    mutating func recordChanges(_ isOn: Bool) {
+        if backendRecording != nil { set(Tables.eventRecording, isOn ? [1] : []) }
+    }
+
     mutating func stopEvents() {
-        let rows = pairs(in: Tables.eventBacklog(after: nil), limit: Self.discardedMax)
+        let rows = pairs(in: Tables.eventBacklog(after: nil, of: nil), limit: Self.discardedMax)
         for row in rows { remove(row.key) }
         if rows.count < Self.discardedMax { remove(Tables.eventRecording) }
     }
@@ -36,54 +85,16 @@ extension StateTransaction {
 extension StateView {
     /// A range read, because the store remembers that a table is empty. A lookup of a missing key would go to the
     /// database, for every message of every cluster that sends no events.
-    var isRecordingEvents: Bool { !pairs(in: Tables.allEventRecording, limit: 1).isEmpty }
+    var eventRecording: [UInt8]? { pairs(in: Tables.allEventRecording, limit: 1).first?.value }
 
-    /// The last seq that the backend has accepted; `nil` if no event of the conversation is pending.
-    func eventPosition(_ conversation: ConversationID) -> Seq? { record(Tables.eventBacklog(conversation)) }
-}
-
-extension ChatReader {
-    /// Conversations with pending events, in the order of their IDs.
-    func eventBacklog(after conversation: ConversationID?, limit: Int) -> [ConversationID] {
-        view.pairs(in: Tables.eventBacklog(after: conversation), limit: limit).compactMap {
-            Tables.conversation(atEndOf: $0.key)
-        }
+    /// `nil` if no event of the conversation is pending for the bot, or for the backend if `bot` is `nil`.
+    func eventCursor(_ conversation: ConversationID, of bot: UserID?) -> EventCursor? {
+        record(Tables.eventBacklog(conversation, of: bot))
     }
 
-    /// The messages after `position` as they are now: a message that was deleted meanwhile is a tombstone, and one that
-    /// retention has removed is missing.
-    func events(
-        of id: ConversationID, _ record: ConversationRecord, after position: Seq, limit: Int, bytesMax: Int
-    ) -> [MessageRecord] {
-        var events: [MessageRecord] = []
-        var (seq, bytes) = (max(position, record.gone).next, 0)
-        while events.count < limit, bytes < bytesMax, seq <= record.head,
-            let message = view.message(id, seq, hash60: record.hash60)
-        {
-            let event = namingEveryone(message, record)
-            events.append(event)
-            bytes += event.textBytes
-            seq = seq.next
-        }
-        return events
-    }
-
-    /// A system message only counts the new members if there are many, but a backend needs their IDs.
-    private func namingEveryone(_ message: MessageRecord, _ record: ConversationRecord) -> MessageRecord {
-        guard message.type == .system,
-            case .object(var content)? = try? JSONReader.parse(Array(message.content.utf8)),
-            content["user_count"] != nil
-        else { return message }
-        let joined = view.members(of: message.conversation, record).filter { member in
-            member.user != message.sender
-                && (member.joinedSeq == message.seq || member.earlier.contains { $0.joined == message.seq })
-        }
-        content.members.append(
-            JSONObject.Member(name: "user_ids", value: .array(joined.map { .string($0.user.text) })))
-        var json = JSONWriter()
-        json.value(.object(content))
-        var message = message
-        message.content = String(decoding: json.bytes, as: UTF8.self)
-        return message
+    /// The last message that concerns the receiver. A bot may have left.
+    func lastEvent(of id: ConversationID, for bot: UserID?) -> Seq {
+        guard let bot else { return head(of: id) ?? .zero }
+        return conversation(id).flatMap { member(bot, of: id, $0)?.lastVisible(head: $0.head) } ?? .zero
     }
 }

@@ -22,7 +22,13 @@ extension StateTransaction {
         case .revokeHook(let hook, let group, let actor): return .hooks(revoke(hook, in: group, by: actor))
         case .startEvents: set(Tables.eventRecording, [])
         case .stopEvents: stopEvents()
-        case .eventsDelivered(let marks): for mark in marks { delivered(mark) }
+        case .recordChanges(let isOn): recordChanges(isOn)
+        case .eventsDelivered(let marks):
+            for mark in marks {
+                let through = ConversationPosition(seq: mark.through, rev: .zero)
+                accepted(EventProgress(conversation: mark.conversation, through: through), by: nil)
+            }
+        case .eventsAccepted(let marks, let bot): for mark in marks { accepted(mark, by: bot) }
         }
         return .events
     }

@@ -14,15 +14,31 @@ extension Tables {
     static let eventRecording = [Table.eventRecording.rawValue]
     static let allEventRecording = KeyRange(prefix: eventRecording)
 
-    static func eventBacklog(_ conversation: ConversationID) -> [UInt8] {
-        webhookKey(.eventBacklog, conversation)
+    static let botRecording = [Table.botRecording.rawValue]
+
+    /// A row of a bot's backlog, or of the backend's if `bot` is `nil`.
+    static func eventBacklog(_ conversation: ConversationID, of bot: UserID?) -> [UInt8] {
+        bot.map { key(.botBacklog, $0, conversation) } ?? webhookKey(.eventBacklog, conversation)
     }
 
     /// The backlog's rows after a conversation, or all of them.
-    static func eventBacklog(after conversation: ConversationID?) -> KeyRange {
-        var range = KeyRange(prefix: [Table.eventBacklog.rawValue])
-        if let conversation { range.lower = eventBacklog(conversation) + [0] }
+    static func eventBacklog(after conversation: ConversationID?, of bot: UserID?) -> KeyRange {
+        var range = KeyRange(
+            prefix: bot.map { start(.botBacklog, $0).bytes } ?? [Table.eventBacklog.rawValue])
+        if let conversation { range.lower = eventBacklog(conversation, of: bot) + [0] }
         return range
+    }
+
+    /// The backlogs of the bots after this one, or of all.
+    static func botBacklogs(after bot: UserID?) -> KeyRange {
+        var range = KeyRange(prefix: [Table.botBacklog.rawValue])
+        if let bot { range.lower = eventBacklog(after: nil, of: bot).upper }
+        return range
+    }
+
+    /// The bot that starts a key of the bots or of their backlogs.
+    static func bot(atStartOf key: [UInt8]) -> UserID {
+        UserID(unchecked: String(decoding: key.dropFirst().prefix { $0 != 0 }, as: UTF8.self))
     }
 
     private static func webhookKey(_ table: Table, _ id: some Identity128) -> [UInt8] {

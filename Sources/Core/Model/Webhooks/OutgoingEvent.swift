@@ -1,0 +1,57 @@
+import Codec
+import Vocabulary
+
+/// Something that happened in a conversation, as a backend or a bot is told it.
+package enum OutgoingEvent: Hashable, Sendable {
+    case message(MessageRecord)
+    /// An edit, a deletion for everyone or a reaction.
+    case update(UpdateEvent)
+    case read(StatusEvent)
+
+    package var type: EventTypes {
+        switch self {
+        case .message(let message): message.type == .system ? .groups : .messages
+        case .read: .reads
+        case .update(let update):
+            switch update.change {
+            case .edited: .edits
+            case .deleted: .deletions
+            case .reaction: .reactions
+            case .pinned, .annotation: []
+            }
+        }
+    }
+
+    /// The same for each attempt. A restore can give a rev to another change, which then has another time.
+    package var id: String {
+        switch self {
+        case .message(let message): message.messageID.description
+        case .update(let update): "\(update.messageID)_\(update.rev.raw)_\(timestamp.milliseconds)"
+        case .read(let status): "\(status.messageID)_\(status.rev.raw)_\(timestamp.milliseconds)"
+        }
+    }
+
+    package var timestamp: Timestamp {
+        switch self {
+        case .message(let message): message.timestamp
+        case .update(let update): update.timestamp
+        case .read(let status): status.timestamp
+        }
+    }
+
+    /// What a receiver has once it has accepted this event. A message has no rev, and a change no seq of its own.
+    package var position: ConversationPosition {
+        switch self {
+        case .message(let message): ConversationPosition(seq: message.seq, rev: .zero)
+        case .update(let update): ConversationPosition(seq: .zero, rev: update.rev)
+        case .read(let status): ConversationPosition(seq: .zero, rev: status.rev)
+        }
+    }
+}
+
+extension EventTypes: BinaryCodable {
+    package func write(into writer: inout ByteWriter) { writer.u8(rawValue) }
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        self.init(rawValue: try reader.u8())
+    }
+}

@@ -1,0 +1,31 @@
+import Model
+import Vocabulary
+
+/// What applications keep with a group.
+extension StateTransaction {
+    /// A backend has asked for a group that it made before. The result lists the present members.
+    func found(_ command: GroupCommand, _ record: ConversationRecord) -> GroupOutcome {
+        let members = members(of: command.group, record).filter(\.isMember)
+        var outcome = unchanged(command, record, named: members.map { ($0.user, .already) })
+        outcome.result = outcome.result.map { result in
+            var result = result
+            result.isFound = true
+            return result
+        }
+        return outcome
+    }
+
+    mutating func setExtras(
+        _ extras: String, _ actor: ConversationMember, _ command: GroupCommand, _ record: ConversationRecord
+    ) -> GroupOutcome {
+        guard actor.isMember, var profile = groupProfile(command.group) else {
+            return refused(.notMember, command)
+        }
+        guard record.settings.lets(actor, record.settings.editInfo) else {
+            return refused(.mayNotEdit, command)
+        }
+        profile.data.extras = extras
+        put(command.group, profile)
+        return unchanged(command, record)
+    }
+}

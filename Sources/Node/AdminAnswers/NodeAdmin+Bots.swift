@@ -1,0 +1,28 @@
+import Admin
+import Model
+import NodeConfig
+import Sealing
+import Vocabulary
+
+extension NodeAdmin: BotSource {
+    private static let botTokenMilliseconds: UInt64 = 100 * 365 * 86_400_000
+
+    var bots: (any BotSource)? { self }
+
+    func botRules() throws(Refusal) -> BotRules {
+        let running = try upgraded(to: .release5)
+        guard let key = running.state.accountKey else {
+            throw Refusal(.unavailable, "the cluster has no account key yet; try again in a moment")
+        }
+        let now = clock.timestamp()
+        return BotRules(
+            partitionCount: running.state.partitionCount, isInsecure: running.configuration.isInsecure
+        ) {
+            bot, device in
+            AccountTokens(key: key).text(
+                AccountTokens.Access(
+                    user: bot, device: device, issued: now,
+                    expires: now.advanced(by: Self.botTokenMilliseconds)))
+        }
+    }
+}
