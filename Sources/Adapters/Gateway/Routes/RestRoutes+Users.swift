@@ -41,8 +41,17 @@ extension RestRoutes {
         guard context.caller.isServer || user == context.caller.user else {
             throw Refusal(.forbidden, "only a backend may create users")
         }
+        // Programs written for releases that ignored the body may send anything, such as `null`.
+        let isObject = context.body.readableBytesView.contains(UInt8(ascii: "{"))
+        let body = isObject ? try context.object() : nil
+        let hasProfile = ["name", "about", "avatar"].contains { body?.has($0) == true }
+        let change = hasProfile ? try body?.profileChange() : nil
         // A user who signed up exists already, and must not become a user of the backend.
         if !context.caller.isAccount { try await context.cluster.ensure(user) }
+        if let change {
+            try context.admit(user)
+            _ = try await context.changeProfile(of: user, change)
+        }
         return Self.json(.ok, RestAnswer.user(user))
     }
 
