@@ -24,6 +24,10 @@ struct EventsSectionTests {
 
     @Test(arguments: [
         (["events.url": "https://example.org"], "events.secret_file: is required"),
+        (
+            ["events.url": "https://example.org/hidden", "events.secret_file": "s", "events.types": "edits"],
+            "events.types: must list one or more of message.created"
+        ),
         (["events.secret_file": "s"], "events.url: is required"),
         (["events.url": "example.org/hidden", "events.secret_file": "s"], "events.url: is not an http"),
         (

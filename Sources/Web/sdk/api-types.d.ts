@@ -96,7 +96,7 @@ export namespace API {
     message_id: ID;
     seq: Seq;
     sender_id: UserID;
-    /** The sender is an incoming webhook. */
+    /** The sender is a bot account or an incoming webhook. */
     bot?: true;
     recipient_id: string;
     recipient_type: "user" | "group";
@@ -349,6 +349,8 @@ export namespace API {
   };
 
   export type Group = {
+    external_id?: string;
+    extras?: Extras;
     group_id: ID;
     conversation_id: ID;
     name: string;
@@ -390,7 +392,7 @@ export namespace API {
     /** Defaults to the user ID. */
     name: string;
     username?: string;
-    /** The profile of an incoming webhook. */
+    /** The profile of a bot account or an incoming webhook. */
     bot?: true;
     about?: string;
     /** A media_id. */
@@ -779,6 +781,12 @@ export namespace API {
      * no effect.
      */
     encrypted?: boolean;
+    /**
+     * Only for backends: their own key of the group, at most 256 bytes. If a group has it already, that
+     * one is returned unchanged, with status 200.
+     */
+    external_id?: string;
+    extras?: Extras;
     name: string;
     description?: string;
     member_ids?: UserID[];
@@ -796,6 +804,7 @@ export namespace API {
     description?: string;
     /** The media_id of an unused upload; empty or null removes the picture. */
     avatar?: string | null;
+    extras?: Extras;
     settings?: GroupSettings;
     sender_id?: UserID;
   };
@@ -1260,6 +1269,12 @@ export namespace API {
   export type GetProfileQuery = {
     /** The user for whom a backend acts. */
     sender_id?: UserID;
+  };
+
+  export type CreateUserRequest = {
+    name?: string;
+    about?: string | null;
+    avatar?: string | null;
   };
 
   export type CreateUserResponse = {
@@ -1878,7 +1893,10 @@ export namespace API {
       query: GetGroupQuery;
       response: Group;
     };
-    /** Changes the name, description, picture or settings of a group. Only admins may change settings. */
+    /**
+     * Changes the name, description, picture, extras or settings of a group. Only admins may change
+     * settings.
+     */
     "PATCH /v1/groups/{id}": {
       request: EditGroupRequest;
       response: GroupResult;
@@ -2162,8 +2180,12 @@ export namespace API {
       query: GetProfileQuery;
       response: Profile;
     };
-    /** Creates a user if it does not exist. Only a backend may name another user. */
+    /**
+     * Creates a user if it does not exist, and sets the given fields of its profile. Only a backend may
+     * name another user.
+     */
     "PUT /v1/users/{id}": {
+      request: CreateUserRequest;
       response: CreateUserResponse;
     };
     /**

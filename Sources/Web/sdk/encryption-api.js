@@ -10,7 +10,7 @@ import { briefly } from "./clock.js";
 import { historyAllowed } from "./e2ee/core/entitlement.js";
 import { KEY_MARK, unlessWithoutMLS } from "./encryption.js";
 import { canRetry, failure } from "./errors.js";
-import { createdGroup, placeID, randomID } from "./ids.js";
+import { createdGroup, isBotAccount, placeID, randomID } from "./ids.js";
 
 /** @param {Place} place */
 const groupOf = (place) => ({ id: placeID(place).toLowerCase() });
@@ -103,8 +103,12 @@ const creating =
     const target = { id: createdGroup(/** @type {Json} */ (more).sender_id ?? self.user_id, request_id) };
     const engine = encrypted ? await encryption.engine(true) : encrypted ?? await engineForNew(encryption);
     const { needsConsent } = await encryption.policy();
-    const isEncrypted = engine && (encrypted || needsConsent && await engine.status() === "ready");
-    if (isEncrypted) await engine.activation.requireKeys(needsConsent ? [] : member_ids);
+    const bots = member_ids.filter(isBotAccount);
+    const isDefault = async () =>
+      engine && needsConsent && await engine.status() === "ready" &&
+      !(bots.length && (await engine.activation.abilities(bots, true)).unable.length);
+    const isEncrypted = engine && (encrypted || await isDefault());
+    if (isEncrypted) await engine.activation.requireKeys(needsConsent ? bots : member_ids);
     const group = await groups.create(name, member_ids, { ...more, request_id, encrypted });
     if (encrypted === false && needsConsent && !encryption.isEncrypted(target.id)) {
       await encryption.allowPlaintext(target);

@@ -54,3 +54,6 @@ export const seqOf = (message_id) => Number(BigInt.asUintN(48, lowBits(message_i
 
 /** How often the cluster had been restored from a backup when the message was stored. @param {string} message_id */
 export const restoreNumber = (message_id) => Number(lowBits(message_id) & 0x3fffn);
+
+/** Whether the operator has made this user as a bot. @param {string} user_id */
+export const isBotAccount = (user_id) => user_id.endsWith("@bot.martlet");

@@ -631,9 +631,9 @@ export interface Groups {
    * Retried safely after a lost response. Pass your own `request_id` to retry across calls or restarts too.
    * `encrypted` turns encryption on at once or, if false, keeps it from being turned on by default and allows plaintext.
    */
-  create(name: string, member_ids?: string[], more?: { description?: string; settings?: API.GroupSettings | object; request_id?: string; encrypted?: boolean }): Promise<Required<GroupResult>>;
+  create(name: string, member_ids?: string[], more?: { description?: string; settings?: API.GroupSettings | object; request_id?: string; encrypted?: boolean; extras?: object }): Promise<Required<GroupResult>>;
   get(group: Place): Promise<Group>;
-  change(group: Place, changes: { name?: string; description?: string; avatar?: string | null; settings?: API.GroupSettings | object }): Promise<GroupResult>;
+  change(group: Place, changes: { name?: string; description?: string; avatar?: string | null; settings?: API.GroupSettings | object; extras?: object }): Promise<GroupResult>;
   delete(group: Place): Promise<GroupResult>;
   members(group: Place, options?: PageOptions): Promise<API.ListMembersResponse>;
   add(group: Place, user_ids: string[]): Promise<Required<GroupResult>>;

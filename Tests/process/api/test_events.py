@@ -176,3 +176,18 @@ async def test_another_node_takes_over_the_backlog_and_the_hooks(receiver, start
     receiver.status = 200
     events = await receiver.wait(group.id, len(history))
     assert [event["data"]["message_id"] for event in events] == [message["message_id"] for message in history]
+
+
+async def test_the_backend_gets_the_types_that_it_asks_for(receiver, start_cluster):
+    cluster = await start_cluster(partitions=2, config=receiver.config | {"events.types": "[message.deleted]"})
+    group = await Group.create(cluster, "ann", "bob")
+    message = await group.say("oops")
+    for method, path, body in [("PUT", "/reaction", {"emoji": "👍"}), ("DELETE", "?for=everyone", None)]:
+        assert (await cluster.rest(1, method, f"/v1/messages/{message}{path}", body, user="ann")).status == 200
+
+    async def arrived():
+        return receiver.of(group.id)
+
+    [event] = await poll("the deletion arrives", 60, arrived)
+    assert (event["type"], event["data"]["message_id"]) == ("message.deleted", message)
+    await wait_for_backlog(cluster, 1, 0)

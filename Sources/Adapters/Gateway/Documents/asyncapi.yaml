@@ -175,7 +175,7 @@ components:
         message_id: {$ref: '#/components/schemas/ID'}
         seq: {$ref: '#/components/schemas/Seq'}
         sender_id: {$ref: '#/components/schemas/UserID'}
-        bot: {const: true, description: The sender is an incoming webhook.}
+        bot: {const: true, description: The sender is a bot account or an incoming webhook.}
         recipient_id: {type: string}
         recipient_type: {type: string, enum: [user, group]}
         message_type: {type: string, enum: [text, image, video, audio, file, location, contact, custom, encrypted, system]}

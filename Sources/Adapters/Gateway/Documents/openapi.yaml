@@ -204,8 +204,9 @@ paths:
     post:
       operationId: createGroup
       summary: Creates a group with the caller as its owner, and reports a result for each requested member.
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [name], properties: {request_id: {type: string, minLength: 1, maxLength: 64, description: Makes the request idempotent. Reusing it with a different body gets 409.}, encrypted: {type: boolean, description: 'With false, the group is not encrypted by default. An admin can still turn encryption on. true has no effect.'}, name: {type: string, minLength: 1}, description: {type: string}, member_ids: {type: array, items: {$ref: '#/components/schemas/UserID'}}, settings: {$ref: '#/components/schemas/GroupSettings'}, sender_id: {$ref: '#/components/schemas/UserID'}}}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [name], properties: {request_id: {type: string, minLength: 1, maxLength: 64, description: Makes the request idempotent. Reusing it with a different body gets 409.}, encrypted: {type: boolean, description: 'With false, the group is not encrypted by default. An admin can still turn encryption on. true has no effect.'}, external_id: {type: string, minLength: 1, maxLength: 256, description: 'Only for backends: their own key of the group, at most 256 bytes. If a group has it already, that one is returned unchanged, with status 200.'}, extras: {$ref: '#/components/schemas/Extras'}, name: {type: string, minLength: 1}, description: {type: string}, member_ids: {type: array, items: {$ref: '#/components/schemas/UserID'}}, settings: {$ref: '#/components/schemas/GroupSettings'}, sender_id: {$ref: '#/components/schemas/UserID'}}}}}}
       responses:
+        '200': {description: 'A group has this external_id already. The result lists its present members.', content: {application/json: {schema: {$ref: '#/components/schemas/GroupResult'}}}}
         '201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/GroupResult'}}}}
         default: {$ref: '#/components/responses/Refusal'}
   /v1/groups/{id}:
@@ -219,8 +220,8 @@ paths:
         default: {$ref: '#/components/responses/Refusal'}
     patch:
       operationId: editGroup
-      summary: Changes the name, description, picture or settings of a group. Only admins may change settings.
-      requestBody: {required: true, content: {application/json: {schema: {type: object, properties: {name: {type: string, minLength: 1}, description: {type: string}, avatar: {type: [string, 'null'], description: The media_id of an unused upload; empty or null removes the picture.}, settings: {$ref: '#/components/schemas/GroupSettings'}, sender_id: {$ref: '#/components/schemas/UserID'}}}}}}
+      summary: Changes the name, description, picture, extras or settings of a group. Only admins may change settings.
+      requestBody: {required: true, content: {application/json: {schema: {type: object, properties: {name: {type: string, minLength: 1}, description: {type: string}, avatar: {type: [string, 'null'], description: The media_id of an unused upload; empty or null removes the picture.}, extras: {$ref: '#/components/schemas/Extras'}, settings: {$ref: '#/components/schemas/GroupSettings'}, sender_id: {$ref: '#/components/schemas/UserID'}}}}}}
       responses: &changed
         '200': {description: Done, content: {application/json: {schema: {$ref: '#/components/schemas/GroupResult'}}}}
         default: {$ref: '#/components/responses/Refusal'}
@@ -586,7 +587,8 @@ paths:
         default: {$ref: '#/components/responses/Refusal'}
     put:
       operationId: createUser
-      summary: Creates a user if it does not exist. Only a backend may name another user.
+      summary: Creates a user if it does not exist, and sets the given fields of its profile. Only a backend may name another user.
+      requestBody: {content: {application/json: {schema: {type: object, properties: {name: {type: string, minLength: 1, maxLength: 64}, about: {type: [string, 'null'], maxLength: 140}, avatar: {type: [string, 'null']}}}}}}
       responses:
         '200': {description: The user exists, content: {application/json: {schema: {type: object, required: [user_id], properties: {user_id: {$ref: '#/components/schemas/UserID'}}}}}}
         default: {$ref: '#/components/responses/Refusal'}
@@ -1086,7 +1088,7 @@ components:
         message_id: {$ref: '#/components/schemas/ID'}
         seq: {$ref: '#/components/schemas/Seq'}
         sender_id: {$ref: '#/components/schemas/UserID'}
-        bot: {const: true, description: The sender is an incoming webhook.}
+        bot: {const: true, description: The sender is a bot account or an incoming webhook.}
         recipient_id: {type: string}
         recipient_type: {type: string, enum: [user, group]}
         message_type: {type: string, enum: [text, image, video, audio, file, location, contact, custom, encrypted, system]}
@@ -1235,6 +1237,8 @@ components:
       type: object
       required: [group_id, conversation_id, name, description, settings, seq, member_count, role, creator_id, created_at, deleted, members, next_cursor]
       properties:
+        external_id: {type: string}
+        extras: {$ref: '#/components/schemas/Extras'}
         group_id: {$ref: '#/components/schemas/ID'}
         conversation_id: {$ref: '#/components/schemas/ID'}
         name: {type: string}
@@ -1276,7 +1280,7 @@ components:
         user_id: {$ref: '#/components/schemas/UserID'}
         name: {type: string, description: Defaults to the user ID.}
         username: {type: string}
-        bot: {const: true, description: The profile of an incoming webhook.}
+        bot: {const: true, description: The profile of a bot account or an incoming webhook.}
         about: {type: string}
         avatar: {type: string, description: A media_id.}
         version: {type: integer, minimum: 0}

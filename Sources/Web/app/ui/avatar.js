@@ -6,11 +6,18 @@
 
 import { html, useEffect, useState } from "preact";
 import { keepPicture, personOf, pictureOf } from "../lib/file-links.js";
+import { t } from "../lib/i18n.js";
 import { plain } from "../lib/text.js";
 import { Icon } from "./icons.js";
 
 /** Somebody's name. It is isolated, so that right-to-left text does not move what stands around it. @param {{ text: string }} props */
 export const Name = ({ text }) => html`<bdi>${plain(text)}</bdi>`;
+
+/** Whether the user is a bot account. @param {string | undefined} id */
+export const isBot = (id) => !!id?.endsWith("@bot.martlet");
+
+/** Follows the name of a bot account. @param {{ id?: string }} props */
+export const BotTag = ({ id }) => isBot(id) && html`<span class="tag bot">${t("Bot")}</span>`;
 
 /** The form of the IDs that the server makes up. */
 const RANDOM_ID = /^[0-9a-z]{12}$/;

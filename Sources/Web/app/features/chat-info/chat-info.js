@@ -8,7 +8,7 @@ import { html, useEffect, useState } from "preact";
 import { adminsOnly } from "../../lib/errors.js";
 import { plural, t } from "../../lib/i18n.js";
 import { listed } from "../../state/conversations.js";
-import { ChatAvatar, Name, Username } from "../../ui/avatar.js";
+import { BotTag, ChatAvatar, Name, Username } from "../../ui/avatar.js";
 import { Choice, Pending, Section, Switch, useAction } from "../../ui/controls.js";
 import { Dialog } from "../../ui/dialog.js";
 import { Icon } from "../../ui/icons.js";
@@ -98,7 +98,7 @@ function Head({ session, talk }) {
   return html`
     <div class="head">
       <${ChatAvatar} session=${session} talk=${talk} size="large" />
-      <h3><${Name} text=${session.title(talk)} /></h3>
+      <h3><${Name} text=${session.title(talk)} /><${BotTag} id=${talk.peer_id} /></h3>
       ${person && html`
         <p class="soft">
           <${Username} person=${person} among=${contacts()} />

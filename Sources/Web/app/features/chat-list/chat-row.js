@@ -12,7 +12,7 @@ import { missedCalls } from "../../state/calls.js";
 import { applicants, isMuted, lastListed, unreadIn } from "../../state/conversations.js";
 import { typistsIn } from "../../state/presence.js";
 import { draftOf, timelineOf } from "../../state/state.js";
-import { ChatAvatar, Name } from "../../ui/avatar.js";
+import { BotTag, ChatAvatar, Name } from "../../ui/avatar.js";
 import { Icon, Tick } from "../../ui/icons.js";
 import { held } from "../../ui/input.js";
 import { Menu } from "../../ui/menu.js";
@@ -117,7 +117,7 @@ function Row({ session, talk, isOpen, onOpen, onMenu }) {
     <li aria-label=${label}>
       <a class="row" href=${"#" + id} aria-current=${isOpen ? "page" : null} ref=${link} draggable="false"
         onPointerDown=${held(menu)} onContextMenu=${contextMenu} onClick=${click}>
-        <span class="name"><${Name} text=${title} /></span>
+        <span class="name"><${Name} text=${title} /><${BotTag} id=${talk.peer_id} /></span>
         <time class="when ${unread && !isSilent ? "fresh" : ""}">${when}</time>
         <span class="preview" dir="auto">${line}</span>
         <span class="marks">

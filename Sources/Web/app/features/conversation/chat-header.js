@@ -8,7 +8,7 @@ import { formatList, plural, t } from "../../lib/i18n.js";
 import { momentText } from "../../lib/times.js";
 import { typistsIn } from "../../state/presence.js";
 import { findMessage } from "../../state/timeline.js";
-import { ChatAvatar, Name } from "../../ui/avatar.js";
+import { BotTag, ChatAvatar, isBot, Name } from "../../ui/avatar.js";
 import { Icon, IconButton } from "../../ui/icons.js";
 import { useSlice } from "../../ui/use-slice.js";
 import { durationText, previewOf, typingText } from "../../ui/wording.js";
@@ -31,7 +31,7 @@ function statusText(session, talk, presence) {
     return formatList([t("You"), ...others.map(({ user_id }) => session.firstName(user_id))]);
   }
   if (talk.peer_id === session.me) return t("Only you");
-  if (!talk.peer_id || session.isDeleted(talk.peer_id)) return "";
+  if (!talk.peer_id || session.isDeleted(talk.peer_id) || isBot(talk.peer_id)) return "";
   if (presence?.status === "online") return t("online");
   return presence?.last_seen ? t("last seen {when}", { when: momentText(presence.last_seen) }) : "";
 }
@@ -49,13 +49,13 @@ export function ChatHeader({ session, talk, onBack, onInfo, onSearch }) {
       <${IconButton} icon="back" label=${t("Back")} data-back onClick=${onBack} />
       <button type="button" class="about-talk" aria-haspopup="dialog" onClick=${onInfo}>
         <${ChatAvatar} session=${session} talk=${talk} size="medium" />
-        <span><b><${Name} text=${session.title(talk)} /></b><small>${typing
+        <span><b><${Name} text=${session.title(talk)} /><${BotTag} id=${talk.peer_id} /></b><small>${typing
           ? html`<em>${typing}</em>`
           : statusText(session, talk, presence)}</small></span>
       </button>
       ${talk.encrypted && html`<${IconButton} icon="lock" label=${t("End-to-end encrypted")} onClick=${onInfo} />`}
       ${!!timer && html`<${IconButton} icon="timer" label=${timer} onClick=${onInfo} />`}
-      <${CallButtons} session=${session} talk=${talk} />
+      ${!isBot(talk.peer_id) && html`<${CallButtons} session=${session} talk=${talk} />`}
       ${onSearch && html`<${IconButton} icon="search" label=${t("Search in chat")} onClick=${onSearch} />`}
     </header>
   `;

@@ -7,7 +7,7 @@
 import { html, useEffect, useState } from "preact";
 import { adminsOnly, Problem } from "../../lib/errors.js";
 import { t } from "../../lib/i18n.js";
-import { Avatar, Name, Username } from "../../ui/avatar.js";
+import { Avatar, BotTag, Name, Username } from "../../ui/avatar.js";
 import { useAction } from "../../ui/controls.js";
 import { IconButton } from "../../ui/icons.js";
 import { Menu } from "../../ui/menu.js";
@@ -31,7 +31,7 @@ const Line = ({ session, user_id, among, tag, children }) =>
   html`<li>
     <${Avatar} id=${user_id} name=${session.name(user_id)} size="medium" />
     <span>
-      <b><${Name} text=${session.nameOrYou(user_id)} /></b>
+      <b><${Name} text=${session.nameOrYou(user_id)} /><${BotTag} id=${user_id} /></b>
       <small>${
     !session.isDeleted(user_id) &&
     html`<${Username} person=${session.chat.person(user_id)} among=${

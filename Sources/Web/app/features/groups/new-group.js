@@ -23,7 +23,9 @@ export function NewGroup({ session, server, onOpen, onClose }) {
   const [problem, setProblem] = useState("");
   const [isBusy, setBusy] = useState(false);
   const [isWanted, setWanted] = useState(true);
-  const hasSwitch = session.account.encryptsByDefault, isUnsupported = session.account.keys === "unsupported";
+  // With a bot, the SDK encrypts if the bot can, and otherwise the chat asks for consent.
+  const hasSwitch = session.account.encryptsByDefault && !chosen.some(({ bot }) => bot);
+  const isUnsupported = session.account.keys === "unsupported";
   const isEncrypted = isWanted && !isUnsupported;
   const field = useRef();
   const found = usePeople(session, text, server?.directory);

@@ -7,7 +7,7 @@ import { html, useEffect, useState } from "preact";
 import { findPeople, loadMatching, matchesName } from "../../lib/matching.js";
 import { plain } from "../../lib/text.js";
 import { listed } from "../../state/conversations.js";
-import { Avatar, Name, needsUsername, Username } from "../../ui/avatar.js";
+import { Avatar, BotTag, Name, needsUsername, Username } from "../../ui/avatar.js";
 import { Check } from "../../ui/search-field.js";
 import { useSlice } from "../../ui/use-slice.js";
 
@@ -62,18 +62,21 @@ export function usePeople(session, text, listsDirectory = false, isWanted = true
   const all = [...known.filter(isOffered), ...(isDone ? found.people : found.people.filter(matches))];
   const people = [...new Map(all.map((person) => [person.user_id, person])).values()];
   return {
-    people: people.filter(({ user_id, deleted, bot }) => user_id !== session.me && !deleted && !bot),
+    people: people.filter(({ user_id, deleted }) => user_id !== session.me && !deleted && !isHook(user_id)),
     isDone,
     hasMore: !query && found.people.length >= DIRECTORY_MAX,
   };
 }
+
+/** An incoming webhook only posts to its group. @param {string} user_id */
+const isHook = (user_id) => user_id.endsWith("@hook.martlet");
 
 /** `among` are the other people in its list. @param {{ person: Person, among: Person[], isChosen?: boolean, onPick: (person: Person) => void }} props */
 export const PersonRow = ({ person, among, isChosen, onPick }) =>
   html`
     <li aria-label=${plain(person.name)}>
       <button type="button" class="row" aria-pressed=${isChosen} onClick=${() => onPick(person)}>
-        <span class="name"><${Name} text=${person.name} /></span>
+        <span class="name"><${Name} text=${person.name} /><${BotTag} id=${person.user_id} /></span>
         <span class="preview"><${Username} person=${person} among=${among} />${person.about &&
           [needsUsername(person, among) && " · ", html`<${Name} text=${person.about} />`]}</span>
         <${Check} isOn=${isChosen} />

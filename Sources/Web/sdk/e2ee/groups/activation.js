@@ -1,6 +1,7 @@
 // Collects the facts from which core/mode.js decides whether a conversation is encrypted, and turns encryption on.
 
 import { segment } from "../../encoding.js";
+import { isBotAccount } from "../../ids.js";
 import { failure } from "../base/errors.js";
 import { historyAllowed } from "../core/entitlement.js";
 import { lookUp } from "../identity/directory.js";
@@ -60,7 +61,10 @@ export class Activation {
     if (!view || !startsNew || !view.new || !view.active || view.hooks) return false;
     const members = this.#members(target, view),
       { unable, partly, devices } = await this.abilities(members, needsConsent);
-    const isBlocked = needsConsent ? !!target.peer && unable.includes(target.peer) : partly.length > 0;
+    // A person without keys can get them later, and waits. A bot would stay deaf.
+    const isBlocked = needsConsent
+      ? unable.some((user) => user === target.peer || isBotAccount(user))
+      : partly.length > 0;
     return members.length > 0 && !isBlocked && devices <= DEVICES_MAX;
   }
 
