@@ -1,3 +1,5 @@
+import Codec
+import GoldenKit
 import Model
 import Testing
 import Vocabulary
@@ -117,6 +119,38 @@ struct BotTests {
         #expect(refusal(.user(other, .write(.ensure))) == .forbidden)
         #expect(refusal(.account(other, .claim)) == .forbidden)
         #expect(create(desk)?.code == .userExists && create(ann) != nil)
+    }
+
+    @Test func theBytesAreGolden() throws {
+        var samples: [(name: String, bytes: [UInt8])] = []
+        func add<Value: BinaryCodable & Equatable>(_ name: String, _ value: Value) throws {
+            #expect(try Value(decoding: value.encoded()) == value)
+            samples.append((name, value.encoded()))
+        }
+        let endpoint = BotEndpoint(url: "https://example.org", types: [.messages, .reads])
+        for change in [
+            BotChange.prepare(PartitionID(3)),
+            .create(desk, ProfileChange(name: "Desk"), endpoint, credentials("one")),
+            .setEndpoint(desk, endpoint), .setCredentials(desk, nil),
+        ] { try add("change", AdminChange.bot(change)) }
+        let progress = EventProgress(
+            conversation: club, through: ConversationPosition(seq: Seq(2), rev: Rev(5)))
+        try add("command", WebhookCommand.recordChanges(true))
+        try add("command", WebhookCommand.eventsAccepted([progress], bot: desk))
+        var creation = GroupCreation(name: "club", members: [desk])
+        (creation.data.externalID, creation.data.extras) = ("order-42", "{}")
+        try add("group change", GroupChange.create(creation))
+        try add("group change", GroupChange.setExtras("{}"))
+        try add("query", AdminQuery.bot(desk))
+        try add("result", AdminResult.bot(try #require(rig.store.reader.botSummary(desk))))
+
+        try rig.store.apply(tracked(ann, .create(creation)), send(ann, to: .group(club), "1"))
+        try rig.store.apply(changing(2, by: ann, .react("👍"), in: club))
+        let rows = rig.store.content.map { $0.key + $0.value }.sorted { $0.lexicographicallyPrecedes($1) }
+        for table in [Tables.Table.conversations, .groupProfiles, .bots, .botRecording, .botBacklog] {
+            samples += rows.filter { $0[0] == table.rawValue }.map { ("\(table)", $0) }
+        }
+        #expect(GoldenFile("bots", of: "data format", DataFormat.current).differences(samples) == [])
     }
 
     @Test func anErasedBotLeavesNoURLOrKey() {

@@ -5,6 +5,7 @@
 /** @import { Session } from "./session.js" */
 
 import { t } from "../lib/i18n.js";
+import { isBot } from "./avatar.js";
 import { kindFor } from "./kinds.js";
 
 const EDIT_WINDOW_MS = 15 * 60_000, DELETE_WINDOW_MS = 60 * 3_600_000;
@@ -59,4 +60,4 @@ export function rightsIn(session, talk) {
 /** @param {Session} session @param {Talk} talk */
 export const canCall = (session, talk) =>
   !!session.account.calls && "RTCPeerConnection" in globalThis && talk.peer_id !== session.me &&
-  !rightsIn(session, talk).readOnly;
+  !isBot(talk.peer_id) && !rightsIn(session, talk).readOnly;

@@ -55,7 +55,7 @@ export function ChatHeader({ session, talk, onBack, onInfo, onSearch }) {
       </button>
       ${talk.encrypted && html`<${IconButton} icon="lock" label=${t("End-to-end encrypted")} onClick=${onInfo} />`}
       ${!!timer && html`<${IconButton} icon="timer" label=${timer} onClick=${onInfo} />`}
-      ${!isBot(talk.peer_id) && html`<${CallButtons} session=${session} talk=${talk} />`}
+      <${CallButtons} session=${session} talk=${talk} />
       ${onSearch && html`<${IconButton} icon="search" label=${t("Search in chat")} onClick=${onSearch} />`}
     </header>
   `;
