@@ -18,6 +18,7 @@ ROUTES = [
     "GET //users",
     "GET /users/a",
     "POST /users",
+    "PATCH /users/a",
     "POST /users/a/export",
     "GET /users/a/owned-groups",
     "GET /users/a/imports",

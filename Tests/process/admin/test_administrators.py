@@ -19,7 +19,7 @@ from test_console import MARKUP, Console
 
 PASSWORD = "correct horse battery"
 NO_SUCH_ID = "00000000-0000-8000-8000-000000000001"
-SUBJECTS = ("/session", "/users", "/groups", "/invites", "/reports")
+SUBJECTS = ("/session", "/users", "/groups", "/invites", "/reports", "/audit")
 
 
 def admin_routes():
@@ -134,6 +134,7 @@ async def test_an_administrator_cannot_take_over_another_one(node, operator):
     for method, path, body in [
         ("POST", other + "/reset", None),
         ("POST", other + "/suspend", None),
+        ("PATCH", other, {"name": "Nobody"}),
         ("DELETE", f"{other}/devices/{ben['device_id']}", None),
         ("DELETE", other, None),
         ("POST", other + "/export", None),
@@ -168,9 +169,9 @@ async def test_an_administrator_imports_people_and_sets_groups_up(node, operator
     assert namesake.status == 400 and "Imported Two" in namesake.text
 
     # Importing again must not hand out the link of somebody who has become an administrator.
-    await operator.ok("POST", "/users/{}/admin", one["user_id"])
-    assert one["url"] not in (await call(node, ann, "POST", "/users", people)).text
-    assert (await operator.ok("POST", "/users", body=people))["people"][0]["status"] == "renewed", "the link has ended"
+    url = (await operator.ok("POST", "/users/{}/admin", one["user_id"]))["url"]
+    assert "#reset" not in (await call(node, ann, "POST", "/users", people)).text
+    assert (await operator.ok("POST", "/users", body=people))["people"][0]["url"] == url != one["url"]
 
 
 async def test_no_cursor_reveals_an_administrators_invite(node, operator):
@@ -265,6 +266,7 @@ async def test_the_first_administrator_works_in_the_browser(cluster, browser):
         "Groups",
         "Reports",
         "Invites",
+        "Audit",
     ]
     await console.picture("administrator")
     await console.clicks("Sam " + MARKUP, "Suspend", "Suspend")

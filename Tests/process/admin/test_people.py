@@ -657,6 +657,9 @@ async def test_links_and_group_settings_survive_a_restore(start_cluster, tmp_pat
         assert await admin.members(group) == {ann["user_id"]: "owner", ben["user_id"]: "member"}
         assert (await admin.ok("GET", "/groups/{}", group))["retention_ms"] == 0
         await admin.arrive(ann)
+        await admin.imports("name,email,groups\nAnn,ann@example.org,\n", "--sync", "--force")
+        assert await admin.members(group) == {ben["user_id"]: "owner"}
+        assert (await admin.ok("GET", "/users/{}", ben["user_id"]))["suspended"]
     finally:
         restored.kill()
 

@@ -122,6 +122,8 @@ async def test_only_issuer_and_subject_identify_a_person(site):
     ann.claims |= {"name": "Ann Park", "email": "park@example.org"}
     profile = (await site.me(await site.sign_in(ann))).json
     assert (profile["user_id"], profile["name"]) == (first["user_id"], "Ann Park")
+    renames = await Operator(site.cluster).all(f"/audit?query={first['user_id']}", "entries")
+    assert (renames[0]["source"], renames[0]["detail"]) == ("identity provider", '"Annie" to "Ann Park"')
 
     assert (await site.cluster.rest(1, "DELETE", "/v1/users/me", token=first["token"])).status == 200
     again = await site.sign_in(ann)
