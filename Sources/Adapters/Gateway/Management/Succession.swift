@@ -7,7 +7,7 @@ import Vocabulary
 /// cannot manage the group. Such a group is handed over just before. The departure itself never depends on that.
 package struct Succession: Sendable {
     private enum Fitness: Comparable {
-        case able, awaited, suspended, erased
+        case able, awaited, bot, suspended, erased
     }
 
     /// The first in line is usually able, so few are asked at a time.
@@ -79,6 +79,7 @@ package struct Succession: Sendable {
     private func fitness(of user: UserID) async -> Fitness {
         guard let status = try? await cluster.personStatus(user) else { return .able }
         if status.profile == nil { return .erased }
-        return status.isSuspended ? .suspended : status.offer == nil ? .able : .awaited
+        if status.isSuspended { return .suspended }
+        return user.isBot ? .bot : status.offer == nil ? .able : .awaited
     }
 }

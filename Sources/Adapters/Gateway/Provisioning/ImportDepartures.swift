@@ -34,7 +34,7 @@ struct ImportDepartures: Sendable {
         }
         var imported = Set<UserID>()
         for case .audit(let entry) in entries where entry.action == "user.import" {
-            if let user = UserID(entry.target) { imported.insert(user) }
+            if let user = UserID(entry.target), !user.isBot { imported.insert(user) }
         }
         let unlisted = try await imported.subtracting(people.map(\.user)).sorted()
             .concurrentMap { try await cluster.detail(of: $0)?.summary }
