@@ -31,9 +31,10 @@ def default(name, command, *marks):
     return pytest.param(command, id=name, marks=[pytest.mark.timeout(900), area_of(command), *marks])
 
 
-def slow(command, *marks):
+def slow(command, *marks, seconds=3600):
     name = pathlib.Path(command).name
-    return pytest.param(command, id=name, marks=[pytest.mark.slow, pytest.mark.timeout(3600), area_of(command), *marks])
+    marks = [pytest.mark.slow, pytest.mark.timeout(seconds), area_of(command), *marks]
+    return pytest.param(command, id=name, marks=marks)
 
 
 SCRIPTS = [
@@ -71,7 +72,10 @@ SCRIPTS = [
     slow("search_speed queries --own 10000 --others 100000"),
     *(slow(name, browser) for name in ("browser", "page_push", "sdk_examples", "three_devices", "webchat")),
     *(slow(name, root("loop")) for name in ("disk_full", "power_cut")),
-    *(slow(name, root("netns")) for name in ("guides", "package", "split", "stutter")),
+    *(slow(name, root("netns")) for name in ("split", "stutter")),
+    *(slow(f"{name} --debian {n}", root("netns", "cgroup")) for name in ("guides", "package") for n in (12, 13)),
+    # Its first run builds the released package.
+    slow("released_package", root("netns", "cgroup"), seconds=3 * 3600),
     slow("../chaos/chaos", root("netns", "loop")),
     slow("hostile", root),
     slow("rebuild --megabytes 200"),
@@ -89,7 +93,7 @@ def debian_package():
 @pytest.mark.parametrize("command", SCRIPTS)
 def test_script(command, request):
     name, *arguments = command.split()
-    if name in ("guides", "package"):
+    if name in ("guides", "package", "released_package"):
         request.getfixturevalue("debian_package")
     path = path_of(command)
     script = subprocess.Popen([sys.executable, "-u", path, *arguments], cwd=ROOT, stdin=subprocess.DEVNULL)

@@ -97,7 +97,7 @@ async def from_the_package_to_three_servers(hosts):
     for name in ("DNS", "certificate", "WebSocket", "upload", "push keys", "renewal", "clock", "backup"):
         check(re.search(rf"^ok +{name} ", output, re.MULTILINE), f"the doctor is content with {name}", output)
     equal(users(server), {}, "and leaves no user behind")
-    check("coturn cannot be installed" in output, "without a mirror, the setup continues without a relay", output)
+    check("The relay for calls is running" in output, "the setup installs the relay", output)
     equal(
         server.run(f"martlet check-config {CONFIGURATION}"), f"{CONFIGURATION}: fine\n", "check-config has no warning"
     )
@@ -107,7 +107,7 @@ async def from_the_package_to_three_servers(hosts):
         "keys are private",
     )
 
-    state = f"cat {CONFIGURATION} /etc/martlet/*.key /run/martlet.pid"
+    state = f"cat {CONFIGURATION} /etc/martlet/*.key; systemctl show --property=MainPID martlet"
     before = server.run(state)
     equal(INVITE.findall(server.run(SETUP)), [first], "a second run shows the same invite")
     check(server.run(state) == before, "and keeps the configuration, the keys and the process")
@@ -142,6 +142,7 @@ async def from_the_package_to_three_servers(hosts):
         await hosts.agree("host2", {"node1": "up", "node2": "up", "node3": "up"})
         addresses = ("10.0.0.3", "10.0.0.2", "10.0.0.1")
         internet.point(NAME, *addresses)
+        internet.point("relay.example.org", "10.0.0.1")
         server.run("systemctl start martlet-backup")
         diagnoses(server, "the doctor is content with three servers", {})
         old = serial(server, "10.0.0.1")
@@ -151,7 +152,7 @@ async def from_the_package_to_three_servers(hosts):
             "acme-challenge" in hosts["host3"].read("/var/log/nginx/access.log"),
             "the challenge came through another server",
         )
-        server.run("kill -KILL $(cat /run/martlet.pid)")
+        server.run("systemctl kill --signal KILL martlet; systemctl stop martlet")
         await exchange(ann, bob, "Without the first server")
         diagnoses(
             hosts["host2"],
@@ -202,8 +203,10 @@ async def with_obstacles(hosts):
     # The service was started too early, and the operator has made choices.
     own = server.read(CONFIGURATION).replace("accounts:\n", "accounts:\n  password_min: 12  # our policy\n")
     server.write(CONFIGURATION, own + "encryption: {default: off}\n")
-    server.run("systemctl start martlet")
-    check(INVITE.search(server.run(setup)), "once all is fixed, the same command succeeds")
+    server.run("systemctl start martlet; apt-get clean")
+    output = server.run(setup)
+    check(INVITE.search(output), "once all is fixed, the same command succeeds")
+    check("cannot be installed" in output, "without a mirror, the setup continues without a relay", output)
     text = server.read(CONFIGURATION)
     lost = [line for line in own.splitlines() if line not in text.splitlines() and "client: 127.0.0.1:8410" not in line]
     check(

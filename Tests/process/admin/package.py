@@ -1,8 +1,8 @@
-"""The Debian package in a clean Debian 12, without Swift or a compiler: install, try out, run, upgrade, remove, purge.
+"""The Debian package on a minimal Debian, without Swift or a compiler: install, try out, run, upgrade, remove, purge.
 
-    Tests/process/run package [dist/martlet_VERSION_ARCH.deb]
+    Tests/process/run package [dist/martlet_VERSION_ARCH.deb] [--debian 13]
 
-No systemd runs there: the unit is verified, and a stand-in starts the service as the unit says. Needs root.
+The machine boots systemd. Needs root.
 """
 
 import argparse
@@ -12,21 +12,18 @@ import subprocess
 import tempfile
 import time
 
+from acme import inside
 from checks import Failed, check, equal, figures, main, poll, say
 from cluster import free_base_port, mint
+from debian_roots import CODENAMES, minimal
 from dev import request
 from machines import machine, newest_package, with_version
 
 parser = argparse.ArgumentParser()
 parser.add_argument("package", nargs="?", type=pathlib.Path)
+parser.add_argument("--debian", type=int, choices=CODENAMES, default=12)
 options = parser.parse_args()
 CONFIGURATION = "/etc/martlet/martlet.yaml"
-
-
-def install(debian, package):
-    """With its dependencies, as an administrator does."""
-    debian.put(package, "/root/martlet.deb")
-    debian.run("apt-get install -y ./martlet.deb", seconds=900)
 
 
 async def tried_out(debian):
@@ -76,11 +73,13 @@ async def lives(debian, package):
     status, sent = request(base + 10, "POST", "/v1/messages", message, token)
     check(status // 100 == 2, "a message is sent", sent)
 
-    before = debian.read("/run/martlet.pid")
-    install(debian, package)
+    before = debian.unit("martlet", "MainPID")
+    debian.run("systemctl reload martlet")
+    equal(debian.run("command -v /bin/kill", may_fail=True), "", "a reload needs no procps")
+    debian.install(package)
     version = subprocess.run(["dpkg-deb", "-f", package, "Version"], capture_output=True, text=True, check=True).stdout
     equal(debian.run("dpkg-query -W -f '${Version}' martlet"), version.strip(), "the upgrade is installed")
-    check(debian.read("/run/martlet.pid") != before, "it restarts the node")
+    check(debian.unit("martlet", "MainPID") not in ("0", before), "it restarts the node")
     equal(debian.read(CONFIGURATION), changed, "it keeps the configuration")
     equal(debian.read("/etc/martlet/auth.secret"), secret, "and the secrets")
     await ready(debian, base)
@@ -88,12 +87,21 @@ async def lives(debian, package):
     rows = request(base + 10, "GET", path, token=token)[1]["messages"]
     equal([row["content"] for row in rows], ["still here?"], "and the messages")
 
-    debian.run("runuser -u martlet -- $(sed -n 's/^ExecStart=//p' /lib/systemd/system/martlet-backup.service)")
+    debian.run("systemctl start martlet-backup && systemctl enable --now martlet-backup.timer")
+    debian.run("systemctl enable martlet-offsite")
     debian.run("apt-get remove -y martlet")
     check(not debian.exists("/usr/bin/martlet"), "removing the package removes the program")
     equal(debian.run("systemctl is-active martlet", may_fail=True), "inactive\n", "and stops the node")
     check(debian.exists("/var/lib/martlet/IDENTITY") and debian.exists("/etc/martlet/auth.secret"), "it keeps the data")
+    debian.install(package)
+    equal([debian.unit(name) for name in ("martlet", "martlet-backup.timer", "martlet-relay")],
+          ["active", "active", "inactive"], "installing it again starts what was enabled")
+    equal(debian.read(CONFIGURATION), changed, "with the same configuration")
+    await ready(debian, base)
+    debian.run("systemctl stop martlet && apt-get install -y --reinstall ./martlet.deb")
+    equal(debian.unit("martlet"), "inactive", "an upgrade does not start a node that the operator has stopped")
     debian.run("apt-get purge -y martlet")
+    equal(debian.run("find /etc /var/lib/systemd -name '*martlet*'"), "", "purging it leaves no link")
     equal([path for path in ("/var/lib/martlet", "/etc/martlet") if debian.exists(path)], [], "purging it deletes the data")
     check("martlet:" not in debian.read("/etc/passwd"), "and the user")
     check(debian.exists("/var/backups/martlet/manifest.json"), "but not the backup")
@@ -104,20 +112,23 @@ async def test():
     size = package.stat().st_size
     check(size <= 40_000_000, f"{package.name} has at most 40 MB", size)
     with tempfile.TemporaryDirectory(prefix="martlet-test-") as directory:
-        with machine(f"{directory}/machine") as debian:
+        with machine(f"{directory}/machine", minimal(options.debian)) as debian:
             equal(debian.run("command -v gcc cc clang swift", may_fail=True), "", "the machine has no compiler")
+            previous = with_version(package, lambda version: f"{version}~previous", directory)
+            debian.put(previous, "/root/martlet.deb")
             debian.put("/etc/resolv.conf", "/etc/resolv.conf")
-            debian.run("apt-get update")
-            install(debian, with_version(package, lambda version: f"{version}~previous", directory))
+            install = "apt-get install -y --no-install-recommends"
+            debian.run(f"apt-get update && {install} --download-only ./martlet.deb", seconds=900, is_online=True)
+            debian.run(f"{install} ./martlet.deb", seconds=900)
             say("ok   a package installs with what it depends on")
-            units = "/lib/systemd/system/martlet{.service,-backup.service,-backup.timer}"
-            equal(debian.run(f"systemd-analyze verify {units}"), "", "systemd finds nothing wrong with the units")
+            units = "/lib/systemd/system/martlet{.service,-relay.service,-backup.service,-backup.timer}"
+            equal(debian.run(f"systemd-analyze verify --man=no {units}"), "", "systemd finds nothing wrong with the units")
             for file in ("/usr/share/man/man1/martlet.1.gz", "/usr/share/bash-completion/completions/martlet",
                          "/usr/share/martlet/relay.nft"):
                 check(debian.exists(file), f"it has {file}")
-            await tried_out(debian)
-            debian.use_services()
-            await lives(debian, package)
+            with inside(f"/proc/{debian.first}/ns/net"):
+                await tried_out(debian)
+                await lives(debian, package)
 
 
 if __name__ == "__main__":

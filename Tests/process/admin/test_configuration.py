@@ -111,3 +111,11 @@ async def test_files_saved_on_windows_work(tmp_path, run_node):
     for token in [*tokens, martlet("token", "ann", "--config", path).stdout.strip()]:
         assert (await cluster.rest(1, "GET", "/v1/conversations", token=token)).status == 200
     assert (await cluster.http(cluster.admin_port(1), "GET", "/cluster", token=SECRET)).status == 200
+
+
+def test_the_plain_check_names_missing_files(tmp_path):
+    path, _ = write_node(tmp_path, f"{TLS}\nauth.hs256_secret_file: secret", {"cert.pem": b""})
+    result = martlet("check-config", path)
+    assert result.returncode == 0 and "cannot start" in result.stdout and "fine" not in result.stdout
+    missing = [line.split(": ")[2] for line in result.stderr.splitlines() if line.endswith("no such file")]
+    assert missing == ["auth.hs256_secret_file", "tls.client.key"]

@@ -1,16 +1,18 @@
-"""A server on which the real `martlet setup` runs, with the package's units and a stand-in for systemd. Needs root.
+"""A server on which the real `martlet setup` runs, with the package's units under systemd. Needs root.
 
 Its files are an overlay over this system's, so that it has coturn without a download and changes nothing outside.
 """
 
 import contextlib
 import json
+import os
 import subprocess
 import tempfile
 
 from cluster import BINARY, ROOT
 from machines import Machine
 
+PACKAGING = ROOT / "tools" / "packaging"
 NAME = "chat.example.org"
 CONFIGURATION, RELAY_CONFIGURATION = "/etc/martlet/martlet.yaml", "/etc/martlet/turnserver.conf"
 CERTIFICATE = "/etc/martlet/own.pem"
@@ -28,7 +30,7 @@ tls:
   client: {{cert: own.pem, key: own.key}}
 """
 INSTALL = f"""
-rm -rf /etc/martlet /var/lib/martlet /var/backups/martlet /run/*.pid
+rm -rf /etc/martlet /var/lib/martlet /var/backups/martlet
 mkdir /etc/martlet
 sh postinst configure
 echo "$SETTINGS" >{CONFIGURATION}
@@ -45,18 +47,18 @@ systemctl mask coturn
 class PackagedServer(Machine):
     def __init__(self, home, host, published):
         """`published` are the addresses of its name."""
-        with host.entered():
-            super().__init__(home, lower="/")
+        super().__init__(home, "/", f"/proc/{os.getpid()}/fd/{host.handle}")
         self.host, self.published = host, published
 
-    def install(self):
-        self.use_services()
+    def install_files(self):
         # The overlay shows only the root file system, and the checkout may be on another.
-        self.run("mkdir -p /usr/share/martlet")
+        self.run("mkdir -p /usr/share/martlet /usr/libexec/martlet")
         for unit in (ROOT / "cluster-configs" / "systemd").iterdir():
             self.put(unit, f"/usr/lib/systemd/system/{unit.name}")
-        self.put(ROOT / "tools" / "packaging" / "relay.nft", "/usr/share/martlet/relay.nft")
-        self.put(ROOT / "tools" / "packaging" / "debian" / "postinst", "/root/postinst")
+        for name in ("relay.nft", "martlet.yaml"):
+            self.put(PACKAGING / name, f"/usr/share/martlet/{name}")
+        self.put(PACKAGING / "run-relay", "/usr/libexec/martlet/run-relay", 0o755)
+        self.put(PACKAGING / "debian" / "postinst", "/root/postinst")
         self.put(BINARY, "/usr/bin/martlet", 0o755)
         self.run(INSTALL, SETTINGS=SETTINGS)
         self.point(*self.published)
@@ -86,7 +88,7 @@ def packaged_server(host, *published):
         try:
             server = PackagedServer(f"{directory}/machine", host, published)
             try:
-                server.install()
+                server.install_files()
                 yield server
             finally:
                 server.stop()

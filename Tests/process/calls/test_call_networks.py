@@ -19,7 +19,11 @@ from networks import Internet
 from packaged_server import NAME, packaged_server
 from window import Window
 
-pytestmark = [pytest.mark.root("netns"), pytest.mark.browser, pytest.mark.packages("coturn", "nftables")]
+pytestmark = [
+    pytest.mark.root("netns", "cgroup"),
+    pytest.mark.browser,
+    pytest.mark.packages("coturn", "nftables", "systemd-container"),
+]
 slow = pytest.mark.slow
 
 ROUTE = """(async () => {

@@ -11,7 +11,7 @@ from networks import Internet
 from packaged_server import CERTIFICATE, CONFIGURATION, NAME, RELAY_CONFIGURATION, packaged_server
 from turn_client import TurnClient
 
-pytestmark = [pytest.mark.root("netns"), pytest.mark.packages("coturn", "nftables")]
+pytestmark = [pytest.mark.root("netns", "cgroup"), pytest.mark.packages("coturn", "nftables", "systemd-container")]
 PORT = 5000
 PRIVATE = ["10.1.0.1", "100.64.0.1", "169.254.7.7", "172.16.0.1", "fd00::1", "fe80::7", "2a00:1::7"]
 WORKS = "relays, and refuses private addresses"
@@ -94,21 +94,23 @@ def test_the_setup_keeps_what_the_operator_has(internet):
             output = server.setup()
             assert reason in output and "Martlet is running" in output and server.read(CONFIGURATION) == without
 
-        server.run("systemctl unmask coturn")
+        server.run("systemctl unmask coturn && systemctl enable coturn")
         goes_on_without_a_relay("has its own coturn service")
+        server.run("systemctl disable coturn")
         # A package manager that finds nothing.
         server.run("mv /usr/bin/turnserver . && printf '#!/bin/sh\\necho E: no mirror; exit 100\\n' >/usr/bin/apt-get")
         goes_on_without_a_relay("coturn cannot be installed (E: no mirror)")
         # One that installs coturn, and starts its service as Debian's package does.
         server.write("/usr/bin/apt-get", "#!/bin/sh\nmv /root/turnserver /usr/bin\nsystemctl start coturn\nexit 0\n")
         assert "The relay for calls is running" in server.setup()
-        assert not server.exists("/run/coturn.pid"), "coturn never ran with its defaults"
+        assert server.unit("coturn", "ExecMainPID") == "0", "coturn never ran with its defaults"
         modes = server.run(f"stat -c '%U:%G %a' /etc/martlet/turn.secret {RELAY_CONFIGURATION}")
         assert modes == "root:martlet 640\nroot:turnserver 640\n"
         assert server.run("curl -fsk https://127.0.0.1/v1/server").replace(" ", "").count('"relay":true') == 1
 
         server.run(f"echo max-port=61999 >>{RELAY_CONFIGURATION}")
-        state = f"cat {CONFIGURATION} {RELAY_CONFIGURATION} /etc/martlet/turn.secret /run/martlet{{,-relay}}.pid"
+        state = f"cat {CONFIGURATION} {RELAY_CONFIGURATION} /etc/martlet/turn.secret"
+        state += "; systemctl show --property=MainPID martlet martlet-relay"
         before = server.run(state)
         server.setup()
         assert server.run(state) == before, "a second run changes and restarts nothing"
@@ -144,9 +146,9 @@ async def test_the_doctor_names_the_transport_that_fails(internet):
 
             await poll(f"the doctor says {words!r}", 20, probe)
 
-        host.nft("delete table inet martlet_relay")
+        server.run(f"systemctl stop martlet-relay && systemd-run --unit unfiltered turnserver -c {RELAY_CONFIGURATION}")
         await says("warning", "other UDP services")
-        server.run("systemctl stop martlet-relay")
+        server.run("systemctl stop unfiltered")
         await says("failed", "is unreachable: connection refused")
 
         for change, words in (

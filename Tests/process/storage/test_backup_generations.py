@@ -277,6 +277,17 @@ def commands(unit):
     return re.findall(r"^ExecStart=(.*)$", (UNITS / unit).read_text(), re.MULTILINE)
 
 
+@pytest.mark.packages("restic")
+def test_the_copies_of_an_earlier_host_name_expire(tmp_path):
+    settings = {"RESTIC_REPOSITORY": str(tmp_path / "copy"), "RESTIC_PASSWORD": "x", "RESTIC_CACHE_DIR": str(tmp_path)}
+    (tmp_path / "file").write_text("text")
+    backups = [f"restic backup --tag martlet --host {name} file" for name in ("old", "new")]
+    forget = commands("martlet-offsite.service")[-1].replace("--keep-last 3", "--keep-last 1")
+    script = "{\n" + "\n".join(["restic init", *backups, forget]) + "\n} >&2; restic snapshots --json"
+    kept = subprocess.check_output(["bash", "-ec", script], cwd=tmp_path, env=os.environ | settings)
+    assert [each["hostname"] for each in json.loads(kept)] == ["new"]
+
+
 @pytest.mark.slow
 @pytest.mark.packages("restic", "openssl")
 async def test_the_units_and_the_manual_make_a_copy_that_restores(start_cluster, tmp_path, restore):
@@ -288,7 +299,7 @@ async def test_the_units_and_the_manual_make_a_copy_that_restores(start_cluster,
     (tmp_path / "etc" / "gossip.key").write_text("a key")
 
     def shell(script, succeeds=True):
-        script = re.sub(r"(?m)^(apt|systemctl|chown) .*$", "", script)
+        script = re.sub(r"(?m)^(apt|systemctl|chown|chgrp|sudo|martlet|rm|cp .*/etc/martlet/\.) .*$", "", script)
         script = re.sub(r"sftp:\S+", str(repository), script)
         for old, new in {
             "/usr/bin/martlet": BINARY,
@@ -302,8 +313,8 @@ async def test_the_units_and_the_manual_make_a_copy_that_restores(start_cluster,
         result = subprocess.run(["bash", "-ec", script], env=environment, capture_output=True, text=True)
         assert (result.returncode == 0) == succeeds, result.stderr
 
-    manual = (ROOT / "docs" / "operations.md").read_text().split("### An encrypted copy off site")[1].split("\n#")[0]
-    setup, fetch = re.findall(r"```sh\n(.*?)```", manual, re.DOTALL)
+    manual = (ROOT / "docs" / "operations.md").read_text().split("### An encrypted copy off site")[1]
+    setup, fetch = re.findall(r"```sh server\n(.*?)```", manual, re.DOTALL)
     offsite = "\n".join(["set -a; . /etc/martlet/restic.env", *commands("martlet-offsite.service")])
     shell(setup)
     for _ in range(2):

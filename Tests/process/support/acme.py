@@ -104,13 +104,13 @@ class Internet:
 
 @contextlib.contextmanager
 def inside(network):
-    """Sockets and processes that this thread makes meanwhile belong to this network namespace."""
+    """Sockets and processes that this thread makes meanwhile belong to the network namespace at this path."""
 
     def enter(file):
         if ctypes.CDLL(None, use_errno=True).setns(file.fileno(), CLONE_NEWNET) != 0:
             raise OSError(ctypes.get_errno(), f"cannot enter {file.name}")
 
-    with open("/proc/thread-self/ns/net") as own, open(f"/run/netns/{network}") as other:
+    with open("/proc/thread-self/ns/net") as own, open(network) as other:
         enter(other)
         try:
             yield

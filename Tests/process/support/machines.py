@@ -1,7 +1,6 @@
-"""Clean Debian 12 machines without systemd: files, processes and perhaps a network of their own. Needs root.
+"""Machines that boot a real systemd, in containers on a network without an uplink. Needs root.
 
-The files are an overlay over one system that debootstrap makes once (see `base`). Everything ends with `Machine.stop`,
-and when this process dies.
+The files are an overlay over a root from `debian_roots`. Everything ends with `Machine.stop`, and when this process dies.
 """
 
 import contextlib
@@ -11,70 +10,62 @@ import re
 import shutil
 import subprocess
 import time
+import uuid
 
-from checks import Failed, say
+from checks import Failed
 from cluster import ROOT
-from tool_cache import cached
+from debian_roots import ENVIRONMENT
+from privileges import cgroup_tree
 
-STAND_INS = pathlib.Path(__file__).resolve().parent / "machines"
-ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LANG": "C.UTF-8", "HOME": "/root",
-               "DEBIAN_FRONTEND": "noninteractive", "TERM": "dumb"}
-KEEPER = """
-set -e
-mount -t overlay overlay -o "lowerdir=$1,upperdir=$2/files,workdir=$2/work" "$2/root"
-mount --rbind /dev "$2/root/dev"
-mount -t proc proc "$2/root/proc"
-mkdir -p "$2/root/run/systemd/system"
-cd "$2/root"
-exec chroot . /bin/bash -c 'touch /run/ready; while sleep 0.2; do :; done'
-"""
-
-
-def base():
-    """The folder of a system that is never changed again."""
-    def make(folder):
-        say("making a clean Debian 12 (some minutes, once)")
-        subprocess.run([ROOT / "tools" / "install-packages", "debootstrap"], check=True)
-        subprocess.run(["debootstrap", "bookworm", folder], check=True, stdout=subprocess.DEVNULL)
-
-    # The version of base-files changes with every point release.
-    release = subprocess.check_output(["apt-cache", "madison", "base-files"], text=True)
-    return cached("debian", "bookworm", release, make=make)
+BOOT = pathlib.Path(__file__).resolve().parent / "boot-machine"
 
 
 class Machine:
-    """One machine. `lower` are folders over which it begins; `network` is the name of a network namespace."""
+    """One machine, named after its folder `home`. `network` is the path of a network namespace; the default is a new one."""
 
-    def __init__(self, home, lower=None, network=None):
+    def __init__(self, home, root, network=None):
+        subprocess.run([ROOT / "tools" / "install-packages", "systemd-container"], check=True)
         self.home = pathlib.Path(home)
-        for name in ("files", "work", "root"):
-            (self.home / name).mkdir(parents=True)
-        os.chmod(self.home / "files", 0o755)
-        enter = ["ip", "netns", "exec", network] if network else []
-        self.keeper = subprocess.Popen(
-            [*enter, "unshare", "--mount", "--pid", "--fork", "--kill-child", "bash", "-c", KEEPER, "keeper",
-             str(lower or base()), str(self.home)], stdin=subprocess.DEVNULL)
-        for _ in range(200):
-            if (self.home / "files" / "run" / "ready").exists():
-                break
-            if self.keeper.poll() is not None:
-                break
-            time.sleep(0.05)
-        else:
+        self.home.mkdir(parents=True)
+        self.cgroup = cgroup_tree() / f"martlet-test-{uuid.uuid4().hex}"
+        self.first = None
+        enter = ["nsenter", f"--net={network}"] if network else ["unshare", "--net"]
+        with open(self.home / "console", "wb") as console:
+            self.keeper = subprocess.Popen(
+                [*enter, "unshare", "--mount", BOOT, self.home, root, self.cgroup], env=ENVIRONMENT,
+                stdin=subprocess.PIPE, stdout=console, stderr=console, start_new_session=True)
+        try:
+            self.await_boot()
+        except BaseException:
             self.stop()
-        if self.keeper.poll() is not None:
-            raise Failed("the machine does not start: is this root on Linux with overlayfs?")
-        children = pathlib.Path(f"/proc/{self.keeper.pid}/task/{self.keeper.pid}/children")
-        self.first = children.read_text().split()[0]
+            raise
+
+    def await_boot(self):
+        """Returns when a new systemd accepts commands and has started the basic system."""
+        previous, deadline = self.first, time.monotonic() + 180
+        while self.keeper.poll() is None and time.monotonic() < deadline:
+            with contextlib.suppress(OSError, Failed):
+                self.first = min((self.cgroup / "payload/init.scope/cgroup.procs").read_text().split(), key=int, default=None)
+                if self.first not in (None, previous):
+                    self.run("systemctl is-active multi-user.target")
+                    return
+            time.sleep(0.2)
+        raise Failed(f"the machine does not boot:\n{(self.home / 'console').read_text(errors='replace')[-3000:]}")
+
+    def reboot(self):
+        self.run("systemctl reboot", may_fail=True)
+        self.await_boot()
 
     def stop(self):
-        self.keeper.kill()
+        """Like a power cut."""
+        self.keeper.stdin.close()
         self.keeper.wait()
 
-    def run(self, script, may_fail=False, seconds=300, **environment):
-        """Runs lines of bash as root, and returns what they print."""
-        command = ["nsenter", "--target", self.first, "--mount", "--pid", "--net", "--root", "--wd", "bash", "-e", "-o",
-                   "pipefail", "-c", "cd\n" + script]
+    def run(self, script, may_fail=False, seconds=300, is_online=False, **environment):
+        """Runs lines of bash as root, and returns what they print. `is_online` gives them the host's network."""
+        spaces = ["--mount", "--uts", "--ipc", "--pid", "--cgroup", *([] if is_online else ["--net"])]
+        command = ["nsenter", "--target", self.first, *spaces, "--root", "--wd", "bash", "-e", "-o", "pipefail", "-c",
+                   "cd\n" + script]
         # A file and not a pipe: what is started in there may outlive the call.
         with open(self.home / "output", "w+b") as output:
             done = subprocess.run(command, env={**ENVIRONMENT, **environment}, stdin=subprocess.DEVNULL, stdout=output,
@@ -84,6 +75,14 @@ class Machine:
         if done.returncode != 0 and not may_fail:
             raise Failed(f"exit code {done.returncode} of\n{script}\n{text[-3000:]}")
         return text
+
+    def unit(self, name, key="ActiveState"):
+        """A property of a unit, such as MainPID."""
+        return self.run(f"systemctl show --value --property={key} {name}").strip()
+
+    def install(self, package):
+        self.put(package, "/root/martlet.deb")
+        return self.run("apt-get install -y ./martlet.deb", seconds=900)
 
     def read(self, path):
         return self.run(f"cat '{path}'")
@@ -99,21 +98,12 @@ class Machine:
         os.chmod(inside, mode)
 
     def write(self, path, text):
-        """Changes the text of a file that is there."""
         pathlib.Path(f"/proc/{self.first}/root{path}").write_text(text)
-
-    def use_services(self):
-        """`systemctl` and `journalctl` that start and show services as their units say.
-
-        In the place of the real ones: apt gives the scripts of packages a PATH without /usr/local.
-        """
-        for tool in STAND_INS.iterdir():
-            self.put(tool, f"/usr/bin/{tool.name}", 0o755)
 
 
 @contextlib.contextmanager
-def machine(home, **options):
-    made = Machine(home, **options)
+def machine(home, root):
+    made = Machine(home, root)
     try:
         yield made
     finally:
@@ -132,6 +122,9 @@ def with_version(package, change, directory):
     """The same package with another version: what there is before or after an upgrade."""
     tree = pathlib.Path(directory) / "tree"
     subprocess.run(["dpkg-deb", "-R", package, tree], check=True)
+    # A release may change the configuration that it ships.
+    for shipped in tree.glob("**/martlet/martlet.yaml"):
+        shipped.write_text(shipped.read_text() + "# Another release\n")
     control = tree / "DEBIAN" / "control"
     control.write_text(re.sub(r"(?m)^Version: (.*)$", lambda line: f"Version: {change(line[1])}", control.read_text()))
     subprocess.run(["dpkg-deb", "--root-owner-group", "-Znone", "--build", tree, f"{tree}.deb"], check=True,

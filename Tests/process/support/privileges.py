@@ -2,6 +2,7 @@
 
 import functools
 import os
+import pathlib
 import subprocess
 import tempfile
 
@@ -9,7 +10,12 @@ import tempfile
 PROBES = {
     "loop": "truncate -s 8M image && mkfs.ext4 -q image && mkdir disk && unshare --mount mount -o loop image disk",
     "netns": "unshare --mount --net ip link add one type veth peer name two",
+    "cgroup": 'group=$(findmnt -fn -t cgroup2 -o TARGET) && mkdir "$group/probe$$" && rmdir "$group/probe$$"',
 }
+
+
+def cgroup_tree():
+    return pathlib.Path(subprocess.check_output("findmnt -fn -t cgroup2 -o TARGET".split(), text=True).strip())
 
 
 @functools.cache
