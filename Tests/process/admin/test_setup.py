@@ -61,7 +61,7 @@ def test_the_check_warns_about_a_missing_public_url_and_push_key(tmp_path):
         (PUSH, ["client_url"]),
         (f"{PUSH}\nadvertise.client_url: https://chat.example.org", []),
     ):
-        result = martlet("check-config", write_node(tmp_path, settings, {})[0])
+        result = martlet("check-config", write_node(tmp_path, settings, {"push.key": KEY.pem()})[0])
         assert result.returncode == 0 and [key for key in ("client_url", "webpush") if key in result.stderr] == missing
 
 

@@ -279,7 +279,7 @@ def commands(unit):
 
 @pytest.mark.packages("restic")
 def test_the_copies_of_an_earlier_host_name_expire(tmp_path):
-    settings = {"RESTIC_REPOSITORY": str(tmp_path / "copy"), "RESTIC_PASSWORD": "x", "RESTIC_CACHE_DIR": str(tmp_path)}
+    settings = {"RESTIC_REPOSITORY": "copy", "RESTIC_PASSWORD": "x", "RESTIC_CACHE_DIR": str(tmp_path / "cache")}
     (tmp_path / "file").write_text("text")
     backups = [f"restic backup --tag martlet --host {name} file" for name in ("old", "new")]
     forget = commands("martlet-offsite.service")[-1].replace("--keep-last 3", "--keep-last 1")
