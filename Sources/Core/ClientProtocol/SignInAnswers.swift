@@ -109,6 +109,9 @@ extension BodyObject {
         guard let user = UserID(text), user.isBasic else {
             throw bad("user_id", "must be 1 to 64 of A-Z a-z 0-9 . _ @ -")
         }
+        guard !user.text.lowercased().hasSuffix(UserID.botAccountSuffix) else {
+            throw bad("user_id", "is reserved for bots")
+        }
         // These cannot be used as a segment of a path.
         guard !["me", "query", ".", ".."].contains(user.text.lowercased()) else {
             throw bad("user_id", "is reserved")

@@ -96,7 +96,7 @@ final class EventService: Sendable {
 
     private func run(_ job: EventJob, _ cluster: NodeClusterAccess) async -> EventJobResult {
         guard let bot = job.bot else { return await run(job, to: backend) }
-        // Read for each job, so that a new URL or a revocation takes effect at once.
+        // Read for each job, so that a new URL or a revocation takes effect with the next one.
         switch await cluster.perform(.admin(.read(.bot(bot)))) {
         case .admin(.bot(let summary)):
             guard let url = summary.endpoint.url, let key = summary.credentials?.key, !summary.isSuspended

@@ -1272,9 +1272,7 @@ export namespace API {
   };
 
   export type CreateUserRequest = {
-    name?: string;
-    about?: string | null;
-    avatar?: string | null;
+    name?: string | null;
   };
 
   export type CreateUserResponse = {
@@ -2181,8 +2179,8 @@ export namespace API {
       response: Profile;
     };
     /**
-     * Creates a user if it does not exist, and sets the given fields of its profile. Only a backend may
-     * name another user.
+     * Creates a user if it does not exist, and sets its name if one is given. Only a backend may name
+     * another user.
      */
     "PUT /v1/users/{id}": {
       request: CreateUserRequest;

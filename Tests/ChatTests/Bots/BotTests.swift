@@ -61,10 +61,11 @@ struct BotTests {
             rig.run(seconds: 1)
         }
         post()
-        rig.change(4, by: ann, .edit("secret"), in: club)
+        rig.change(8, by: ann, .edit("secret"), in: club)
         rig.isUp = { _ in true }
         rig.run(seconds: 31)
         #expect(rig.told(desk) == ["group 3", "message 4", "group 5", "group 7", "message 8", "group 9"])
+        for case .message(let message) in rig.events[desk] ?? [] { #expect(message.content != "secret") }
         #expect(rig.backlogRows == 0 && rig.store.conversation(club)?.bots == [])
     }
 
@@ -114,10 +115,21 @@ struct BotTests {
         }
     }
 
+    @Test func anAdministratorCannotGiveItOneEither() {
+        rig.cluster.administer(.bot(.setCredentials(desk, nil)))
+        let offer = WelcomeOffer(digest: [1], expires: Timestamp(.max))
+        for change in [
+            AdminChange.account(desk, .login(.offerReset(digest: [1]))), .setRole(desk, .grant),
+            .provision(.createPerson(desk, ProfileChange(), offer)),
+        ] { #expect(rig.cluster.administer(change)?.code == .forbidden) }
+        #expect(!rig.store.isAwaited(desk))
+    }
+
     @Test func onlyTheOperatorCreatesAnIDOfABot() {
         let other = UserID(unchecked: "other@bot.martlet")
         #expect(refusal(.user(other, .write(.ensure))) == .forbidden)
         #expect(refusal(.account(other, .claim)) == .forbidden)
+        #expect(rig.cluster.administer(.provision(.createNewcomer(other, .claim)))?.code == .forbidden)
         #expect(create(desk)?.code == .userExists && create(ann) != nil)
     }
 

@@ -20,10 +20,10 @@ def call(module_cluster):
 
 async def test_a_new_user_keeps_its_name(call):
     assert (await call("PUT", "/users/ida", {"name": "Ida Moss"})).status == 200
-    for body in (None, {}, b"null"):
+    for body in (None, {}, b"null", {"name": None}, {"name": ""}):
         assert (await call("PUT", "/users/ida", body)).status == 200
     assert (await call("GET", "/users/ida")).json["name"] == "Ida Moss"
-    for body in ({"name": ""}, {"name": 7}, b'{"name":"Tom"'):
+    for body in ({"name": "x" * 65}, {"name": 7}, b'{"name":"Tom"'):
         assert (await call("PUT", "/users/tom", body)).status == 400
     assert (await call("GET", "/users/tom")).status == 404
 

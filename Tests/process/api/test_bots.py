@@ -164,6 +164,8 @@ async def test_a_token_lasts_until_it_is_replaced_or_revoked(module_cluster, rec
     await status(first, 200)
     refused = await cluster.rest(1, "PUT", "/v1/users/me/password", {"password": "a long way in"}, token=first["token"])
     assert refused.status == 403, refused
+    for method, path in [("POST", "/v1/invites"), ("DELETE", "/v1/users/me")]:
+        assert (await cluster.rest(1, method, path, {}, token=first["token"])).status == 403
     second = json.loads((await bot(cluster, "token", "caretaker", "--json")).stdout)
     await status(first, 401)
     await status(second, 200)

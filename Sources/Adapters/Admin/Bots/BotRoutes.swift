@@ -55,10 +55,14 @@ struct BotRoutes: Sendable {
     /// The bot in the path: by its ID, the ID's part before the `@`, or its name.
     private func named(_ context: AdminContext) async throws(Refusal) -> BotSummary {
         let (text, bots) = (context.parameter("id"), try await all())
-        var found = bots.filter { [text, text + UserID.botAccountSuffix].contains($0.user.text) }
-        if found.isEmpty { found = bots.filter { $0.isNamed(text) } }
+        let ids = [text.lowercased(), text.lowercased() + UserID.botAccountSuffix]
+        // A bot can rename itself, but that never hides another's ID.
+        let exact = bots.filter { $0.user.text == ids[0] }
+        let found = exact.isEmpty ? bots.filter { $0.user.text == ids[1] || $0.isNamed(text) } : exact
         guard let bot = found.first else { throw Refusal(.notFound, "no such bot; see martlet bot list") }
-        guard found.count == 1 else { throw .invalid("id", "is the name of several bots; use the bot's ID") }
+        guard found.count == 1 else {
+            throw .invalid("id", "fits several bots; use the whole ID from martlet bot list")
+        }
         return bot
     }
 

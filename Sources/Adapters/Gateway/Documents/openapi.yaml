@@ -587,8 +587,8 @@ paths:
         default: {$ref: '#/components/responses/Refusal'}
     put:
       operationId: createUser
-      summary: Creates a user if it does not exist, and sets the given fields of its profile. Only a backend may name another user.
-      requestBody: {content: {application/json: {schema: {type: object, properties: {name: {type: string, minLength: 1, maxLength: 64}, about: {type: [string, 'null'], maxLength: 140}, avatar: {type: [string, 'null']}}}}}}
+      summary: Creates a user if it does not exist, and sets its name if one is given. Only a backend may name another user.
+      requestBody: {content: {application/json: {schema: {type: object, properties: {name: {type: [string, 'null'], maxLength: 64}}}}}}
       responses:
         '200': {description: The user exists, content: {application/json: {schema: {type: object, required: [user_id], properties: {user_id: {$ref: '#/components/schemas/UserID'}}}}}}
         default: {$ref: '#/components/responses/Refusal'}

@@ -36,6 +36,9 @@ extension RestContext {
     }
 
     func erase(_ user: UserID, keepingImports: Bool) async throws(Refusal) {
+        if caller.isAccount, user.isBotAccount {
+            throw Refusal(.forbidden, "only the operator or an administrator can delete a bot")
+        }
         guard caller.isServer || cluster.services.accounts.allowsSelfErase else {
             try admit(user, more: Self.auditCost)
             await cluster.note(cluster.auditEntry("user.erase_refused", of: user, by: user), of: user)

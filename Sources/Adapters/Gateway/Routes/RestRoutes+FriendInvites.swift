@@ -18,7 +18,8 @@ extension RestRoutes {
                     "users cannot invite people on this server (accounts.sign_up, accounts.member_invites)")
             }
             // An invite's creator decides what it grants.
-            guard context.caller.isAccount, user != .operator, user != .administratorInvite else {
+            guard context.caller.isAccount, !user.isBot, user != .operator, user != .administratorInvite
+            else {
                 throw Refusal(.forbidden, "only people who have signed up here can invite others")
             }
             try context.admit(user, isSend: true)

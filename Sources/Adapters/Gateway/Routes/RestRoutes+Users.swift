@@ -44,13 +44,13 @@ extension RestRoutes {
         // Programs written for releases that ignored the body may send anything, such as `null`.
         let isObject = context.body.readableBytesView.contains(UInt8(ascii: "{"))
         let body = isObject ? try context.object() : nil
-        let hasProfile = ["name", "about", "avatar"].contains { body?.has($0) == true }
-        let change = hasProfile ? try body?.profileChange() : nil
+        let hasName = try body?.optionalText("name", bytesMax: .max)?.isEmpty == false
+        let name = hasName ? try body?.personName() : nil
         // A user who signed up exists already, and must not become a user of the backend.
         if !context.caller.isAccount { try await context.cluster.ensure(user) }
-        if let change {
+        if let name {
             try context.admit(user)
-            _ = try await context.changeProfile(of: user, change)
+            _ = try await context.changeProfile(of: user, ProfileChange(name: name))
         }
         return Self.json(.ok, RestAnswer.user(user))
     }

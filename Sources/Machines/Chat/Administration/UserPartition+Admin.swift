@@ -13,6 +13,7 @@ extension UserPartition {
         switch request {
         case .read(let query): return [.reply(token, answer(query, now, reader))]
         case .write(let change, let audit):
+            if let refusal = reader.botRefusal(of: change) { return [.reply(token, .refused(refusal))] }
             let command = AdminCommand(change, audit: audit, at: now.wall)
             if let command = command.ofAccount { names.proposed(command, for: token) }
             return reader.cancelResetLink(before: change, audit: audit, now: now)

@@ -11,17 +11,41 @@ extension ChatReader {
             isSuspended: view.isSuspended(id))
     }
 
-    /// Only the operator creates bots, and a bot has no way in but its token, so that revoking that is enough.
+    /// Only the operator creates bots, and a bot has no way to sign in but its token.
     func botRefusal(of request: UserRequest.Write, for id: UserID) -> Refusal? {
+        guard case .account(let change) = request else { return botRefusal(for: id, givesAccess: false) }
+        return botRefusal(for: id, givesAccess: change.givesAccess)
+    }
+
+    /// The same for what operators, administrators and sign-ups do to an account.
+    func botRefusal(of change: AdminChange) -> Refusal? {
+        switch change {
+        case .account(let id, let change), .personal(let id, let change):
+            view.bot(id) == nil ? nil : botRefusal(for: id, givesAccess: change.givesAccess)
+        case .provision(.createNewcomer(let id, _)), .provision(.createPerson(let id, _, _)),
+            .provision(.welcome(let id, _, _, _, _)), .setRole(let id, .grant):
+            botRefusal(for: id, givesAccess: true)
+        default: nil
+        }
+    }
+
+    /// An earlier release may have given such an ID to a person, who keeps it.
+    private func botRefusal(for id: UserID, givesAccess: Bool) -> Refusal? {
         guard id.isBotAccount else { return nil }
         guard view.user(id)?.isTaken == true else {
             return Refusal(.forbidden, "this ID is reserved for a bot; create it with martlet bot create")
         }
-        guard view.bot(id) != nil, case .account(let change) = request else { return nil }
-        switch change {
-        case .signIn, .approveLink, .setPassword, .login:
-            return Refusal(.forbidden, "a bot has only its token: no password, username or other device")
-        default: return nil
+        guard givesAccess, view.bot(id) != nil else { return nil }
+        return Refusal(
+            .forbidden, "a bot has only its token: no password, username, link, role or other device")
+    }
+}
+
+extension AccountChange {
+    fileprivate var givesAccess: Bool {
+        switch self {
+        case .signIn, .approveLink, .setPassword, .login: true
+        default: false
         }
     }
 }

@@ -255,7 +255,9 @@ extension StateTransaction {
             kind: kind, seq: place.message.seq, user: place.member.user, annotation: annotation,
             hasMentions: hasMentions)
         set(Tables.change(place.id, place.record.rev), change.encoded())
-        if kind.isEvent { recordChange(by: place.member.user, in: place.id, place.record) }
+        if kind.isEvent {
+            recordChange(by: kind == .expired ? nil : place.member.user, in: place.id, place.record)
+        }
         return place.record.rev
     }
 

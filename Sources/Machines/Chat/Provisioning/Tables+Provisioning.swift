@@ -35,7 +35,7 @@ extension StateView {
     /// Whether this is an account to which nobody has signed in yet.
     func isAwaited(_ id: UserID) -> Bool {
         guard let stored = account(id), stored.firstDevice == nil, stored.password == nil,
-            user(id)?.devices.isEmpty == true
+            user(id)?.devices.isEmpty == true, bot(id) == nil
         else { return false }
         let ways = login(id)
         return ways?.signOn == nil && ways?.reset?.usedBy == nil

@@ -46,7 +46,8 @@ extension ChatReader {
             guard let message = view.message(id, seq, hash60: record.hash60),
                 message.sender != bot || message.type == .system
             else { continue }
-            let event = namingEveryone(message, record)
+            // A bot that has left must not see later edits.
+            let event = namingEveryone(member.map { shown(message, to: $0, record) } ?? message, record)
             batch.events.append(.message(event))
             bytes += event.textBytes
         }
@@ -71,7 +72,7 @@ extension ChatReader {
         var events: [OutgoingEvent] = []
         for row in rows {
             let change: ChangeRecord = view.decoded(row)
-            guard change.kind.isEvent, change.user != bot?.user,
+            guard change.kind.isEvent, change.user != bot?.user || change.kind == .expired,
                 bot?.hearsOfChange(to: change.seq, isAnnotation: false, head: record.head) != false,
                 let rev = Tables.rev(atEndOf: row.key), var update = event(change, rev, id, record)
             else { continue }

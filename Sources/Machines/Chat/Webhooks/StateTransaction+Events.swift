@@ -18,7 +18,7 @@ extension StateTransaction {
     }
 
     /// Called for every edit, deletion, reaction and read that others may see, when `record.rev` is its rev.
-    mutating func recordChange(by user: UserID, in id: ConversationID, _ record: ConversationRecord) {
+    mutating func recordChange(by user: UserID?, in id: ConversationID, _ record: ConversationRecord) {
         if backendRecording?.isEmpty == false { recordChange(in: id, record, for: nil) }
         for bot in bots(in: record) where bot != user { recordChange(in: id, record, for: bot) }
     }
