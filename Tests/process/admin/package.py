@@ -117,9 +117,9 @@ async def test():
             previous = with_version(package, lambda version: f"{version}~previous", directory)
             debian.put(previous, "/root/martlet.deb")
             debian.put("/etc/resolv.conf", "/etc/resolv.conf")
-            install = "apt-get install -y --no-install-recommends"
-            debian.run(f"apt-get update && {install} --download-only ./martlet.deb", seconds=900, is_online=True)
-            debian.run(f"{install} ./martlet.deb", seconds=900)
+            debian.run("apt-get update && apt-get install -y --download-only ./martlet.deb", seconds=900, is_online=True)
+            # What it recommends comes later, with the installation after the removal.
+            debian.run("apt-get install -y --no-install-recommends ./martlet.deb", seconds=900)
             say("ok   a package installs with what it depends on")
             units = "/lib/systemd/system/martlet{.service,-relay.service,-backup.service,-backup.timer}"
             equal(debian.run(f"systemd-analyze verify --man=no {units}"), "", "systemd finds nothing wrong with the units")
