@@ -3,6 +3,7 @@ import Vocabulary
 /// Every key that a configuration may have.
 enum NodeConfigurationKeys {
     static let lists: Set<String> = [
+        "events.types",
         "previews.deny", "calls.turn_urls",
         "seeds", "limits.trusted_proxies", "push.webpush.hosts", "push.webhook.hosts", "admin.hosts",
         "accounts.oidc.scopes", "accounts.oidc.app_redirect_uris",

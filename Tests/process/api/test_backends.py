@@ -53,7 +53,7 @@ async def test_nothing_is_dropped_with_success(call):
         ({"external_id": ""}, None, 400),
         ({"external_id": "x" * 257}, None, 400),
         ({"extras": "text"}, None, 400),
-        ({"extras": {"text": "x" * 16_384}}, None, 413),
+        ({"extras": {"text": "x" * 16_384}}, None, 400),
         ({"external_id": "order-43"}, "eve", 403),
     ]:
         assert (await call("POST", "/groups", {"name": "Order"} | more, user)).status == status, more

@@ -139,7 +139,7 @@ async def test_a_bot_gets_the_events_of_its_own_conversations(receiver, start_cl
     for method, path, body in [
         ("PATCH", f"/v1/messages/{question['message_id']}", {"content": "hello?"}),
         ("PUT", f"/v1/messages/{answer['message_id']}/reaction", {"emoji": "👍"}),
-        ("PUT", f"/v1/messages/{answer['message_id']}/status", {"status": "read"}),
+        ("POST", f"/v1/messages/{answer['message_id']}/status", {"status": "read"}),
     ]:
         assert (await cluster.rest(1, method, path, body, token=ann["token"])).status == 200
     leader, _ = await cluster.leader(question["conversation_id"])
@@ -162,7 +162,7 @@ async def test_a_token_lasts_until_it_is_replaced_or_revoked(module_cluster, rec
         await poll(f"the token gets {expected}", 10, probe)
 
     await status(first, 200)
-    refused = await cluster.rest(1, "PUT", "/v1/users/me/password", {"password": "a long way in"}, token=first["token"])
+    refused = await cluster.rest(1, "PUT", "/v1/users/me/password", {"new": "a long way in"}, token=first["token"])
     assert refused.status == 403, refused
     for method, path in [("POST", "/v1/invites"), ("DELETE", "/v1/users/me")]:
         assert (await cluster.rest(1, method, path, {}, token=first["token"])).status == 403

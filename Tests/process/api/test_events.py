@@ -179,7 +179,7 @@ async def test_another_node_takes_over_the_backlog_and_the_hooks(receiver, start
 
 
 async def test_the_backend_gets_the_types_that_it_asks_for(receiver, start_cluster):
-    cluster = await start_cluster(partitions=2, config=receiver.config | {"events.types": "[message.deleted]"})
+    cluster = await start_cluster(partitions=2, config=receiver.config | {"events.types": "message.deleted"})
     group = await Group.create(cluster, "ann", "bob")
     message = await group.say("oops")
     for method, path, body in [("PUT", "/reaction", {"emoji": "👍"}), ("DELETE", "?for=everyone", None)]:

@@ -119,7 +119,7 @@ struct BotCommand: ParsableCommand {
 }
 
 private struct Bot: ListedItem {
-    var userId: String
+    var user_id: String
     var name: String
     var url: String?
     var types: [String]
@@ -128,9 +128,9 @@ private struct Bot: ListedItem {
     var secret: String?
 
     static let field = "bots"
-    static let columns = ["ID", "NAME", "STATE", "URL", "EVENTS"]
+    static let columns = ["id", "name", "state", "url", "events"]
     var cells: [String] {
-        [userId, name, state, url ?? "-", url == nil ? "-" : types.joined(separator: ",")]
+        [user_id, name, state, url ?? "-", url == nil ? "-" : types.joined(separator: ",")]
     }
     var sortName: String? { name }
 
@@ -139,7 +139,7 @@ private struct Bot: ListedItem {
         let bot = try options.decode(Bot.self, from: text)
         StandardStream.error.write(
             """
-            \(bot.name.printable) has the ID \(bot.userId). Its secret and token are not shown again.
+            \(bot.name.printable) has the ID \(bot.user_id). Its secret and token are not shown again.
             Secret that signs its events: \(bot.secret ?? "")
             Token:
 
