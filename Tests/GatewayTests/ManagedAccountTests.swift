@@ -43,6 +43,9 @@ import Vocabulary
 
     @Test func managedAccountsRefuseEverybodyButBackends() async throws {
         try await GatewayRig.run(isManaged: true) { rig throws in
+            rig.cluster.state.withLockedValue {
+                $0.answers = { if case .user(_, .write(.account)) = $0 { .account(.done) } else { nil } }
+            }
             #expect(try await status(rig, "PATCH", "/v1/users/me", #"{"name":"Boss","about":"x"}"#) == 403)
             #expect(try await status(rig, "DELETE", "/v1/users/me") == 403)
             #expect(try await status(rig, "DELETE", "/v1/users/ann?keep_imports=1") == 403)

@@ -152,6 +152,7 @@ async def test_no_group_passes_to_somebody_who_cannot_manage_it(fresh):
     awaited = (await fresh.imports("name\nAwaited\n"))[0]["user_id"]
     banned, able = [(await sign_up(fresh, name))["user_id"] for name in ("Banned", "Able")]
     await fresh.run("user", "suspend", banned)
+    bot = json.loads((await fresh.run("bot", "create", "Helpdesk", "--json")).stdout)["user_id"]
     for way in (
         lambda owner, group: cluster.rest(1, "POST", f"/v1/groups/{group}/leave", token=owner["token"]),
         lambda owner, _: me(fresh, owner, "DELETE"),
@@ -160,7 +161,7 @@ async def test_no_group_passes_to_somebody_who_cannot_manage_it(fresh):
     ):
         owner = await sign_up(fresh, "Owner")
         group = await create_group(cluster, owner["token"], "Club", [])
-        for user in (awaited, banned, able):
+        for user in (bot, awaited, banned, able):
             await fresh.run("group", "add", group, user)
 
         async def is_listed(owner=owner):
@@ -170,7 +171,7 @@ async def test_no_group_passes_to_somebody_who_cannot_manage_it(fresh):
         await way(owner, group)
         assert (await fresh.members(group))[able] == "owner"
 
-    for user in (awaited, banned, able):
+    for user in (bot, awaited, banned, able):
         await fresh.run("group", "remove", group, user)
 
     async def is_empty():
@@ -224,10 +225,12 @@ async def test_a_sync_follows_the_file(fresh):
     assert ids["p3"] not in await fresh.members(sales), "who has left stays out"
 
 
-async def test_a_sync_knows_existing_accounts_and_spares_administrators(fresh):
+async def test_a_sync_knows_existing_accounts_and_spares_bots_and_administrators(fresh):
     ann, ben = [await administrator(fresh, name) for name in ("Ann", "Ben")]
     cy = await sign_up(fresh, "Cy")
     await fresh.imports(f"name,account\nAnn,{ann['user_id']}\nBen,{ben['user_id']}\nCy,{cy['user_id']}\n")
+    bot = json.loads((await fresh.run("bot", "create", "Helpdesk", "--json")).stdout)
+    await fresh.imports(f"name,account\nHelpdesk,{bot['user_id']}\n")
     body = {"people": [{"name": "Dee"}], "sync": True, "force": True}
     answer = await call(fresh.cluster, ann, "POST", "/users", body)
     assert [each["name"] for each in answer.json["sync"]["spared"]] == ["Ann", "Ben"]
@@ -265,7 +268,6 @@ async def test_renames_are_audited_without_ending_the_time_for_a_rollback(start_
 async def test_the_chat_offers_no_rename_and_no_erasure(admin, browser):
     (row,) = await admin.imports("name,username\nMia Wong,mia\n")
     page = await open_page(admin, browser, row)
-    await page.click("Continue")
     await open_account_settings(page)
     await page.shows("Only an administrator can change your name.")
     await page.shows("Only an administrator can change your username.")
@@ -290,7 +292,6 @@ async def test_an_administrator_does_it_all_in_the_console(fresh, browser, tmp_p
     (row,) = await fresh.imports("name\nBoss\n")
     await fresh.run("user", "admin", row["user_id"])
     page = await open_page(fresh, browser, row)
-    await page.click("Continue")
     await open_account_settings(page)
     await page.fill("New password", PASSWORD)
     await page.click("Save")
