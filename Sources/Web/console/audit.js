@@ -30,6 +30,10 @@ const ACTIONS = {
   "group.owner": "Handed a group over",
   "group.remove_member": "Removed a member",
   "group.revoke_hook": "Revoked a webhook",
+  "bot.create": "Created a bot",
+  "bot.change": "Changed a bot’s URL",
+  "bot.token": "Replaced a bot’s token",
+  "bot.revoke": "Revoked a bot’s token",
   "invite.create": "Created an invite",
   "invite.revoke": "Revoked an invite",
   "report.dismiss": "Dismissed a report",
@@ -67,7 +71,7 @@ export async function auditPage() {
     date(entry.time),
     author(entry),
   ]);
-  const search = "Search by ID, or by action such as user.rename";
+  const search = "ID, or action like user.rename";
   const list = { path: "/audit", field: "entries", ifEmpty: "No changes yet.", search, view };
   return [section("Audit", await pagedList(list))];
 }
