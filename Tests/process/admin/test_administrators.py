@@ -281,7 +281,7 @@ async def test_the_first_administrator_works_in_the_browser(cluster, browser):
     (ann,) = [user["user_id"] for user in await operator.all("/users", "users") if user["admin"]]
 
     async def recorded():
-        entries = [each for each in await operator.all("/audit", "entries") if each["actor"]]
+        entries = [each for each in await operator.all("/audit", "entries") if each["actor"] and each["source"]]
         return len(entries) == 3 and entries
 
     entries = await poll("the audit log has the three changes", 60, recorded)
