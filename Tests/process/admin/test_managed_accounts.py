@@ -262,7 +262,11 @@ async def test_renames_are_audited_without_ending_the_time_for_a_rollback(start_
     assert (await me(admin, eve, "PATCH", {"name": "Boss"})).status == 200
     await admin.run("user", "rename", "eve9", "Eve")
     assert (await me(admin, eve, "DELETE")).status == 200
-    assert await story(admin, "eve9") == [("user.rename", "eve9", ""), ("user.rename", None, ""), ("user.erase", "eve9", "")]
+    assert await story(admin, "eve9") == [
+        ("user.rename", "eve9", ""),
+        ("user.rename", None, ""),
+        ("user.erase", "eve9", ""),
+    ]
     assert (await admin.cluster.admin(1, "/cluster"))["feature_level"] == 5
 
 
