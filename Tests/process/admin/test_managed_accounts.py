@@ -73,7 +73,8 @@ async def test_renames_and_erasures_are_audited_by_default(fresh):
     assert again.status in (200, 403), again
     assert sorted(await story(fresh, user)) == [(f"user.{each}", user, "") for each in ("erase", "rename", "username")]
     assert "127.0.0.1" not in (await fresh.run("audit", user)).stdout
-    assert not any(name in json.dumps(await fresh.all("/audit", "entries")) for name in ("Eve", "The Boss"))
+    log = json.dumps(await fresh.all("/audit", "entries"))
+    assert "Eve" not in log and "The Boss" not in log
 
 
 async def test_only_administrators_and_backends_rename_and_erase(admin):
