@@ -11,6 +11,7 @@ import pathlib
 
 import going_public
 import lost_servers
+import public_bot
 import services
 from checks import check, equal, main, say
 from cluster import ROOT
@@ -66,6 +67,7 @@ STORIES = {
     "proxied": (going_public.behind_a_proxy, ["quick-start"]),
     "services": (services.on_a_public_server, ["quick-start", "operations"]),
     "lost-server": (lost_servers.the_only_one, ["operations"]),
+    "helpdesk": (public_bot.answers_a_person, ["integrations"]),
     "lost-node": (lost_servers.of_a_grown_cluster, ["operations", "runbooks"]),
 }
 
