@@ -90,7 +90,7 @@ async def test_the_manuals_helpdesk_answers_a_person(module_cluster, browser):
     stage = Stage(cluster, browser)
     try:
         invite = await Operator(cluster).ok("POST", "/invites")
-        anns = await stage.open("/#invite=" + invite["code"])
+        anns = await stage.open("/?invite=" + invite["code"])
         await sign_up_in_page(anns, "Ann")
         await anns.click("New chat")
         await anns.fill("Search", "help")
