@@ -26,7 +26,7 @@ const folded = (name) => plain(name).normalize("NFKC").toLowerCase();
 
 /** Whether a person's username or ID says something. A random ID does only beside a namesake. @param {Person} person @param {Iterable<Person>} among */
 export const needsUsername = ({ user_id, username, name }, among) =>
-  !!username || !RANDOM_ID.test(user_id) ||
+  !!username || !RANDOM_ID.test(user_id) && !isBot(user_id) ||
   [...among].some((other) => other.user_id !== user_id && folded(other.name) === folded(name));
 
 /** What tells apart two people with the same name. Without `among`, it always shows. @param {{ person: Person, among?: Iterable<Person> }} props */
