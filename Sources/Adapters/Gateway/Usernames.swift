@@ -36,10 +36,12 @@ struct Usernames {
     /// Sets, changes or removes the username.
     ///
     /// - Throws: `user_exists` if it is somebody else's username or user ID.
-    func set(_ username: Username?, for user: UserID, audit: AuditEntry? = nil) async throws(Refusal) {
+    func set(_ username: Username?, for user: UserID, onlyFirst: Bool = false, audit: AuditEntry? = nil)
+        async throws(Refusal)
+    {
         for _ in 0..<Self.attemptsMax {
             let state = try await cluster.loginState(of: user)
-            if state.username == username { return }
+            if state.username == username || onlyFirst && state.username != nil { return }
             if let username {
                 let claim = AliasClaim(user: user, epoch: state.usernameEpoch, at: GatewayClock.wall)
                 guard try await reserve(username, claim) else { continue }

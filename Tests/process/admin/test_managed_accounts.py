@@ -132,6 +132,23 @@ async def test_a_group_is_renamed_and_made_announcement_only(admin):
     assert [detail for *_, detail in await story(admin, group)] == ["News", "on", "off"]
 
 
+async def test_a_repeated_sign_up_changes_no_username(admin):
+    invite = (await admin.ok("POST", "/invites"))["code"]
+    for username in ("first.choice", "it-support"):
+        body = {"request_id": "once", "name": "Sly", "invite": invite, "username": username}
+        account = (await admin.cluster.rest(1, "POST", "/v1/accounts", body)).json
+    assert (await me(admin, account, "GET")).json["username"] == "first.choice"
+
+
+async def test_an_administrators_log_has_no_code_that_makes_administrators(admin):
+    used, revoked = [(await admin.ok("POST", "/invites", body={"admin": True}))["code"] for _ in range(2)]
+    body = {"request_id": "chief", "name": "Chief Two", "invite": used}
+    assert (await admin.cluster.rest(1, "POST", "/v1/accounts", body)).status == 201
+    await admin.ok("DELETE", "/invites/{}", revoked)
+    log = (await call(admin.cluster, await administrator(admin, "Reader"), "GET", "/audit?limit=1000")).text
+    assert "user.admin" in log and used not in log and revoked not in log
+
+
 async def test_an_imported_administrator_keeps_a_link(admin):
     (own,) = await admin.imports("name\nChief\n")
     assert "#reset" not in (await admin.run("user", "admin", own["user_id"])).stdout

@@ -278,6 +278,9 @@ extension AuditEntry {
     /// Whether this is about something that administrators manage.
     fileprivate var isForAdministrators: Bool {
         if action == "invite.create" { return detail != Self.administratorInvite }
+        // These may have the code of such an invite too, and a restore can make it valid again.
+        if action == "user.admin" { return detail.isEmpty }
+        if action == "invite.revoke" { return actor != nil }
         return ["user.", "group.", "invite.", "report."].contains { action.hasPrefix($0) }
     }
 }

@@ -30,9 +30,10 @@ extension Provisioner {
         let (key, now) = (try cluster.services.accounts.key(), GatewayClock.wall)
         let isKept =
             now < offer.expires
-            && WelcomeLink(user: user, expires: offer.expires, key: key).digest == offer.digest
+            && WelcomeLink(user: user, expires: offer.expires, key: key, isForOperator: true).digest
+                == offer.digest
         let expires = isKept ? offer.expires : now.advanced(by: WelcomeLink.lifetimeMilliseconds)
-        let link = WelcomeLink(user: user, expires: expires, key: key)
+        let link = WelcomeLink(user: user, expires: expires, key: key, isForOperator: true)
         let change = ProvisionChange.createPerson(
             user, ProfileChange(), WelcomeOffer(digest: link.digest, expires: expires))
         do throws(Refusal) {

@@ -102,7 +102,7 @@ struct ImportPlanner: Sendable {
                 return planned
             }
             let own = [false, true]
-                .map { WelcomeLink(user: user, expires: offer.expires, key: key, isForAdministrator: $0) }
+                .map { WelcomeLink(user: user, expires: offer.expires, key: key, isForOperator: $0) }
                 .first { $0.digest == offer.digest }
             // A reset link that is still valid stays, but cannot be shown again.
             let isOver = offer.expires <= now || offer.digest.isEmpty
@@ -114,7 +114,7 @@ struct ImportPlanner: Sendable {
         }
         if planned.state != .waiting {
             let expires = now.advanced(by: WelcomeLink.lifetimeMilliseconds)
-            let link = WelcomeLink(user: user, expires: expires, key: key, isForAdministrator: !isOperator)
+            let link = WelcomeLink(user: user, expires: expires, key: key, isForOperator: isOperator)
             planned.link = (link, expires)
         }
         planned.lacksUsername = row.username != nil && status.profile?.username == nil

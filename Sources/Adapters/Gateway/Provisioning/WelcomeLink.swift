@@ -15,10 +15,11 @@ struct WelcomeLink: Sendable {
     let user: UserID
     private let secret: [UInt8]
 
-    /// - Parameter isForAdministrator: an administrator gets to see it, and not only the operator.
-    init(user: UserID, expires: Timestamp, key: [UInt8], isForAdministrator: Bool = false) {
+    /// - Parameter isForOperator: no administrator gets to see it. That is not known of the links of earlier releases,
+    ///   so these are the ones without a mark.
+    init(user: UserID, expires: Timestamp, key: [UInt8], isForOperator: Bool) {
         self.user = user
-        let suffix = isForAdministrator ? "\nadministrator" : ""
+        let suffix = isForOperator ? "\noperator" : ""
         let message = Array("martlet welcome\n\(user.text)\n\(expires.milliseconds)\(suffix)".utf8)
         secret = Array(HMACSHA256.code(for: message, key: key).prefix(Self.secretByteCount))
     }

@@ -109,7 +109,10 @@ struct SignInRoutes: Sendable {
         func session(_ user: UserID, _ grant: SignInGrant) async throws(Refusal) -> [UInt8] {
             // The account exists now, so its session must be returned even if the username was taken meanwhile.
             let signedIn = RestCluster(services: services, loop: cluster.loop, isAuthenticated: true)
-            if let username { try? await Usernames(cluster: signedIn).set(username, for: user) }
+            // A repeated request must not change it.
+            if let username {
+                try? await Usernames(cluster: signedIn).set(username, for: user, onlyFirst: true)
+            }
             await autoJoin.complete(for: user)
             try await signedIn.grantRole(to: user, by: invite, from: request.customer)
             return try accounts.session(of: user, grant)
