@@ -92,8 +92,14 @@ package struct ClusterRestorer {
             try loader?.convert(
                 RestoreSettings(number: drawn.number, begun: backup.begun), count: partitionCount)
             for command in commands {
-                _ = try loader?.change(command.partition(count: partitionCount)) {
-                    ChatMachine().apply(.admin(command), in: &$0)
+                _ = try loader?.change(command.partition(count: partitionCount)) { state in
+                    // A leader cancels the user's sign-in link with a command of its own.
+                    if case .suspend(let user, _) = command.change {
+                        let cancellation = AccountCommand(
+                            user: user, change: .login(.offerReset(digest: [])), at: command.at)
+                        _ = ChatMachine().apply(.account(cancellation), in: &state)
+                    }
+                    return ChatMachine().apply(.admin(command), in: &state)
                 }
             }
             try loader?.store.flush()

@@ -30,6 +30,7 @@ class History:
     people: dict[str, Json]
     group: str
     invite: str
+    reset: str
 
 
 @pytest.fixture(scope="module")
@@ -42,6 +43,7 @@ async def history(start_module_cluster: Any, tmp_path_factory: pytest.TempPathFa
     await send(cluster, cat["token"], group, "forget this")
     await admin.ok("POST", "/users/{}/admin", ann["user_id"])
     invite = (await admin.ok("POST", "/invites"))["code"]
+    reset = (await admin.ok("POST", "/users/{}/reset", bob["user_id"]))["url"].split("#reset=")[1]
     time = (await back_up(cluster, folder, "--keep", "5"))["time"]
 
     await admin.ok("POST", "/users/{}/suspend", bob["user_id"], body={"reason": "left\x1b[2J"})
@@ -52,7 +54,7 @@ async def history(start_module_cluster: Any, tmp_path_factory: pytest.TempPathFa
     await admin.ok("DELETE", "/users/{}/admin", ann["user_id"])
     await admin.ok("DELETE", "/invites/{}", invite)
     await back_up(cluster, folder)
-    return History(cluster, folder, time, people, group, invite)
+    return History(cluster, folder, time, people, group, invite, reset)
 
 
 @pytest.fixture
@@ -99,6 +101,10 @@ async def test_nobody_regains_access(history: History, command: list[str], more:
             return answer.status == 200 and "forget this" not in str(answer.json)
 
         await poll("the erased person's message is gone", 30, is_forgotten)
+
+        await ask("user", "unsuspend", history.people["Bob"]["user_id"])
+        body = {"request_id": "1", "code": history.reset}
+        assert (await cluster.rest(5, "POST", "/v1/sessions/reset", body)).status == 410
     finally:
         node.kill()
 
