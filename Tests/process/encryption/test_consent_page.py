@@ -134,12 +134,14 @@ async def test_a_server_cannot_take_its_default_back(stage):
 async def test_missed_messages_reach_a_new_phone_only_if_their_sender_agrees(stage):
     ann, bob, cat = await stage.users("Ann", "Bob", "Cat")
     anns, lost, cats = [await user.open() for user in (ann, bob, cat)]
-    code = await recovery_code(lost)
     for page, name in ((anns, "Ann"), (cats, "Cat")):
         await start_chat(page, bob)
         await page.say(f"Before {MARKER}")
         await lost.chat(name)
         await page.tick(f"Before {MARKER}", "read")
+    # Showing the code waits for the archive's upload. Without that, the new phone could read these messages through the
+    # standby, which proves their senders and needs no dividing line.
+    code = await recovery_code(lost)
     await lost.go(stage.origin + "/v1/server")
     for page, text in ((anns, "One"), (anns, "Two"), (cats, "Private")):
         await page.say(text)
