@@ -1,7 +1,7 @@
 /// Spreads the writes of flushes and compactions over time. Flushes may take the whole rate, and compactions get what
 /// they leave.
 ///
-/// Each write is told its time in advance, so no thread depends on another to wake it. RocksDB's own rate limiter can lose
+/// Each write reserves its time in advance, so no thread depends on another to wake it. RocksDB's own rate limiter can lose
 /// such a wakeup before version 8.5.3, which stops the flush for good, and soon all writes.
 struct WritePace {
     private let bytesPerSecond: Int64

@@ -1,7 +1,7 @@
 import Codec
 import Vocabulary
 
-/// Something that happened in a conversation, as a backend or a bot is told it.
+/// An event of a conversation that is sent to a backend or a bot.
 package enum OutgoingEvent: Hashable, Sendable {
     case message(MessageRecord)
     /// An edit, a deletion for everyone or a reaction.

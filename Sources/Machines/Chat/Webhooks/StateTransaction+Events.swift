@@ -9,7 +9,7 @@ extension StateTransaction {
     /// Backlog rows that one `stopEvents` discards.
     private static var discardedMax: Int { 512 }
 
-    /// Called for every new message. A bot is not told of its own.
+    /// Called for every new message. A bot gets no event for its own.
     mutating func recordEvent(_ message: MessageRecord, _ record: ConversationRecord) {
         if backendRecording != nil { recordMessage(message, for: nil) }
         for bot in bots(in: record) where bot != message.sender || message.type == .system {
@@ -51,7 +51,7 @@ extension StateTransaction {
         set(Tables.eventBacklog(id, of: bot), cursor.encoded(capacity: 30))
     }
 
-    /// Writes the system message of a change of these members. A bot is told of its own arrival and departure.
+    /// Writes the system message of a change of these members. A bot gets events for its own joining and leaving.
     mutating func write(
         _ message: MessageRecord, changing members: [ConversationMember], to record: inout ConversationRecord
     ) {
