@@ -1,8 +1,8 @@
 import Foundation
-import Model
 import Testing
 
 @testable import Chat
+@testable import Model
 
 /// The cases that the JavaScript client passes too. Here they also go through the index, which `SearchRig.find` compares
 /// with a scan.

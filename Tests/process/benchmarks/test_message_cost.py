@@ -2,7 +2,9 @@
 
 Unlike times, these counts hardly depend on the machine. Messages follow a fixed schedule, and a slow machine only
 batches more of them. The load repeats every five seconds, so a window of ten contains as much postponed work of earlier
-messages as it leaves to later ones. To see the counts, run `Tests/process/run test_message_cost -s`.
+messages as it leaves to later ones. RocksDB's work is different: a node keeps changed rows in memory, and hands them over
+when it flushes, every 20 to 40 seconds. So that work is counted for each node from one flush to the next.
+To see the counts, run `Tests/process/run test_message_cost -s`.
 
 Lower a budget when you have lowered a count. Raise one only for a feature that is worth it.
 """
@@ -14,8 +16,8 @@ import subprocess
 import time
 from collections.abc import Awaitable, Callable
 
-from bench_process import bench
-from checks import figures, poll
+from bench_process import BenchProcess, bench
+from checks import Failed, figures, poll
 from cluster import ROOT, Cluster
 
 BUDGETS = {
@@ -26,10 +28,8 @@ BUDGETS = {
     # A faster machine or disk batches less.
     "peer_frames": 23,
     "log_syncs": 10,
-    # These rise when a node flushes its store, which it does every 20 to 40 seconds.
-    "rocksdb_gets": 35,
-    "rocksdb_puts": 60,
 }
+ROCKSDB_BUDGETS = {"rocksdb_gets": 35, "rocksdb_puts": 60}
 
 # The samples of /metrics that make up each count.
 SAMPLES = {
@@ -47,6 +47,8 @@ PAIRS = 200
 WINDOW_SECONDS = 10
 # After an election, the new leaders read their state again. Such a window is not judged, whatever its counts.
 WINDOWS_MAX = 18
+# Less than the time between two flushes, and more than one flush takes.
+CYCLE_SECONDS_MIN = 15
 
 
 class AllocationCounter:
@@ -61,12 +63,16 @@ class AllocationCounter:
         return int.from_bytes(self.file.read_bytes(), "little")
 
 
+async def counts_of(cluster: Cluster, number: int) -> collections.Counter[str]:
+    text = (await cluster.http(cluster.admin_port(number), "GET", "/metrics")).text
+    values = {name: re.findall(rf"^martlet_{pattern} (\d+)$", text, re.MULTILINE) for name, pattern in SAMPLES.items()}
+    return collections.Counter({name: sum(map(int, found)) for name, found in values.items()})
+
+
 async def totals(cluster: Cluster) -> collections.Counter[str]:
     found: collections.Counter[str] = collections.Counter()
     for number in cluster.numbers:
-        text = (await cluster.http(cluster.admin_port(number), "GET", "/metrics")).text
-        for name, pattern in SAMPLES.items():
-            found[name] += sum(map(int, re.findall(rf"^martlet_{pattern} (\d+)$", text, re.MULTILINE)))
+        found.update(await counts_of(cluster, number))
     page = await cluster.admin(1, f"/cluster/partitions?limit={PARTITIONS}")
     found["entries"] = sum(partition["commit"] for partition in page["partitions"])
     return found
@@ -86,6 +92,27 @@ async def idle_rate(cluster: Cluster, allocations: AllocationCounter) -> float:
 
     rate: float = await poll("the cluster is idle and its allocations are counted", 60, probe, every=2)
     return rate
+
+
+async def rocksdb_cost(cluster: Cluster, load: BenchProcess, start: int) -> dict[str, float]:
+    """Adds up what each node's RocksDB does per message, from the second after one flush to the second after the next."""
+    history: dict[int, list[collections.Counter[str]]] = {number: [] for number in cluster.numbers}
+    messages: list[int] = []
+    for second in range(start + 1, start + WINDOWS_MAX * WINDOW_SECONDS):
+        await load.reach(second)
+        for number, counts in history.items():
+            counts.append(await counts_of(cluster, number))
+        messages.append(sum(counts[-1]["messages"] for counts in history.values()))
+        cycles = []
+        for counts in history.values():
+            puts = [each["rocksdb_puts"] for each in counts]
+            flushed = [index for index in range(2, len(puts)) if puts[index - 1] > puts[index - 2]]
+            if ends := [index for index in flushed if index >= flushed[0] + CYCLE_SECONDS_MIN]:
+                cycles.append((counts[ends[0]] - counts[flushed[0]], messages[ends[0]] - messages[flushed[0]]))
+        if len(cycles) == len(history):
+            print([[b["rocksdb_puts"]-a["rocksdb_puts"] for a,b in zip(c,c[1:])] for c in history.values()], [[b["rocksdb_gets"]-a["rocksdb_gets"] for a,b in zip(c,c[1:])] for c in history.values()], cycles) # DEBUG
+            return {name: round(sum(spent[name] / sent for spent, sent in cycles), 2) for name in ROCKSDB_BUDGETS}
+    raise Failed("a node did not flush twice")
 
 
 async def test_an_isolated_message_stays_within_its_budgets(
@@ -112,11 +139,13 @@ async def test_an_isolated_message_stays_within_its_budgets(
             figures("message_cost", **cost, messages=spent["messages"], elections=spent["elections"], idle=round(idle))
             if not spent["elections"]:
                 break
+        of_rocksdb = await rocksdb_cost(cluster, load, second)
+        figures("message_cost", **of_rocksdb)
         report = await load.stop()
     assert not spent["elections"], "the leaders never stayed for a whole window"
-    wrong = {name: count for name, count in cost.items() if count > BUDGETS[name]}
-    assert not wrong, f"these counts per message are over budget; the budgets are {BUDGETS}"
-    # Between two flushes, RocksDB may get no rows at all.
-    assert all(count > 0 for name, count in cost.items() if name != "rocksdb_puts"), f"something is not counted: {cost}"
+    cost, budgets = cost | of_rocksdb, BUDGETS | ROCKSDB_BUDGETS
+    wrong = {name: count for name, count in cost.items() if count > budgets[name]}
+    assert not wrong, f"these counts per message are over budget; the budgets are {budgets}"
+    assert all(count > 0 for count in cost.values()), f"something is not counted: {cost}"
     assert report["ok"], report
     assert report["receipts"] > 0.9 * report["messages"], "the messages had receipts"

@@ -2,7 +2,7 @@ import Codec
 
 /// A text as message search sees it: folded letters, digits and symbols, each with what separates it from the one
 /// before. `Sources/Web/sdk/text/search-line.js` has the same rules, and `Tests/web/search-cases.json` tests both.
-struct SearchLine: Sendable {
+package struct SearchLine: Sendable {
     enum Kind: Sendable {
         case letter, digit
         /// Arabic and Hebrew, which attach articles and prepositions to a word.
@@ -39,7 +39,7 @@ struct SearchLine: Sendable {
     private(set) var isComplete = false
 
     /// - Parameter isQuery: capitals divide no words, so that the case of a query never matters.
-    init(_ text: String, isQuery: Bool = false) {
+    package init(_ text: String, isQuery: Bool = false) {
         let scalars = SearchText.scalars(of: Self.cleaned(text, dividesAtCapitals: !isQuery))
             .compactMap { Unicode.Scalar($0) }
         units.reserveCapacity(scalars.count)

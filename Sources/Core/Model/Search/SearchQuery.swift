@@ -1,6 +1,6 @@
 /// The text of a search. All words must match, the last one as a prefix, and words in quotes must follow each other.
 /// There are no operators. `Sources/Web/sdk/text/search-query.js` has the same rules.
-struct SearchQuery: Sendable {
+package struct SearchQuery: Sendable {
     /// A word, or words in quotes.
     private struct Word {
         var text: String
@@ -21,9 +21,9 @@ struct SearchQuery: Sendable {
     /// For each word, the phrases of which one must match.
     private var clauses: [[SearchPhrase]] = []
 
-    var isEmpty: Bool { clauses.isEmpty }
+    package var isEmpty: Bool { clauses.isEmpty }
 
-    init(_ text: String) {
+    package init(_ text: String) {
         let words = Self.words(of: text)
         func phrases(_ range: Range<Int>) -> [SearchPhrase] {
             let last = words[range.upperBound - 1]
@@ -78,18 +78,18 @@ struct SearchQuery: Sendable {
         return words
     }
 
-    func matches(_ lines: [SearchLine]) -> Bool {
+    package func matches(_ lines: [SearchLine]) -> Bool {
         clauses.allSatisfy { clause in clause.contains { lines.contains(where: $0.matches) } }
     }
 
     /// Rules out most texts that do not match, for a fraction of the cost of making their lines.
-    func mayMatch(_ texts: [String]) -> Bool {
+    package func mayMatch(_ texts: [String]) -> Bool {
         let folded = texts.map(SearchLine.folded)
         return clauses.allSatisfy { clause in clause.contains { folded.contains(where: $0.occurs) } }
     }
 
     /// A matching text has at least one term of each group.
-    var termGroups: [[SearchTerm]] {
+    package var termGroups: [[SearchTerm]] {
         func longestFirst(_ groups: [[SearchTerm]]) -> [[SearchTerm]] {
             groups.map { (length: $0.map(\.text.utf8.count).min() ?? 0, terms: $0) }
                 .sorted { $0.length > $1.length }.map(\.terms)

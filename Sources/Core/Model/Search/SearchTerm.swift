@@ -1,4 +1,3 @@
-import Model
 import Vocabulary
 
 /// A key of the search index. Different words can share a term, so the index only yields candidates.
@@ -16,7 +15,7 @@ package struct SearchTerm: Hashable, Sendable {
         self.isPrefix = isPrefix
     }
 
-    init(sender: UserID) {
+    package init(sender: UserID) {
         field = .sender
         text = sender.text
     }
@@ -26,7 +25,7 @@ package struct SearchTerm: Hashable, Sendable {
         text = String(contentsBit)
     }
 
-    static func terms(of contents: MessageContents) -> [SearchTerm] {
+    package static func terms(of contents: MessageContents) -> [SearchTerm] {
         (0..<UInt8.bitWidth).filter { contents.rawValue >> $0 & 1 == 1 }.map { SearchTerm(contentsBit: $0) }
     }
 }

@@ -9,7 +9,7 @@ extension SearchLine {
     /// A shorter prefix would yield too many candidates. So such beginnings are terms of their own: the "e" of "e-mail".
     fileprivate static let prefixUnitsMin = 4
 
-    var terms: [SearchTerm] {
+    package var terms: [SearchTerm] {
         var terms: [SearchTerm] = []
         for start in units.indices where units[start].edge != .none {
             guard units[start].kind.isWord else {
