@@ -18,6 +18,15 @@ import Vocabulary
         ("oneil", "O’Neil"), ("o'neil", "O’Neil"), ("annemarie", "Anne-Marie"), ("anne m", "Anne-Marie"),
         ("r2", "R٢"), ("ruiz", "María del Carmen Fernández de la Torre y Álvarez de Ruiz"),
         ("o'neil", "ONeil"), ("anne-marie", "Anne Marie"), ("حربي", "محمد الحربي"),
+        // The rules of message search.
+        ("20931", "AB20931"), ("ab20931", "AB-20931"), ("ab 20931", "AB20931"), ("donald", "Ida McDonald"),
+        ("mary ann", "Maryann"), ("c#", "C# Desk"), ("1000", "Club 1,000"), ("الحربي", "محمد حربي"),
+        ("02079460958", "+44 20 7946 0958"), ("+44 20 7946 0958", "020 7946 0958"), ("0958", "+442079460958"),
+        ("www.example.org", "example.org"),
+        // Letters that people spell with two.
+        ("mueller", "Müller"), ("mueller", "MU\u{308}LLER"), ("müller", "Mueller"), ("muller", "Müller"),
+        ("joerg-uwe", "Jörg-Uwe"), ("kierkegaard", "Kierkegård"), ("soeren", "Søren"),
+        ("oezil", "Mesut Özil"),
     ]
 
     private func finds(_ query: String, _ name: String) -> Bool {
@@ -30,8 +39,17 @@ import Vocabulary
 
     @Test(arguments: [
         ("arit", "Marit"), ("an n", "Ann"), ("かく", "がく"), ("이수", "이순"), ("कर", "किरण"), ("-", "A-B"),
+        ("0931", "AB20931"), ("c#", "Carl"), ("15%", "1507"), ("mueller", "Muller"), ("manul", "Manuel"),
     ])
     func otherNamesAreNot(query: String, name: String) { #expect(!finds(query, name)) }
+
+    @Test(arguments: matches.map(\.1)) func theFirstKeyTellsWhichWordsANameMayHave(name: String) {
+        let keys = NameKeys.of(name)
+        for word in keys.flatMap({ $0.split(separator: " ") }) {
+            #expect(NameKeys.mayHave(word, whole: keys[0]))
+        }
+        #expect(keys[0].unicodeScalars.count == 48 || !NameKeys.mayHave("qx", whole: keys[0]))
+    }
 
     @Test func keysAreBounded() {
         for name in [String(repeating: "\u{FDFA}", count: 64), String(repeating: "森川a-", count: 16)] {

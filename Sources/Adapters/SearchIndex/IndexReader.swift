@@ -1,4 +1,5 @@
 import Chat
+import Model
 import Vocabulary
 
 /// Reads the index for one search at a time. After a failure it reports nothing as indexed, so that the search reads the

@@ -1,5 +1,6 @@
 import Chat
 import Codec
+import Model
 import Vocabulary
 
 /// Which terms occur in which messages of one conversation: the content of a segment, in memory.

@@ -83,6 +83,25 @@ extension TestCluster {
         return cluster.call(.admin(.write(.report(report), nil)))
     }
 
+    @Test func theListFindsAnIDInAnyCase() {
+        let ids = ["IDA.moss@example.org", "Ida.Moss@example.org", "ida.moss@Example.org"]
+        for id in ids + ["Ida.Most@example.org"] {
+            _ = cluster.call(.user(UserID(unchecked: id), .write(.ensure)))
+        }
+        for text in ["ida.moss@example.org", "IDA.MOSS", "iDa.mOss@"] {
+            #expect(users(text).sorted() == ids && users(text, limit: 1).sorted() == ids, "\(text)")
+        }
+    }
+
+    @Test func theListFindsEachPersonOnceUnderSeveralSpellings() {
+        for (user, name) in [(ann, "Müller-Lüdenscheidt"), (bob, "Mueller")] {
+            _ = cluster.call(.account(user, .setProfile(ProfileChange(name: name))))
+        }
+        for text in ["mü", "müller", "mueller"] {
+            #expect(users(text, limit: 1).sorted() == [ann.text, bob.text])
+        }
+    }
+
     // MARK: Suspension
 
     @Test func suspensionClosesSessionsAndLosesNoMessages() {

@@ -68,12 +68,13 @@ struct IndexTests {
         if isBuiltFirst { build() }
         let names = [
             "Ann Marie Lee", "Lee", "Annabella O'Neil", "Åsa Öberg", "李小龙", "Иван Петров", "X", "Al B",
+            "Jörg Müller", "Desk AB20931",
         ]
         for (number, text) in names.enumerated() { name("User\(number)", text) }
         if !isBuiltFirst { build() }
         let texts = [
             "a", "an", "ann", "lee ann", "a lee", "oneil", "oneil annabella", "asa", "ö", "李", "小龙", "пет",
-            "x", "al b", "us", "USER3", "zz",
+            "x", "al b", "us", "USER3", "zz", "mueller", "mueller joerg", "20931", "20931 desk",
         ]
         for text in texts {
             let everywhere = Survey(findings: all.map { answer(.people(query(text)), $0) })

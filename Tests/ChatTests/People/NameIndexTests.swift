@@ -57,6 +57,14 @@ import Vocabulary
         #expect(reader.profile(of: bob)?.version == 4)
     }
 
+    @Test func namesOfRelease030GetTheNewerKeys() throws {
+        try store(ann, "Ida Müller", ["ida muller", "muller"])
+        try store(bob, "AB20931", ["ab20931"])
+        cluster.advance(1_000)
+        #expect(find("mueller") == ["Ida Müller"])
+        #expect(find("20931") == ["AB20931"])
+    }
+
     @Test func reindexingDoesNotUndoAnAuditedRename() throws {
         try store(ann, "Łucja", ["łucja"])
         let change = AccountChange.setProfile(ProfileChange(name: "Søren").indexed)

@@ -163,6 +163,7 @@ async def test_the_page_matches_names_as_the_server_does():
         ("O’Brien", "obrien"), ("김민수", "민수"), ("ONeil", "o'neil"), ("ｻｸﾗ", "さくら"), ("R٢", "r2"),
         ("محمد الحربي", "حربي"), ("Release v2.10", "2.10"), ("C# learners", "c#"), ("Anna Lind", "annalind"),
         ("Österreich", "osterr"), ("+44 20 7946 0958", "02079460958"),
+        ("Müller", "mueller"), ("Mueller", "müller"), ("Kierkega\u030ard", "KIERKEGAARD"), ("AB20931", "20931"),
     ]
     missed = [("Marit", "arit"), ("Anna Lind", "anna x"), ("林小雨", "小林"), ("Coffee", "c#"), ("がく", "かく")]
     async with Program(module=ROOT / "Sources" / "Web" / "app" / "lib" / "names.js") as program:

@@ -84,10 +84,10 @@ extension RestRoutes {
         let viewer = try await context.own(request, more: 50)
         let typed = String(Substring(text.unicodeScalars.prefix(Self.searchScalarsMax))).withoutOuterSpaces
         let id = UserID(typed)?.lowercased.text ?? ""
-        let query = PeopleQuery(viewer: viewer, text: NameKeys.query(typed), id: id, limit: limit)
+        var spellings = NameKeys.queries(typed)
+        let query = PeopleQuery(viewer: viewer, text: spellings[0], id: id, limit: limit)
         let survey = try await context.cluster.survey(.people(query))
         var (found, isPartial) = (survey.people, survey.isPartial)
-        var spellings = NameKeys.queries(typed)
         if !context.cluster.allows(.release3) { spellings.append(LegacyNameKeys.fold(typed)) }
         for spelling in spellings where !spelling.utf8.elementsEqual(query.text.utf8) {
             let known = Set(found.map(\.user))

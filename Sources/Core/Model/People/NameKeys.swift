@@ -2,39 +2,49 @@ import Codec
 import Vocabulary
 
 /// The keys under which a person's name is indexed. A search matches a key by prefix.
+///
+/// `SearchLine` says where a match can start and which separators are optional, as it does for messages.
 package enum NameKeys {
     /// Keys and queries are cut to this many scalars.
     private static let lengthMax = 48
     private static let countMax = 32
+    /// How passports (ICAO 9303, part 3) and e-mail addresses spell these letters. Folding reduces each to one letter.
+    private static let digraphs: [Character: String] = [
+        "ä": "ae", "ö": "oe", "ü": "ue", "ø": "oe", "å": "aa", "Ä": "Ae", "Ö": "Oe", "Ü": "Ue", "Ø": "Oe",
+        "Å": "Aa",
+    ]
 
-    /// What a search for `text` looks up; empty if it has nothing but spaces and punctuation.
+    /// The words of `text` as a key; empty if it has nothing but spaces and punctuation.
     package static func query(_ text: String) -> String { key(SearchText(text).tokens[...]) }
 
-    /// `query`, and the same without punctuation inside words if that differs, so that "O'Neil" finds ONeil.
+    /// What a search for `text` looks up, the closest spelling first. There is at least one.
     package static func queries(_ text: String) -> [String] {
-        let (typed, joined) = (query(text), key(unpunctuated(SearchText(text).tokens)[...]))
-        return typed == joined ? [typed] : [typed, joined]
+        distinct(
+            spellings(of: text).flatMap { text -> [String] in
+                let units = SearchLine(text, isQuery: true).units
+                if units.isEmpty { return [query(text)] }
+                let others = SearchPhrase(units: units).otherSpellings(typed: text).filter { !$0.standsAlone }
+                let keys = ([units] + others.map(\.units)).map { key($0[...]) }
+                // Tokens lack these signs, so "C#" would find every name with a c.
+                if units.contains(where: { $0.scalar == "#" || $0.scalar == "%" }) { return keys }
+                // "mary ann" also finds Maryann. A single letter is more likely an initial.
+                let words = keys[0].split(separator: " ")
+                let areJoinable = units.allSatisfy(\.kind.isWord) && words.allSatisfy { $0.count > 1 }
+                return [query(text)] + keys + (areJoinable ? [words.joined()] : [])
+            })
     }
 
-    /// The whole name first, then its rest from each further token: "ann lee" and "lee". Words with punctuation in
-    /// them are also indexed without it, so that "oneil" finds O'Neil, and Arabic ones without their article.
+    /// The whole name first, then its rest from each further token: "ann lee" and "lee". Then the same without optional
+    /// separators, from each place where a match can start: "oneil" for O'Neil, and "20931" for AB20931.
     package static func of(_ name: String) -> [String] {
-        let tokens = SearchText(name).tokens
-        var keys: [String] = []
-        for variant in [tokens, unpunctuated(tokens)] {
-            for start in variant.indices where keys.count < countMax {
-                let key = Self.key(variant[start...])
-                if !keys.contains(key) { keys.append(key) }
-            }
+        let names = spellings(of: name)
+        let ofTokens = names.map { SearchText($0).tokens }.flatMap { tokens in
+            tokens.indices.prefix(countMax).map { key(tokens[$0...]) }
         }
-        let article = "ال".utf8
-        for key in keys where key.utf8.starts(with: article) && keys.count < countMax {
-            let rest = String(decoding: key.utf8.dropFirst(article.count), as: UTF8.self)
-            if rest.unicodeScalars.prefix(while: { $0 != " " }).count >= 3, !keys.contains(rest) {
-                keys.append(rest)
-            }
+        let ofLines = names.map { SearchLine($0).units }.flatMap { units in
+            units.indices.filter { units[$0].edge != .none }.prefix(countMax).map { key(units[$0...]) }
         }
-        return keys
+        return Array(distinct(ofTokens + ofLines).prefix(countMax))
     }
 
     /// The keys of `name`, followed by those of `others` that are not among them. Other releases have other keys.
@@ -48,26 +58,48 @@ package enum NameKeys {
     /// - Parameter whole: the name's first key, which may have been cut.
     package static func mayHave(_ word: Substring, whole: String) -> Bool {
         let letters = whole.utf8.filter { $0 != UInt8(ascii: " ") }
+        // Other keys add the second letters of digraphs, and signs.
+        let added = "ae#%".utf8
         return whole.unicodeScalars.count >= lengthMax
-            || letters.indices.contains { letters[$0...].starts(with: word.utf8) }
+            || letters.indices.contains { start in
+                var rest = letters[start...]
+                return word.utf8.allSatisfy { letter in
+                    guard letter == rest.first else { return added.contains(letter) }
+                    rest.removeFirst()
+                    return true
+                }
+            }
+    }
+
+    private static func spellings(of text: String) -> [String] {
+        distinct([text, text.map { digraphs[$0] ?? String($0) }.joined()])
     }
 
     private static func key(_ tokens: ArraySlice<SearchText.Token>) -> String {
-        let text = SearchText.joined(tokens.prefix(lengthMax))
-        return text.utf8.count <= lengthMax ? text : String(Substring(text.unicodeScalars.prefix(lengthMax)))
+        cut(SearchText.joined(tokens.prefix(lengthMax)))
     }
 
-    /// Joins words that only punctuation separates.
-    private static func unpunctuated(_ tokens: [SearchText.Token]) -> [SearchText.Token] {
-        var merged: [SearchText.Token] = []
-        for token in tokens {
-            if token.isAttached, token.kind == .word, merged.last?.kind == .word {
-                merged[merged.count - 1].text += token.text
-            } else {
-                merged.append(token)
+    /// Has spaces where the key of tokens has them, except for optional separators.
+    private static func key(_ units: ArraySlice<SearchLine.Unit>) -> String {
+        var text = ""
+        var previous: SearchLine.Kind?
+        for unit in units.prefix(lengthMax) {
+            if let previous, unit.edge == .apart, previous != .unspaced || unit.kind != .unspaced {
+                text += " "
             }
+            text.unicodeScalars.append(unit.scalar)
+            previous = unit.kind
         }
-        return merged
+        return cut(text)
+    }
+
+    private static func cut(_ text: String) -> String {
+        text.utf8.count <= lengthMax ? text : String(Substring(text.unicodeScalars.prefix(lengthMax)))
+    }
+
+    private static func distinct(_ texts: [String]) -> [String] {
+        var seen: Set<String> = []
+        return texts.filter { seen.insert($0).inserted }
     }
 }
 

@@ -12,7 +12,8 @@ extension ChatReader {
     func list(_ query: ListQuery, summary: (UserID) -> UserSummary?) -> ListPage {
         switch query.kind {
         case .users:
-            let search = UserSearch(query.text)
+            let id = query.text.isEmpty ? "" : UserID(query.text)?.lowercased.text
+            let search = UserSearch(query.text, ids: id.map { spellings(of: Array($0.utf8)) } ?? [])
             return scan(search.ranges, query) {
                 search.user(at: $0.key, view).flatMap(summary).map { .user($0) }
             }
@@ -118,12 +119,9 @@ private struct UserSearch {
     private let names: [(words: [[UInt8]], longest: [UInt8])]
     private let provided: String
 
-    init(_ text: String) {
-        let capitalized = text.prefix(1).uppercased() + text.dropFirst().lowercased()
-        let spellings =
-            text.isEmpty || UserID(text) != nil
-            ? [text, text.lowercased(), text.uppercased(), capitalized] : []
-        ids = Set(spellings).sorted().map { Array($0.utf8) }
+    /// - Parameter ids: the spellings of the text with which some ID begins.
+    init(_ text: String, ids: [[UInt8]]) {
+        self.ids = ids.sorted { $0.lexicographicallyPrecedes($1) }
         names = NameKeys.queries(text).compactMap { query in
             let words = query.utf8.split(separator: UInt8(ascii: " ")).map { Array($0) }
             return words.max { $0.count < $1.count }.map { (words, $0) }
@@ -132,8 +130,11 @@ private struct UserSearch {
     }
 
     var ranges: [KeyRange] {
-        var starts = names.map(\.longest).sorted { $0.lexicographicallyPrecedes($1) }
-        if starts.count == 2, starts[1].starts(with: starts[0]) { starts.removeLast() }
+        var starts: [[UInt8]] = []
+        for start in names.map(\.longest).sorted(by: { $0.lexicographicallyPrecedes($1) })
+        where !starts.contains(where: { start.starts(with: $0) }) {
+            starts.append(start)
+        }
         return ids.map(Tables.users(startingWith:))
             + starts.map { Tables.names(startingWith: String(decoding: $0, as: UTF8.self)) }
             + (provided.isEmpty ? [] : [Tables.providerNames(startingWith: provided)])

@@ -90,9 +90,9 @@ extension ChatReader {
         }
     }
 
-    /// The spellings of `prefix`, in any mix of capital and small letters, with which some id begins. Ids are stored as
+    /// The spellings of `prefix`, which is in lower case, in any mix of capital and small letters, with which some id begins. Ids are stored as
     /// written, so it follows each spelling that exists, letter by letter.
-    private func spellings(of prefix: [UInt8]) -> [[UInt8]] {
+    func spellings(of prefix: [UInt8]) -> [[UInt8]] {
         var beginnings: [[UInt8]] = [[]]
         var lookups = 0
         for letter in prefix {

@@ -1,3 +1,4 @@
+import Model
 import Vocabulary
 
 /// Finds candidates for a search. The index may lag behind the state and may contain deleted messages, so it never
