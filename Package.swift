@@ -181,6 +181,7 @@ let package = Package(
                 "Vocabulary", .product(name: "Configuration", package: "swift-configuration"),
                 .product(name: "Yams", package: "Yams"),
             ]),
+        target("Adapters/TextEncoding", []),
         target("Adapters/SocketErrors", [ssl] + nio + nioHTTP),
         target("Adapters/PortSecurity", ["NodeConfig", ssl] + nio),
         hot(
@@ -194,6 +195,7 @@ let package = Package(
             [
                 "Vocabulary", "Codec", "Sealing", "Model", "ClientProtocol", "ClientSession", "Observability",
                 "NodeConfig", "PortSecurity", "SocketErrors", "WebChat", "CAPIDocuments", log, jwt, ssl,
+                "TextEncoding",
                 .product(name: "Crypto", package: "swift-crypto"),
                 .product(name: "CryptoExtras", package: "swift-crypto"),
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
@@ -202,7 +204,7 @@ let package = Package(
             "Adapters/Admin",
             [
                 "Vocabulary", "Codec", "Model", "ClientProtocol", "Observability", "NodeConfig",
-                "PortSecurity", "WebChat", "Backup", log,
+                "PortSecurity", "WebChat", "Backup", "TextEncoding", log,
                 lifecycle, .product(name: "HummingbirdTLS", package: "hummingbird"),
             ] + nio + hummingbird),
         target("Adapters/Push", ["Vocabulary", "Codec", "Model", "SocketErrors"] + pushing + nio + nioHTTP),
@@ -323,7 +325,7 @@ let package = Package(
             "GatewayTests",
             [
                 "Vocabulary", "Codec", "Sealing", "Model", "ClientProtocol", "ClientSession", "Observability",
-                "NodeConfig", "Chat", "Gateway", log, jwt,
+                "NodeConfig", "Chat", "Gateway", "TextEncoding", log, jwt,
             ] + nio + nioHTTP + hummingbird),
         tests(
             "PushTests",
