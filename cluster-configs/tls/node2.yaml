@@ -1,9 +1,6 @@
 # Node 2 of three, with TLS on every port.
-# Certificates are PEM files. Nodes verify each other against tls.peer.ca. To create a private authority:
-#   openssl req -x509 -newkey rsa:3072 -nodes -days 3650 -subj /CN=martlet-ca -keyout ca.key -out ca.pem
-#   openssl req -newkey rsa:3072 -nodes -subj /CN=node2 -keyout node2.key -out node2.csr
-#   printf 'subjectAltName=IP:10.0.0.2\n' > san
-#   openssl x509 -req -in node2.csr -CA ca.pem -CAkey ca.key -CAcreateserial -days 365 -extfile san -out node2.pem
+# Certificates are PEM files. Nodes verify each other against tls.peer.ca.
+# "Certificates for the nodes" in the manual (security.md) shows how to create them.
 # To renew certificates, replace the files and run `systemctl reload martlet`. The admin port needs a restart.
 node:
   name: node2

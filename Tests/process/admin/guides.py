@@ -46,6 +46,7 @@ async def years(all_hosts):
 
 async def secured(all_hosts):
     all_hosts.follow("quick-start", "Run a cluster of three")
+    all_hosts.follow("security", "Certificates for the nodes")
     all_hosts.follow("security", "TLS")
     page = all_hosts["host2"].run("curl -fs --cacert /etc/martlet/ca.pem https://10.0.0.1:8410/")
     check("<html" in page, "the web chat answers over https")
@@ -62,13 +63,13 @@ STORIES = {
     "years": (years, ["quick-start", "operations", "runbooks"]),
     "secured": (secured, ["quick-start", "security"]),
     "restored": (restored, ["quick-start", "operations"]),
-    "public": (going_public.from_the_package_to_three_servers, ["quick-start", "operations"]),
+    "public": (going_public.from_the_package_to_three_servers, ["quick-start", "operations", "security"]),
     "obstacles": (going_public.with_obstacles, ["quick-start"]),
     "proxied": (going_public.behind_a_proxy, ["quick-start"]),
     "services": (services.on_a_public_server, ["quick-start", "operations"]),
     "lost-server": (lost_servers.the_only_one, ["operations"]),
     "helpdesk": (public_bot.answers_a_person, ["integrations"]),
-    "lost-node": (lost_servers.of_a_grown_cluster, ["operations", "runbooks"]),
+    "lost-node": (lost_servers.of_a_grown_cluster, ["operations", "runbooks", "security"]),
 }
 
 

@@ -94,6 +94,7 @@ async def of_a_grown_cluster(hosts: Hosts) -> None:
     internet.point("relay.example.org", "10.0.0.1")
     for name in ("host2", "host3", "host4"):
         internet.connect(hosts[name])
+    hosts.follow("security", "Certificates for the nodes")
     hosts.follow("operations", GROWING)
     hosts["host3"].stop()
     hosts.follow("runbooks", "A node is down")
