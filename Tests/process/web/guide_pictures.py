@@ -1,13 +1,16 @@
 """Follows docs/guide.md step by step in the real page, and takes its pictures on the way."""
 
+import io
 import json
 import pathlib
 import tempfile
 
+from PIL import Image
+
 from account_steps import operator
 from page_push import SUBSCRIPTION
 from page_steps import LOCK, choose_person, start_chat
-from page_users import PHONE
+from page_users import PHONE, Page, Stage
 from picture_scenes import Friends, beside, dismiss_banners, make_it_evening, resize, save, still
 from providers import Providers
 from push import configure
@@ -27,9 +30,9 @@ EXPORT = """14/06/2025, 09:12 - Mum: Who is coming on Sunday?
 """
 
 
-def sheet(name, *screens):
+def sheet(name, *screens, colours=64):
     """The program contains these pictures, so they have few colours."""
-    save(beside(*screens), f"guide-{name}.png", colours=64)
+    save(beside(*screens), f"guide-{name}.png", colours=colours)
 
 
 async def device(stage, kind, path="/", is_app=False):
@@ -141,7 +144,7 @@ async def notifications(stage, invite):
         await page.close()
 
 
-async def groups(stage, ann):
+async def groups(stage, ann, friends):
     await to_list(ann)
     await ann.click("New chat")
     await ann.click("New group")
@@ -167,7 +170,9 @@ async def groups(stage, ann):
     await write(newcomer, "I have it")
     await ann.go(stage.origin + "/")
     await reads(ann, "Saturday crew", "I have it")
+    await album_and_poll(friends, ann)
     await calls(ann, newcomer)
+    await video_call(stage, friends, newcomer, ann)
     await newcomer.close()
 
 
@@ -180,6 +185,51 @@ async def calls(caller, member):
     await member.until("the call has begun", "!!find('button', 'Turn microphone off')")
     for page in (member, caller):
         await page.click("Hang up")
+
+
+async def film_the_lake(stage: Stage, friends: Friends) -> None:
+    script = "partOfLake(250, 0, 826, 620).then((file) => file.bytes()).then((bytes) => [...bytes])"
+    data = await friends.page.run(script)
+    brightness, *colours = Image.open(io.BytesIO(bytes(data))).convert("YCbCr").split()
+    planes = b"".join(plane.tobytes() for plane in (brightness, *(each.reduce(2) for each in colours)))
+    stage.camera.write_bytes(b"YUV4MPEG2 W640 H480 F10:1 Ip A1:1 C420jpeg\nFRAME\n" + planes)
+
+
+async def video_call(stage: Stage, friends: Friends, caller: Page, member: Page) -> None:
+    await film_the_lake(stage, friends)
+    permissions = ["audioCapture", "videoCapture"]
+    await stage.browser.call("Browser.grantPermissions", permissions=permissions, browserContextId=caller.context)
+    await caller.click("Video call")
+    await member.shows("Incoming video call")
+    ringing = await still(member)
+    await member.click("Without video")
+    await member.until("the video plays", "[...document.querySelectorAll('video')].some((e) => e.currentTime > 6)", 60)
+    sheet("call", ringing, await still(member), colours=192)
+    for page in (member, caller):
+        await page.click("Hang up")
+
+
+async def album_and_poll(friends: Friends, ann: Page) -> None:
+    await friends.run("""
+      window.crew = (await people.Bob.conversations()).find((row) => row.kind === 'group');
+      for (const part of [
+        [200, 0, 826, 620], [250, 330, 320, 240], [620, 200, 400, 300], [0, 100, 600, 450, 'hue-rotate(-30deg)'],
+      ]) {
+        const files = [await partOfLake(...part)];
+        await people.Bob.send(crew, { width: 640, height: 480 }, { message_type: 'image', files });
+      }
+    """)
+    await ann.until("there is an album", "document.querySelectorAll('.album article img:not(.preview)').length === 4")
+    album = await still(ann)
+    await friends.run("""
+      const options = ['At seven', 'At nine', 'After lunch'];
+      const poll = await people.Clara.poll(crew, { question: 'When do we row?', options });
+      await people.Clara.vote(poll, [0]);
+      await people.Bob.vote((await people.Bob.history(crew))[0], [1]);
+    """)
+    await ann.shows("When do we row?", "article")
+    await ann.tap(".poll-option", "At nine")
+    sheet("album", album, await still(ann), colours=192)
 
 
 async def import_chat(ann, folder):
@@ -282,7 +332,7 @@ async def guide(stage):
         ann = await join(stage, friends, invite)
         code = await secure(ann)
         await notifications(stage, invite)
-        await groups(stage, ann)
+        await groups(stage, ann, friends)
         await import_chat(ann, pathlib.Path(folder))
         await add_device(stage, ann)
         code = await recover(stage, ann, friends, code)

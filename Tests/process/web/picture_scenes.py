@@ -66,6 +66,12 @@ window.lake = async () => {
   c.fill();
   return new File([await new Promise(done => canvas.toBlob(done, 'image/jpeg'))], 'lake.jpg', {type: 'image/jpeg'});
 };
+window.partOfLake = async (left, top, width, height, filter = 'none') => {
+  const context = new OffscreenCanvas(640, 480).getContext('2d');
+  context.filter = filter;
+  context.drawImage(await createImageBitmap(await lake()), left, top, width, height, 0, 0, 640, 480);
+  return new File([await context.canvas.convertToBlob({type: 'image/jpeg'})], 'lake.jpg', {type: 'image/jpeg'});
+};
 0"""
 
 
@@ -111,6 +117,17 @@ async def make_it_evening(window):
     """Chooses a time zone, so that the messages' times do not depend on when the tool runs."""
     hours_behind = (datetime.datetime.now(datetime.UTC).hour - EVENING_HOUR + 12) % 24 - 12
     await window.call("Emulation.setTimezoneOverride", timezoneId=f"Etc/GMT{hours_behind:+d}")
+
+
+async def show_seconds_as_minutes(window: Window, began: float) -> None:
+    """A scene lasts only seconds, so all its messages would otherwise show the same time."""
+    await window.run(f"""{{
+      const began = {began * 1000};
+      const {{ get }} = Object.getOwnPropertyDescriptor(Intl.DateTimeFormat.prototype, 'format');
+      Object.defineProperty(Intl.DateTimeFormat.prototype, 'format', {{
+        get() {{ return (time) => get.call(this)(began + (time - began) * 60); }},
+      }});
+    }} 0""")
 
 
 async def dismiss_banners(page):

@@ -16,7 +16,7 @@ from PIL import Image, ImageDraw, ImageFont
 from checks import main, say
 from chromium import Browser
 from client import Client
-from cluster import ROOT, Cluster
+from cluster import BINARY, ROOT, Cluster
 from guide_pictures import guide
 from page_steps import LOCK, shows_picture, sign_up, start_chat
 from page_users import Stage
@@ -31,6 +31,7 @@ from picture_scenes import (
     picture,
     resize,
     save,
+    show_seconds_as_minutes,
     still,
 )
 from webchat import address
@@ -59,6 +60,9 @@ async def chat(stage):
     ann = await person(stage, "Ann Lindqvist", width=1040, height=720)
     bob = await person(stage, "Bob Okafor", width=412, height=720, dark=True)
     friends = await Friends.join(stage, "Clara Moreau", "Dev Patel", "Elena Rossi", "Mum", "Noor Haddad")
+    began = time.time()
+    for page in (ann, bob):
+        await show_seconds_as_minutes(page, began)
     await friends.run(f"""
       const {{ Clara, Dev, Elena, Mum, Noor }} = people, ann = '{ann.user_id}', bob = '{bob.user_id}';
       const group = async (owner, name, ...others) =>
@@ -91,6 +95,7 @@ async def chat(stage):
       const { Clara, Dev, Elena } = people;
       const photo = await sendLake(Clara, trip, 'The view from the cabin. It is ours for the weekend!');
       for (const each of [Dev, Elena]) await each.react(photo, '😍');
+      await new Promise((done) => setTimeout(done, 2000));
       await Dev.send(trip, 'Wow. Does anyone have a boat?');
     """)
     await shows_picture(ann, 1200)
@@ -130,7 +135,14 @@ async def traffic(cluster):
         await asyncio.gather(*(client.close() for client in clients))
 
 
+async def back_up(cluster: Cluster) -> None:
+    with tempfile.TemporaryDirectory(prefix="martlet-backup-") as folder:
+        command = [BINARY, "backup", folder, "--config", f"{cluster.directory}/node1/node.yaml"]
+        await asyncio.to_thread(subprocess.run, command, check=True, capture_output=True)
+
+
 async def console(stage):
+    await back_up(stage.cluster)
     load = asyncio.create_task(traffic(stage.cluster))
     await asyncio.sleep(TRAFFIC_SECONDS)
     url = f"http://127.0.0.1:{stage.cluster.admin_port(1)}/"
