@@ -2,8 +2,8 @@
 
 Unlike times, these counts hardly depend on the machine. Messages follow a fixed schedule, and a slow machine only
 batches more of them. The load repeats every five seconds, so a window of ten contains as much postponed work of earlier
-messages as it leaves to later ones. RocksDB's work is different: a node keeps changed rows in memory, and hands them over
-when it flushes, every 20 to 40 seconds. So that work is counted for each node from one flush to the next.
+messages as it leaves to later ones. RocksDB's writes are different: a flush hands over the rows of the last 20 to 40
+seconds at once. So they are counted for each node from one flush to the next.
 To see the counts, run `Tests/process/run test_message_cost -s`.
 
 Lower a budget when you have lowered a count. Raise one only for a feature that is worth it.
@@ -28,8 +28,10 @@ BUDGETS = {
     # A faster machine or disk batches less.
     "peer_frames": 23,
     "log_syncs": 10,
+    # After a flush, a node reads its rows again. This allows for all three flushing in the window.
+    "rocksdb_gets": 35,
+    "rocksdb_puts": 30,
 }
-ROCKSDB_BUDGETS = {"rocksdb_gets": 35, "rocksdb_puts": 60}
 
 # The samples of /metrics that make up each count.
 SAMPLES = {
@@ -94,24 +96,22 @@ async def idle_rate(cluster: Cluster, allocations: AllocationCounter) -> float:
     return rate
 
 
-async def rocksdb_cost(cluster: Cluster, load: BenchProcess, start: int) -> dict[str, float]:
-    """Adds up what each node's RocksDB does per message, from the second after one flush to the second after the next."""
-    history: dict[int, list[collections.Counter[str]]] = {number: [] for number in cluster.numbers}
+async def puts_per_message(cluster: Cluster, load: BenchProcess, start: int) -> float:
+    """Adds up the rows that each node gives RocksDB, from the second after one flush to the second after the next."""
+    history: dict[int, list[int]] = {number: [] for number in cluster.numbers}
     messages: list[int] = []
     for second in range(start + 1, start + WINDOWS_MAX * WINDOW_SECONDS):
         await load.reach(second)
-        for number, counts in history.items():
-            counts.append(await counts_of(cluster, number))
-        messages.append(sum(counts[-1]["messages"] for counts in history.values()))
-        cycles = []
-        for counts in history.values():
-            puts = [each["rocksdb_puts"] for each in counts]
+        counts = {number: await counts_of(cluster, number) for number in history}
+        messages.append(sum(each["messages"] for each in counts.values()))
+        shares = []
+        for number, puts in history.items():
+            puts.append(counts[number]["rocksdb_puts"])
             flushed = [index for index in range(2, len(puts)) if puts[index - 1] > puts[index - 2]]
             if ends := [index for index in flushed if index >= flushed[0] + CYCLE_SECONDS_MIN]:
-                cycles.append((counts[ends[0]] - counts[flushed[0]], messages[ends[0]] - messages[flushed[0]]))
-        if len(cycles) == len(history):
-            print([[b["rocksdb_puts"]-a["rocksdb_puts"] for a,b in zip(c,c[1:])] for c in history.values()], [[b["rocksdb_gets"]-a["rocksdb_gets"] for a,b in zip(c,c[1:])] for c in history.values()], cycles) # DEBUG
-            return {name: round(sum(spent[name] / sent for spent, sent in cycles), 2) for name in ROCKSDB_BUDGETS}
+                shares.append((puts[ends[0]] - puts[flushed[0]]) / (messages[ends[0]] - messages[flushed[0]]))
+        if len(shares) == len(history):
+            return round(sum(shares), 2)
     raise Failed("a node did not flush twice")
 
 
@@ -135,17 +135,16 @@ async def test_an_isolated_message_stays_within_its_budgets(
             allocated = allocations.read() - allocated - round(idle * (time.monotonic() - start))
             after = await totals(cluster)
             spent = {name: after[name] - before[name] for name in after} | {"allocations": allocated}
-            cost = {name: round(spent[name] / max(1, spent["messages"]), 2) for name in BUDGETS}
+            cost = {name: round(spent[name] / max(1, spent["messages"]), 2) for name in BUDGETS.keys() - {"rocksdb_puts"}}
             figures("message_cost", **cost, messages=spent["messages"], elections=spent["elections"], idle=round(idle))
             if not spent["elections"]:
                 break
-        of_rocksdb = await rocksdb_cost(cluster, load, second)
-        figures("message_cost", **of_rocksdb)
+        cost["rocksdb_puts"] = await puts_per_message(cluster, load, second)
+        figures("message_cost", rocksdb_puts=cost["rocksdb_puts"])
         report = await load.stop()
     assert not spent["elections"], "the leaders never stayed for a whole window"
-    cost, budgets = cost | of_rocksdb, BUDGETS | ROCKSDB_BUDGETS
-    wrong = {name: count for name, count in cost.items() if count > budgets[name]}
-    assert not wrong, f"these counts per message are over budget; the budgets are {budgets}"
+    wrong = {name: count for name, count in cost.items() if count > BUDGETS[name]}
+    assert not wrong, f"these counts per message are over budget; the budgets are {BUDGETS}"
     assert all(count > 0 for count in cost.values()), f"something is not counted: {cost}"
     assert report["ok"], report
     assert report["receipts"] > 0.9 * report["messages"], "the messages had receipts"
