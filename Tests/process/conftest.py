@@ -12,7 +12,7 @@ import privileges
 from chromium import Browser
 from cluster import BINARY, ROOT, Cluster
 
-pytest_plugins = ["buckets", "workers"]
+pytest_plugins = ["buckets", "workers", "resuming"]
 
 # Chromium cannot open a page on a system without any font.
 BROWSER_PACKAGES = ("chromium", "fonts-dejavu-core")

@@ -10,7 +10,7 @@ import tempfile
 import threading
 import time
 from pathlib import Path
-from typing import IO
+from typing import IO, Protocol
 
 REAPER = Path(__file__).with_name("reaper.py")
 # Linux shares the CPU between sessions before it considers nice values, and each node has its own session.
@@ -46,13 +46,20 @@ class Result:
     cpu: float
 
 
+class Journal(Protocol):
+    def result(self, step: Step) -> Result | None: ...
+
+    def record(self, result: Result) -> None: ...
+
+
 def clock(seconds: float) -> str:
     return f"{round(seconds) // 60}:{round(seconds) % 60:02}"
 
 
 class Runner:
-    def __init__(self) -> None:
+    def __init__(self, journal: Journal | None = None) -> None:
         self.results: list[Result] = []
+        self._journal = journal
         self._started = time.monotonic()
         self._is_stopped = False
         self._beside: subprocess.Popen[bytes] | None = None
@@ -68,7 +75,7 @@ class Runner:
             thread.start()
             try:
                 for step in stage.main:
-                    if not self._is_stopped:
+                    if not self._is_stopped and not self._recall(step):
                         self._run_main(step)
                 thread.join()
             except BaseException:
@@ -90,6 +97,8 @@ class Runner:
     def _run_beside(self, stage: Stage) -> None:
         """Prints each step's output when it has ended, so that it does not mix with that of the main step."""
         for step in stage.beside:
+            if self._recall(step):
+                continue
             with tempfile.TemporaryFile() as log:
                 started = time.monotonic()
                 with self._lock:
@@ -114,9 +123,18 @@ class Runner:
         process.returncode = os.waitstatus_to_exitcode(status)
         return Result(step, process.returncode == 0, time.monotonic() - started, usage.ru_utime + usage.ru_stime)
 
-    def _record(self, result: Result) -> None:
+    def _recall(self, step: Step) -> bool:
+        """Takes over the result of a step that finished before an interruption."""
+        result = self._journal.result(step) if self._journal else None
+        if result:
+            self._record(result, " before the interruption")
+        return result is not None
+
+    def _record(self, result: Result, when: str = "") -> None:
+        if self._journal:
+            self._journal.record(result)
         self.results.append(result)
-        self._say(f"{result.step.name}: {'passed' if result.passed else 'FAILED'}")
+        self._say(f"{result.step.name}: {'passed' if result.passed else 'FAILED'}{when}")
         if result.step.is_essential and not result.passed:
             self._stop()
 

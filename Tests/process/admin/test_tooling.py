@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import re
 import subprocess
 import sys
 
@@ -10,6 +11,7 @@ import pytest
 from cluster import ROOT
 
 sys.path.append(str(ROOT / "tools"))
+from testing.progress import Progress, clean_commit  # noqa: E402
 from testing.runner import Runner, Stage, Step, report  # noqa: E402
 
 BURN = "python3 -c 'import time\nwhile time.process_time() < 0.5: pass'"
@@ -90,3 +92,55 @@ def test_a_detached_process_counts_toward_the_budget():
     assert results["costly"].passed and results["costly"].cpu >= 0.5
     warnings = [line for line in report(list(results.values()), 1, 60).splitlines() if line.startswith("warning")]
     assert len(warnings) == 1 and "costly" in warnings[0]
+
+
+def test_an_interrupted_run_repeats_only_the_unfinished_steps(tmp_path):
+    log, again = tmp_path / "log", tmp_path / "again"
+
+    def step(name, then="true"):
+        return Step(name, f"echo {name} >>{log}; {then}", 1)
+
+    def run(commit):
+        log.write_text("")
+        runner = Runner(Progress.of(tmp_path / "progress", commit, ["all"]))
+        first = Stage([step("good"), step("flaky", f"test -e {again}")], beside=[step("beside")])
+        cut = step("cut", f"test -e {again} || kill -INT {os.getpid()}")
+        runner.run([first, Stage([cut, step("last")])])
+        return log.read_text().split(), [result.step.name for result in runner.results if not result.passed]
+
+    with pytest.raises(KeyboardInterrupt):
+        run("one")
+    again.touch()
+    assert run("one") == (["cut", "last"], ["flaky"])
+    started, failed = run("two")
+    assert (len(started), failed) == (5, [])
+
+
+def test_only_a_checkout_without_changes_can_resume(tmp_path):
+    assert clean_commit(tmp_path) is None
+    commit = "git -c user.name=Test -c user.email=test@example.org commit -q --allow-empty -m One"
+    subprocess.run(f"git init -q && {commit}", shell=True, cwd=tmp_path, check=True)
+    assert len(clean_commit(tmp_path)) == 40
+    (tmp_path / "new").touch()
+    assert clean_commit(tmp_path) is None
+
+
+@pytest.mark.parametrize("is_flaky", [False, True])
+def test_interrupted_slow_tests_resume_at_their_file_and_keep_their_failures(tmp_path, is_flaky):
+    start = "import os\nFIRST = not os.path.exists('again')\n"
+    files = {
+        "test_a.py": "def test_done(): pass",
+        "test_b.py": f"{start}def test_before(): assert not (FIRST and {is_flaky})\n"
+        "def test_cut():\n    if FIRST: raise KeyboardInterrupt",
+    }
+    write(tmp_path, files)
+
+    def run():
+        command = [sys.executable, "-m", "pytest", "-v", "-p", "resuming", "--progress", "progress"]
+        done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
+        return done.returncode, re.findall(r"::test_(\w+) PASSED", done.stdout)
+
+    assert run()[0] == pytest.ExitCode.INTERRUPTED
+    (tmp_path / "again").touch()
+    assert run() == (int(is_flaky), ["before", "cut"])
+    assert run() == (int(is_flaky), [])

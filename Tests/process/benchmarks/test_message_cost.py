@@ -135,7 +135,8 @@ async def test_an_isolated_message_stays_within_its_budgets(
             allocated = allocations.read() - allocated - round(idle * (time.monotonic() - start))
             after = await totals(cluster)
             spent = {name: after[name] - before[name] for name in after} | {"allocations": allocated}
-            cost = {name: round(spent[name] / max(1, spent["messages"]), 2) for name in BUDGETS.keys() - {"rocksdb_puts"}}
+            cost = {name: round(spent[name] / max(1, spent["messages"]), 2) for name in BUDGETS}
+            del cost["rocksdb_puts"]
             figures("message_cost", **cost, messages=spent["messages"], elections=spent["elections"], idle=round(idle))
             if not spent["elections"]:
                 break

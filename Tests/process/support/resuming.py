@@ -1,0 +1,62 @@
+"""A pytest plugin that resumes an interrupted run, with the first test file or script that had not finished."""
+
+import json
+import pathlib
+from collections.abc import Generator
+
+import pytest
+
+from workers import unit_of
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--progress", type=pathlib.Path, help="record finished files and scripts here, and skip them")
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    if path := config.getoption("progress"):
+        if config.getoption("numprocesses"):
+            raise pytest.UsageError("--progress does not work with --numprocesses")
+        config.pluginmanager.register(Resuming(path))
+
+
+class Resuming:
+    def __init__(self, path: pathlib.Path) -> None:
+        self.path = path
+        earlier = json.loads(path.read_text()) if path.exists() else {"finished": [], "failed": []}
+        self.finished: list[str] = earlier["finished"]
+        self.failed: list[str] = earlier["failed"]
+        self.failed_earlier = list(self.failed)
+
+    def save(self) -> None:
+        new = self.path.with_suffix(".new")
+        new.write_text(json.dumps({"finished": self.finished, "failed": self.failed}))
+        new.replace(self.path)
+
+    @pytest.hookimpl(trylast=True)
+    def pytest_collection_modifyitems(self, config: pytest.Config, items: list[pytest.Item]) -> None:
+        config.hook.pytest_deselected(items=[item for item in items if unit_of(item.nodeid) in self.finished])
+        items[:] = [item for item in items if unit_of(item.nodeid) not in self.finished]
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_runtest_protocol(self, item: pytest.Item, nextitem: pytest.Item | None) -> Generator[None, bool, bool]:
+        result = yield
+        if nextitem is None or unit_of(nextitem.nodeid) != unit_of(item.nodeid):
+            self.finished.append(unit_of(item.nodeid))
+            self.save()
+        return result
+
+    def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
+        if report.failed:
+            self.failed.append(report.nodeid)
+            self.save()
+
+    def pytest_sessionfinish(self, session: pytest.Session) -> None:
+        if session.exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and self.finished:
+            session.exitstatus = pytest.ExitCode.OK
+        if session.exitstatus == pytest.ExitCode.OK and self.failed_earlier:
+            session.exitstatus = pytest.ExitCode.TESTS_FAILED
+
+    def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
+        for test in dict.fromkeys(self.failed_earlier):
+            terminalreporter.write_line(f"FAILED before the interruption: {test}")
