@@ -62,7 +62,7 @@ SCRIPTS = [
     *map(slow, """
         accounts api_fuzz backup big_group corruption crash_all death dev devices failover groups guards hostile_values
         idle_cpu join lagging many_partitions media messages monitoring operations privacy reconnect_storm recover
-        retention sdk terminal_chat topology_load upgrade""".split()),
+        retention sdk terminal_chat topology_load""".split()),
     slow("admin_lists"),
     slow("call_speed", browser),
     slow("overload --seconds 5"),
@@ -74,7 +74,8 @@ SCRIPTS = [
     *(slow(name, root("loop")) for name in ("disk_full", "power_cut")),
     *(slow(name, root("netns")) for name in ("split", "stutter")),
     *(slow(f"{name} --debian {n}", root("netns", "cgroup")) for name in ("guides", "package") for n in (12, 13)),
-    # Its first run builds the released package.
+    # The first of these builds the released package.
+    slow("upgrade", seconds=3 * 3600),
     slow("released_package", root("netns", "cgroup"), seconds=3 * 3600),
     slow("../chaos/chaos", root("netns", "loop")),
     slow("hostile", root),

@@ -8,21 +8,16 @@ Without --old, the first run builds the released package from its commit, which 
 import argparse
 import pathlib
 import re
-import subprocess
-import tempfile
 
 from acme import Internet
 from checks import check, equal, main
-from cluster import ROOT
 from debian_roots import CODENAMES
 from going_public import CONFIGURATION, NAME, RENEW, diagnoses, renewed, serial
 from lost_servers import sign_up, status
 from machines import newest_package, with_version
 from manual_hosts import hosts, sections
+from released_build import released_deb
 from services import FILTER
-from tool_cache import cached
-
-RELEASE = "caa1f614"
 
 parser = argparse.ArgumentParser()
 parser.add_argument("package", nargs="?", type=pathlib.Path)
@@ -31,20 +26,8 @@ parser.add_argument("--debian", type=int, choices=CODENAMES, default=12)
 options = parser.parse_args()
 
 
-def released() -> pathlib.Path:
-    def make(folder: pathlib.Path) -> None:
-        with tempfile.TemporaryDirectory(dir=folder.parent) as sources:
-            archive = subprocess.check_output(["git", "archive", RELEASE], cwd=ROOT)
-            subprocess.run(["tar", "-x", "-C", sources], input=archive, check=True)
-            subprocess.run([f"{sources}/tools/package"], check=True)
-            pathlib.Path(sources, "dist").rename(folder)
-
-    package: pathlib.Path = next(cached("released-package", RELEASE, make=make).glob("martlet_*.deb"))
-    return package
-
-
 async def test() -> None:
-    with hosts((options.old or released()).resolve(), options.debian) as all_hosts:
+    with hosts((options.old or released_deb()).resolve(), options.debian) as all_hosts:
         internet = await Internet.start(all_hosts)
         internet.point(NAME, "10.0.0.1")
         server = all_hosts.machines["host1"] = all_hosts.add("server", 1, has_martlet=True)

@@ -1,6 +1,6 @@
-"""A rolling upgrade under load, while browsers run the released page in encrypted chats.
+"""A rolling upgrade under load, while browsers run the released page in encrypted chats and in a call.
 
-MARTLET_OLD_BINARY=RELEASED/martlet Tests/process/run test_upgrade_with_pages -m slow
+The first run builds the released package, unless MARTLET_OLD_BINARY names a released program.
 """
 
 import asyncio
@@ -8,22 +8,20 @@ import os
 
 import pytest
 
+from call_support import devices_script, plays
 from checks import poll
 from client import Client, Sender, verify
 from cluster import BINARY
 from encrypted_clients import MARKER, files_with
 from page_steps import LOCK, create_group, send_picture, shows_messages, shows_picture, sign_up, start_chat
 from page_users import Page
+from released_build import released_program
+from test_call_page import browser, permit  # noqa: F401
 
-OLD_BINARY = os.environ.get("MARTLET_OLD_BINARY")
 IS_NEW = "!!document.querySelector('meta[name=page-version]')"
 DRAFT = "find('textbox', 'Message')?.value === 'Half a thought'"
 
-pytestmark = [
-    pytest.mark.slow,
-    pytest.mark.timeout(900),
-    pytest.mark.skipif(not OLD_BINARY, reason="MARTLET_OLD_BINARY does not name a released program"),
-]
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(3 * 3600)]
 
 
 async def upgrade(cluster, number):
@@ -38,9 +36,10 @@ async def upgrade(cluster, number):
     await poll(f"the cluster is healthy with the new node {number}", 60, is_healthy)
 
 
-async def test_nothing_is_lost_and_pages_keep_their_drafts(start_cluster, browser):
+async def test_nothing_is_lost_and_pages_keep_their_drafts(start_cluster, browser):  # noqa: F811
+    old = os.environ.get("MARTLET_OLD_BINARY") or str(released_program())
     config = {"encryption.default": True, "limits.drain_ms": 2000}
-    cluster = await start_cluster(nodes=3, config=config, environment={"MARTLET_BINARY": OLD_BINARY})
+    cluster = await start_cluster(nodes=3, config=config, environment={"MARTLET_BINARY": old})
     origins = [f"http://127.0.0.1:{cluster.client_port(number)}" for number in cluster.numbers]
     pages = ann, bob, cat = [await Page.open(browser, origin) for origin in origins]
     for page, name in zip(pages, ("Ann", "Bob", "Cat"), strict=True):
@@ -48,6 +47,23 @@ async def test_nothing_is_lost_and_pages_keep_their_drafts(start_cluster, browse
     await start_chat(ann, "Bob")
     await ann.say("Only for Bob")
     await ann.has(LOCK)
+    for number, page in enumerate((ann, bob)):
+        await permit(page, "granted", "microphone", "camera")
+        await page.run(devices_script(number))
+    await ann.click("Video call")
+    await bob.click("Answer")
+
+    async def see_each_other():
+        await asyncio.gather(plays(ann, [1], [1]), plays(bob, [0], [0]))
+
+    async def hear_each_other():
+        await asyncio.gather(plays(ann, [1]), plays(bob, [0]))
+
+    await see_each_other()
+    # They go on chatting beside the call.
+    for page in (ann, bob):
+        await page.press("Escape")
+        await page.has(".call-bar [role=timer]")
     await create_group(ann, "Club", "Bob", "Cat")
     texts = []
 
@@ -69,6 +85,12 @@ async def test_nothing_is_lost_and_pages_keep_their_drafts(start_cluster, browse
     for number in cluster.numbers:
         await asyncio.gather(upgrade(cluster, number), talk(f"While node {number} restarts"))
         await talk(f"After node {number}")
+        await hear_each_other()
+    for page in (ann, bob):
+        await page.click("Return to call")
+    await see_each_other()
+    await ann.click("Hang up")
+    await bob.shows("This call has ended.", ".toast")
     for sender in senders:
         sender.stop()
     await asyncio.gather(*load)

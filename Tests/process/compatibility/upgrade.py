@@ -7,8 +7,8 @@ formats, are refused. Then the older build. If `martlet version` of both says th
 and that this build reads the older one's data, the nodes are replaced by this build one after the other, under load, then
 by the older one, and by this one again; while both run, a client on a node of one talks to a client on a node of the
 other. After the first pin only this build can go on. If not, a node of either is refused
-by the other's cluster, which goes on, and this build refuses the older one's data without touching it. Without --old
-this build takes the place of itself, which shows the rolling restart and not that two versions agree.
+by the other's cluster, which goes on, and this build refuses the older one's data without touching it. The older
+build is by default the last release, which the first run builds.
 """
 
 import argparse
@@ -22,11 +22,13 @@ import uuid
 from checks import Failed, check, equal, main, poll, say
 from client import Client, Sender, verify
 from cluster import BINARY, Cluster, ExtraNode, node_file
+from released_build import released_program
 
 parser = argparse.ArgumentParser()
-parser.add_argument("--old", default=BINARY, help="the program of an older version")
+parser.add_argument("--old", help="the program of an older version")
 parser.add_argument("--clients", type=int, default=8)
 options = parser.parse_args()
+options.old = options.old or str(released_program())
 os.environ["MARTLET_LIMITS_DRAIN_MS"] = "2000"
 
 # Kinds of peer frames, and the reason of a refusal.
