@@ -135,6 +135,9 @@ let package = Package(
         .systemLibrary(
             name: "CRocksDB", path: "Sources/System/CRocksDB", providers: [.apt(["librocksdb-dev"])]),
         .target(name: "CAPIDocuments", path: "Sources/System/CAPIDocuments"),
+        .target(
+            name: "CDecompression", path: "Sources/System/CDecompression",
+            linkerSettings: [.linkedLibrary("z"), .linkedLibrary("brotlidec")]),
         .target(name: "CRocksPacer", path: "Sources/System/CRocksPacer"),
 
         // The web chat's files. The plugin bundles them and compiles them in.
@@ -195,7 +198,7 @@ let package = Package(
             [
                 "Vocabulary", "Codec", "Sealing", "Model", "ClientProtocol", "ClientSession", "Observability",
                 "NodeConfig", "PortSecurity", "SocketErrors", "WebChat", "CAPIDocuments", log, jwt, ssl,
-                "TextEncoding",
+                "TextEncoding", "CDecompression",
                 .product(name: "Crypto", package: "swift-crypto"),
                 .product(name: "CryptoExtras", package: "swift-crypto"),
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),

@@ -73,7 +73,7 @@ import Testing
             <meta property="og:image" content="/second">
             """)
         #expect(page?.title == "Fish & chips > café 🐟! &x;")
-        #expect(page?.description == "two lines" && page?.picture == "/a?b&c")
+        #expect(page?.description == "two lines" && page?.pictures.first == "/a?b&c")
         #expect(summary("<svg><title>Icon</title></svg><title>1 < 2</title>")?.title == "1 < 2")
     }
 
@@ -92,7 +92,7 @@ import Testing
     @Test func legacyEncodingsAreConverted() {
         func title(_ bytes: [UInt8], type: String = "text/html", meta: String = "") -> String? {
             let html = Array((meta + "<title>").utf8) + bytes + Array("</title>".utf8)
-            return PageSummary(html: html, contentType: type)?.title
+            return PageSummary(html: html, contentType: type).title
         }
         #expect(title([0x4B, 0xE4, 0x73, 0x65], type: "text/html; charset=\"ISO-8859-1\"") == "Käse")
         #expect(title([0x93, 0xFA, 0x96, 0x7B], meta: "<meta charset=Shift_JIS>") == "日本")

@@ -7,6 +7,7 @@ Everything runs in the test's own network namespace, and every address is the te
 
 import asyncio
 import base64
+import gzip
 import json
 import pathlib
 import random
@@ -54,6 +55,18 @@ def png(width: int, height: int) -> bytes:
 
 
 PICTURE = png(300, 200)
+HEAD = b"<title>Packed</title><meta property=og:image content=/mislabelled>"
+HTML, GZIP = "content-type: text/html", "content-encoding: gzip"
+# The headers and the body of responses that need more than a plain reading.
+UNUSUAL = {
+    "/packed": ([HTML, GZIP], gzip.compress(HEAD)),
+    "/bomb": ([HTML, GZIP], gzip.compress(HEAD + bytes(30 << 20))),
+    "/broken-off": ([HTML, GZIP, "content-length: 9999"], gzip.compress(HEAD)[:-8]),
+    "/mislabelled": (["content-type: image/jpg", GZIP], gzip.compress(PICTURE)),
+    "/picture-bomb": (["content-type: image/png", GZIP], gzip.compress(PICTURE + bytes(3 << 20))),
+    "/koi8": ([HTML + "; charset=koi8-r"], "<title>Стрижи &rsaquo; Tom&#146;s</title>".encode("koi8-r")),
+    "/oembed": (["content-type: application/json"], b'{"title": "A film", "thumbnail_url": "/picture"}'),
+}
 
 
 async def site(request: Request, writer: asyncio.StreamWriter) -> None:
@@ -63,7 +76,14 @@ async def site(request: Request, writer: asyncio.StreamWriter) -> None:
     if path in ("/to", "/loop"):
         writer.write(f"HTTP/1.1 302 Found\r\nlocation: {target or path}\r\nset-cookie: a=b\r\n\r\n".encode())
         return
+    if path in UNUSUAL:
+        headers, body = UNUSUAL[path]
+        writer.write("\r\n".join(["HTTP/1.1 200 OK", *headers, "", ""]).encode() + body)
+        return
     writer.write(f"HTTP/1.1 200 OK\r\ncontent-type: {types.get(path, 'text/html')}\r\n\r\n".encode())
+    if path == "/film":
+        writer.write(f'<title> - Films</title><link type="application/json+oembed" href="{target}">'.encode())
+        return
     page = f"""<title>{TITLE}</title><meta name=description content="They arrived on Tuesday, a week early.">
                <meta property=og:image content="{target or "/picture"}">"""
     writer.write(PICTURE if path == "/picture" else page.encode())
@@ -100,6 +120,15 @@ async def public_pages(fetch: Fetcher, internet: Internet) -> None:
     equal((await fetch("https://uncertified.test/")).status, 404, "the certificate must match the name")
 
 
+async def unusual_pages(fetch: Fetcher, _: Internet) -> None:
+    picture = {"image": base64.b64encode(PICTURE).decode(), "image_type": "image/png"}
+    for path in ("/packed", "/bomb", "/broken-off"):
+        equal((await fetch("http://news.test" + path)).json, {"title": "Packed", **picture}, f"{path} is read")
+    equal((await fetch("http://news.test/koi8")).json, {"title": "Стрижи › Tom’s"}, "KOI8-R and entities")
+    equal((await fetch("http://news.test/film?/oembed")).json, {"title": "A film", **picture}, "oEmbed is discovered")
+    equal((await fetch("http://news.test/film")).status, 404, "no preview rather than an empty one")
+
+
 async def refused_addresses(fetch: Fetcher, internet: Internet) -> None:
     unknown = await fetch("http://unknown.test/")
     for host in REFUSED_HOSTS:
@@ -108,11 +137,12 @@ async def refused_addresses(fetch: Fetcher, internet: Internet) -> None:
             await fetch(f"http://{host}/"),
             await fetch("http://news.test/to?" + quoted(f"http://{host}/")),
         )
+        embedded = await fetch("http://news.test/film?" + quoted(f"http://{host}/oembed"))
         pictures = [await fetch("http://news.test/?" + quoted(each)) for each in (url, "/to?" + quoted(url))]
         check(
-            direct.text == redirected.text == unknown.text
+            direct.text == redirected.text == embedded.text == unknown.text
             and all(set(p.json) == {"title", "description"} for p in pictures),
-            f"{host} is refused like an unknown name, also after a redirect and for a picture",
+            f"{host} is refused like an unknown name, also after a redirect, for oEmbed and for a picture",
         )
     rebound = (await fetch("http://rebinding.test/")).json
     equal(set(rebound), {"title", "description"}, "a name that turns private is fetched only while it was public")
@@ -134,7 +164,7 @@ async def limits(fetch: Fetcher, internet: Internet) -> None:
     equal(sum(each.path == "/loop" for each in internet.requests), 6, "after five redirects")
     equal((await fetch("http://news.test/json")).status, 404, "only HTML is read")
     equal((await fetch("http://news.test/endless")).json["title"], TITLE, "an endless page is cut off")
-    for path in ("/endless-picture", "/svg"):
+    for path in ("/endless-picture", "/picture-bomb", "/svg"):
         equal(set((await fetch("http://news.test/?" + path)).json), {"title", "description"}, f"{path} is left out")
     statuses = [(await fetch("http://news.test/json", "eager")).status for _ in range(21)]
     equal(statuses, [404] * 20 + [429], "a user gets 20 a minute")
@@ -247,7 +277,7 @@ async def test() -> None:
         await internet.start(pathlib.Path(directory), "news.test")
         async with Cluster(1, environment=environment).running() as cluster:
             fetch = Fetcher(cluster)
-            for part in (public_pages, refused_addresses, limits):
+            for part in (public_pages, unusual_pages, refused_addresses, limits):
                 await part(fetch, internet)
             await browser.start()
             try:

@@ -1,19 +1,55 @@
-/// The `title` and `meta` elements of a page, read in one pass. It follows HTML's tokenizer as far as they need it.
-struct HTMLHead {
-    /// The first `content` of each `property` or `name`, in the page's encoding. The title element is under "title".
-    private(set) var values: [String: ArraySlice<UInt8>] = [:]
-    private(set) var charset: String?
-    private var rest: ArraySlice<UInt8>
+import TextEncoding
 
-    private static let valuesMax = 512
+/// The elements with which a page describes itself, read in one pass. It follows HTML's tokenizer as far as they need it.
+/// The page's encoding must leave the markup in ASCII.
+struct HTMLHead {
+    /// The `property`, `name` or `itemprop` of a `meta` element, or something else in angle brackets.
+    enum Key: String {
+        case openGraphTitle = "og:title"
+        case twitterTitle = "twitter:title"
+        case titleElement = "<title>"
+        case title
+        case siteName = "og:site_name"
+        case openGraphDescription = "og:description"
+        case twitterDescription = "twitter:description"
+        case description
+        case secureImage = "og:image:secure_url"
+        case openGraphImage = "og:image"
+        case openGraphImageURL = "og:image:url"
+        case twitterImage = "twitter:image"
+        case twitterImageSource = "twitter:image:src"
+        case image
+        case imageLink = "<link image_src>"
+        case jsonOEmbed = "<link json+oembed>"
+        case xmlOEmbed = "<link xml+oembed>"
+        case base = "<base>"
+        case refresh = "<meta refresh>"
+        case language = "<html lang>"
+    }
+
+    /// The first values of each key that are not blank, in the page's encoding.
+    private(set) var values: [Key: [ArraySlice<UInt8>]] = [:]
+    /// From the first `meta` element that names a known one.
+    private(set) var encoding: TextEncoding?
+    private var rest: ArraySlice<UInt8>
+    private let isXML: Bool
+    private var isInNoscript = false
+    private var labelsLeft = 8
+
+    private static let valuesPerKeyMax = 3
+    private static let valueBytesMax = 8_192
+    private static let attributesMax = 64
     /// Longer names of elements, attributes and properties are of no interest.
     private static let nameBytesMax = 64
 
-    init(_ html: [UInt8]) {
+    init(_ html: [UInt8], isXML: Bool) {
+        self.isXML = isXML
         rest = html[...]
         while skip(past: "<") {
             if starts(with: "!--") {
                 _ = skip(past: "-->")
+            } else if starts(with: "/noscript") {
+                isInNoscript = false
             } else if rest.first.map({ (0x61...0x7A).contains($0 | 0x20) }) == true {
                 readElement()
             }
@@ -22,32 +58,54 @@ struct HTMLHead {
 
     private mutating func readElement() {
         let name = Self.name(take { !Self.isSpace($0) && $0 != UInt8(ascii: ">") && $0 != UInt8(ascii: "/") })
-        let attributes = readAttributes(keeps: name == "meta")
+        let tag = rest
+        let attributes = readAttributes(keeps: ["meta", "link", "base", "html"].contains(name))
+        let isSelfClosing = tag[..<rest.startIndex].dropLast().last == UInt8(ascii: "/")
         switch name {
-        case "meta": note(attributes)
+        case "meta": note(meta: attributes)
+        case "link": note(link: attributes)
+        case "base": note(.base, attributes["href"])
+        case "html": note(.language, attributes["lang"])
         case "title":
             let start = rest
-            guard skip(past: "</title"), values["title"] == nil else { return }
-            values["title"] = start[..<(rest.startIndex - "</title".utf8.count)]
-        case "script", "style", "textarea": _ = skip(past: "</" + name)
+            guard skip(past: "</title"), values[.titleElement] == nil else { return }
+            note(.titleElement, start[..<(rest.startIndex - "</title".utf8.count)])
+        case "noscript": isInNoscript = true
+        case "script", "style", "textarea", "template", "xmp", "noembed", "noframes":
+            if !isXML || !isSelfClosing { _ = skip(past: "</" + name) }
         // A drawing has titles of its own.
-        case "svg": _ = skip(past: "</svg")
+        case "svg": if !isSelfClosing { _ = skip(past: "</svg") }
         default: break
         }
     }
 
-    private mutating func note(_ attributes: [String: ArraySlice<UInt8>]) {
-        let content = attributes["content"]
-        if let label = attributes["charset"] { charset = charset ?? Self.name(label) }
-        if attributes["http-equiv"].map(Self.name) == "content-type", let content {
-            charset = charset ?? HTMLText.charset(in: Self.name(content))
+    private mutating func note(meta attributes: [String: ArraySlice<UInt8>]) {
+        let (content, pragma) = (attributes["content"], attributes["http-equiv"].map(Self.name))
+        let declared = pragma == "content-type" ? content.flatMap { PageEncoding.label(in: $0) } : nil
+        if encoding == nil, labelsLeft > 0, let label = attributes["charset"] ?? declared {
+            labelsLeft -= 1
+            encoding = TextEncoding(label: Self.name(label))
         }
-        for key in [attributes["property"], attributes["name"]] {
-            guard let key = key.map(Self.name), values[key] == nil, values.count < Self.valuesMax else {
-                continue
-            }
-            values[key] = content
-        }
+        if pragma == "content-language" { note(.language, content) }
+        // What is meant for browsers without scripts leads to a complaint about that.
+        if pragma == "refresh", !isInNoscript { note(.refresh, content) }
+        let names = Self.words(attributes["property"]) + Self.words(attributes["name"])
+        for key in Set(names.filter { !$0.hasPrefix("<") }.compactMap(Key.init)) { note(key, content) }
+        if Self.words(attributes["itemprop"]).contains("image") { note(.image, content) }
+    }
+
+    private mutating func note(link attributes: [String: ArraySlice<UInt8>]) {
+        if Self.words(attributes["rel"]).contains("image_src") { note(.imageLink, attributes["href"]) }
+        let type = attributes["type"].map(Self.name) ?? ""
+        if type.hasSuffix("/json+oembed") { note(.jsonOEmbed, attributes["href"]) }
+        if type.hasSuffix("/xml+oembed") { note(.xmlOEmbed, attributes["href"]) }
+    }
+
+    private mutating func note(_ key: Key, _ value: ArraySlice<UInt8>?) {
+        guard let value = value?.drop(while: Self.isSpace), !value.isEmpty,
+            values[key, default: []].count < Self.valuesPerKeyMax
+        else { return }
+        values[key, default: []].append(value.prefix(Self.valueBytesMax))
     }
 
     /// Reads up to the end of the tag. A tag that is cut off has no attributes.
@@ -65,7 +123,7 @@ struct HTMLHead {
             guard rest.first == UInt8(ascii: "=") else { continue }
             rest = rest.dropFirst()
             let value = readValue()
-            if keeps, attributes.count < Self.valuesMax, attributes[Self.name(name)] == nil {
+            if keeps, attributes.count < Self.attributesMax, attributes[Self.name(name)] == nil {
                 attributes[Self.name(name)] = value
             }
         }
@@ -104,6 +162,10 @@ struct HTMLHead {
 
     private static func name(_ bytes: ArraySlice<UInt8>) -> String {
         String(decoding: bytes.prefix(nameBytesMax).map(lower), as: UTF8.self)
+    }
+
+    private static func words(_ bytes: ArraySlice<UInt8>?) -> [String] {
+        (bytes ?? []).prefix(4 * nameBytesMax).split(whereSeparator: isSpace).map(name)
     }
 
     private static func lower(_ byte: UInt8) -> UInt8 { (0x41...0x5A).contains(byte) ? byte | 0x20 : byte }

@@ -1,91 +1,79 @@
-import Foundation
+import TextEncoding
 
-/// Turns the bytes of an HTML text or attribute into plain text.
+/// Turns the text of an HTML element or attribute into plain text.
 enum HTMLText {
-    private static let bytesMax = 4_096
-
-    /// The `charset` parameter of a media type, in lower case.
-    static func charset(in contentType: String) -> String? {
-        let lower = contentType.lowercased()
-        guard let start = lower.range(of: "charset=")?.upperBound else { return nil }
-        return String(lower[start...].drop { $0 == "\"" }.prefix { !"\"; ".contains($0) })
-    }
-
-    /// One line without control characters, shortened with an ellipsis.
-    static func line(_ bytes: ArraySlice<UInt8>, charset: String?, scalarsMax: Int) -> String {
-        let bytes = Array(bytes.drop { $0 <= 0x20 }.prefix(bytesMax))
-        let text =
-            charset.flatMap { encodings[$0] }.flatMap { convert(bytes, from: $0) }
-            ?? String(decoding: bytes, as: UTF8.self)
-        let words = unescaped(text).unicodeScalars.split {
+    /// One line without control characters, shortened with an ellipsis. `nil` if nothing is left.
+    static func line(_ text: String, scalarsMax: Int) -> String? {
+        let words = text.unicodeScalars.split {
             $0.properties.isWhitespace || $0.properties.generalCategory == .control
         }
         let line = words.map { String(String.UnicodeScalarView($0)) }.joined(separator: " ")
+        if line.unicodeScalars.allSatisfy(\.properties.isDefaultIgnorableCodePoint) { return nil }
         guard line.unicodeScalars.count > scalarsMax else { return line }
         return String(String.UnicodeScalarView(line.unicodeScalars.prefix(scalarsMax - 1))) + "…"
     }
 
-    /// The common legacy encodings, by their labels. A page must not choose freely among the C library's converters.
-    private static let encodings: [String: String] = [
-        "iso-8859-1": "CP1252", "latin1": "CP1252", "windows-1252": "CP1252", "iso-8859-15": "ISO-8859-15",
-        "iso-8859-2": "ISO-8859-2", "windows-1250": "CP1250", "windows-1251": "CP1251",
-        "windows-1256": "CP1256", "shift_jis": "CP932", "shift-jis": "CP932", "euc-jp": "EUC-JP",
-        "gb2312": "GB18030", "gbk": "GB18030", "gb18030": "GB18030", "big5": "BIG5", "euc-kr": "CP949",
-    ]
-
-    /// Ends at the first invalid byte. `nil` if the system has no such converter.
-    private static func convert(_ bytes: [UInt8], from encoding: String) -> String? {
-        guard let converter = iconv_open("UTF-8", encoding), Int(bitPattern: converter) != -1 else {
-            return nil
-        }
-        defer { iconv_close(converter) }
-        var input = bytes.map { CChar(truncatingIfNeeded: $0) }
-        var output = [CChar](repeating: 0, count: 4 * bytes.count)
-        var (inputLeft, outputLeft) = (input.count, output.count)
-        input.withUnsafeMutableBufferPointer { input in
-            output.withUnsafeMutableBufferPointer { output in
-                var (source, target) = (input.baseAddress, output.baseAddress)
-                _ = iconv(converter, &source, &inputLeft, &target, &outputLeft)
+    /// Replaces character references by the rules of HTML's tokenizer.
+    static func unescaped(_ text: String, isAttribute: Bool) -> String {
+        var (rest, result) = (Array(text.utf8)[...], [UInt8]())
+        while let byte = rest.popFirst() {
+            if byte == UInt8(ascii: "&"), let found = numeric(rest) ?? named(rest, isAttribute: isAttribute) {
+                result += found.text.utf8
+                rest = rest[found.end...]
+            } else {
+                result.append(byte)
             }
         }
-        return String(
-            decoding: output.dropLast(outputLeft).map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
+        return String(decoding: result, as: UTF8.self)
     }
 
-    private static func unescaped(_ text: String) -> String {
-        let parts = text.split(separator: "&", omittingEmptySubsequences: false)
-        return parts.dropFirst().reduce(into: String(parts[0])) { result, part in
-            guard let end = part.firstIndex(of: ";"), let scalar = scalar(named: part[..<end]) else {
-                return result += "&" + part
-            }
-            result += String(scalar) + part[end...].dropFirst()
+    private typealias Reference = (text: String, end: Int)
+
+    private static func numeric(_ bytes: ArraySlice<UInt8>) -> Reference? {
+        guard bytes.first == UInt8(ascii: "#") else { return nil }
+        let isHexadecimal = bytes.dropFirst().first.map { $0 | 0x20 } == UInt8(ascii: "x")
+        let digits = bytes.dropFirst(isHexadecimal ? 2 : 1).prefix {
+            (0x30...0x39).contains($0) || isHexadecimal && (0x61...0x66).contains($0 | 0x20)
         }
+        guard !digits.isEmpty else { return nil }
+        let end = digits.endIndex + (bytes[digits.endIndex...].first == UInt8(ascii: ";") ? 1 : 0)
+        let code = UInt32(String(decoding: digits, as: UTF8.self), radix: isHexadecimal ? 16 : 10) ?? 0
+        if (0x80...0x9F).contains(code) { return (windows1252[Int(code - 0x80)], end) }
+        return (code == 0 ? "\u{FFFD}" : String(Unicode.Scalar(code) ?? "\u{FFFD}"), end)
     }
 
-    private static func scalar(named name: Substring) -> Unicode.Scalar? {
-        guard name.hasPrefix("#") else { return entities[name] }
-        let isHexadecimal = name.lowercased().hasPrefix("#x")
-        return UInt32(name.dropFirst(isHexadecimal ? 2 : 1), radix: isHexadecimal ? 16 : 10)
-            .flatMap { Unicode.Scalar($0) }
+    private static func named(_ bytes: ArraySlice<UInt8>, isAttribute: Bool) -> Reference? {
+        let letters = bytes.prefix(nameBytesMax).prefix(while: isAlphanumeric)
+        let whole = bytes.prefix(letters.count + 1)
+        if let text = entities[whole] { return (text, whole.endIndex) }
+        for count in (0...min(letters.count, bareNameBytesMax)).reversed() {
+            let name = letters.prefix(count)
+            guard let text = entities[name] else { continue }
+            // In a URL, `&copy=1` and `&region` are parameters.
+            let goesOn = bytes[name.endIndex...].first.map { $0 == UInt8(ascii: "=") || isAlphanumeric($0) }
+            return isAttribute && goesOn == true ? nil : (text, name.endIndex)
+        }
+        return nil
     }
 
-    /// Latin-1 and common punctuation. Other references stay as they are written.
-    private static let entities: [Substring: Unicode.Scalar] = {
-        var entities: [Substring: Unicode.Scalar] = [
-            "amp": "&", "lt": "<", "gt": ">", "quot": "\"", "apos": "'", "ndash": "–", "mdash": "—",
-            "hellip": "…", "lsquo": "‘", "rsquo": "’", "sbquo": "‚", "ldquo": "“", "rdquo": "”", "bdquo": "„",
-            "bull": "•", "euro": "€", "trade": "™", "oelig": "œ", "OElig": "Œ",
-        ]
-        let latin = """
-            nbsp iexcl cent pound curren yen brvbar sect uml copy ordf laquo not shy reg macr deg plusmn sup2 \
-            sup3 acute micro para middot cedil sup1 ordm raquo frac14 frac12 frac34 iquest Agrave Aacute Acirc \
-            Atilde Auml Aring AElig Ccedil Egrave Eacute Ecirc Euml Igrave Iacute Icirc Iuml ETH Ntilde Ograve \
-            Oacute Ocirc Otilde Ouml times Oslash Ugrave Uacute Ucirc Uuml Yacute THORN szlig agrave aacute \
-            acirc atilde auml aring aelig ccedil egrave eacute ecirc euml igrave iacute icirc iuml eth ntilde \
-            ograve oacute ocirc otilde ouml divide oslash ugrave uacute ucirc uuml yacute thorn yuml
-            """
-        for (name, code) in zip(latin.split(separator: " "), UInt8(0xA0)...0xFF) {
-            entities[name] = Unicode.Scalar(code)
+    private static func isAlphanumeric(_ byte: UInt8) -> Bool {
+        (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte | 0x20)
+    }
+
+    private static let nameBytesMax = 32
+    /// Of the names that need no semicolon.
+    private static let bareNameBytesMax = 6
+    /// What the references to the control characters from U+0080 on stand for.
+    private static let windows1252 = (UInt8(0x80)...0x9F).map { TextEncoding.windows1252.decode([$0]) }
+
+    private static let entities: [ArraySlice<UInt8>: String] = {
+        var entities: [ArraySlice<UInt8>: String] = [:]
+        for entry in Array(HTMLEntities.table.utf8).split(whereSeparator: { $0 <= 0x20 }) {
+            let parts = entry.split(separator: UInt8(ascii: ":"))
+            let codes = parts.dropFirst().compactMap {
+                UInt32(String(decoding: $0, as: UTF8.self), radix: 16)
+            }
+            entities[parts[0]] = String(decoding: codes, as: UTF32.self)
         }
         return entities
     }()

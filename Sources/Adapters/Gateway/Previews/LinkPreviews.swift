@@ -9,12 +9,8 @@ final class LinkPreviews: Sendable {
     private static let perMinute = 20
     private static let runningMax = 16
     private static let runningPerUserMax = 2
-    private static let pageBytesMax = 1 << 20
-    private static let pictureBytesMax = 2 << 20
-    /// For the page and its picture together.
+    /// For all requests of a preview together.
     private static let patience = Duration.seconds(8)
-    private static let pageTypes = ["text/html", "application/xhtml+xml"]
-    private static let pictureTypes = ["image/jpeg", "image/png", "image/webp", "image/gif"]
 
     private let client: PublicWebClient
     private let attempts = Mutex(RecentAttempts<UserID>(perMinute: perMinute, keysMax: 10_000))
@@ -30,26 +26,19 @@ final class LinkPreviews: Sendable {
         try begin(for: user)
         defer { running.withLock { users in _ = users.firstIndex(of: user).map { users.remove(at: $0) } } }
         let deadline = ContinuousClock.now + Self.patience
-        guard
-            let page = await client.get(
-                address, accept: Self.pageTypes, bytesMax: Self.pageBytesMax, deadline: deadline),
-            let summary = PageSummary(html: page.bytes, contentType: page.contentType)
-        else {
+        let finder = PreviewFinder { [client] in await client.get($0, $1, deadline: deadline) }
+        guard let preview = await finder.preview(of: address) else {
             throw Refusal(
                 .notFound,
                 "no preview: the link does not lead to a public web page with a title; send it without one")
         }
         var json = JSONWriter()
         json.beginObject()
-        json.field("title", summary.title)
-        if let description = summary.description { json.field("description", description) }
-        if let link = summary.picture.flatMap(page.address.resolving),
-            let picture = await client.get(
-                link, accept: Self.pictureTypes, bytesMax: Self.pictureBytesMax, deadline: deadline),
-            !picture.isCut
-        {
+        json.field("title", preview.title)
+        if let description = preview.description { json.field("description", description) }
+        if let picture = preview.picture {
             json.field("image", Base64.standard(picture.bytes))
-            json.field("image_type", ContentType(picture.contentType).essence)
+            json.field("image_type", picture.type)
         }
         json.endObject()
         return json.bytes

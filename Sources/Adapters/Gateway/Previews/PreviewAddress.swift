@@ -13,7 +13,8 @@ struct PreviewAddress: Hashable, Sendable {
 
     /// `nil` unless `link` is an HTTP or HTTPS URL with the standard port, without credentials, and no invite.
     init?(_ link: String) {
-        guard let address = WebAddress(String(link.prefix { $0 != "#" })),
+        guard let written = WebAddress(String(link.prefix { $0 != "#" })),
+            let address = WebAddress(Self.escaped(written.text)),
             address.server.port == (address.isEncrypted ? 443 : 80),
             let url = URL(string: address.text), url.user == nil, !Self.isInvite(url),
             url.host == address.server.host || url.host == "[\(address.server.host)]"
@@ -24,7 +25,32 @@ struct PreviewAddress: Hashable, Sendable {
 
     /// The target of a `Location` header or of a link in this page.
     func resolving(_ reference: String) -> PreviewAddress? {
-        URL(string: reference, relativeTo: URL(string: text)).flatMap { PreviewAddress($0.absoluteString) }
+        // Browsers drop line breaks and outer spaces, and read a backslash before the query as a slash.
+        let bytes = reference.utf8.prefix { $0 != UInt8(ascii: "#") }.filter { $0 >= 0x20 }
+        let trimmed = String(decoding: bytes, as: UTF8.self).trimmingCharacters(in: [" "])
+        let path = trimmed.prefix { $0 != "?" }
+        let cleaned = path.replacing("\\", with: "/") + trimmed[path.endIndex...]
+        return URL(string: Self.escaped(String(cleaned)), relativeTo: URL(string: text))
+            .flatMap { PreviewAddress($0.absoluteString) }
+    }
+
+    /// Escapes what follows the host. If anything is left for Foundation to escape, it escapes every `%` again.
+    private static func escaped(_ link: String) -> String {
+        let bytes = Array(link.utf8)
+        let scheme = bytes.prefix { !"/?".utf8.contains($0) }
+        let hasHost =
+            (scheme.isEmpty || scheme.last == UInt8(ascii: ":"))
+            && bytes[scheme.endIndex...].starts(with: "//".utf8)
+        let start = hasHost ? bytes[(scheme.endIndex + 2)...].prefix { !"/?".utf8.contains($0) }.endIndex : 0
+        var result = Array(bytes[..<start])
+        for (index, byte) in zip(start..., bytes[start...]) {
+            let digits = bytes[(index + 1)...].prefix(2).count { Character(Unicode.Scalar($0)).isHexDigit }
+            let isKept =
+                byte == UInt8(ascii: "%")
+                ? digits == 2 : (0x21..<0x7F).contains(byte) && !"\"<>[\\]^`{|}".utf8.contains(byte)
+            result += isKept ? [byte] : Array(String(format: "%%%02X", byte).utf8)
+        }
+        return String(decoding: result, as: UTF8.self)
     }
 
     private static func isInvite(_ url: URL) -> Bool {
