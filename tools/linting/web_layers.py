@@ -47,6 +47,7 @@ IMPURE = re.compile(
     r"\b(?:await|async|setTimeout|setInterval|fetch|Date|Math\.random|console\.\w+)\b"
     r"|(?<![\w.])(?:globalThis|window|document|navigator|location|history|performance|crypto|\w+Storage)\.\w"
 )
+CUTTING = re.compile(r"\bmaxlength\b", re.IGNORECASE)
 DISPATCH = re.compile(r"\.dispatch\(")
 # A method may be called `fetch`, so its definition and its calls do not count.
 AMBIENT = re.compile(
@@ -188,6 +189,8 @@ def check(files: dict[str, str]) -> list[str]:
                 features.setdefault(own, set()).add(other)
         if path.startswith("app/") and not path.endswith("actions.js") and DISPATCH.search(source):
             problems.append(f"{path} changes the state; only a feature's actions.js may dispatch")
+        if path.startswith(("app/", "console/")) and CUTTING.search(COMMENT.sub("", source)):
+            problems.append(f"{path} uses maxlength, which cuts a pasted text silently; use Field or limitedField")
         if path.startswith(E2EE):
             problems += encryption_problems(path, source)
     return problems + cycle_in(graph) + cycle_in(features) + impurities(files, graph)

@@ -1,6 +1,8 @@
+/** @import { Limit } from "../app/lib/limits.js" */
 /** @import { Child } from "./dom.js" */
 
 import { actions, button, el, nodes, problem } from "./dom.js";
+import { limitedField } from "./field.js";
 
 /** @param {string} title @param {...Child} children */
 function open(title, ...children) {
@@ -21,14 +23,14 @@ export const reload = () => dispatchEvent(new Event("reload"));
  * @param {string} action.title
  * @param {string} action.text What will happen.
  * @param {boolean} [action.isDestructive]
- * @param {[string, Partial<HTMLInputElement>][]} [action.fields] Labels and properties of inputs.
+ * @param {[string, Partial<HTMLInputElement>, Limit?][]} [action.fields] Labels, properties and limits of inputs.
  * @param {() => Child[] | Promise<Child[]>} [action.content] Follows the inputs. The action waits until it is there.
  * @param {(...values: string[]) => Promise<T>} action.run
  * @param {(result: T) => void} [action.done]
  */
 export function confirmButton({ label, title, text, isDestructive, fields = [], content, run, done = reload }) {
   return button(label, () => {
-    const inputs = fields.map(([, properties]) => el("input", { className: "field", ...properties }));
+    const inputs = fields.map(([ariaLabel, properties, limit]) => limitedField({ ariaLabel, ...properties }, limit));
     const status = el("div", {});
     const more = el("div", { className: "more" });
     const submit = el("button", { className: isDestructive ? "button danger" : "button" }, label);
@@ -36,7 +38,7 @@ export function confirmButton({ label, title, text, isDestructive, fields = [], 
       "form",
       {},
       el("p", {}, text),
-      ...fields.map(([name], index) => el("label", {}, name, inputs[index])),
+      ...fields.map(([name], index) => el("label", {}, name, inputs[index].input, inputs[index].problem)),
       more,
       status,
       actions(button("Cancel", () => dialog.close()), submit),
@@ -53,7 +55,7 @@ export function confirmButton({ label, title, text, isDestructive, fields = [], 
       submit.disabled = true;
       status.replaceChildren();
       try {
-        const result = await run(...inputs.map((input) => input.value));
+        const result = await run(...inputs.map(({ input }) => input.value));
         dialog.close();
         done(result);
       } catch (error) {

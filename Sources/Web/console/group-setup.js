@@ -2,6 +2,7 @@
 
 /** @import { Json } from "./api.js" */
 
+import { groupNameLimit } from "../app/lib/limits.js";
 import { path, request } from "./api.js";
 import { confirmButton } from "./dialogs.js";
 import { el } from "./dom.js";
@@ -22,7 +23,7 @@ export function newGroupButton() {
     title: "Create a group",
     text: "It is not end-to-end encrypted, because the server cannot admit readers. If a member turns encryption on, " +
       "people whom you add later wait until a member lets them in.",
-    fields: [["Name", { required: true, maxLength: 256 }]],
+    fields: [["Name", { required: true }, groupNameLimit()]],
     content() {
       force.checked = false;
       forceField.hidden = true;
@@ -58,7 +59,7 @@ export const renameButton = (group) =>
     label: "Rename",
     title: `Rename ${group.name}`,
     text: "Members see that an administrator renamed it.",
-    fields: [["Name", { value: group.name, required: true, maxLength: 256, dir: "auto" }]],
+    fields: [["Name", { value: group.name, required: true, dir: "auto" }, groupNameLimit()]],
     run: (name) => change(group, { name }),
   });
 

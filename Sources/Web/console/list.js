@@ -3,6 +3,7 @@
 
 import { get } from "./api.js";
 import { button, el, nodes, problem, table } from "./dom.js";
+import { limitedField, QUERY_LIMIT } from "./field.js";
 
 const TYPING_PAUSE_MS = 150;
 const PAGE = 50;
@@ -75,16 +76,15 @@ export async function pagedList({ path, field, ifEmpty, search, view, sort = "",
 
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   let timer;
-  const input = el("input", {
+  const { input, problem: tooLong } = limitedField({
     type: "search",
     hidden: !search,
-    className: "field",
     placeholder: search ?? "",
     ariaLabel: search ?? null,
-    maxLength: 254,
     value: searches.get(path) ?? "",
-  });
+  }, QUERY_LIMIT);
   input.oninput = () => {
+    if (!input.validity.valid) return;
     searches.set(path, input.value);
     // The cursor on display belongs to the previous search.
     footer.replaceChildren();
@@ -93,7 +93,7 @@ export async function pagedList({ path, field, ifEmpty, search, view, sort = "",
     timer = setTimeout(() => load(""), TYPING_PAUSE_MS);
   };
   showFirst(first ?? await fetchPage(""));
-  return el("div", { className: "list" }, input, view.element, footer);
+  return el("div", { className: "list" }, input, tooLong, view.element, footer);
 }
 
 /** Shows a list's items as rows. @param {string[]} columns @param {(item: Json) => Child[]} cells */

@@ -1,5 +1,6 @@
 /** @import { Json } from "./api.js" */
 
+import { NAME_LIMIT, REASON_LIMIT, USERNAME_LIMIT } from "../app/lib/limits.js";
 import { get, path, request } from "./api.js";
 import { confirmButton, reload, showLink } from "./dialogs.js";
 import { actions, button, el, facts, filledTable, groupLink, isolated, note, personLink, section, tag } from "./dom.js";
@@ -106,10 +107,10 @@ function providerFacts(user) {
 
 /** @param {Json} user */
 function renameButton(user) {
-  /** @type {[string, Partial<HTMLInputElement>][]} */
-  const fields = [["Name", { value: user.name, required: true, maxLength: 64, dir: "auto" }]];
+  /** @type {[string, Partial<HTMLInputElement>, import("../app/lib/limits.js").Limit][]} */
+  const fields = [["Name", { value: user.name, required: true, dir: "auto" }, NAME_LIMIT]];
   if (user.kind === "account") {
-    fields.push(["Username", { value: user.username ?? "", maxLength: 64, dir: "auto", autocapitalize: "off" }]);
+    fields.push(["Username", { value: user.username ?? "", dir: "auto", autocapitalize: "off" }, USERNAME_LIMIT]);
   }
   return confirmButton({
     label: "Rename",
@@ -154,7 +155,7 @@ const suspensionButton = (user) =>
       title: `Suspend ${user.name}?`,
       text: "Their devices are disconnected, they cannot sign in, and their invites stop working. Messages stay.",
       isDestructive: true,
-      fields: [["Reason", { maxLength: 300 }]],
+      fields: [["Reason", {}, REASON_LIMIT]],
       run: (reason) => request("POST", path`/users/${user.user_id}/suspend`, { reason }),
     });
 

@@ -2,6 +2,7 @@
 
 import { get } from "./api.js";
 import { el, isolated, note, problem } from "./dom.js";
+import { limitedField, QUERY_LIMIT } from "./field.js";
 import { byName } from "./list.js";
 
 const TYPING_PAUSE_MS = 150;
@@ -18,12 +19,11 @@ const LOADED_MAX = 1_000;
 export function personPicker(label, type) {
   const list = el("div", { className: "choices" });
   const status = el("div", {});
-  const search = el("input", {
+  const { input: search, problem: tooLong, check } = limitedField({
     type: "search",
-    className: "field",
+    ariaLabel: label,
     placeholder: "Name, username or ID",
-    maxLength: 64,
-  });
+  }, QUERY_LIMIT);
   const chosen = () => [...list.querySelectorAll("input")].filter((input) => input.checked).map(({ value }) => value);
   let latest = 0;
 
@@ -63,7 +63,7 @@ export function personPicker(label, type) {
   let timer;
   search.oninput = () => {
     clearTimeout(timer);
-    timer = setTimeout(load, TYPING_PAUSE_MS);
+    if (search.validity.valid) timer = setTimeout(load, TYPING_PAUSE_MS);
   };
   // Enter would submit the dialog before anybody is chosen.
   search.onkeydown = (event) => event.key !== "Enter";
@@ -71,9 +71,10 @@ export function personPicker(label, type) {
     /** Starts afresh, for a dialog that opens. */
     open() {
       search.value = "";
+      check();
       list.replaceChildren();
       load();
-      return [el("label", {}, label, search), list, status];
+      return [el("label", {}, label, search, tooLong), list, status];
     },
     /** The chosen user IDs. Throws if there is none. */
     ids() {

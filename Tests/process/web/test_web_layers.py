@@ -52,6 +52,8 @@ def test_a_valid_tree_passes():
         ("app/lib/text.js", "export const now = () => Date.now();", "must be pure"),
         ("app/state/timeline.js", 'localStorage.getItem("view");', "must be pure"),
         ("app/loose.js", "", "no layer"),
+        ("app/features/a/view.js", "html`<input maxlength=${9} />`;", "cuts a pasted text"),
+        ("console/people.js", 'el("input", { maxLength: 9 });', "cuts a pasted text"),
         ("sdk/e2ee/loose.js", "", "no folder"),
         ("sdk/e2ee/other/new.js", "", "no folder"),
         ("sdk/e2ee/groups/new.js", 'import "../messages/keyring.js";', "comes later"),

@@ -59,5 +59,3 @@ export const isMissedCall = ({ event, reason, actor }, me) =>
 /** Whether a message records the start or the end of a call. @param {Message} message */
 export const isCall = (message) =>
   message.message_type === "system" && ["call_started", "call_ended"].includes(eventOf(message).event);
-
-export const CAPTION_MAX = 2_000;

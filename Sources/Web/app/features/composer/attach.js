@@ -1,25 +1,28 @@
 // Files before they are sent.
 
 import { html, useEffect, useState } from "preact";
-import { CAPTION_MAX } from "../../lib/content.js";
 import { localURL } from "../../lib/file-links.js";
 import { plural, t } from "../../lib/i18n.js";
-import { plain } from "../../lib/text.js";
+import { CAPTION_LIMIT } from "../../lib/limits.js";
+import { plain, tidy } from "../../lib/text.js";
 import { Switch } from "../../ui/controls.js";
 import { Dialog } from "../../ui/dialog.js";
+import { FieldProblem, tooLong } from "../../ui/field.js";
 import { Icon, IconButton, SendButton } from "../../ui/icons.js";
 import { isSendKey } from "../../ui/input.js";
 import { useDiscard } from "../../ui/overlays.js";
-import { asFile, kindOf, prepared, sizeText } from "../media/index.js";
+import { asFile, kindOf, sizeText } from "../media/index.js";
+import { prepared } from "../media/screens.js";
 
-/** @typedef {{ message_type: string, content: object, files: File[] }} Prepared */
+/** @typedef {Awaited<ReturnType<typeof prepared>>} Prepared */
 /** @typedef {{ file: File, text: string, ready: Promise<Prepared> }} Item */
 
-/** The pictures and videos that this browser cannot decode. @param {Item[]} items */
-async function undecodable(items) {
-  const messages = await Promise.all(items.map(({ ready }) => ready));
-  return items.map(({ file }) => file).filter((file, at) => kindOf(file) !== messages[at].message_type);
-}
+/** @param {Item[]} items */
+const resultsOf = async (items) =>
+  new Map(await Promise.all(items.map(async ({ file, ready }) => /** @type {const} */ ([file, await ready]))));
+
+/** @param {Item} item */
+const captionProblem = ({ text }) => tooLong(tidy(text), CAPTION_LIMIT);
 
 /** @param {{ file: File, isShown: boolean }} props */
 function Chosen({ file, isShown }) {
@@ -33,7 +36,7 @@ function Chosen({ file, isShown }) {
 
 /**
  * Shows what was picked, pasted or dropped, with a caption for each file.
- * @param {{ files: File[], caption: string, limit: number, isOriginal?: boolean, onSend: (messages: Prepared[]) => void, onClose: () => void }} props
+ * @param {{ files: File[], caption: string, limit: number, isOriginal?: boolean, onSend: (messages: Prepared["message"][]) => void, onClose: () => void }} props
  */
 export function Outbox({ files, caption, limit, isOriginal, onSend, onClose }) {
   const [items, setItems] = useState(() => {
@@ -49,28 +52,39 @@ export function Outbox({ files, caption, limit, isOriginal, onSend, onClose }) {
   const [at, setAt] = useState(0);
   const [isBusy, setBusy] = useState(false);
   const [isRaw, setRaw] = useState(false);
-  const [unreadable, setUnreadable] = useState(/** @type {File[]} */ ([]));
-  useEffect(() => void undecodable(items).then(setUnreadable), []);
+  const [results, setResults] = useState(/** @type {Map<File, Prepared>} */ (new Map()));
+  useEffect(() => void resultsOf(items).then(setResults), []);
+  /** The pictures and videos that this browser cannot decode. */
+  const unreadable = [...results].filter(([file, { message }]) => kindOf(file) !== message.message_type).map(([file]) =>
+    file
+  );
   const item = items[Math.min(at, items.length - 1)];
   // A photo that was just taken exists nowhere else.
   const close = useDiscard(!!isOriginal || items.some(({ text }) => text && text !== caption), onClose);
-  const isShrunk = (/** @type {File} */ file) => !isRaw && kindOf(file) === "image" && !unreadable.includes(file);
-  const large = items.find(({ file }) => file.size > limit && !isShrunk(file));
-  const risky = isRaw ? undefined : items.find(({ file }) => unreadable.includes(file));
+  /** How far a picture shrinks is known only once it is prepared. @param {File} file */
+  const sentBytes = (file, known = results) =>
+    isRaw || kindOf(file) !== "image" ? file.size : known.get(file)?.message.files[0].size ?? 0;
+  const large = items.find(({ file }) => sentBytes(file) > limit);
+  const risky = isRaw ? [] : items.map(({ file }) => file).filter((file) => results.get(file)?.mayHaveLocation);
   const remove = () => items.length > 1 ? setItems(items.filter((other) => other !== item)) : onClose();
   /** @param {Event} event */
   const send = async (event) => {
     event.preventDefault();
     if (isBusy || large) return;
+    if (items.some(captionProblem)) return setAt(items.findIndex(captionProblem));
     setBusy(true);
+    const known = isRaw ? new Map() : await resultsOf(items);
     // A warning that appears only now has to be seen first.
-    if (!isRaw && !risky && (await undecodable(items)).length) return setBusy(false);
-    onSend(
-      await Promise.all(items.map(async ({ file, text, ready }) => {
-        const message = isRaw ? asFile(file) : await ready;
-        return text.trim() ? { ...message, content: { ...message.content, text: text.trim() } } : message;
-      })),
-    );
+    const isNews = (/** @type {Item} */ { file }) =>
+      !results.has(file) && (known.get(file)?.mayHaveLocation || sentBytes(file, known) > limit);
+    if (items.some(isNews)) {
+      setResults(known);
+      return setBusy(false);
+    }
+    onSend(items.map(({ file, text }) => {
+      const message = known.get(file)?.message ?? asFile(file);
+      return tidy(text) ? { ...message, content: { ...message.content, text: tidy(text) } } : message;
+    }));
   };
   /** @param {{ target: HTMLTextAreaElement }} event */
   const typed = ({ target }) =>
@@ -88,10 +102,19 @@ export function Outbox({ files, caption, limit, isOriginal, onSend, onClose }) {
             </button>
       </li>
     `;
-  const warning = risky &&
-    t("This browser can't open {name}. It will be sent as a file, and may reveal the location where it was taken.", {
-      name: plain(risky.file.name),
-    });
+  /** @param {File} file */
+  const warning = (file) => {
+    const name = plain(file.name);
+    return unreadable.includes(file)
+      ? t(
+        "This browser can't open {name}. It will be sent as a file, and may reveal the location where it was taken.",
+        {
+          name,
+        },
+      )
+      : t("{name} may reveal the location where it was taken. Not all of its hidden data could be removed.", { name });
+  };
+  const problem = captionProblem(item);
   const tooLarge = large &&
     t("{name} is too large. The limit is {size}.", { name: plain(large.file.name), size: sizeText(limit) });
   const note = isRaw && t("Sent unchanged, including any location data.");
@@ -105,15 +128,16 @@ export function Outbox({ files, caption, limit, isOriginal, onSend, onClose }) {
           } onClick=${remove} /></li></ul>`}
         ${items.some(({ file }) => kindOf(file) !== "file") &&
           html`<${Switch} label=${t("Send as file")} note=${note} isOn=${isRaw} onPick=${setRaw} />`}
-        ${warning && html`<p class="warning small" role="alert">${warning}</p>`}
+        ${risky.map((file) => html`<p class="warning small" role="alert">${warning(file)}</p>`)}
         ${tooLarge && html`<p class="error" role="alert">${tooLarge}</p>`}
+        <${FieldProblem} problem=${problem} />
         <div class="line">
           <textarea aria-label=${t("Caption")} data-first placeholder=${t(
             "Add a caption",
-          )} maxlength=${CAPTION_MAX} dir="auto"
+          )} aria-invalid=${problem ? "true" : null} dir="auto"
             rows=${Math.min(4, item.text.split("\n").length)} value=${item.text} onInput=${typed}
             onKeyDown=${(/** @type {KeyboardEvent} */ event) => isSendKey(event) && send(event)}></textarea>
-          <${SendButton} disabled=${isBusy || !!large} />
+          <${SendButton} disabled=${isBusy || !!large || !!problem} />
         </div>
       </form>
       <//>

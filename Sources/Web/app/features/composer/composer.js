@@ -2,8 +2,10 @@
 // Where messages are written: it grows with the text, keeps drafts, answers and edits, and takes emoji, files and voice.
 
 import { Component, html } from "preact";
-import { CAPTION_MAX, textOf } from "../../lib/content.js";
+import { textOf } from "../../lib/content.js";
 import { plural, t } from "../../lib/i18n.js";
+import { CAPTION_LIMIT, excess } from "../../lib/limits.js";
+import { tidy } from "../../lib/text.js";
 import { draftOf } from "../../state/state.js";
 import { Name } from "../../ui/avatar.js";
 import { Icon, IconButton, SendButton } from "../../ui/icons.js";
@@ -20,6 +22,7 @@ import { Thumbnail } from "../media/index.js";
 import { loadPreviews } from "../previews/index.js";
 import { act } from "../sync/index.js";
 import { addMention, clearDraft, saveDraft, sendDraft, setReply } from "./actions.js";
+import { meansFiles } from "./clipboard.js";
 import { EditMentions } from "./edit-mentions.js";
 import { complete, Suggestions } from "./mentions.js";
 import { hasVoiceDraft } from "./voice-drafts.js";
@@ -147,7 +150,7 @@ export class Composer extends Component {
 
   /** Back ends an edit, but loses no change without asking. */
   leaveEdit = async () => {
-    if (this.field.value.trim() === textOf(this.state.edited) || await confirmDiscard()) this.cancel();
+    if (tidy(this.field.value) === textOf(this.state.edited) || await confirmDiscard()) this.cancel();
     else this.setState({});
   };
 
@@ -161,11 +164,10 @@ export class Composer extends Component {
 
   send = () => {
     const { session, onSent } = this.props, { edited } = this.state;
-    const text = this.field.value.trim(), isCaption = edited && edited.message_type !== "text";
+    const text = tidy(this.field.value), isCaption = edited && edited.message_type !== "text";
     if (!text && !isCaption) return;
-    const limit = isCaption ? CAPTION_MAX : session.account.limits.text_scalars_max ?? LETTERS_MAX;
-    const excess = text.length > limit && [...text].length - limit;
-    if (excess > 0) return this.setState({ problem: plural(excess, "This message is {count} character too long.", "This message is {count} characters too long.") });
+    const count = excess(text, isCaption ? CAPTION_LIMIT : { characters: session.account.limits.text_scalars_max ?? LETTERS_MAX });
+    if (count) return this.setState({ problem: plural(count, "This message is {count} character too long.", "This message is {count} characters too long.") });
     if (edited) {
       this.cancel();
       const { editMentions } = this, options = editMentions.options(text);
@@ -183,16 +185,14 @@ export class Composer extends Component {
   attach = (files, isOriginal = false) => {
     if (!files.length || !this.props.limit) return;
     if (files.length > FILES_MAX) toast(t("You can send up to {number} files at a time.", { number: FILES_MAX }));
-    const text = this.state.edited ? "" : this.field.value.trim();
-    this.setState({ isOriginal, files: [...files].slice(0, FILES_MAX), caption: text.length <= CAPTION_MAX ? text : "" });
+    const text = this.state.edited ? "" : tidy(this.field.value);
+    this.setState({ isOriginal, files: [...files].slice(0, FILES_MAX), caption: excess(text, CAPTION_LIMIT) ? "" : text });
   };
 
   pasted = (event) => {
-    const { files } = event.clipboardData;
-    // Office programs add a picture to every text.
-    if (!files.length || event.clipboardData.getData("text/plain")) return;
+    if (!this.props.limit || !meansFiles(event.clipboardData)) return;
     event.preventDefault();
-    this.attach(files);
+    this.attach(event.clipboardData.files);
   };
 
   /** Each file is a message; the first one answers what is being answered. */

@@ -1,13 +1,15 @@
 // The content of a contact message. `phone` and `email` hold the first of each, which is all that the Swift SDK reads.
 
-import { plain } from "../../lib/text.js";
+import { firstCharacters, plain } from "../../lib/text.js";
+
+export { phoneLink } from "./dialling.js";
 
 export const FIELD_MAX = 100, ENTRIES_MAX = 10;
 
 /** @typedef {{ name: string, user_id?: string, phones: string[], emails: string[] }} Card */
 
 /** @param {unknown} value */
-const words = (value) => typeof value === "string" ? plain(value.slice(0, FIELD_MAX)) : "";
+const words = (value) => typeof value === "string" ? plain(firstCharacters(value, FIELD_MAX)) : "";
 
 /** @param {unknown[]} values */
 const distinct = (values) => [...new Set(values.flat().map(words))].filter(Boolean).slice(0, ENTRIES_MAX);
@@ -36,14 +38,6 @@ export function contentFor({ name, user_id, phones, emails }) {
     emails: emails.length > 1 ? emails : undefined,
     text: [...new Set([name, ...phones, ...emails])].join(", "),
   };
-}
-
-/** What to dial; undefined for anything but a number, such as a code with * or # that changes a phone's settings. @param {string} phone */
-export function phoneLink(phone) {
-  const number = phone.normalize("NFKC").replace(/[٠-٩۰-۹]/g, (digit) => String(digit.charCodeAt(0) % 16))
-    // "+49 (0)30" shows the prefix that only national calls need.
-    .replace(/^(\+\d+\s*)\(0\)/, "$1").replace(/[\s\p{Pd}()./]/gu, "");
-  return /^\+?\d{3,20}$/.test(number) ? "tel:" + number : undefined;
 }
 
 /** Undefined unless it is one address. @param {string} email */

@@ -7,6 +7,7 @@
 import { html, useEffect, useRef, useState } from "preact";
 import { Problem } from "../../lib/errors.js";
 import { t } from "../../lib/i18n.js";
+import { excess } from "../../lib/limits.js";
 import { loadMatching, matchesName } from "../../lib/matching.js";
 import { plain } from "../../lib/text.js";
 import { Name } from "../../ui/avatar.js";
@@ -102,7 +103,7 @@ function objection({ name, phones, emails }) {
   if (phones.length > ENTRIES_MAX || emails.length > ENTRIES_MAX) {
     return t("A contact can have up to {number} phone numbers and as many e-mail addresses.", { number: ENTRIES_MAX });
   }
-  const long = [name, ...phones, ...emails].find((text) => text.length > FIELD_MAX);
+  const long = [name, ...phones, ...emails].find((text) => excess(text, { characters: FIELD_MAX }));
   if (long) {
     return t("“{text}” is longer than {number} characters.", { text: long.slice(0, 20) + "…", number: FIELD_MAX });
   }

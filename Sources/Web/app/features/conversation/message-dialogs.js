@@ -6,10 +6,12 @@
 
 import { html, useState } from "preact";
 import { t } from "../../lib/i18n.js";
+import { REASON_LIMIT } from "../../lib/limits.js";
 import { momentText } from "../../lib/times.js";
 import { Avatar, Name } from "../../ui/avatar.js";
 import { bind, Pending, submitting, useAction, useAnswer } from "../../ui/controls.js";
 import { Dialog } from "../../ui/dialog.js";
+import { Field } from "../../ui/field.js";
 import { Tick } from "../../ui/icons.js";
 import { toast } from "../../ui/overlays.js";
 import { rightsIn } from "../../ui/rights.js";
@@ -19,7 +21,6 @@ import { act } from "../sync/index.js";
 /** @typedef {{ session: Session, talk: Talk, message: Message, onClose: () => void }} Props */
 
 /** The server takes 1,000 bytes for the whole reason. */
-const DETAILS_MAX = 300;
 
 /** @param {Props} props */
 export function MessageInfo({ session, message, onClose }) {
@@ -113,9 +114,9 @@ export function Report({ session, message, onClose }) {
       <form class="outbox" onSubmit=${submitting(() => run(send))}>
         <p class="quote"><span dir="auto">${previewOf(message)}</span></p>
         <div role="radiogroup" aria-label=${t("Reason")}>${Object.entries(kinds).map(option)}</div>
-        <input class="field" type="text" aria-label=${t("Details (optional)")} placeholder=${t(
+        <${Field} type="text" aria-label=${t("Details (optional)")} placeholder=${t(
           "Details (optional)",
-        )} maxlength=${DETAILS_MAX} ...${bind(details, setDetails)} />
+        )} limit=${{ bytes: REASON_LIMIT.bytes - `${kind}: `.length }} ...${bind(details, setDetails)} />
         <p class="soft small">${t(
           "This server's administrators will see the message and your name. The sender won't be notified.",
         )}</p>

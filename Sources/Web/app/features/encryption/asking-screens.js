@@ -9,6 +9,7 @@ import { t } from "../../lib/i18n.js";
 import { Name } from "../../ui/avatar.js";
 import { bind, Pending, submitting, useAction, useAnswer } from "../../ui/controls.js";
 import { Dialog } from "../../ui/dialog.js";
+import { Field } from "../../ui/field.js";
 import { toast } from "../../ui/overlays.js";
 
 /** Asks while it is shown. @param {{ session: Session, onDone: () => void, onBack: () => void }} props */
@@ -68,7 +69,7 @@ export function UnlockRequest({ session: { chat }, request: { device_id }, onClo
         <p class="soft">${t(
           "Type the code that it shows. Continue only if it's your own device and it's in front of you.",
         )}</p>
-        <input class="field" type="text" dir="ltr" aria-label=${label} placeholder=${label} maxlength="32"
+        <${Field} type="text" dir="ltr" aria-label=${label} placeholder=${label} limit=${{ characters: 32 }}
           autocomplete="off" autocapitalize="characters" spellcheck=${false} ...${bind(code, setCode)} />
         <p class="small">
           <b>${t("This gives another device all your encrypted chats and your recovery code.")}</b>

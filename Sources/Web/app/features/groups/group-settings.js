@@ -6,8 +6,10 @@
 import { html, useState } from "preact";
 import { adminsOnly } from "../../lib/errors.js";
 import { plural, t } from "../../lib/i18n.js";
-import { plain } from "../../lib/text.js";
+import { groupNameLimit } from "../../lib/limits.js";
+import { plain, tidy } from "../../lib/text.js";
 import { bind, Choice, submitting, Switch, useAction } from "../../ui/controls.js";
+import { Field } from "../../ui/field.js";
 import { loadGroup } from "./actions.js";
 
 /** @typedef {{ session: Session, talk: Talk }} Props */
@@ -23,7 +25,7 @@ export function GroupName({ session, talk, group, onDone }) {
   // Only what is new, because the members are told what has changed.
   const changes = {
     ...(name.trim() !== group.name && { name: name.trim() }),
-    ...(description.trim() !== group.description && { description: description.trim() }),
+    ...(tidy(description) !== group.description && { description: tidy(description) }),
   };
   const save = async () => {
     if (Object.keys(changes).length) await session.chat.groups.change(talk, changes);
@@ -32,13 +34,18 @@ export function GroupName({ session, talk, group, onDone }) {
   };
   return html`
     <form class="outbox" onSubmit=${submitting(() => run(save))}>
-      <input class="field" type="text" dir="auto" aria-label=${t("Group name")} maxlength="80" ...${bind(
+      <${Field} type="text" dir="auto" aria-label=${t("Group name")} limit=${groupNameLimit(
+        session.account.limits,
+      )} ...${bind(
         name,
         setName,
       )} />
-      <textarea class="field" rows="3" aria-label=${t("Description")} placeholder=${t(
+      <${Field} tag="textarea" rows="3" aria-label=${t("Description")} placeholder=${t(
         "Description",
-      )} maxlength="600" ...${bind(description, setDescription)}></textarea>
+      )} limit=${{ bytes: session.account.limits.group_description_bytes_max ?? 2_048 }} ...${bind(
+        description,
+        setDescription,
+      )} />
       ${problem}
       <div class="buttons">
         <button type="button" class="button quiet" onClick=${onDone}>${t("Cancel")}</button>

@@ -6,8 +6,10 @@
 import { html, useState } from "preact";
 import { adminsOnly } from "../../lib/errors.js";
 import { formatDate, t } from "../../lib/i18n.js";
+import { NAME_LIMIT } from "../../lib/limits.js";
 import { Name } from "../../ui/avatar.js";
 import { copy, Pending, useAction, useAnswer } from "../../ui/controls.js";
+import { Field } from "../../ui/field.js";
 import { confirm } from "../../ui/overlays.js";
 
 const HOOKS_MAX = 64;
@@ -57,7 +59,7 @@ export function GroupHooks({ chat, talk }) {
       ? html`<p class="soft small">${t("This group can't have more webhooks. Revoke one first.")}</p>`
       : html`
         <form onSubmit=${create}>
-          <input class="field" type="text" maxlength="64" dir="auto" autocomplete="off" value=${name}
+          <${Field} type="text" limit=${NAME_LIMIT} dir="auto" autocomplete="off" value=${name}
             aria-label=${t("Webhook name")} placeholder=${t("Webhook name")}
             onInput=${(/** @type {any} */ event) => setName(event.target.value)} />
           <button type="submit" class="button quiet" disabled=${isBusy || !name.trim()}>${t("Create webhook")}</button>

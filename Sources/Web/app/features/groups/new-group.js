@@ -7,7 +7,9 @@
 import { html, useRef, useState } from "preact";
 import { reason } from "../../lib/errors.js";
 import { formatList, t } from "../../lib/i18n.js";
+import { groupNameLimit } from "../../lib/limits.js";
 import { bind, submitting, Switch } from "../../ui/controls.js";
+import { Field } from "../../ui/field.js";
 import { IconButton } from "../../ui/icons.js";
 import { isTouch } from "../../ui/input.js";
 import { toast } from "../../ui/overlays.js";
@@ -84,9 +86,12 @@ export function NewGroup({ session, server, onOpen, onClose }) {
         </ul>
       </div>
       <form class="group-form" onSubmit=${submitting(create)}>
-        <input class="field" type="text" aria-label=${t("Group name")} placeholder=${t(
+        <${Field} type="text" aria-label=${t("Group name")} placeholder=${t(
           "Group name",
-        )} maxlength="80" dir="auto" autocomplete="off" ref=${field} ...${bind(name, setName)} />
+        )} limit=${groupNameLimit(session.account.limits)} dir="auto" autocomplete="off" fieldRef=${field} ...${bind(
+          name,
+          setName,
+        )} />
         ${hasSwitch && html`
           <${Switch} icon="lock" label=${t(
             "End-to-end encryption",

@@ -7,9 +7,11 @@
 import { html, render, useEffect, useMemo, useRef, useState } from "preact";
 import { reason } from "../../lib/errors.js";
 import { formatDate, formatNumber, locale, plural, t } from "../../lib/i18n.js";
+import { groupNameLimit } from "../../lib/limits.js";
 import { dayOf, dayText } from "../../lib/times.js";
 import { bind, Choice, submitting, Switch } from "../../ui/controls.js";
 import { Dialog } from "../../ui/dialog.js";
+import { Field } from "../../ui/field.js";
 import { toast } from "../../ui/overlays.js";
 import { sizeText } from "../media/index.js";
 import { meet } from "../sync/index.js";
@@ -237,9 +239,9 @@ function Settings({ host, opened, send, onClose }) {
         <${Choice} label=${t("Date order")} value=${order} options=${orders} onPick=${setOrder} />
       `}
       <${Choice} label=${t("Time zone of the phone")} value=${timeZone} options=${zones} onPick=${setTimeZone} />
-      <input class="field" type="text" aria-label=${t("Group name")} placeholder=${t(
+      <${Field} type="text" aria-label=${t("Group name")} placeholder=${t(
         "Group name",
-      )} maxlength="80" dir="auto"
+      )} limit=${groupNameLimit(session.account.limits)} dir="auto"
         autocomplete="off" ...${bind(name, setName)} />
       <${Switch} icon="lock" label=${t("End-to-end encryption")} note=${note} isOn=${isEncrypted}
         isDisabled=${keys === "unsupported"} onPick=${setEncrypted} />

@@ -6,6 +6,7 @@
 import { html, useState } from "preact";
 import { t } from "../../lib/i18n.js";
 import { bind, submitting, useAction } from "../../ui/controls.js";
+import { Field } from "../../ui/field.js";
 
 /**
  * @param {object} props
@@ -47,7 +48,8 @@ export function Approve({ chat, link, isSeen, onDone }) {
   return html`
     <form class="approve" onSubmit=${submitting(() => run(approve))}>
       ${!isSeen &&
-        html`<label>${t("Link a device")}<input class="field" type="text" dir="ltr" placeholder=${label} maxlength="64"
+        html`<label>${t("Link a device")}<${Field} type="text" dir="ltr" placeholder=${label} 
+        aria-label=${t("Link a device")} limit=${{ characters: 256 }}
         autocomplete="off" autocapitalize="off" spellcheck=${false} ...${bind(typed, setTyped)} /></label>`}
       <p class="soft small">${how}</p>
       <p class="small"><b>${access}</b> ${!isSeen && t("Never type a code that somebody has sent you.")}</p>

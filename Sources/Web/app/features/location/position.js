@@ -1,6 +1,6 @@
 // The content of a location message.
 
-import { plain } from "../../lib/text.js";
+import { firstCharacters, plain } from "../../lib/text.js";
 
 export const NAME_MAX = 100;
 const ADDRESS_MAX = 300;
@@ -13,7 +13,7 @@ const ACCURACY_MAX = 20_000_000;
 const isWithin = (value, max) => typeof value === "number" && Math.abs(value) <= max;
 
 /** @param {unknown} value @param {number} max */
-const words = (value, max) => typeof value === "string" ? plain(value.slice(0, max)) : "";
+const words = (value, max) => typeof value === "string" ? plain(firstCharacters(value, max)) : "";
 
 /** Undefined unless it is a place on earth. @param {string | undefined} content @returns {Position | undefined} */
 export function positionIn(content) {

@@ -6,6 +6,7 @@ import { html, useEffect, useState } from "preact";
 import { t } from "../../lib/i18n.js";
 import { bind, submitting } from "../../ui/controls.js";
 import { Dialog } from "../../ui/dialog.js";
+import { Field } from "../../ui/field.js";
 import { Place } from "./place.js";
 import { contentFor, NAME_MAX } from "./position.js";
 
@@ -59,7 +60,7 @@ export function SendLocation({ onSend, onClose }) {
               ? html`<${Place} position=${content} />`
               : html`<p class="soft">${t("Finding your location…")}</p>`}
           </div>
-          <input class="field" type="text" dir="auto" data-first autocomplete="off" maxlength=${NAME_MAX}
+          <${Field} type="text" dir="auto" data-first autocomplete="off" limit=${{ characters: NAME_MAX }}
             aria-label=${t("Name of the place (optional)")} placeholder=${t("Name of the place (optional)")}
             ...${bind(name, setName)} />
           <p class="soft small">${t("This position is sent once. Nobody can follow where you go next.")}</p>

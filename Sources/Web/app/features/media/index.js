@@ -2,7 +2,7 @@
 
 import { lazy } from "../../ui/lazy.js";
 
-export { asFile, decoded, drawn, encoded, kindOf, prepared, previewOf } from "./files.js";
+export { asFile, decoded, drawn, encoded, kindOf, previewOf } from "./files.js";
 export { Attachment, sizeText, Thumbnail, useAddress, useNear } from "./media.js";
 
 export const Viewer = lazy("Viewer");

@@ -6,6 +6,7 @@ import { html, useState } from "preact";
 import { formatNumber, t } from "../../lib/i18n.js";
 import { bind, submitting, Switch } from "../../ui/controls.js";
 import { Dialog } from "../../ui/dialog.js";
+import { Field } from "../../ui/field.js";
 import { isComposing } from "../../ui/input.js";
 import { useDiscard } from "../../ui/overlays.js";
 
@@ -44,15 +45,18 @@ export function NewPoll({ onSend, onClose }) {
   const field = (value, index) => {
     const label = t("Option {number}", { number: formatNumber(index + 1) });
     return html`
-      <input class="field" type="text" dir=${value ? "auto" : null} aria-label=${label} placeholder=${label}
-        maxlength=${OPTION_MAX} enterkeyhint="next" ...${bind(value, (next) => change(index, next))} />
+      <${Field} type="text" dir=${value ? "auto" : null} aria-label=${label} placeholder=${label}
+        limit=${{ characters: OPTION_MAX }} enterkeyhint="next" ...${bind(value, (next) => change(index, next))} />
     `;
   };
   return html`
     <${Dialog} title=${t("New poll")} kind="sheet" onClose=${close}>
       <form class="new-poll" autocomplete="off" onSubmit=${submitting(send)} onKeyDown=${advance}>
-        <input class="field" type="text" data-first dir=${text ? "auto" : null} aria-label=${t("Question")}
-          placeholder=${t("Question")} maxlength=${QUESTION_MAX} enterkeyhint="next" ...${bind(text, setText)} />
+        <${Field} type="text" data-first dir=${text ? "auto" : null} aria-label=${t("Question")}
+          placeholder=${t("Question")} limit=${{ characters: QUESTION_MAX }} enterkeyhint="next" ...${bind(
+            text,
+            setText,
+          )} />
         ${fields.map(field)}
         ${hasRepeats && html`<p class="error small" role="alert">${t("Two options are the same.")}</p>`}
         <${Switch} label=${t("Allow multiple answers")} isOn=${multiple} onPick=${setMultiple} />

@@ -4,9 +4,11 @@
 
 import { html, useState } from "preact";
 import { formatList, rich, t } from "../../lib/i18n.js";
+import { NAME_LIMIT } from "../../lib/limits.js";
 import { talkOf } from "../../state/state.js";
 import { Avatar, Username } from "../../ui/avatar.js";
 import { bind, submitting, useAction } from "../../ui/controls.js";
+import { Field } from "../../ui/field.js";
 import { choose } from "../../ui/overlays.js";
 import { ExportButton } from "../export/screens.js";
 import { PhotoButtons } from "../media/screens.js";
@@ -33,10 +35,12 @@ export function Profile({ session, mayRename }) {
       <${Avatar} id=${chat.user_id} name=${name || chat.user_id} size="large" />
       <${PhotoButtons} session=${session} hasPhoto=${!!me.avatar} onChange=${(/** @type {string} */ avatar) =>
         change({ avatar })} />
-      <label>${t("Name")}<input class="field" type="text" dir="auto" maxlength="64" readonly=${!mayRename}
+      <label>${t("Name")}<${Field} type="text" dir="auto" aria-label=${t(
+        "Name",
+      )} limit=${NAME_LIMIT} readonly=${!mayRename}
         ...${bind(name, setName)} /></label>
       ${!mayRename && html`<p class="soft small">${t("Only an administrator can change your name.")}</p>`}
-      <label>${t("About")}<input class="field" type="text" maxlength="140" placeholder=${t(
+      <label>${t("About")}<${Field} type="text" aria-label=${t("About")} limit=${{ characters: 140 }} placeholder=${t(
         "A few words about you",
       )} ...${bind(about, setAbout)} /></label>
       <p class="soft small">${rich("People can find you as {username}", {

@@ -5,9 +5,9 @@
 /** @import { Session } from "../../ui/session.js" */
 
 import { html, useEffect, useState } from "preact";
-import { CAPTION_MAX } from "../../lib/content.js";
 import { Problem, reason } from "../../lib/errors.js";
 import { t } from "../../lib/i18n.js";
+import { CAPTION_LIMIT, excess } from "../../lib/limits.js";
 import { takeShare } from "../../lib/shares.js";
 import { SUFFIX } from "../../lib/site.js";
 import { plain } from "../../lib/text.js";
@@ -59,7 +59,7 @@ export function Share({ session, id, onOpen, onClose }) {
   }, []);
   if (!shared) return null;
   const { files, text } = shared, limit = session.account.limits.media_bytes_max;
-  const caption = files.length && text.length <= CAPTION_MAX ? text : "";
+  const caption = files.length && !excess(text, CAPTION_LIMIT) ? text : "";
   /** @param {Talk} chosen */
   const pick = async (chosen) => {
     // A text becomes a draft, and its chat asks.

@@ -6,10 +6,12 @@
 import { html, useEffect, useState } from "preact";
 import { Problem } from "../../lib/errors.js";
 import { formatDate, plural, t } from "../../lib/i18n.js";
+import { USERNAME_LIMIT } from "../../lib/limits.js";
 import { passkeyEvents } from "../../lib/passkey-events.js";
 import { hasEncryptedChats } from "../../state/conversations.js";
 import { Pending, useAction, useAnswer } from "../../ui/controls.js";
 import { Dialog } from "../../ui/dialog.js";
+import { Field } from "../../ui/field.js";
 import { IconButton } from "../../ui/icons.js";
 import { lazy } from "../../ui/lazy.js";
 import { confirm, toast, toastError } from "../../ui/overlays.js";
@@ -52,8 +54,8 @@ export function PasswordField({ label, onInput, ...attributes }) {
   const [isShown, setShown] = useState(false);
   return html`
     <span class="password-field">
-      <input class="field" type=${isShown ? "text" : "password"} aria-label=${label} autocapitalize="off"
-        spellcheck=${false} maxlength="256" ...${attributes}
+      <${Field} type=${isShown ? "text" : "password"} aria-label=${label} autocapitalize="off"
+        spellcheck=${false} limit=${{ bytes: 1_024 }} ...${attributes}
         onInput=${(/** @type {any} */ event) => onInput(event.target.value)} />
       <button type="button" onClick=${() => setShown(!isShown)}>${isShown ? t("Hide") : t("Show")}</button>
     </span>
@@ -127,7 +129,7 @@ function LoginForm({ chat, server, login, action, isRequired = false, isAlternat
   return html`
     <form class="login-form" onSubmit=${submit}>
       <label>${t("Username")}
-        <input class="field" type="text" dir="auto" aria-label=${t("Username")} maxlength="64" autocomplete="username"
+        <${Field} type="text" dir="auto" aria-label=${t("Username")} limit=${USERNAME_LIMIT} autocomplete="username"
           autocapitalize="off" spellcheck=${false} data-first=${!login.username || undefined} value=${username}
           readonly=${isFixed} onInput=${(/** @type {any} */ event) => edit(setUsername)(event.target.value)} />
       </label>

@@ -7,9 +7,11 @@
 import { html, useEffect, useRef, useState } from "preact";
 import { reason } from "../../lib/errors.js";
 import { rich, t } from "../../lib/i18n.js";
+import { NAME_LIMIT } from "../../lib/limits.js";
 import { hasPasskeys, linkWith } from "../../lib/site.js";
 import { serverName } from "../../lib/text.js";
 import { QR, useAction } from "../../ui/controls.js";
+import { Field } from "../../ui/field.js";
 import { lazy } from "../../ui/lazy.js";
 import { ServerLogo } from "../../ui/server-logo.js";
 import { PasswordField, signOnErrors } from "./account.js";
@@ -151,8 +153,8 @@ function SignUp({ invite, refusal, isAlternative, onSignIn }) {
     ${refusal && !problem && html`<p class="error" role="alert">${refusal}</p>`}
     <p class="soft">${invite && !refusal && t("You've been invited.") + " "}${t("What's your name?")}</p>
     <form onSubmit=${submit}>
-      <input class="field" type="text" dir="auto" aria-label=${t("Your name")} placeholder=${t("Your name")}
-        maxlength="64" autocomplete="name" ref=${field} value=${name}
+      <${Field} type="text" dir="auto" aria-label=${t("Your name")} placeholder=${t("Your name")}
+        limit=${NAME_LIMIT} autocomplete="name" fieldRef=${field} value=${name}
         onInput=${(/** @type {any} */ event) => setName(event.target.value)} />
       <button type="submit" class="button ${isAlternative ? "quiet" : ""}" disabled=${isBusy}>
         ${t("Start chatting")}

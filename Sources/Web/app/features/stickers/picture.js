@@ -2,18 +2,14 @@
 
 import { Problem } from "../../lib/errors.js";
 import { t } from "../../lib/i18n.js";
+import { toast } from "../../ui/overlays.js";
 import { decoded, drawn, encoded, previewOf } from "../media/index.js";
+import { cleanAnimation } from "../media/screens.js";
 
 const SIDE_MAX = 512;
 const SOURCE_BYTES_MAX = 50_000_000;
 /** A larger animation becomes a still picture. */
 const KEPT_BYTES_MAX = 1_000_000;
-
-/** Whether it is a GIF or an animated WebP file, which drawing would stop. @param {Blob} file */
-async function mayMove(file) {
-  const head = String.fromCharCode(...new Uint8Array(await file.slice(0, 21).arrayBuffer()));
-  return head.startsWith("GIF8") || head.startsWith("WEBPVP8X", 8) && (head.charCodeAt(20) & 2) !== 0;
-}
 
 /**
  * Drawing keeps transparency, and removes the place where a photo was taken.
@@ -27,9 +23,12 @@ export async function stickerFrom(source, isSticker = false) {
   const image = await decoded(source), { naturalWidth, naturalHeight } = image;
   const scale = Math.min(1, SIDE_MAX / Math.max(naturalWidth, naturalHeight));
   const [width, height] = [naturalWidth, naturalHeight].map((side) => Math.max(1, Math.round(side * scale)));
-  const isKept = source.size <= KEPT_BYTES_MAX && (isSticker || await mayMove(source));
+  const animation = await cleanAnimation(source);
+  const kept = isSticker ? source : animation && !animation.mayHaveLocation && animation.file;
+  const isKept = kept && kept.size <= KEPT_BYTES_MAX;
+  if (animation && !isKept) toast(t("This sticker won't move. Animations can have up to 1 MB."));
   // Safari writes PNG instead.
-  const file = isKept ? source : await encoded(drawn(image, width, height, { ground: "#0000" }), "image/webp");
+  const file = isKept ? kept : await encoded(drawn(image, width, height, { ground: "#0000" }), "image/webp");
   return {
     content: { width, height, size: file.size, preview: previewOf(image, width, height) },
     file: new File([file], "sticker." + file.type.slice("image/".length), { type: file.type }),

@@ -1,0 +1,75 @@
+// Makes the user's files ready to be sent. Pictures are shrunk, and pictures and videos lose the place where they were
+// taken; a small preview of them travels inside the message.
+
+import { asFile, drawn, encoded, kindOf, loaded, previewOf } from "./files.js";
+import { cleanAnimation, cleanVideo } from "./metadata/clean.js";
+
+/** @typedef {{ message_type: string, content: object, files: File[] }} FileMessage */
+/** @typedef {{ message: FileMessage, mayHaveLocation: boolean }} Prepared */
+
+/** Pictures are scaled down to this long side, unless that leaves the short side too small to read, as in a long screenshot. */
+const SIDE_MAX = 2_048, SHORT_SIDE_MIN = 1_024;
+/** The largest canvas that all browsers can draw. */
+const CANVAS_SIDE_MAX = 16_384, CANVAS_PIXELS_MAX = 16_000_000;
+
+/** @param {Blob} file */
+const asPicture = (file) => new File([file], "picture." + file.type.slice("image/".length), { type: file.type });
+
+/** @param {File} file @returns {Promise<Prepared>} */
+async function picture(file) {
+  const animation = await cleanAnimation(file);
+  const image = await loaded(new Image(), animation?.file ?? file, "load");
+  const { naturalWidth, naturalHeight } = image;
+  const long = Math.max(naturalWidth, naturalHeight), short = Math.min(naturalWidth, naturalHeight);
+  const wanted = Math.min(1, Math.max(SIDE_MAX / long, SHORT_SIDE_MIN / short));
+  const scale = Math.min(wanted, CANVAS_SIDE_MAX / long, Math.sqrt(CANVAS_PIXELS_MAX / (long * short)));
+  const width = Math.round(naturalWidth * scale), height = Math.round(naturalHeight * scale);
+  const content = { width, height, preview: previewOf(image, width, height) };
+  /** @param {Blob} sent */
+  const messageWith = (sent) => ({ message_type: "image", content, files: [asPicture(sent)] });
+  // Drawn anew, it would not move any more.
+  if (animation) return { message: messageWith(animation.file), mayHaveLocation: animation.mayHaveLocation };
+  // Screenshots stay sharp where that costs little.
+  const sharp = file.type === "image/png" &&
+    await encoded(drawn(image, width, height, { ground: "#0000" }), "image/png");
+  const shrunk = sharp && sharp.size < 600_000 ? sharp : await encoded(drawn(image, width, height));
+  return { message: messageWith(shrunk), mayHaveLocation: false };
+}
+
+/** @param {File} file @returns {Promise<FileMessage>} */
+async function film(file) {
+  const video = document.createElement("video");
+  Object.assign(video, { muted: true, playsInline: true, preload: "auto" });
+  await loaded(video, file, "loadeddata");
+  const { videoWidth: width, videoHeight: height, duration } = video;
+  if (!width) throw new Error("only sound");
+  await new Promise((resolve) => {
+    video.onseeked = resolve;
+    setTimeout(resolve, 3_000);
+    video.currentTime = Math.min(1, duration / 2 || 0);
+  });
+  const scale = Math.min(1, 640 / Math.max(width, height));
+  const still = await encoded(drawn(video, width * scale, height * scale));
+  const content = {
+    width,
+    height,
+    duration_ms: Number.isFinite(duration) ? Math.round(duration * 1_000) : undefined,
+    preview: previewOf(video, width, height),
+  };
+  return { message_type: "video", content, files: [file, new File([still], "still.jpeg", { type: still.type })] };
+}
+
+/** The browser plays the cleaned file, which is what the others get. @param {File} original @returns {Promise<Prepared>} */
+async function video(original) {
+  const cleaned = await cleanVideo(original), file = new File([cleaned.file], original.name, { type: original.type });
+  const message = await film(file).catch(() => asFile(file));
+  return { message, mayHaveLocation: cleaned.mayHaveLocation || message.message_type !== "video" };
+}
+
+/** What to send for a file that somebody has chosen. @param {File} file @returns {Promise<Prepared>} */
+export async function prepared(file) {
+  const kind = kindOf(file);
+  if (kind === "file") return { message: asFile(file), mayHaveLocation: false };
+  return await (kind === "image" ? picture : video)(file)
+    .catch(() => ({ message: asFile(file), mayHaveLocation: true }));
+}
