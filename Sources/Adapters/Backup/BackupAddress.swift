@@ -25,14 +25,14 @@ package struct BackupAddress: Codable, Sendable {
         self.text = text
         key = try keyFile.map(Self.key)
         guard text.lowercased().hasPrefix("s3://") else {
-            if text.prefixMatch(of: /(?i)s3:|[a-z0-9]+:\/\//) != nil,
-                !FileManager.default.fileExists(atPath: text)
-            {
+            do { place = .directory(try TypedPath.absolute(try TypedPath.onThisHost.resolve(text))) } catch {
+                // A URL may hold a password.
+                let shown = text.prefix(200).replacing(/:[^:\/@]+@/, with: ":...@")
                 throw BackupFailure(
-                    .usage, "'\(text)' is neither a directory nor an address such as s3://my-bucket/martlet")
+                    .usage,
+                    "'\(String(shown).printable)' is neither a directory nor an address such as s3://my-bucket/martlet: \(error)"
+                )
             }
-            place = .directory(
-                text.hasPrefix("/") ? text : FileManager.default.currentDirectoryPath + "/" + text)
             return
         }
         let parts = text.dropFirst("s3://".count).split(separator: "/").map(String.init)

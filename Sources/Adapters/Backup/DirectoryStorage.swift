@@ -1,10 +1,14 @@
 import Foundation
 import Glibc
+import NodeConfig
 import Synchronization
 
 /// A backup in a directory, which only its owner may read.
 final class DirectoryStorage: BackupStorage {
     private static let journalFile = "unfinished"
+    private static let ownNames = [
+        BackupManifest.fileName, journalFile, "generations", "keep", "key-id", "successors",
+    ]
     /// Each one holds a file descriptor.
     private static let pendingMax = 256
 
@@ -19,7 +23,7 @@ final class DirectoryStorage: BackupStorage {
         self.path = path
         if access == .write {
             try Self.makeParents(of: path)
-            try Self.makeDirectory(path)
+            try Self.makeRoot(path)
             try Self.makeDirectory(path + "/pieces")
         }
         // The directory itself, so that a backup on a read-only medium can be locked too.
@@ -166,10 +170,34 @@ final class DirectoryStorage: BackupStorage {
     }
 
     private static func makeParents(of path: String) throws {
-        let parent = (path as NSString).deletingLastPathComponent
+        let parent = TypedPath.parent(of: path)
         guard !parent.isEmpty, !FileManager.default.fileExists(atPath: parent) else { return }
         try makeParents(of: parent)
         guard mkdir(parent, 0o755) == 0 || errno == EEXIST else { throw failure("create", parent) }
+    }
+
+    /// A directory that has other uses, such as /tmp or a home, keeps its permissions.
+    private static func makeRoot(_ path: String) throws {
+        guard let names = try? FileManager.default.contentsOfDirectory(atPath: path) else {
+            try makeDirectory(path)
+            guard TextFile.isDirectory(path) else {
+                throw BackupFailure.failed(
+                    "\(path) is a file, or a symbolic link that leads to no directory; back up into a directory"
+                )
+            }
+            return
+        }
+        if !names.contains("pieces"), let taken = names.sorted().first(where: ownNames.contains),
+            !names.allSatisfy({ ownNames.contains($0) || $0 == "lost+found" })
+        {
+            throw BackupFailure(
+                .usage,
+                "\(path) is no backup, but has a file '\(taken)', which a backup would use; choose another directory"
+            )
+        }
+        var status = stat()
+        let isShared = stat(path, &status) == 0 && status.st_mode & S_ISVTX != 0
+        if names.isEmpty, !isShared { try makeDirectory(path) }
     }
 
     private static func makeDirectory(_ path: String) throws {

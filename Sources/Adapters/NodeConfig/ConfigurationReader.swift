@@ -141,15 +141,28 @@ struct ConfigurationReader {
     mutating func path(_ key: String) -> String? {
         do {
             guard let found = try sources.text(key) else { return nil }
+            if found.source == ConfigurationSources.flagsName { return typedPath(found.value, key: key) }
             if found.value.hasPrefix("~/") { return (found.value as NSString).expandingTildeInPath }
             guard let file = sources.file, found.source == file, !found.value.hasPrefix("/") else {
                 return found.value
             }
-            let directory = (file as NSString).deletingLastPathComponent
+            let directory = TypedPath.parent(of: file)
             return (directory as NSString).appendingPathComponent(found.value)
         } catch {
             problems.append(error)
             return nil
+        }
+    }
+
+    private mutating func typedPath(_ typed: String, key: String) -> String? {
+        // Releases up to 0.3 ignored HOME, and a node must still find its data.
+        let earlier = NSHomeDirectory() + typed.dropFirst()
+        if typed.hasPrefix("~/"), FileManager.default.fileExists(atPath: earlier) { return earlier }
+        do { return try TypedPath.onThisHost.resolve(typed) } catch {
+            refuse(
+                key, "'\(String(typed.prefix(200)).printable)': \(error)",
+                source: ConfigurationSources.flagsName)
+            return typed
         }
     }
 

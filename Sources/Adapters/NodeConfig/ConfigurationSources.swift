@@ -17,6 +17,8 @@ struct ConfigurationSources {
         var snapshot: any ConfigSnapshot
     }
 
+    static let flagsName = "flags"
+
     private let sources: [Source]
     let file: String?
     /// Every key that the file has, including those without a value.
@@ -34,7 +36,8 @@ struct ConfigurationSources {
                 isList ? .list(flag.value.split(separator: ",").map(String.init)) : .text(flag.value)
         }
         var sources = [
-            Source(name: "flags", prefix: [], snapshot: ConfigurationSources.snapshot(of: valuesOfFlags)),
+            Source(
+                name: Self.flagsName, prefix: [], snapshot: ConfigurationSources.snapshot(of: valuesOfFlags)),
             Source(
                 name: "environment", prefix: ["martlet"],
                 snapshot: EnvironmentVariablesProvider(

@@ -6,9 +6,24 @@ package enum TextFile {
     package static func contents(of path: String) throws(FileFailure) -> [UInt8] {
         if let data = FileManager.default.contents(atPath: path) { return [UInt8](data) }
         if isDirectory(path) { throw FileFailure(description: "is a directory") }
+        var status = stat()
+        if stat(path, &status) == 0, status.st_mode & S_IFMT != S_IFREG {
+            throw FileFailure(description: "is a pipe or a device; give a regular file")
+        }
         throw FileFailure(
             description: FileManager.default.fileExists(atPath: path)
                 ? "cannot be read; check its permissions" : "no such file")
+    }
+
+    /// Throws if no file can be at this path.
+    package static func checkOutput(_ path: String) throws(FileFailure) {
+        if isDirectory(path) || path.hasSuffix("/") {
+            throw FileFailure(description: "this names a directory; give the name of a file")
+        }
+        let parent = TypedPath.parent(of: try TypedPath.absolute(path))
+        guard isDirectory(parent) else {
+            throw FileFailure(description: "there is no directory \(parent.printable); create it first")
+        }
     }
 
     package static func isDirectory(_ path: String) -> Bool {

@@ -7,7 +7,7 @@ import NodeConfig
 enum ChatFiles {
     /// A message with the file at this path.
     static func draft(_ path: String, caption: String? = nil, id: String?) throws -> Draft {
-        let url = URL(fileURLWithPath: (path as NSString).expandingTildeInPath)
+        let url = URL(fileURLWithPath: try TypedPath.onThisHost.expandingHome(path))
         return try .file(FileUpload(contentsOf: url), caption: caption, clientMessageID: id)
     }
 
@@ -15,7 +15,7 @@ enum ChatFiles {
     static func download(_ mediaID: String, as name: String, to wish: String?, with client: MartletClient)
         async throws -> String
     {
-        var place = URL(fileURLWithPath: ((wish ?? ".") as NSString).expandingTildeInPath)
+        var place = URL(fileURLWithPath: try TypedPath.onThisHost.expandingHome(wish ?? "."))
         var isFolder: ObjCBool = false
         if FileManager.default.fileExists(atPath: place.path, isDirectory: &isFolder), isFolder.boolValue {
             place.appendPathComponent(Self.safe(name))
@@ -43,6 +43,7 @@ enum ChatFiles {
         switch error {
         case let error as ClientError: error.message
         case let error as CommandFailure: error.description
+        case let error as FileFailure: error.description
         default: error.localizedDescription
         }
     }

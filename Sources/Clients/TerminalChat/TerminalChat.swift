@@ -34,10 +34,11 @@ package struct TerminalChat: AsyncParsableCommand {
     @Option(help: "Username or user ID of a built-in account, to sign in with a password.")
     var username: String?
 
-    @Option(help: "File containing the password.")
+    @Option(path: .file, help: "File containing the password.")
     var passwordFile: String?
 
     @Option(
+        path: .directory,
         help:
             "Directory that keeps the session and unsent messages between runs. (default: sign out at the end)"
     )
@@ -49,16 +50,16 @@ package struct TerminalChat: AsyncParsableCommand {
     @Option(help: "Comma-separated client addresses, as host:port or URLs. (default: the local cluster)")
     var url: String?
 
-    @Option(help: "PEM file with the CA certificate for https:// URLs.")
+    @Option(path: .optionalFile, help: "PEM file with the CA certificate for https:// URLs.")
     var ca: String?
 
     @Option(help: "Your access token. (default: a new token signed with the secret)")
     var token: String?
 
-    @Option(help: "File containing the HS256 secret. (default: the local cluster's)")
+    @Option(path: .file, help: "File containing the HS256 secret. (default: the local cluster's)")
     var secretFile: String?
 
-    @Option(help: "A node's YAML file, which supplies the client port and the HS256 secret.")
+    @Option(path: .file, help: "A node's YAML file, which supplies the client port and the HS256 secret.")
     var config: String?
 
     @Flag(help: "Read and write JSON lines.")

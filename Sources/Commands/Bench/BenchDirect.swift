@@ -35,7 +35,7 @@ struct BenchDirect: AsyncParsableCommand {
     @Option(help: "Comma-separated client addresses to reconnect to. (default: --endpoints)")
     var roamTo: String?
 
-    @Option(help: "Write per-second latencies to this file as JSON lines.")
+    @Option(path: .output, help: "Write per-second latencies to this file as JSON lines.")
     var timeline: String?
 
     func validate() throws {
@@ -43,6 +43,8 @@ struct BenchDirect: AsyncParsableCommand {
             throw ValidationError(
                 "--pairs must be positive, --rate at least 0, and --window between 1 and 64")
         }
+        try BenchLimits.check("--pairs", pairs, in: BenchLimits.connections)
+        if rate != 0 { try BenchLimits.check("--rate", rate, in: BenchLimits.rate) }
     }
 
     func run() async throws {

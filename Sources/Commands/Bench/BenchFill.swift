@@ -40,6 +40,9 @@ struct BenchFill: AsyncParsableCommand {
         if from > 0, options.prefix == nil {
             throw ValidationError("--from requires the --prefix of the interrupted run")
         }
+        try BenchLimits.check("--users", users, in: 2...50_000_000)
+        try BenchLimits.check("--messages", messages, in: 1...1_000_000)
+        try BenchLimits.check("--ramp", ramp, in: BenchLimits.connections)
     }
 
     func run() async throws {

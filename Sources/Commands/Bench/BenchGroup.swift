@@ -30,6 +30,8 @@ struct BenchGroup: AsyncParsableCommand {
                 "--members must be at least 2, --live between 1 and --members minus 1, --rate at least 0, and --window between 1 and 64"
             )
         }
+        try BenchLimits.check("--members", members, in: 2...1_000_000)
+        if rate != 0 { try BenchLimits.check("--rate", rate, in: BenchLimits.rate) }
     }
 
     func run() async throws {

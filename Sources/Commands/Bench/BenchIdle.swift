@@ -43,6 +43,8 @@ struct BenchIdle: AsyncParsableCommand {
         guard connections > 0, ramp > 0 else {
             throw ValidationError("--connections and --ramp must be positive")
         }
+        try BenchLimits.check("--connections", connections, in: BenchLimits.connections)
+        try BenchLimits.check("--ramp", ramp, in: BenchLimits.connections)
     }
 
     func run() async throws {

@@ -29,6 +29,7 @@ struct BenchIsolated: AsyncParsableCommand {
 
     func validate() throws {
         guard pairs > 0 else { throw ValidationError("--pairs must be positive") }
+        try BenchLimits.check("--pairs", pairs, in: BenchLimits.connections)
     }
 
     func run() async throws {

@@ -8,13 +8,13 @@ struct BenchOptions: ParsableArguments {
     @Option(help: "Comma-separated client addresses, as host:port or URLs. (default: the local cluster)")
     var endpoints: String?
 
-    @Option(help: "PEM file with the CA certificate for https:// endpoints.")
+    @Option(path: .optionalFile, help: "PEM file with the CA certificate for https:// endpoints.")
     var ca: String?
 
-    @Option(help: "File containing the HS256 secret. (default: the local cluster's)")
+    @Option(path: .file, help: "File containing the HS256 secret. (default: the local cluster's)")
     var secretFile: String?
 
-    @Option(help: "A node's YAML file, which supplies the client port and the HS256 secret.")
+    @Option(path: .file, help: "A node's YAML file, which supplies the client port and the HS256 secret.")
     var config: String?
 
     @Option(help: "Duration of the measurement in seconds.")
@@ -47,6 +47,7 @@ struct BenchOptions: ParsableArguments {
         guard (40...60_000).contains(size) else {
             throw ValidationError("--size must be between 40 and 60000")
         }
+        try BenchLimits.check("--seconds", seconds, in: BenchLimits.seconds)
     }
 
     func resolvedEndpoints() throws -> [Endpoint] {

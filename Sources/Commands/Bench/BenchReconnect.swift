@@ -40,6 +40,11 @@ struct BenchReconnect: AsyncParsableCommand {
         guard devices > 0, missed > 0, probes > 0, probeRate > 0, within > 0, kill >= 0 else {
             throw ValidationError("--devices, --missed, --probes, --probe-rate and --within must be positive")
         }
+        try BenchLimits.check("--devices", devices, in: BenchLimits.connections)
+        try BenchLimits.check("--probes", probes, in: BenchLimits.connections)
+        try BenchLimits.check("--missed", missed, in: 1...1_000_000)
+        try BenchLimits.check("--within", within, in: BenchLimits.seconds)
+        try BenchLimits.check("--probe-rate", probeRate, in: 0.001...1_000_000)
     }
 
     func run() async throws {

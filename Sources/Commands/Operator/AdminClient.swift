@@ -13,13 +13,13 @@ struct AdminOptions: ParsableArguments {
 
     @Option(
         name: [.short, .long],
-        help: "A node's YAML file, which supplies the admin port, its token and its CA.")
+        path: .file, help: "A node's YAML file, which supplies the admin port, its token and its CA.")
     var config: String?
 
-    @Option(help: "File containing the admin bearer token, if the node requires one.")
+    @Option(path: .file, help: "File containing the admin bearer token, if the node requires one.")
     var tokenFile: String?
 
-    @Option(help: "PEM file with the CA certificate for an https:// admin port.")
+    @Option(path: .optionalFile, help: "PEM file with the CA certificate for an https:// admin port.")
     var ca: String?
 
     @Flag(help: "Print the response as JSON.")
@@ -110,11 +110,11 @@ struct AdminOptions: ParsableArguments {
     func readToken() throws -> String? {
         guard let tokenFile = try tokenFile ?? config.flatMap({ try ConfiguredNode(file: $0).tokenFile })
         else { return nil }
-        guard let bytes = try? TextFile.contents(of: tokenFile) else {
-            throw CommandFailure(
-                .failed, "cannot read the token file \(tokenFile); check its path and permissions")
+        do {
+            return String(decoding: TextFile.secret(try TextFile.contents(of: tokenFile)), as: UTF8.self)
+        } catch {
+            throw CommandFailure(.failed, "cannot read the token file \(tokenFile): \(error)")
         }
-        return String(decoding: TextFile.secret(bytes), as: UTF8.self)
     }
 
     /// Describes an error response, with a remedy if the cause is the port or the token.

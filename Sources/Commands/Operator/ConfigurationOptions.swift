@@ -1,11 +1,12 @@
 import ArgumentParser
+import CommandKit
 import Foundation
 import Node
 import NodeConfig
 
 /// Where a command takes its configuration from.
 struct ConfigurationOptions: ParsableArguments {
-    @Option(name: [.short, .long], help: "The YAML file (also from MARTLET_CONFIG).")
+    @Option(name: [.short, .long], path: .file, help: "The YAML file (also from MARTLET_CONFIG).")
     var config: String?
 
     @Option(
@@ -14,7 +15,8 @@ struct ConfigurationOptions: ParsableArguments {
             "Override a key, such as listen.client=127.0.0.1:8410; may be repeated.", valueName: "key=value"))
     var settings: [String] = []
 
-    @Option(help: "Override data_dir.")
+    /// Resolved with the other paths of the configuration.
+    @Option(help: "Override data_dir.", completion: .directory)
     var dataDir: String?
 
     func validate() throws {
@@ -48,7 +50,7 @@ struct CheckConfiguration: AsyncParsableCommand {
         commandName: "check-config", abstract: "Check a configuration file.",
         discussion: "Prints each problem with its file, key and reason, and exits with 78 if there is any.")
 
-    @Argument(help: "The YAML file.")
+    @Argument(path: .file, help: "The YAML file.")
     var file: String
 
     @Flag(

@@ -27,12 +27,13 @@ struct MintToken: AsyncParsableCommand {
     @Option(help: "'server' marks a trusted backend.")
     var scope: String?
 
-    @Option(help: "The file with the secret (default: the one in --config, or the local cluster's).")
+    @Option(
+        path: .file, help: "The file with the secret (default: the one in --config, or the local cluster's).")
     var secretFile: String?
 
     @Option(
         name: [.short, .long],
-        help: "A node's configuration file, to take the secret, audience and issuer from.")
+        path: .file, help: "A node's configuration file, to take the secret, audience and issuer from.")
     var config: String?
 
     @Flag(help: "Create a token for a built-in account.")
@@ -58,10 +59,10 @@ struct MintToken: AsyncParsableCommand {
         }
         if account { return print(try accountToken(node)) }
         let path = secretFile ?? node?.auth.hs256SecretFile ?? LocalCluster.secretFile
-        guard let data = FileManager.default.contents(atPath: path) else {
-            throw CommandFailure(.badConfiguration, "\(path): cannot read the secret")
+        let secret: [UInt8]
+        do { secret = TextFile.secret(try TextFile.contents(of: path)) } catch {
+            throw CommandFailure(.badConfiguration, "\(path): cannot read the secret: \(error)")
         }
-        let secret = TextFile.secret([UInt8](data))
         guard !secret.isEmpty else { throw CommandFailure(.badConfiguration, "\(path): the secret is empty") }
         var claims = AccessClaims(user: user, seconds: ttl)
         (claims.device, claims.scope) = (device, scope)

@@ -24,13 +24,15 @@ struct RecoverPlan: ParsableCommand {
             host, and pass them as arguments.
             """)
 
-    @Argument(help: "Data directories of the surviving nodes, or files written with --survey.")
+    @Argument(path: .file, help: "Data directories of the surviving nodes, or files written with --survey.")
     var survivors: [String]
 
     @Flag(help: "Write a survey of one data directory instead of a plan.")
     var survey = false
 
-    @Option(name: .shortAndLong, help: "Output file for the plan or survey. (default: standard output)")
+    @Option(
+        name: .shortAndLong, path: .output,
+        help: "Output file for the plan or survey. (default: standard output)")
     var out: String?
 
     func validate() throws {
@@ -78,9 +80,9 @@ struct RecoverApply: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "apply", abstract: "Apply a recovery plan to one surviving node's data directory.")
 
-    @Option(help: "Plan file written by 'martlet recover plan --out'.")
+    @Option(path: .file, help: "Plan file written by 'martlet recover plan --out'.")
     var plan: String
-    @Option(help: "Data directory of the surviving node.")
+    @Option(path: .directory, help: "Data directory of the surviving node.")
     var dataDir: String
     @Flag(help: "Required. Confirms that acknowledged messages may be lost.")
     var acceptDataLoss = false

@@ -16,7 +16,7 @@ struct VerifyChain: AsyncParsableCommand {
     @Option(help: "URL of a node's client port. (default: from --config, or http://127.0.0.1:8410)")
     var url: String?
 
-    @Option(name: [.short, .long], help: "A node's YAML file, which supplies the client port.")
+    @Option(name: [.short, .long], path: .file, help: "A node's YAML file, which supplies the client port.")
     var config: String?
 
     @Option(help: "Conversation ID.")
@@ -25,7 +25,7 @@ struct VerifyChain: AsyncParsableCommand {
     @Option(help: "Access token of a member (see 'martlet token').")
     var token: String
 
-    @Option(help: "PEM file with the CA certificate for an https:// URL.")
+    @Option(path: .optionalFile, help: "PEM file with the CA certificate for an https:// URL.")
     var ca: String?
 
     @Flag(help: "Print the result as JSON.")

@@ -50,6 +50,19 @@ struct MartletSimulate: AsyncParsableCommand {
     var listMutants = false
     #endif
 
+    func validate() throws {
+        guard [nodes, threads].allSatisfy({ (1...1_000).contains($0 ?? 1) }) else {
+            throw ValidationError("--nodes and --threads must be between 1 and 1000")
+        }
+        guard [seeds, history].allSatisfy({ (0...1_000_000_000).contains($0 ?? 0) }) else {
+            throw ValidationError("--seeds and --history must be between 0 and 1000000000")
+        }
+        guard (0...525_600).contains(minutes ?? 0) else {
+            throw ValidationError("--minutes must be between 0 and a year")
+        }
+        guard from ?? 0 < .max - 1 << 32 else { throw ValidationError("--from is too large") }
+    }
+
     func run() async throws {
         #if MUTANTS
         if listMutants { return print(Mutant.allCases.map(\.rawValue).joined(separator: "\n")) }

@@ -9,7 +9,7 @@ extension DataDirectory {
         let path = configuration.dataDirectory
         var existing = path.hasPrefix("/") ? path : "\(FileManager.default.currentDirectoryPath)/\(path)"
         while existing.count > 1, !FileManager.default.fileExists(atPath: existing) {
-            existing = (existing as NSString).deletingLastPathComponent
+            existing = TypedPath.parent(of: existing)
         }
         guard TextFile.isDirectory(existing) else {
             throw configuration.failure(key: "data_dir", reason: "\(existing) is not a directory")

@@ -14,10 +14,12 @@ package struct Demo: AsyncParsableCommand {
     @Option(help: "Comma-separated admin addresses, in the same order.")
     var admin: String?
 
-    @Option(help: "File containing the HS256 secret. (default: the local cluster's)")
+    @Option(path: .file, help: "File containing the HS256 secret. (default: the local cluster's)")
     var secretFile: String?
 
-    @Option(help: "Path of tools/cluster, used to kill and restart a node. Without it, no node is killed.")
+    @Option(
+        path: .file,
+        help: "Path of tools/cluster, used to kill and restart a node. Without it, no node is killed.")
     var clusterTool: String?
 
     package init() {}

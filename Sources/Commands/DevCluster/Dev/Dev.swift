@@ -23,7 +23,8 @@ package struct Dev: AsyncParsableCommand {
     @Flag(help: "Accept connections from the local network, without TLS.")
     var lan = false
 
-    @Option(help: "Keep data in this directory between runs. (default: a temporary directory)")
+    @Option(
+        path: .directory, help: "Keep data in this directory between runs. (default: a temporary directory)")
     var dataDir: String?
 
     package init() {}

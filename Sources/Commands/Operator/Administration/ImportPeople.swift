@@ -19,7 +19,7 @@ struct ImportPeople: AsyncParsableCommand {
             """)
 
     @OptionGroup var options: AdminOptions
-    @Argument(help: "The CSV file, or - for standard input.")
+    @Argument(path: .file, help: "The CSV file, or - for standard input.")
     var file: String
     @Flag(help: "Check the file and show what would happen.")
     var dryRun = false

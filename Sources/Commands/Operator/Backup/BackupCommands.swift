@@ -35,10 +35,16 @@ struct BackupCopy: AsyncParsableCommand {
         guard BackupFolder.keepRange.contains(keep ?? 1) else {
             throw ValidationError("--keep takes a number of generations from 1 to 1000")
         }
+        if BackupWord.isCommand(backup.backup), !TextFile.isDirectory(backup.backup + "/pieces") {
+            throw ValidationError(BackupWord.advice(for: backup.backup))
+        }
     }
 
     func run() async throws {
         let address = try backup.address()
+        if case .directory(let path) = address.place, TypedPath.foreignForm(of: address.text) != nil {
+            StandardStream.error.write("warning: this backup is on this host, in \(path.printable)\n")
+        }
         let token = try options.readToken()
         let first = try await BackupNode(options.endpoint(), token: token)
         let summary = try await BackupFolder.open(address, for: .write) { folder in

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Backup
+import CommandKit
 import Foundation
 
 /// Names a backup.
@@ -14,8 +15,7 @@ struct BackupOptions: ParsableArguments {
     var backup: String
 
     @Option(
-        help: "File with the backup's encryption key, at least 32 bytes. Required for a bucket.",
-        completion: .file())
+        path: .file, help: "File with the backup's encryption key, at least 32 bytes. Required for a bucket.")
     var keyFile: String?
 
     func address() throws -> BackupAddress {

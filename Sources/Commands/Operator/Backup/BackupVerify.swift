@@ -1,5 +1,6 @@
 import ArgumentParser
 import Backup
+import CommandKit
 import Foundation
 import Node
 import NodeConfig
@@ -18,8 +19,8 @@ struct BackupVerify: AsyncParsableCommand {
     @OptionGroup var generation: GenerationOption
 
     @Option(
-        help: "Directory with room for one partition, unencrypted. (default: $TMPDIR or /tmp)",
-        completion: .directory)
+        path: .directory,
+        help: "Directory with room for one partition, unencrypted. (default: $TMPDIR or /tmp)")
     var scratch: String?
 
     @Flag(help: "Print the result as JSON.")

@@ -16,7 +16,8 @@ struct RepeatOptions: ParsableArguments {
     var repeats: Bool?
 
     @Option(
-        help: ArgumentHelp("Repeat nothing about this target in the list; may be repeated.", valueName: "id"))
+        help: ArgumentHelp(
+            "Repeat nothing about this ID in the column 'target'; may be repeated.", valueName: "id"))
     var except: [String] = []
 
     func validate() throws {
@@ -35,10 +36,7 @@ struct RepeatOptions: ParsableArguments {
         }
         // A mistyped ID would erase the very person whom the restore is for.
         if let unknown = except.first(where: { id in !items.contains { $0.target == id } }) {
-            throw CommandFailure(
-                .usage,
-                "--except names '\(unknown.printable)', which no newer generation has changed; nothing was restored"
-            )
+            throw CommandFailure(.usage, Self.complaint(about: unknown, items.map { ($0.target, $0.name) }))
         }
         if offered.count < items.count {
             note(
@@ -67,6 +65,24 @@ struct RepeatOptions: ParsableArguments {
                         == "yes"
                 })
         }
+    }
+
+    /// Why an `--except` matches nothing. Anybody can choose a name, so a name only gets a hint.
+    static func complaint(about typed: String, _ items: [(target: String, name: String?)]) -> String {
+        let wanted = typed.lowercased()
+        let similar = items.filter {
+            $0.target.lowercased() == wanted || $0.name?.lowercased().contains(wanted) == true
+        }
+        let hints = Set(similar.map { "--except \($0.target)" + ($0.name.map { " for '\($0)'" } ?? "") })
+            .sorted()
+        let advice =
+            items.isEmpty
+            ? "There is nothing to repeat, so leave --except out."
+            : "It takes one ID from the column 'target' above, not a name or a username."
+        return
+            ("--except names '\(typed)', which is not the ID of anything that a newer generation has changed; "
+            + "nothing was restored. \(advice)"
+            + (hints.isEmpty ? "" : " Did you mean \(hints.prefix(5).joined(separator: ", or "))?")).printable
     }
 
     private static func label(_ item: NewerGenerations.Item) -> String {

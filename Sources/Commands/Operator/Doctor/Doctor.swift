@@ -12,10 +12,12 @@ struct Doctor: AsyncParsableCommand {
             Exits with 1 if any check fails. Run it as root: it signs a token for a temporary user, and erases that user afterward.
             """)
 
-    @Option(name: [.short, .long], help: "The node's YAML file.")
+    @Option(name: [.short, .long], path: .file, help: "The node's YAML file.")
     var config = PackagedService.file
 
-    @Option(help: "PEM file with the CA certificate, if the public address has a private one.")
+    @Option(
+        path: .optionalFile,
+        help: "PEM file with the CA certificate, if the public address has a private one.")
     var ca: String?
 
     @Flag(help: "Print the results as JSON.")

@@ -1,0 +1,58 @@
+import ArgumentParser
+import NodeConfig
+
+/// What a path on the command line names. Declare one as `@Option(path: .file, help: "...")`.
+package enum PathArgument: Sendable {
+    case file
+    /// A file that may be given as an empty string, for none.
+    case optionalFile
+    case directory
+    /// A file that the command writes when its work is done.
+    case output
+
+    fileprivate var completion: CompletionKind { self == .directory ? .directory : .file() }
+
+    @Sendable package func resolve(_ typed: String) throws -> String {
+        if self == .optionalFile, typed.isEmpty { return typed }
+        do throws(FileFailure) {
+            let path = try TypedPath.onThisHost.resolve(typed)
+            if self == .directory { _ = try TypedPath.absolute(path) }
+            if self == .output { try TextFile.checkOutput(path) }
+            return path
+        } catch {
+            throw ValidationError(error.description)
+        }
+    }
+}
+
+extension Option where Value == String? {
+    package init(name: NameSpecification = .long, path: PathArgument, help: ArgumentHelp) {
+        self.init(name: name, help: help, completion: path.completion, transform: path.resolve)
+    }
+}
+
+extension Option where Value == String {
+    package init(name: NameSpecification = .long, path: PathArgument, help: ArgumentHelp) {
+        self.init(name: name, help: help, completion: path.completion, transform: path.resolve)
+    }
+
+    package init(
+        wrappedValue: String, name: NameSpecification = .long, path: PathArgument, help: ArgumentHelp
+    ) {
+        self.init(
+            wrappedValue: wrappedValue, name: name, help: help, completion: path.completion,
+            transform: path.resolve)
+    }
+}
+
+extension Argument where Value == String {
+    package init(path: PathArgument, help: ArgumentHelp) {
+        self.init(help: help, completion: path.completion, transform: path.resolve)
+    }
+}
+
+extension Argument where Value == [String] {
+    package init(path: PathArgument, help: ArgumentHelp) {
+        self.init(help: help, completion: path.completion, transform: path.resolve)
+    }
+}
