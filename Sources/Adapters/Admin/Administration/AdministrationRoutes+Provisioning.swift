@@ -29,9 +29,16 @@ extension AdministrationRoutes {
 
     private func importPeople(_ request: Request, _ context: AdminContext) async throws -> Response {
         let body = try await request.object(
-            allowing: ["people", "file", "dry_run", "sync", "force", "plan"], bytesMax: Self.importBytesMax)
+            allowing: ["people", "file", "dry_run", "sync", "force", "plan"] + ImportFile.options,
+            bytesMax: Self.importBytesMax)
         let audit = source.auditEntry("user.import", "", context)
-        guard body.has("file") else { return Self.answer(try await source.importPeople(body, audit: audit)) }
+        guard body.has("file") else {
+            if let option = ImportFile.options.first(where: body.has) { throw body.bad(option, "needs file") }
+            return Self.answer(try await source.importPeople(body, audit: audit))
+        }
+        if try body.optionalBool("headings_only") == true {
+            return Self.answer(try ImportFile.headings(body))
+        }
         let file = try ImportFile(body)
         return Self.answer(try file.response(try await source.importPeople(file.request, audit: audit)))
     }

@@ -6,34 +6,54 @@ import Vocabulary
 
 /// An import whose request has a CSV file instead of rows, as the console sends it.
 struct ImportFile {
+    /// The fields of a request that say how to read its file.
+    static let options = ["columns", "encoding", "headings_only"]
+
     /// The same request with the file's rows.
     let request: BodyObject
-    private let ignored: [String]
+    private let sheet: PeopleSheet
 
     init(_ body: BodyObject) throws {
-        guard !body.has("people") else { throw body.bad("file", "cannot be combined with people") }
-        let text = try body.optionalText("file", bytesMax: .max) ?? ""
-        guard let bytes = Base64.decode(text.utf8) else { throw body.bad("file", "must be base64") }
-        guard bytes.count <= PeopleSheet.bytesMax else { throw body.bad("file", "is larger than 2 MiB") }
-        let sheet: PeopleSheet
-        do throws(SheetFailure) {
-            sheet = try PeopleSheet(bytes)
-        } catch {
-            throw Refusal(.invalidRequest, "nobody was imported: \(error.description)")
-        }
+        sheet = try Self.read(body, PeopleSheet.init)
         var fields: [String: Any] = ["people": sheet.rows]
         for flag in ["dry_run", "sync", "force"] { fields[flag] = try body.optionalBool(flag) }
         fields["plan"] = try body.optionalText("plan", bytesMax: 64)
         request = try BodyObject(Array(try JSONSerialization.data(withJSONObject: fields)))
-        ignored = sheet.ignored
     }
 
-    /// Adds what the command prints: the ignored columns, and the CSV with the links.
+    /// The response to `headings_only`, from which the console lets the operator choose columns.
+    static func headings(_ body: BodyObject) throws -> [UInt8] {
+        let table = try read(body) { bytes, options in
+            try SheetTable(try SpreadsheetText.decode(bytes, as: options.encoding).text, named: [])
+        }
+        let headings = table.headings.cells.prefix(table.keys.count).map { String($0.prefix(200)) }
+        return Array(try JSONSerialization.data(withJSONObject: ["headings": headings]))
+    }
+
+    private static func read<Result>(_ body: BodyObject, _ parse: ([UInt8], SheetOptions) throws -> Result)
+        throws
+        -> Result
+    {
+        guard !body.has("people") else { throw body.bad("file", "cannot be combined with people") }
+        let text = try body.optionalText("file", bytesMax: .max) ?? ""
+        guard let bytes = Base64.decode(text.utf8) else { throw body.bad("file", "must be base64") }
+        guard bytes.count <= PeopleSheet.bytesMax else { throw body.bad("file", "is larger than 2 MiB") }
+        do {
+            let options = try SheetOptions(
+                columns: try body.texts("columns", max: SheetField.allCases.count),
+                encoding: try body.optionalText("encoding", bytesMax: 64))
+            return try parse(bytes, options)
+        } catch let failure as SheetFailure {
+            throw Refusal(.invalidRequest, "nobody was imported: \(failure.description)")
+        }
+    }
+
+    /// Adds what the command prints: how the file was read, and the CSV with the links.
     func response(_ json: [UInt8]) throws -> [UInt8] {
         guard var fields = try JSONSerialization.jsonObject(with: Data(json)) as? [String: Any] else {
             throw Refusal.unexpectedResult
         }
-        fields["ignored_columns"] = ignored
+        fields.merge(sheet.report) { $1 }
         fields["csv"] = try JSONDecoder().decode(ImportOutcome.self, from: Data(json)).csv
         return Array(try JSONSerialization.data(withJSONObject: fields, options: .withoutEscapingSlashes))
     }

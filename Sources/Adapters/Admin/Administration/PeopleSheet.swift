@@ -1,3 +1,7 @@
+import ClientProtocol
+import Model
+import TextEncoding
+
 /// The people in a CSV file. The node checks their fields.
 package struct PeopleSheet {
     struct Person: Equatable {
@@ -7,33 +11,30 @@ package struct PeopleSheet {
         var email: String
         var groups: [String]
         var account = ""
+        /// The name, username and e-mail address as releases up to 0.3 read them, if that differs.
+        var earlier: [String: String]?
     }
 
-    private enum Column: String {
-        case name, username, email, groups, account
-
-        /// Ignores case, spaces and punctuation.
-        init?(heading: String) {
-            switch heading.lowercased().filter({ $0.isLetter || $0.isNumber }) {
-            case "name", "fullname", "displayname": self = .name
-            case "username", "login": self = .username
-            case "email", "emailaddress", "mail": self = .email
-            case "groups", "group": self = .groups
-            case "account": self = .account
-            default: return nil
-            }
-        }
+    package struct Skipped {
+        package let line: Int
+        package let name: String
+        package let reason: String
     }
 
     package static let bytesMax = 2 << 20
     static let peopleMax = 2_000
-    /// Titles and notes may fill this many rows above the headings.
-    private static let titleRowsMax = 20
 
     private(set) var people: [Person] = []
+    /// Disabled accounts, and entries that are no people. A sync treats them as not listed.
+    package private(set) var skipped: [Skipped] = []
+    /// What the operator should check.
+    package private(set) var notes: [String] = []
+    private let columns: SheetColumns
+    private let encoding: TextEncoding
+
     /// The headings that mean nothing here.
-    package private(set) var ignored: [String] = []
-    private let hasGroups: Bool
+    package var ignored: [String] { columns.ignored }
+    package var taken: [(field: SheetField, headings: [String])] { columns.taken }
 
     /// `people` in the request. Without a column of groups, a sync must not take everybody out of theirs.
     package var rows: [[String: Any]] {
@@ -42,80 +43,185 @@ package struct PeopleSheet {
                 "line": person.line, "name": person.name, "username": person.username, "email": person.email,
                 "account": person.account,
             ]
-            if hasGroups { row["groups"] = person.groups }
+            if !columns[.groups].isEmpty { row["groups"] = person.groups }
+            row["earlier"] = person.earlier
             return row
         }
     }
 
-    package init(_ bytes: [UInt8]) throws(SheetFailure) {
-        let rows = try Self.table(in: try SpreadsheetText.decode(bytes))
-        let headings = rows[0]
-        var places: [Column: Int] = [:]
-        for (place, heading) in headings.cells.enumerated() where !heading.isEmpty {
-            guard let column = Column(heading: heading) else {
-                ignored.append(heading)
-                continue
-            }
-            guard places.updateValue(place, forKey: column) == nil else {
-                throw SheetFailure(
-                    "line \(headings.line) has two columns for '\(column.rawValue)'; remove one")
-            }
+    /// How the file was read, as fields of the response.
+    package var report: [String: Any] {
+        [
+            "columns": Dictionary(uniqueKeysWithValues: taken.map { ($0.field.rawValue, $0.headings) }),
+            "ignored_columns": ignored, "encoding": encoding.name, "notes": notes,
+            "skipped": skipped.map {
+                ["line": $0.line, "name": $0.name, "reason": $0.reason] as [String: Any]
+            },
+        ]
+    }
+
+    package init(_ bytes: [UInt8], _ options: SheetOptions) throws(SheetFailure) {
+        let file = try SpreadsheetText.decode(bytes, as: options.encoding)
+        let table = try SheetTable(file.text, named: Array(options.columns.values))
+        encoding = file.encoding
+        do { columns = try SheetColumns(table, named: options.columns) } catch {
+            guard file.isGuess, !table.headings.cells.joined().allSatisfy(\.isASCII) else { throw error }
+            throw SheetFailure(
+                "\(error). The file is not UTF-8; if these look wrong, name its encoding with --encoding")
         }
-        hasGroups = places[.groups] != nil
-        // Joined files repeat their headings.
-        for row in rows.dropFirst() where row.cells != headings.cells {
-            guard row.cells.dropFirst(headings.cells.count).allSatisfy({ $0.isEmpty }) else {
+        let earlier = [SheetField.name, .username, .email].compactMap { field in
+            columns.earlierPlace(of: field).map { (field.rawValue, $0) }
+        }
+        for row in table.rows {
+            guard row.cells.dropFirst(table.headings.cells.count).allSatisfy({ $0.isEmpty }) else {
                 throw SheetFailure(
                     "line \(row.line) has more cells than there are headings; put quotes around a cell that contains the separator"
                 )
             }
-            func cell(_ column: Column) -> String {
-                guard let place = places[column], place < row.cells.count else { return "" }
-                return row.cells[place]
+            guard var person = try read(row) else { continue }
+            let before = Dictionary(uniqueKeysWithValues: earlier.map { ($0, row[$1]) }).filter {
+                !$1.isEmpty
             }
-            // A rule or a code fence around a pasted table.
-            let name = cell(.name)
-            if !name.isEmpty, name.allSatisfy({ $0.isASCII && !$0.isLetter && !$0.isNumber }) {
-                throw SheetFailure("line \(row.line) has a name without letters; correct or remove it")
+            let now = ["name": person.name, "username": person.username, "email": person.email].filter {
+                !$1.isEmpty
             }
-            let groups = cell(.groups).split(whereSeparator: { ",;|\n".contains($0) })
-                .map { SpreadsheetText.cleaned(String($0)) }.filter { !$0.isEmpty }
-            people.append(
-                Person(
-                    line: row.line, name: name, username: cell(.username), email: cell(.email),
-                    groups: groups, account: cell(.account)))
+            if before["name"] != nil, before != now { person.earlier = before }
+            people.append(person)
+            if people.count > Self.peopleMax {
+                throw SheetFailure("there are more than \(Self.peopleMax) people; split the file")
+            }
         }
         if people.isEmpty {
-            throw SheetFailure("there is nobody below the headings in line \(headings.line)")
+            let cause = skipped.first.map { " who can be imported (line \($0.line): \($0.reason))" } ?? ""
+            throw SheetFailure("there is nobody below the headings in line \(table.headings.line)\(cause)")
         }
-        if people.count > Self.peopleMax {
-            throw SheetFailure("there are more than \(Self.peopleMax) people; split the file")
+        if file.isGuess { try checkGuess() }
+        if let stated = options.encoding, stated != encoding {
+            notes.append("the file is in \(encoding.name), so it was not read as \(stated.name)")
         }
+        try checkLostLetters(isFromPowerShell: file.text.starts(with: "#TYPE ".unicodeScalars))
     }
 
-    /// The rows from the headings on. The delimiter is the one that yields the most known headings.
-    private static func table(in text: [Unicode.Scalar]) throws(SheetFailure) -> [SpreadsheetText.Row] {
-        var best: [SpreadsheetText.Row] = []
-        var bestScore = 0
-        var openQuote: Int?
-        for delimiter in ",;\t|".unicodeScalars where delimiter == "," || text.contains(delimiter) {
-            let parsed = SpreadsheetText.rows(text, delimiter: delimiter)
-            for (index, row) in parsed.rows.prefix(titleRowsMax + 1).enumerated() {
-                let columns = Set(row.cells.compactMap { Column(heading: $0) })
-                // In "name;" the semicolon is a delimiter, not punctuation.
-                let score = 2 * columns.count + (row.cells.count > 1 ? 1 : 0)
-                guard columns.contains(.name), score > bestScore else { continue }
-                best = Array(parsed.rows[index...])
-                bestScore = score
-                openQuote = parsed.openQuote
+    /// `nil` if the row is skipped.
+    private mutating func read(_ row: SpreadsheetText.Row) throws(SheetFailure) -> Person? {
+        let name = name(in: row)
+        if let reason = exclusion(of: row) {
+            skipped.append(Skipped(line: row.line, name: name, reason: reason))
+            return nil
+        }
+        // Address books keep firms and bare addresses. In a list that somebody typed, a missing name is a mistake.
+        if name.isEmpty, columns[.name].count + columns[.firstName].count + columns[.lastName].count > 1 {
+            skipped.append(Skipped(line: row.line, name: cell(.email, row), reason: "the name is empty"))
+            return nil
+        }
+        // A rule or a code fence around a pasted table.
+        if !name.isEmpty, name.allSatisfy({ $0.isASCII && !$0.isLetter && !$0.isNumber }), !name.contains("?")
+        {
+            throw SheetFailure("line \(row.line) has a name without letters; correct or remove it")
+        }
+        return Person(
+            line: row.line, name: name, username: username(in: row), email: email(in: row),
+            groups: Self.groups(in: cell(.groups, row)), account: cell(.account, row))
+    }
+
+    private func cell(_ field: SheetField, _ row: SpreadsheetText.Row) -> String {
+        columns[field].lazy.map { row[$0] }.first { !$0.isEmpty } ?? ""
+    }
+
+    private func name(in row: SpreadsheetText.Row) -> String {
+        let (whole, first, last) = (cell(.name, row), cell(.firstName, row), cell(.lastName, row))
+        if first.isEmpty || last.isEmpty { return whole.isEmpty ? first + last : whole }
+        // An LDAP entry's cn is often its login.
+        if columns[.name].contains(where: { !row[$0].isEmpty && columns.key($0) != "cn" }) { return whole }
+        let isEastAsian = (first + last).unicodeScalars.allSatisfy {
+            $0.properties.isIdeographic || (0x3005...0x30FF).contains($0.value)
+                || (0xAC00...0xD7A3).contains($0.value)
+        }
+        if isEastAsian { return last + first }
+        return columns.key(columns[.lastName][0]) == "vezeteknev" ? "\(last) \(first)" : "\(first) \(last)"
+    }
+
+    private mutating func exclusion(of row: SpreadsheetText.Row) -> String? {
+        for field in [SheetField.enabled, .disabled, .status] {
+            for place in columns[field] {
+                let excludes = AccountState.excludes(
+                    row[place], in: field, key: columns.key(place), isNamed: columns.isNamed(field))
+                if excludes == false { continue }
+                let fact =
+                    "'\(columns.heading(place))' is \(row[place].isEmpty ? "empty" : "'\(row[place].prefix(80))'")"
+                if excludes == true { return fact }
+                notes.append(
+                    "line \(row.line): \(fact), which is neither yes nor no, so the row counts as enabled")
             }
         }
-        if let openQuote { throw SheetFailure("line \(openQuote) has a quote that is never closed") }
-        guard !best.isEmpty else {
-            throw SheetFailure(
-                "no column is called 'name'; start with a row of headings, such as name,username,email,groups"
-            )
+        return nil
+    }
+
+    /// Other systems allow logins that Martlet does not. Nobody needs one, so it is left out.
+    private mutating func username(in row: SpreadsheetText.Row) -> String {
+        guard let place = columns[.username].first(where: { !row[$0].isEmpty }) else { return "" }
+        let typed = row[place]
+        let isForeign = !columns.isOwn(place) || typed.dropFirst().contains("@")
+        guard isForeign, Username(typed.withoutHandleSign) == nil else { return typed }
+        notes.append("line \(row.line): '\(typed.prefix(80))' cannot be a username here, and is left out")
+        return ""
+    }
+
+    /// Exchange's own addresses (`/o=...`) and the principal names of Entra's guests receive no mail.
+    private mutating func email(in row: SpreadsheetText.Row) -> String {
+        // Google Contacts joins several addresses.
+        let cells = columns[.email].compactMap { place in
+            row[place].split(separator: " ::: ").first.map { (text: String($0), isOwn: columns.isOwn(place)) }
         }
-        return best
+        let usable = cells.first { text, isOwn in
+            !text.hasPrefix("/") && !text.contains("#EXT#") && (isOwn || text.contains("@"))
+        }
+        if usable == nil, let text = cells.first?.text {
+            notes.append("line \(row.line): '\(text.prefix(80))' is not an e-mail address, and is left out")
+        }
+        return usable?.text ?? ""
+    }
+
+    private static func groups(in cell: String) -> [String] {
+        // Active Directory's memberOf: CN=Sales,OU=Groups,DC=example;CN=...
+        let isDistinguished = cell.prefix(3).uppercased() == "CN="
+        let names =
+            isDistinguished
+            ? cell.matches(of: /(?:^|[;|\n])\s*[Cc][Nn]=((?:\\+.|[^,;\\])+)/).map {
+                $0.1.filter { $0 != "\\" }
+            }
+            : cell.split(whereSeparator: { ",;|\n".contains($0) }).map { String($0) }
+        return names.map(SpreadsheetText.cleaned).filter { !$0.isEmpty }
+    }
+
+    private mutating func checkGuess() throws(SheetFailure) {
+        let text = WesternText(
+            people.flatMap { person in
+                ([person.name, person.username, person.email] + person.groups).map { (person.line, $0) }
+            })
+        guard let first = text.samples.first else { return }
+        guard text.isPlausible else {
+            let choices = WesternText.readings(of: first.text) + ["windows-1252 (as shown)"]
+            throw SheetFailure(
+                "the file is not UTF-8, and '\(first.text.prefix(40))' in line \(first.line) does not look like "
+                    + "Windows-1252; save the sheet as CSV UTF-8, or name its encoding with --encoding, such as "
+                    + choices.joined(separator: ", "))
+        }
+        let shown = text.samples.prefix(3).map { "'\($0.text.prefix(64))'" }.joined(separator: ", ")
+        notes.append(
+            "the file is not UTF-8, and was read as windows-1252: \(shown). If that is wrong, name its encoding with --encoding"
+        )
+    }
+
+    /// A program that saves in a smaller character set writes a question mark for each letter that it lacks.
+    private mutating func checkLostLetters(isFromPowerShell: Bool) throws(SheetFailure) {
+        let marked = people.filter { $0.name.contains("?") }
+        let hopeless = marked.first { !$0.name.contains { $0.isLetter || $0.isNumber } }
+        guard let person = hopeless ?? marked.first else { return }
+        let problem =
+            "line \(person.line) has the name '\(person.name.prefix(64))', which may have lost letters; "
+        if isFromPowerShell { throw SheetFailure(problem + "export it again with Export-Csv -Encoding UTF8") }
+        if hopeless != nil { throw SheetFailure(problem + "save the original as CSV UTF-8") }
+        notes.append(problem + "if so, save the original as CSV UTF-8")
     }
 }

@@ -1,5 +1,6 @@
 import Foundation
 import NodeConfig
+import TextEncoding
 
 /// Why a file is not a table of people.
 package struct SheetFailure: Error, CustomStringConvertible {
@@ -16,32 +17,35 @@ enum SpreadsheetText {
         var cells: [String]
     }
 
-    /// Windows-1252 differs from Latin-1 only at 0x80 to 0x9F.
-    private static let windows1252 = Array(
-        "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8D}Ž\u{8F}\u{90}‘’“”•–—˜™š›œ\u{9D}žŸ".unicodeScalars)
-
-    /// Decodes UTF-8, UTF-16 or Windows-1252. All lines end with a line feed afterwards.
-    static func decode(_ original: [UInt8]) throws(SheetFailure) -> [Unicode.Scalar] {
-        let bytes = TextFile.utf8(original)
-        if bytes.starts(with: [0x50, 0x4B, 3, 4]) || bytes.starts(with: [0xD0, 0xCF]) || bytes.contains(0) {
+    /// All lines end with a line feed afterwards. Without a stated encoding, what is not Unicode is guessed to be
+    /// Windows-1252.
+    static func decode(_ original: [UInt8], as stated: TextEncoding?) throws(SheetFailure)
+        -> (text: [Unicode.Scalar], encoding: TextEncoding, isGuess: Bool)
+    {
+        let certain = unicodeEncoding(of: original, stated: stated)
+        var encoding = certain ?? stated ?? .utf8
+        var scalars = Array(encoding.decode(original).unicodeScalars)
+        if original.starts(with: [0x50, 0x4B, 3, 4]) || original.starts(with: [0xD0, 0xCF, 0x11, 0xE0])
+            || scalars.contains("\0")
+        {
             throw SheetFailure("this is not a text file; save the sheet as CSV")
         }
-        var scalars = Array(String(decoding: bytes, as: UTF8.self).unicodeScalars)
-        if String(validating: bytes, as: UTF8.self) == nil {
-            // Windows-1252 forms valid UTF-8 only by rare accident.
-            let invalid = scalars.count { $0 == "\u{FFFD}" }
-            if scalars.count(where: { !$0.isASCII }) < 2 * invalid {
-                scalars = bytes.map {
-                    (0x80..<0xA0).contains($0) ? windows1252[Int($0) - 0x80] : Unicode.Scalar($0)
-                }
-            }
+        // Windows-1252 forms valid UTF-8 only by rare accident.
+        let isGuess =
+            stated == nil && encoding == .utf8 && certain == nil
+            && scalars.count(where: { !$0.isASCII }) < 2 * scalars.count { $0 == "\u{FFFD}" }
+        if isGuess {
+            encoding = .windows1252
+            let mark = TextEncoding.byteOrderMark(in: original)?.count ?? 0
+            scalars = Array(encoding.decode(original.dropFirst(mark)).unicodeScalars)
         }
         var text: [Unicode.Scalar] = []
         var line = 1
         for (index, scalar) in scalars.enumerated() {
             if scalar == "\u{FFFD}" {
                 throw SheetFailure(
-                    "line \(line) has a damaged character; correct it, and save the sheet as CSV UTF-8")
+                    "line \(line) has a damaged character; correct it, and save the sheet as CSV UTF-8. If the file is not "
+                        + "in \(encoding.name), name its encoding with --encoding")
             }
             // Old tools end a file with Control-Z.
             if scalar == "\u{1A}" || scalar == "\u{FEFF}" { continue }
@@ -49,7 +53,19 @@ enum SpreadsheetText {
             if scalar == "\r" || scalar == "\n" { line += 1 }
             text.append(scalar == "\r" ? "\n" : scalar)
         }
-        return text
+        return (text, encoding, isGuess)
+    }
+
+    /// The encoding that the bytes themselves show, whatever the operator has stated.
+    private static func unicodeEncoding(of bytes: [UInt8], stated: TextEncoding?) -> TextEncoding? {
+        if let mark = TextEncoding.byteOrderMark(in: bytes), mark.encoding != .utf8 { return mark.encoding }
+        if stated == .utf16LittleEndian || stated == .utf16BigEndian { return nil }
+        // Without a mark, UTF-16 shows in the zeros between ASCII characters.
+        for zero in 0...1
+        where bytes.count >= 8 && (0..<8).allSatisfy({ (bytes[$0] == 0) == ($0 % 2 == zero) }) {
+            return zero == 0 ? .utf16BigEndian : .utf16LittleEndian
+        }
+        return bytes.contains { $0 >= 0x80 } && String(validating: bytes, as: UTF8.self) != nil ? .utf8 : nil
     }
 
     /// The rows that are not empty, with cleaned cells. Stops at a quote that is never closed, and returns its line.

@@ -46,13 +46,27 @@ struct ImportMatcher: Sendable {
         }
         if let profile = status.profile {
             // A username alone may have been meant for somebody else in another file.
-            if row.email == nil, status.offer != nil, !row.hasName(of: profile) {
+            if row.email == nil, status.offer != nil, !row.hasName(of: profile), !row.hadName(of: profile) {
                 return .problem(
                     "the user \(user) was imported with this username, but is called '\(profile.name)'")
             }
         } else if row.account != .new {
+            if let match = try await matchAsEarlier(row) { return match }
             if let match = try await matchByEmail(row) { return match }
             if let match = try await matchByUsername(row) { return match }
+        }
+        return .account(user, status)
+    }
+
+    /// A file that is now read more fully must not give its people second accounts.
+    private func matchAsEarlier(_ row: ImportRow) async throws -> Match? {
+        guard let identity = row.earlier?.identity, identity != row.identity else { return nil }
+        let (user, status) = try await cluster.imported(identity)
+        guard let profile = status.profile else { return nil }
+        if status.offer != nil, !row.hasName(of: profile), !row.hadName(of: profile) {
+            return .problem(
+                "the user \(user) was imported with these cells, but is called '\(profile.name)'; "
+                    + Self.advice(user, otherwise: "write 'new' there"))
         }
         return .account(user, status)
     }
@@ -113,5 +127,9 @@ struct ImportMatcher: Sendable {
 extension ImportRow {
     fileprivate func hasName(of profile: UserProfile) -> Bool {
         Self.comparable(profile.name) == Self.comparable(name)
+    }
+
+    fileprivate func hadName(of profile: UserProfile) -> Bool {
+        earlier.map { Self.comparable($0.name) } == Self.comparable(profile.name)
     }
 }

@@ -25,6 +25,8 @@ struct ImportRow: Sendable {
     /// False if the file has no such column. A sync then takes the person out of no group.
     var namesGroups = false
     var account: Account?
+    /// What an import made of the same cells when it knew fewer headings.
+    var earlier: (name: String, identity: String)?
 
     /// What recognises the person in a later import.
     var identity: String {
@@ -50,7 +52,13 @@ struct ImportRow: Sendable {
         for (index, object) in try body.objects("people", max: countMax).enumerated() {
             let line = Int(try object.optionalInteger("line", in: 1...1_000_000_000) ?? Int64(index + 1))
             do throws(Refusal) {
-                let row = try parse(object, line: line, limits)
+                var row = try parse(object, line: line, limits)
+                // A row that was refused then has no account.
+                if let cells = try object.optionalObject("earlier"),
+                    let old = try? parse(cells, line: line, limits)
+                {
+                    row.earlier = (old.name, old.identity)
+                }
                 if let key = row.usernameIdentity, let first = firstLines[key] {
                     throw bad("has the same username as line \(first)")
                 }

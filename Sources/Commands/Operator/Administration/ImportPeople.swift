@@ -15,12 +15,24 @@ struct ImportPeople: AsyncParsableCommand {
             nothing and prints the same links. If a row resembles an existing user, the column 'account' decides: that \
             user's ID, or 'new'.
 
+            Exports of directories and address books work unchanged. The command says which column it took for what. \
+            It skips disabled accounts, so --sync suspends them.
+
             With --sync, the file must list everybody. It prints the plan first, and on a terminal asks before it acts.
             """)
 
     @OptionGroup var options: AdminOptions
     @Argument(path: .file, help: "The CSV file, or - for standard input.")
     var file: String
+    @Option(
+        help: ArgumentHelp(
+            "Take this column for a field; may be repeated.",
+            discussion:
+                "The fields are \(SheetField.list). '#3' means the third column. Without a heading, no column is taken.",
+            valueName: "field=heading"))
+    var column: [String] = []
+    @Option(help: "The encoding of a file that is not Unicode, such as windows-1250.")
+    var encoding: String?
     @Flag(help: "Check the file and show what would happen.")
     var dryRun = false
     @Flag(help: "Also suspend imported people who are no longer listed, and follow changed groups.")
@@ -32,11 +44,14 @@ struct ImportPeople: AsyncParsableCommand {
 
     func validate() throws {
         if force, !sync { throw ValidationError("--force needs --sync") }
+        do { _ = try SheetOptions(columns: column, encoding: encoding) } catch {
+            throw ValidationError(error.description.printable)
+        }
     }
 
     func run() async throws {
         let sheet = try readSheet()
-        for heading in sheet.ignored { Self.note("ignoring the column '\(heading)'") }
+        Self.describe(sheet)
         var fields: [String: Any] = ["people": sheet.rows, "dry_run": dryRun]
         if sync {
             fields["sync"] = true
@@ -44,11 +59,12 @@ struct ImportPeople: AsyncParsableCommand {
             if !dryRun { fields["plan"] = try await agreeOnPlan(fields) }
         }
         let text = try await send(fields)
-        if options.json { return print(text) }
+        if options.json { return print(try Self.adding(sheet.report, to: text)) }
         let outcome = try options.decode(ImportOutcome.self, from: text)
         print(outcome.csv, terminator: "")
         if dryRun || !sync { describeChanges(outcome, isDone: !dryRun) }
-        Self.note((dryRun ? "dry run, nothing was changed: " : "") + Self.summary(outcome))
+        let skipped = sheet.skipped.isEmpty ? "" : "; \(sheet.skipped.count) skipped"
+        Self.note((dryRun ? "dry run, nothing was changed: " : "") + Self.summary(outcome) + skipped)
         if dryRun, outcome.sync?.needs_force == true {
             Self.note("That is more than a tenth, and needs --force.")
         }
@@ -98,10 +114,29 @@ struct ImportPeople: AsyncParsableCommand {
             }
         }
         do throws(SheetFailure) {
-            return try PeopleSheet(bytes)
+            return try PeopleSheet(bytes, try SheetOptions(columns: column, encoding: encoding))
         } catch {
-            throw CommandFailure(.failed, "\(file): \(error.description). Nobody was imported.")
+            throw CommandFailure(.failed, "\(file): \(error.description.printable). Nobody was imported.")
         }
+    }
+
+    private static func describe(_ sheet: PeopleSheet) {
+        for heading in sheet.ignored { note("ignoring the column '\(heading)'") }
+        for (field, headings) in sheet.taken {
+            note("taking \(field.rawValue) from " + headings.map { "'\($0)'" }.joined(separator: ", then "))
+        }
+        for row in sheet.skipped {
+            note("skipping line \(row.line)\(row.name.isEmpty ? "" : ", '\(row.name)'"): \(row.reason)")
+        }
+        for text in sheet.notes { note("note: " + text) }
+    }
+
+    /// Appends fields to a JSON object, whose own text stays as the node wrote it.
+    private static func adding(_ fields: [String: Any], to object: String) throws -> String {
+        guard let end = object.lastIndex(of: "}") else { return object }
+        let more = try JSONSerialization.data(
+            withJSONObject: fields, options: [.sortedKeys, .withoutEscapingSlashes])
+        return object[..<end] + "," + String(decoding: more.dropFirst(), as: UTF8.self)
     }
 
     private func describeChanges(_ outcome: ImportOutcome, isDone: Bool) {
