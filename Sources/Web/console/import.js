@@ -21,6 +21,7 @@ import {
   section,
   tag,
 } from "./dom.js";
+import { inConsoleWords, readingOptions, readingReport } from "./import-options.js";
 
 /** In base64, an administrator's file must fit into a request of the client port. */
 const FILE_KB_MAX = isAdministrator ? 700 : 2_000;
@@ -43,7 +44,7 @@ function link({ user_id, group_id, name }) {
 }
 
 /** Everything that an import changes, with what it takes away first. @param {Json} outcome @returns {Child[][]} */
-function changes({ people: rows, groups, sync }) {
+function changes({ people: rows, groups, sync, skipped }) {
   /** @type {(list: Json[] | undefined, cells: (each: Json) => Child[]) => Child[][]} */
   const each = (list = [], cells) => list.map(cells);
   /** @param {(row: Json) => boolean} isWanted @returns {Json[]} */
@@ -58,6 +59,7 @@ function changes({ people: rows, groups, sync }) {
     ...(sync?.removed ?? []).flatMap((/** @type {Json} */ group) =>
       each(group.people, (person) => [link(person), tag("Remove", "bad"), el("span", {}, "From ", link(group))])
     ),
+    ...each(skipped, (row) => [isolated(row.name), tag("Skip", "wait"), isolated(`Line ${row.line}: ${row.reason}`)]),
     ...each(listed((row) => row.unsuspended), (person) => [link(person), tag("Unsuspend", "good"), "Listed again"]),
     ...each(groups.filter((/** @type {Json} */ group) => group.added), (group) => [
       link(group),
@@ -84,8 +86,8 @@ function summary(outcome) {
   /** @type {[string, Child][]} */
   const figures = [["New", created], ["Already here", outcome.people.length - created]];
   if (outcome.sync) figures.push(["Suspended", `${outcome.sync.suspended.length} of ${outcome.sync.imported}`]);
-  const ignored = outcome.ignored_columns.join(", ");
-  return [facts(figures), ignored && note("Ignored columns: ", isolated(ignored))];
+  if (outcome.skipped.length) figures.push(["Skipped", outcome.skipped.length]);
+  return [facts(figures), ...readingReport(outcome)];
 }
 
 /** @param {Json} outcome */
@@ -140,21 +142,27 @@ export async function importPage() {
   const sync = el("input", { type: "checkbox" });
   const submit = el("button", { className: "button" }, "Show the plan");
   const status = el("div", {});
+  const content = () => base64(/** @type {FileList} */ (file.files)[0]);
+  const options = readingOptions(async (encoding) =>
+    (await request("POST", "/users", { file: await content(), encoding, headings_only: true })).headings
+  );
+  file.onchange = options.reload;
   const form = el(
     "form",
     { className: "step" },
     el(
       "p",
       {},
-      "The file needs a column “name”, and may have “username”, “email” and “groups”. Each new person gets a link to " +
-        "sign in.",
+      "Choose the export of a directory or an address book, or a list with the column “name” and perhaps “username”, " +
+        "“email” and “groups”. Each new person gets a link to sign in.",
     ),
     el("label", {}, "CSV file", file),
+    options.element,
     el(
       "label",
       { className: "choice" },
       sync,
-      "The file lists everybody: suspend imported people who are missing, and follow changed groups",
+      "The file lists everybody: suspend imported people who are missing or disabled, and follow changed groups",
     ),
     status,
     actions(submit),
@@ -177,13 +185,15 @@ export async function importPage() {
     status.replaceChildren();
     if (isPlanShown) show(undefined, false);
     try {
-      const body = { file: await base64(/** @type {FileList} */ (file.files)[0]), sync: sync.checked };
+      const body = { file: await content(), ...await options.chosen(), sync: sync.checked };
       const plan = await send({ ...body, dry_run: true });
       /** @param {boolean} force */
       const run = async (force) => show(resultView(await send({ ...body, force, plan: plan.sync?.plan })), false);
       show(planView(plan, run), true);
     } catch (error) {
-      status.replaceChildren(problem(error));
+      const text = error instanceof Error ? error.message : String(error);
+      if (inConsoleWords(text) !== text) options.element.open = true;
+      status.replaceChildren(problem(inConsoleWords(text)));
     }
   };
   return [section("Import people", controls), output];
