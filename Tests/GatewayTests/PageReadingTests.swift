@@ -24,6 +24,7 @@ import Testing
         "<!-- <meta charset=utf-8> --><meta content='charset=gbk'><meta charset=koi8-r><meta charset=gbk>",
         "<?xml version='1.0' encoding='koi8-r'?>",
         "<?xml version='1.0' encoding='gbk'?><meta charset=koi8-r>",
+        "<script>document.write('<meta charset=koi8-r>')</script>",
         String(repeating: " ", count: 2_000) + "<meta charset=koi8-r>",
     ])
     func theMarkupDeclaresAnEncoding(_ markup: String) {

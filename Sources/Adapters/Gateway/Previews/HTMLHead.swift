@@ -27,12 +27,18 @@ struct HTMLHead {
         case language = "<html lang>"
     }
 
+    enum Mode {
+        case html, xml
+        /// The search for an encoding at the start of a page, which also looks into scripts.
+        case prescan
+    }
+
     /// The first values of each key that are not blank, in the page's encoding.
     private(set) var values: [Key: [ArraySlice<UInt8>]] = [:]
     /// From the first `meta` element that names a known one.
     private(set) var encoding: TextEncoding?
     private var rest: ArraySlice<UInt8>
-    private let isXML: Bool
+    private let mode: Mode
     private var isInNoscript = false
     private var labelsLeft = 8
 
@@ -42,8 +48,8 @@ struct HTMLHead {
     /// Longer names of elements, attributes and properties are of no interest.
     private static let nameBytesMax = 64
 
-    init(_ html: [UInt8], isXML: Bool) {
-        self.isXML = isXML
+    init(_ html: [UInt8], mode: Mode) {
+        self.mode = mode
         rest = html[...]
         while skip(past: "<") {
             if starts(with: "!--") {
@@ -72,7 +78,7 @@ struct HTMLHead {
             note(.titleElement, start[..<(rest.startIndex - "</title".utf8.count)])
         case "noscript": isInNoscript = true
         case "script", "style", "textarea", "template", "xmp", "noembed", "noframes":
-            if !isXML || !isSelfClosing { _ = skip(past: "</" + name) }
+            if mode == .html || mode == .xml && !isSelfClosing { _ = skip(past: "</" + name) }
         // A drawing has titles of its own.
         case "svg": if !isSelfClosing { _ = skip(past: "</svg") }
         default: break

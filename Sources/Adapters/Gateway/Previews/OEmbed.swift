@@ -5,6 +5,7 @@ import TextEncoding
 /// A site's response to an oEmbed request, in JSON or XML. Its `html` is never used.
 struct OEmbed: Hashable, Sendable {
     private static let valueScalarsMax = 8_192
+    private static let elementsMax = 64
 
     let title: String?
     let author: String?
@@ -19,8 +20,9 @@ struct OEmbed: Hashable, Sendable {
             ?? PageEncoding.declared(in: document.bytes, meta: nil, isXML: true) ?? .utf8
         let text = Array(encoding.decode(document.bytes).utf8)
         let json = try? JSONReader.parse(text)
+        let xml = json == nil ? Self.elements(in: text) : [:]
         func field(_ name: String) -> String? {
-            guard case .object(let object) = json else { return Self.element(name, in: text) }
+            guard case .object(let object) = json else { return xml[name] }
             guard case .string(let value) = object[name] else { return nil }
             return String(String.UnicodeScalarView(value.unicodeScalars.prefix(Self.valueScalarsMax)))
         }
@@ -46,16 +48,29 @@ struct OEmbed: Hashable, Sendable {
         return nil
     }
 
-    private static func element(_ name: String, in xml: [UInt8]) -> String? {
-        guard let root = xml.firstRange(of: "<oembed".utf8),
-            let start = xml[root.upperBound...].firstRange(of: "<\(name)>".utf8)?.upperBound,
-            let end = xml[start...].firstRange(of: "</\(name)>".utf8)?.lowerBound
-        else { return nil }
-        let text = String(decoding: xml[start..<end].prefix(valueScalarsMax), as: UTF8.self)
-            .trimmingCharacters(in: .whitespacesAndNewlines)
-        guard text.hasPrefix("<![CDATA["), text.hasSuffix("]]>") else {
-            return HTMLText.unescaped(text, isAttribute: true)
+    /// The texts of the root's children, which have no children of their own.
+    private static func elements(in xml: [UInt8]) -> [String: String] {
+        var (rest, elements) = (xml[...], [String: String]())
+        func take(upTo end: String) -> String {
+            let marker = Array(end.utf8)
+            let index = rest.indices.first { rest[$0] == marker[0] && rest[$0...].starts(with: marker) }
+            let taken = rest[..<(index ?? rest.endIndex)]
+            rest = rest[taken.endIndex...].dropFirst(marker.count)
+            return String(decoding: taken.prefix(valueScalarsMax), as: UTF8.self)
+                .trimmingCharacters(in: .whitespacesAndNewlines)
         }
-        return String(text.dropFirst("<![CDATA[".count).dropLast("]]>".count))
+        _ = take(upTo: "<oembed")
+        for _ in 0..<elementsMax where !rest.isEmpty {
+            _ = take(upTo: "<")
+            let tag = take(upTo: ">")
+            guard tag.first?.isLetter == true, tag.last != "/" else { continue }
+            let name = String(tag.prefix(32).prefix { !$0.isWhitespace })
+            let text = take(upTo: "</\(name)>")
+            let isVerbatim = text.hasPrefix("<![CDATA[") && text.hasSuffix("]]>")
+            elements[name] =
+                isVerbatim
+                ? String(text.dropFirst(9).dropLast(3)) : HTMLText.unescaped(text, isAttribute: true)
+        }
+        return elements
     }
 }

@@ -55,10 +55,11 @@ struct PageSummary: Hashable, Sendable {
     /// The head, and the encoding of its values.
     static func read(_ html: [UInt8], contentType: String, host: String) -> (HTMLHead, TextEncoding) {
         let isXML = ContentType(contentType).essence == "application/xhtml+xml"
-        let head = HTMLHead(html, isXML: isXML)
+        let head = HTMLHead(html, mode: isXML ? .xml : .html)
+        let meta = head.encoding ?? HTMLHead(Array(html.prefix(1_024)), mode: .prescan).encoding
         let known =
             PageEncoding.certain(html, contentType: contentType)
-            ?? PageEncoding.declared(in: html, meta: head.encoding, isXML: isXML)
+            ?? PageEncoding.declared(in: html, meta: meta, isXML: isXML)
         guard let known else {
             let languages = head.values[.language, default: []].map { String(decoding: $0, as: UTF8.self) }
             let domain = "." + (host.split(separator: ".").last ?? "")
@@ -69,7 +70,7 @@ struct PageSummary: Hashable, Sendable {
         guard ["utf-16le", "utf-16be", "iso-2022-jp", "replacement"].contains(known.name) else {
             return (head, known)
         }
-        return (HTMLHead(Array(known.decode(html).utf8), isXML: isXML), .utf8)
+        return (HTMLHead(Array(known.decode(html).utf8), mode: isXML ? .xml : .html), .utf8)
     }
 
     /// The URL in a value such as `0; url='/new'`.
