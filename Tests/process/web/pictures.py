@@ -143,10 +143,11 @@ async def back_up(cluster: Cluster) -> None:
 
 async def console(stage):
     await back_up(stage.cluster)
+    url = f"http://127.0.0.1:{stage.cluster.admin_port(1)}/"
+    # Opening a window takes enough CPU time to show in the chart of latencies, so it comes first.
+    window = await Window.open(stage.browser, url, width=1100, height=780)
     load = asyncio.create_task(traffic(stage.cluster))
     await asyncio.sleep(TRAFFIC_SECONDS)
-    url = f"http://127.0.0.1:{stage.cluster.admin_port(1)}/"
-    window = await Window.open(stage.browser, url, width=1100, height=780)
     bottom = "document.querySelector('#charts figure')?.closest('section').getBoundingClientRect().bottom"
     await resize(window, 1100, math.ceil(await window.until("the charts are drawn", bottom)) + 14)
     save(await still(window), "console.png")
