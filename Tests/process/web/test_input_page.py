@@ -10,7 +10,7 @@ from javascript import ROOT
 from page_steps import sign_up, start_chat
 from page_users import Stage, picture
 
-pytestmark = pytest.mark.cluster(config={"encryption.default": True})
+pytestmark = pytest.mark.cluster(config={"encryption.default": True, "limits.media_bytes_max": 100_000})
 
 # The content security policy does not let a script fetch a `blob:` URL.
 KEEP_BLOBS = """window.blobs = new Map();
@@ -118,6 +118,17 @@ async def test_warnings_before_sending(stage):
     await page.has(".outbox", False)
     await bob.sees(f"/conversations/{chat}/messages", lambda found: found["messages"][0].get("media"))
     assert [json.loads(message["content"])["text"] for message in (await bob.history(chat))[1:]] == [caption]
+
+
+async def test_an_animation_is_not_shrunk_to_fit_the_limit(module_cluster, browser):
+    stage = Stage(module_cluster, browser)
+    (cleo,) = await stage.users("Cleo")
+    await cleo.group("Choir")
+    page = await cleo.open("Choir")
+    whole, chunk = sample("moving.png"), (100_000).to_bytes(4, "big") + b"fdAT" + bytes(100_004)
+    await page.attach(file(whole[:-12] + chunk + whole[-12:], "long.png", "image/png"))
+    await page.shows("long.png is too large", "[role=alert]")
+    await stage.close()
 
 
 async def test_pastes(stage):

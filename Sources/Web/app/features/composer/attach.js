@@ -46,7 +46,7 @@ export function Outbox({ files, caption, limit, isOriginal, onSend, onClose }) {
     return files.map((file, at) => /** @type {Item} */ ({
       file,
       text: at ? "" : caption,
-      ready: last = last.then(() => prepared(file)),
+      ready: last = last.then(() => prepared(file, limit)),
     }));
   });
   const [at, setAt] = useState(0);
@@ -65,7 +65,9 @@ export function Outbox({ files, caption, limit, isOriginal, onSend, onClose }) {
   const sentBytes = (file, known = results) =>
     isRaw || kindOf(file) !== "image" ? file.size : known.get(file)?.message.files[0].size ?? 0;
   const large = items.find(({ file }) => sentBytes(file) > limit);
-  const risky = isRaw ? [] : items.map(({ file }) => file).filter((file) => results.get(file)?.mayHaveLocation);
+  const risky = isRaw || large
+    ? []
+    : items.map(({ file }) => file).filter((file) => results.get(file)?.mayHaveLocation);
   const remove = () => items.length > 1 ? setItems(items.filter((other) => other !== item)) : onClose();
   /** @param {Event} event */
   const send = async (event) => {

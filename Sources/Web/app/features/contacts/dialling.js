@@ -2,7 +2,7 @@
 
 /** What precedes an extension, in the page's languages and some others. */
 const EXTENSION =
-  /^[,;]?(?:x|#|e?xtn?|extensi[oó]n|int|interno|poste|ramal|anexo|dw|durchwahl|доб|内線|内线|分机|分機|转|تحويلة)[:=]?(\d{1,10})#?$/iu;
+  /^[,;]?(?:x|#|e?xtn?|extensi[oó]n|int|interno|poste|ramal|anexo|dw|durchwahl|доб|内線|内线|分机|分機|转|تحويلة)[:=]?(\d{1,15})(?!\d)(.*)$/iu;
 /** Keys to press once the call is answered. A comma or "p" pauses; a semicolon or "w" waits for the caller. */
 const TONES = /^[,;pw][\d,;pw*#]{0,60}$/i;
 const PARAMETER = /;\s*(?!ext=)([a-z][a-z\d-]*)=([^;]*)/gi;
@@ -23,7 +23,10 @@ export function phoneLink(phone) {
   const [, number, after] = /^(\+?\d{3,20})(?!\d)(.*)$/.exec(withoutSeparators(text.replace(PARAMETER, ""))) ?? [];
   if (!number) return undefined;
   const postDial = withoutSeparators(parameters.get("postd") ?? "").replace(/^(?=[\d*#])/, ",");
-  const extension = EXTENSION.exec(after)?.[1], tones = (extension ? "" : after) + postDial;
+  const [, digits, more] = EXTENSION.exec(after) ?? [];
+  // `ext` holds only digits. With further keys, the extension becomes a wait and its tones.
+  const extension = !more && !postDial && digits;
+  const tones = extension ? "" : (digits ? ";" + digits + more : after) + postDial;
   if (tones && !TONES.test(tones)) return undefined;
   // Phones do not read a local number's context, so one that is a prefix goes in front.
   const context = number.startsWith("+") ? "" : parameters.get("phone-context") ?? "";

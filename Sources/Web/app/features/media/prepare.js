@@ -59,17 +59,19 @@ async function film(file) {
   return { message_type: "video", content, files: [file, new File([still], "still.jpeg", { type: still.type })] };
 }
 
-/** The browser plays the cleaned file, which is what the others get. @param {File} original @returns {Promise<Prepared>} */
-async function video(original) {
-  const cleaned = await cleanVideo(original), file = new File([cleaned.file], original.name, { type: original.type });
+/** The browser plays the cleaned file, which is what the others get. @param {File} original @param {number} bytesMax @returns {Promise<Prepared>} */
+async function video(original, bytesMax) {
+  // Cleaning can copy the whole file, which is not worth the memory for one that cannot be sent.
+  const cleaned = original.size > bytesMax ? { file: original, mayHaveLocation: true } : await cleanVideo(original);
+  const file = new File([cleaned.file], original.name, { type: original.type });
   const message = await film(file).catch(() => asFile(file));
   return { message, mayHaveLocation: cleaned.mayHaveLocation || message.message_type !== "video" };
 }
 
-/** What to send for a file that somebody has chosen. @param {File} file @returns {Promise<Prepared>} */
-export async function prepared(file) {
+/** What to send for a file that somebody has chosen. @param {File} file @param {number} bytesMax The server's limit. @returns {Promise<Prepared>} */
+export async function prepared(file, bytesMax) {
   const kind = kindOf(file);
   if (kind === "file") return { message: asFile(file), mayHaveLocation: false };
-  return await (kind === "image" ? picture : video)(file)
+  return await (kind === "image" ? picture(file) : video(file, bytesMax))
     .catch(() => ({ message: asFile(file), mayHaveLocation: true }));
 }
