@@ -258,6 +258,31 @@ async def test_an_importer_who_deletes_her_account_leaves_the_history(stage: Sta
     await bobs.shows("You added Catherine")
 
 
+async def test_an_export_in_another_language_than_the_browser(stage: Stage, tmp_path: pathlib.Path) -> None:
+    [ann] = await stage.users("Ann")
+    page, path = await ann.open(**PHONE), tmp_path / "WhatsApp-chat met Choir.zip"
+    (tmp_path / "chat.txt").write_text("14/3/24, 9:05 zq. - Ida: hi")
+    await drop(page, tmp_path / "chat.txt")
+    await page.shows("Set your phone to the 24-hour clock", "dialog [role=alert]")
+    await page.photograph_sizes("import-unread-times")
+    lines = ["Tom added you to a group in the community: Choir", "Ida: <é.png eklendi>"]
+    lines.append("Ida: hi <Ce message a été modifié>")
+    with zipfile.ZipFile(path, "w", zipfile.ZIP_DEFLATED) as archive:
+        archive.writestr(f"Choir/{path.stem}.txt", "".join(f"14/3/67, 9:05 μ.μ. - {line}\n" for line in lines))
+        archive.writestr("Choir/e\u0301.png", png(201))
+    await choose(page, path)
+    await page.shows("3 messages · 1 file", "dialog")
+    await page.photograph_sizes("import-other-language")
+    await page.click("Import")
+    await shows_picture(page, 201)
+    await page.shows("March 14, 2024", ".earlier .day")
+    evening = await page.run("new Date(2024, 2, 14, 21, 5).toLocaleTimeString('en', { timeStyle: 'short' })")
+    await page.shows(evening, ".imported time")
+    await page.shows("imported · edited", ".imported")
+    assert await page.run("[...document.querySelectorAll('.imported .sender')].map((e) => e.innerText)") == ["Ida"]
+    assert [row["title"] for row in (await ann.call("GET", "/conversations"))["conversations"]] == ["Choir"]
+
+
 @pytest.mark.slow
 async def test_a_plain_import_on_a_phone_and_interruptions(stage: Stage, tmp_path: pathlib.Path) -> None:
     [ann] = await stage.users("Ann")

@@ -2,6 +2,8 @@
 
 /** @import { Header } from "./header.js" */
 
+import { monthsOf, WHATSAPP_BEGAN } from "./locale-data.js";
+
 /** @typedef {"dmy" | "mdy" | "ymd" | "ydm" | "myd"} Order */
 
 /** No region writes these by default, so they count only if they fit better than the others. @type {Order[]} */
@@ -9,17 +11,33 @@ const RARE_ORDERS = ["ydm", "myd"];
 /** @type {Order[]} */
 const ORDERS = ["dmy", "mdy", "ymd", ...RARE_ORDERS];
 const DAY_MS = 86_400_000;
-const WHATSAPP_BEGAN = Date.UTC(2009, 0);
+/** Those whose days are certain. The Islamic calendars, for one, differ by a day or two and look the same. */
+const CALENDARS = ["buddhist", "persian", "roc", "japanese"];
+/** Two digits from here on are a Buddhist year: 67 is 2567, which is 2024. */
+const SHORT_YEARS_END = 50;
+/** More than a wrong clock explains. */
+const FAR_FUTURE_MS = 5 * 365 * DAY_MS;
 /** Real exports have a few messages out of order. */
 const STEPS_BACK_TOLERATED = 2;
 
 /** Midnight of that day in UTC; NaN if there is no such day. @param {string[]} date @param {Order} order */
 export function dayIn(date, order) {
   const [years, months, days] = ["y", "m", "d"].map((part) => date[order.indexOf(part)]);
-  const year = Number(years) + (years.length === 2 ? 2000 : 0), month = Number(months) - 1;
-  const day = new Date(Date.UTC(year, month, Number(days)));
-  const exists = year >= 1970 && year < 2100 && days.length <= 2 && day.getUTCMonth() === month;
-  return exists ? day.getTime() : NaN;
+  if (days.length > 2) return NaN;
+  const isShort = years.length <= 2, named = date[3] ?? "gregory";
+  const year = Number(years) + (years.length === 2 && Number(years) < SHORT_YEARS_END ? 2000 : 0);
+  if (named === "gregory" && year >= 1970 && year < 2100) {
+    const day = new Date(Date.UTC(year, Number(months) - 1, Number(days)));
+    return day.getUTCMonth() === Number(months) - 1 ? day.getTime() : NaN;
+  }
+  // The calendars' years are far apart, so a whole year needs no era.
+  const unnamed = !isShort ? CALENDARS : year >= SHORT_YEARS_END ? ["buddhist"] : [];
+  for (const calendar of date[3] ? CALENDARS.filter((each) => each === named) : unnamed) {
+    const { start = NaN, end = NaN } = monthsOf(calendar).get(`${Number(years)}/${Number(months)}`) ?? {};
+    const day = start + (Number(days) - 1) * DAY_MS;
+    if (day >= start && day < end) return day;
+  }
+  return NaN;
 }
 
 /** How well an order explains the dates. @param {string[][]} dates @param {Order} order @param {number} now */
@@ -29,7 +47,8 @@ function judge(dates, order, now) {
   const stepsBack = days.filter((day, at) => day < days[at - 1]).length;
   const distance = days.reduce((sum, day, at) => sum + Math.abs(day - (days[at - 1] ?? day)), 0);
   const faults = 2 * (all.length - days.length) + unlikely + (RARE_ORDERS.includes(order) ? 0.5 : 0);
-  return { order, isPossible: days.length > 0, faults, stepsBack, distance, reading: all.join() };
+  const isPossible = days.some((day) => day < now + FAR_FUTURE_MS);
+  return { order, isPossible, faults, stepsBack, distance, reading: all.join() };
 }
 
 /**

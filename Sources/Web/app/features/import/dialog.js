@@ -47,6 +47,9 @@ const problemText = (error) =>
     no_dates: t(
       "The dates in this file can't be read. Set your phone to the Gregorian calendar, and export the chat again.",
     ),
+    no_times: t(
+      "The times in this file can't be read. Set your phone to the 24-hour clock, and export the chat again.",
+    ),
     damaged: t("This file is damaged or incomplete. Export the chat again."),
     password: t("This file has a password. Choose the .zip or .txt file that WhatsApp made."),
     too_large: t("This export is too large. The limit is {size} and {files} files. Export the chat without media.", {

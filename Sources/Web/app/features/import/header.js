@@ -2,64 +2,168 @@
 //
 //     Android   3/14/24, 9:05 PM - Ann: text
 //     iOS       [14.03.24, 21:05:33] Ann: text
+//
+// A header is found by its numbers and punctuation. The words among them may be of any language.
+
+/** @import { Sense, Words } from "./header-words.js" */
+
+import { hourOfDay, senseOf } from "./header-words.js";
+import { ALL, asciiDigit, COMMON, hoursCalled, lettersOf } from "./locale-data.js";
 
 /**
  * @typedef {object} Header
  * @property {string} style The same for all headers of one export.
- * @property {string[]} date Three numbers, in an order that only the whole file shows.
- * @property {number} seconds Since midnight.
+ * @property {string[]} date Three numbers, in an order that only the whole file shows. Then the calendar, if it is named.
+ * @property {number} seconds Since midnight. NaN if the part of the day is unknown.
  * @property {string} rest What follows in the line.
+ * @property {Wording} wording
+ * @property {number} hour As it is written.
+ * @property {number} secondsInHour
  */
+
+/** @typedef {{ key: string, words: Words, sense: Sense }} Wording Headers with the same words share one. */
 
 /** Invisible characters that set the direction of text, and the byte order mark. */
 export const MARKS = /[\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069\ufeff]/g;
 const MARK = new RegExp(MARKS.source);
-/** The zeros of Arabic, Persian, Devanagari, Bengali and full-width digits. */
-const ZEROS = [0x660, 0x6f0, 0x966, 0x9e6, 0xff10];
-const LENGTH_MAX = 80;
+const LENGTH_MAX = 120, WORDINGS_MAX = 1_000;
+/** Real exports have a few messages out of order, so one day proves nothing. */
+const DAYS_OF_PROOF = 2;
 
-/** The words for parts of the day, by the hour in their middle, without dots and spaces. @type {[number, string][]} */
-const PERIODS = [
-  [
-    5.5,
-    "am vorm morgens inthemorning delamañana delamadrugada damanhã damadrugada 午前 朝 上午 凌晨 清晨 早上 오전 ص صباحًا فجرًا",
-  ],
-  [17.5, "pm nachm intheafternoon delatarde datarde 午後 夕方 下午 傍晚 오후 م مساءً بعدالظهر"],
-  [12.5, "noon mittags delmediodía meio-dia 昼 中午 ظهرًا"],
-  [21.5, "intheevening abends delanoche danoite 夜 晚上"],
-  [0.5, "atnight midnight nachts meia-noite 夜中 午夜 ليلاً"],
-];
-const MIDDLES = new Map(PERIODS.flatMap(([middle, words]) => words.split(" ").map((word) => [word, middle])));
-const PERIOD = [...MIDDLES.keys()].sort((a, b) => b.length - a.length)
-  .map((word) => [...word].join("\\.? ?") + "\\.?").join("|");
-
-const DATE = String.raw`(?<a>\d{1,4})(?<separator>[./年-]) ?(?<b>\d{1,4})[./月-] ?(?<c>\d{1,4})[.日]?`;
-const TIME = String.raw`(?<hour>\d\d?)[:.](?<minute>[0-5]\d)(?:[:.](?<second>[0-5]\d))?`;
-const CLOCK = `(?:(?:klo|kl\\.|um|à|às|at) )?(?:(?<before>${PERIOD}) ?)?${TIME}(?: ?(?<after>${PERIOD}))?`;
-const HEADER = new RegExp(`^ *(?<open>\\[)?${DATE},? +${CLOCK}(?<end>\\] ?| [-–](?: |$)|: | )`, "i");
+const UNIT = String.raw`[\p{L}\p{M}\u0f0b]{1,10}`, WORDS = String.raw`[^\d:\[\]]{0,32}?`;
+const DATE = String.raw`(?<a>\d{1,4})(?<separator>[./\p{Lo}-]) ?(?<b>\d{1,4})(?:[./\p{Lo}-] ?| (?=\d{4}))` +
+  String.raw`(?<c>\d{1,4})(?!\d)(?:\.|(?<=\p{Lo} ?\d+)\p{Lo})?`;
+const TIME = String.raw`(?<hour>\d\d?)(?:[:.]| ?(?<unit>${UNIT}) ?)(?<minute>[0-5]\d|(?<=:)\d)` +
+  String.raw`(?:(?:[:.]| ?${UNIT} ?)(?<second>[0-5]\d|(?<=:)\d)(?:(?<![:.]\d+) ?${UNIT})?)?(?!\d)`;
+const END = String.raw`(?<tail>[^:\[\]]{0,32}?)(?<end>\] ?| [-–](?: |$))`;
+const LAYOUTS = [
+  String.raw`(?<open>\[)?(?<lead>[^\d\s:\[\]]{1,8} ?)?${DATE}(?<middle>,? ${WORDS})${TIME}${END}`,
+  String.raw`(?<open>\[)?(?<lead>${WORDS})${TIME}(?<middle>,? ${WORDS})${DATE}${END}`,
+  // Early versions ended a header with a colon or a space, so only a known word can be told from the author.
+  String.raw`${DATE}(?<middle>,? ${WORDS})${TIME}(?<tail>[^\d:]{1,16})(?<end>: )`,
+  String.raw`${DATE}(?<middle>,? ${WORDS})${TIME}(?<tail> ?[AaPp]\.? ?[Mm]\.?)?(?<end>: | )`,
+].map((layout) => new RegExp("^ *" + layout, "u"));
+const TIME_FIRST = 1, WORD_AND_COLON = 2;
 
 /** Replaces one character with one. @param {string} character */
-function asASCII(character) {
-  const code = character.charCodeAt(0), zero = ZEROS.find((each) => code >= each && code < each + 10);
-  return zero ? String(code - zero) : /\s/.test(character) ? " " : /[،，、]/.test(character) ? "," : character;
+const asASCII = (character) =>
+  /\p{Nd}/u.test(character)
+    ? asciiDigit(character)
+    : /\s/.test(character)
+    ? " "
+    : /[،，、]/.test(character)
+    ? ","
+    : character;
+
+/** @type {Map<string, Wording>} */
+const wordings = new Map();
+
+/** A comma between date and time divides their words. @param {Record<string, string>} parts @param {boolean} isTimeFirst */
+function wordingOf({ lead = "", middle, tail = "" }, isTimeFirst) {
+  const comma = middle.indexOf(",");
+  const ofDate = comma < 0 ? "" : isTimeFirst ? middle.slice(comma) : middle.slice(0, comma);
+  const ofTime = comma < 0 ? middle : isTimeFirst ? middle.slice(0, comma) : middle.slice(comma + 1);
+  const words = /** @type {Words} */ (
+    (isTimeFirst ? [`${ofDate} ${tail}`, lead, ofTime] : [`${lead} ${ofDate}`, ofTime, tail]).map((each) => each.trim())
+  );
+  const key = words.join("\n"), wording = wordings.get(key) ?? { key, words, sense: senseOf(words, COMMON) };
+  if (wordings.size < WORDINGS_MAX) wordings.set(key, wording);
+  return wording;
 }
 
-/** Of the two hours that a 12-hour clock can mean, the one nearer to its part of the day. @param {number} hour @param {string} [period] */
-function hourOfDay(hour, period = "") {
-  const middle = MIDDLES.get(period.toLowerCase().replace(/[. ]/g, ""));
-  if (middle === undefined || hour > 12) return hour;
-  const distance = Math.abs(hour % 12 - middle);
-  return hour % 12 + (Math.min(distance, 24 - distance) > 6 ? 12 : 0);
+/** @param {Omit<Header, "seconds">} header @param {Sense} sense @returns {Header} */
+function readAs({ style, date: [a, b, c], rest, wording, hour, secondsInHour }, sense) {
+  const date = sense.calendar ? [a, b, c, sense.calendar] : [a, b, c];
+  return { style, date, seconds: hourOfDay(hour, sense) * 3_600 + secondsInHour, rest, wording, hour, secondsInHour };
 }
 
-/** @param {string} line @returns {Header | undefined} */
+/** Reads one line by itself. `settled` knows more. @param {string} line @returns {Header | undefined} */
 export function headerOf(line) {
-  const found = HEADER.exec(line.slice(0, LENGTH_MAX).replace(MARKS, "").replace(/[^ -~]/g, asASCII));
-  if (!found?.groups) return undefined;
-  const { open, a, separator, b, c, before, hour, minute, second = "0", after, end } = found.groups;
-  if (!!open !== end.startsWith("]") || Number(hour) > 23) return undefined;
-  let at = 0;
-  for (let left = found[0].length; left; at++) if (!MARK.test(line[at])) left--;
-  const seconds = (hourOfDay(Number(hour), before ?? after) * 60 + Number(minute)) * 60 + Number(second);
-  return { style: separator + end.trim().replace("–", "-"), date: [a, b, c], seconds, rest: line.slice(at) };
+  if (!/\p{Nd}.{1,12}\p{Nd}/u.test(line.slice(0, LENGTH_MAX / 2))) return undefined;
+  const start = line.slice(0, LENGTH_MAX).replace(MARKS, "").replace(/[^ -~]/gu, asASCII);
+  for (const [layout, pattern] of LAYOUTS.entries()) {
+    const found = pattern.exec(start);
+    if (!found?.groups) continue;
+    const { open, lead, a, separator, b, c, hour, unit = "", minute, second = "0", tail, end } = found.groups;
+    if (!!open !== end.startsWith("]") || Number(hour) > 23) continue;
+    if (layout === WORD_AND_COLON && !(lettersOf(tail) && hoursCalled(lettersOf(tail), COMMON))) continue;
+    let at = 0;
+    for (let left = [...found[0]].length; left; at += Number(line.codePointAt(at)) > 0xffff ? 2 : 1) {
+      if (!MARK.test(line[at])) left--;
+    }
+    const first = layout === TIME_FIRST ? "time" : lead ? "era" : "",
+      wording = wordingOf(found.groups, first === "time");
+    const style = first + separator + unit + end.trim().replace("–", "-");
+    const secondsInHour = Number(minute) * 60 + Number(second);
+    return readAs({ style, date: [a, b, c], rest: line.slice(at), wording, hour: +hour, secondsInHour }, wording.sense);
+  }
+}
+
+/** @param {Header} header */
+const writerOf = ({ rest }) => /^(.{1,100}?):(\s|$)/.exec(rest)?.[1];
+
+/** Whether a line could start an export. @param {string} line */
+export function startsMessage(line) {
+  const header = headerOf(line);
+  return !!header && (header.wording.sense.isClear || !!writerOf(header));
+}
+
+/**
+ * Which of a file's two wordings comes first within a day, if its days agree. That is the one for the morning.
+ * @param {Header[]} headers
+ * @param {string[]} keys
+ */
+function morningOf(headers, keys) {
+  const days = keys.map((key) =>
+    headers.filter(({ date, wording }, at) =>
+      at && wording.key !== key && headers[at - 1].wording.key === key && String(date) === String(headers[at - 1].date)
+    ).length
+  );
+  return keys.find((_, at) => days[at] >= DAYS_OF_PROOF * (1 + days[1 - at]));
+}
+
+/**
+ * Reads the headers of one style together. Those that turn out to be lines of a message become undefined.
+ * @param {Header[]} all
+ * @returns {(Header | undefined)[]}
+ */
+export function settled(all) {
+  /** @type {Map<string, Header[]>} */
+  const groups = new Map();
+  for (const header of all) {
+    const { key } = header.wording;
+    if (!groups.get(key)?.push(header)) groups.set(key, [header]);
+  }
+  /** @param {Header[]} group */
+  const passesNoon = (group) => group.some(({ hour }) => hour > 12);
+  const [first = []] = groups.values();
+  const isKnown = (/** @type {Header[]} */ group) => group[0].wording.sense.isClear;
+  const isFirstRead = !all.length || isKnown(first) || passesNoon(first);
+  const known = [...groups.values()].filter((group) => group === first || isKnown(group));
+  const writers = new Set(known.length < groups.size ? known.flat().map(writerOf) : []);
+  // "1/2/24, 10:30 sharp - be there" is no header. An unknown word is believed only in front of an author.
+  for (const [key, group] of groups) {
+    if (group === first || isKnown(group)) continue;
+    if (!group.map(writerOf).some((name) => name && (!isFirstRead || writers.has(name)))) groups.delete(key);
+  }
+  const senses = new Map([...groups].map(([key, group]) => {
+    const is24Hours = passesNoon(group) && (groups.size === 1 || !isKnown(group));
+    return [key, senseOf(group[0].wording.words, ALL, is24Hours)];
+  }));
+  const company = [...senses.values()].flatMap(({ period }) => period ?? []);
+  for (const [key, sense] of senses) {
+    if (sense.period) senses.set(key, { ...sense, hours: hoursCalled(sense.period, ALL, company) ?? sense.hours });
+  }
+  const headers = all.filter(({ wording }) => groups.has(wording.key));
+  if (senses.size === 2 && !passesNoon(headers) && [...senses.values()].some(({ isClear }) => !isClear)) {
+    const morning = morningOf(headers, [...senses.keys()]);
+    for (const [key, { calendar }] of morning === undefined ? [] : senses) {
+      const hours = new Set(Array.from({ length: 12 }, (_, hour) => hour + (key === morning ? 0 : 12)));
+      senses.set(key, { isClear: true, hours, calendar });
+    }
+  }
+  return all.map((header) => {
+    const sense = senses.get(header.wording.key);
+    return sense && readAs(header, sense);
+  });
 }

@@ -42,7 +42,7 @@ export const FILE_NAME = "whatsapp-import";
 
 /** Why a file cannot be imported or read. */
 export class Unfit extends Error {
-  /** @param {"not_export" | "no_dates" | "damaged" | "password" | "too_large" | "too_long" | "server_limit"} code */
+  /** @param {"not_export" | "no_dates" | "no_times" | "damaged" | "password" | "too_large" | "too_long" | "server_limit"} code */
   constructor(code) {
     super(code);
     this.code = code;

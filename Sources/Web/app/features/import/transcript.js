@@ -4,21 +4,16 @@
 /** @import { Header } from "./header.js" */
 /** @import { Entry } from "./stored.js" */
 
+import { authorsOf, NOTE } from "./authors.js";
 import { clockOf, dayIn } from "./dates.js";
-import { headerOf, MARKS } from "./header.js";
-import { NAME_MAX, TEXT_MAX } from "./stored.js";
+import { editMarksIn, endingOf } from "./edits.js";
+import { tidied } from "./file-names.js";
+import { headerOf, MARKS, settled } from "./header.js";
+import { looseMentionIn, mentionsIn } from "./mentions.js";
+import { TEXT_MAX } from "./stored.js";
 
 /** @typedef {{ header?: Header, text: string }} Block A line with a header, and the lines that follow it. */
 /** @typedef {Omit<Entry, "file"> & { fileName?: string }} Parsed */
-
-/** iOS starts what it writes itself with a mark of direction. */
-const NOTE = /^[\u200e\u200f]/;
-const QUOTES = /["“”„«»「」]/g;
-const EDITED = new RegExp(
-  "<(This message was edited|Diese Nachricht wurde bearbeitet|Se editó este mensaje|Mensagem editada|" +
-    "Esta mensagem foi editada|このメッセージは編集されました|此消息已编辑|这条消息已经过编辑|تم تعديل هذه الرسالة)[.。]?>$",
-  "i",
-);
 
 /** Exports are UTF-8, but an editor may have saved one in another encoding. @param {Uint8Array} bytes */
 export function decodeText(bytes) {
@@ -36,21 +31,23 @@ export function decodeText(bytes) {
  * @returns {Block[]}
  */
 export function blocksOf(text, blocksMax = Infinity) {
-  /** @type {Block[]} */
-  const blocks = [];
-  let style, start = 0;
-  /** @param {number} end */
-  const close = (end) =>
-    blocks.length && (blocks[blocks.length - 1].text = text.slice(start, end).replace(/\r\n?/g, "\n"));
+  /** @type {Header[]} */
+  const found = [];
+  /** @type {number[]} */
+  const starts = [];
   for (const { 0: line, index } of text.matchAll(/[^\r\n]+/g)) {
-    const found = headerOf(line), header = found && found.style === (style ??= found.style) ? found : undefined;
-    if (!header && (blocks.length || !line.trim())) continue;
-    close(index);
-    start = index;
-    if (blocks.push({ header, text: "" }) >= blocksMax) break;
+    const header = headerOf(line);
+    if (!header || header.style !== (found[0] ?? header).style) continue;
+    starts.push(index);
+    if (found.push(header) >= blocksMax) break;
   }
-  close(text.length);
-  return blocks;
+  /** @type {{ header?: Header, start: number }[]} */
+  const heads = (found.length < blocksMax ? settled(found) : found)
+    .flatMap((header, at) => header ? [{ header, start: starts[at] }] : []);
+  if (text.slice(0, heads[0]?.start).trim()) heads.unshift({ start: 0 });
+  return heads.slice(0, blocksMax).map(({ header, start }, at) => (
+    { header, text: text.slice(start, heads[at + 1]?.start).replace(/\r\n?/g, "\n") }
+  ));
 }
 
 /** Removes spaces and marks of direction from both ends. @param {string} text */
@@ -62,44 +59,31 @@ function trimmed(text) {
   return text.slice(start, end);
 }
 
-/** A line without an author can have a colon too, in the quoted name of the group. @param {string} line @param {Set<string>} known */
-function authorOf(line, known) {
-  const start = line.slice(0, NAME_MAX + 2), end = start.search(/:(\s|$)/), bare = start.indexOf(":");
-  const name = trimmed(start.slice(0, end < 0 ? Math.max(0, bare) : end).replace(MARKS, ""));
-  const isAuthor = name && name.length <= NAME_MAX && (name.match(QUOTES) ?? []).length % 2 === 0 &&
-    (end >= 0 || known.has(name));
-  if (!isAuthor) return { name: "", length: 0 };
-  known.add(name);
-  return { name, length: end < 0 ? bare + 1 : Math.min(end + 2, line.length) };
-}
-
 /**
- * Takes the mention of an attachment out of a text. Its words differ by language, so only the file's name counts:
- * `NAME (file attached)` on Android, `<attached: NAME>` on iOS.
- * @param {string} text
+ * Takes the mentions of attachments out of a message. An entry has one file, so each further one gets its own.
+ * @param {Parsed} entry
  * @param {(name: string) => boolean} hasFile
- * @returns {{ text: string, fileName?: string }}
+ * @returns {Parsed[]}
  */
-function withoutAttachment(text, hasFile) {
-  const mentions =
-    /^(.{1,255}?) ?[(（<][^(（<\n]{1,40}[)）>][\u200e\u200f ]*(?=\n|$)|<[^<>:：\n]{1,40}[:：]([^<>\n]{1,260})>/g;
-  for (let found; (found = mentions.exec(text));) {
-    const fileName = trimmed(found[1] ?? found[2]).normalize();
-    if (hasFile(fileName)) {
-      const around = [text.slice(0, found.index), text.slice(mentions.lastIndex)].map(trimmed);
-      return { text: around.filter(Boolean).join("\n"), fileName };
-    }
-    mentions.lastIndex = found.index + 1;
-  }
-  return { text };
+function withAttachments(entry, hasFile) {
+  const { note: _, ...message } = entry, { time, name, text } = entry, mentions = mentionsIn(text, hasFile);
+  if (!mentions.length) return [entry];
+  const around = [0, ...mentions.map(({ end }) => end)].map((start, at) => text.slice(start, mentions[at]?.start));
+  const caption = around.map(trimmed).filter(Boolean).join("\n");
+  return mentions.map(({ fileName }, at) => (
+    { ...at ? { time, name, text: "" } : { ...message, text: caption }, fileName: tidied(fileName) }
+  ));
 }
 
-/** @param {string} raw @param {string} name @param {(name: string) => boolean} hasFile @returns {Omit<Parsed, "time">} */
-function parsed(raw, name, hasFile) {
-  const whole = trimmed(raw), unedited = whole.replace(EDITED, ""), edited = unedited !== whole;
-  const { text, fileName } = withoutAttachment(trimmed(unedited), hasFile);
-  const note = !fileName && (!name || NOTE.test(raw));
-  return { name, text, ...edited && { edited }, ...note && { note }, ...fileName && { fileName } };
+/** A file without such a mention goes to the messages that name it. Their text stays. @param {Parsed[]} entries @param {(name: string) => boolean} hasFile @returns {Parsed[]} */
+function withLooseAttachments(entries, hasFile) {
+  const attached = new Set(entries.map(({ fileName }) => fileName?.toLowerCase()));
+  return entries.map((entry) => {
+    const found = !entry.fileName && entry.name && looseMentionIn(entry.text, hasFile);
+    if (!found || attached.has(tidied(found).toLowerCase())) return entry;
+    const { note: _, ...message } = entry;
+    return { ...message, fileName: tidied(found) };
+  });
 }
 
 /** Divides a text that is longer than a message can be. @param {Parsed} entry @returns {Parsed[]} */
@@ -116,22 +100,31 @@ function divided(entry) {
 /**
  * In the order of the file. `title` is the group's name, if the text has it.
  * @param {Block[]} blocks
- * @param {{ order: Order, timeZone: string, hasFile: (name: string) => boolean }} reading
+ * @param {{ order: Order, timeZone: string, hasFile: (name: string) => boolean, fileCount?: number }} reading
  * @returns {{ entries: Parsed[], title?: string }}
  */
-export function entriesOf(blocks, { order, timeZone, hasFile }) {
-  const clock = clockOf(timeZone), known = new Set();
+export function entriesOf(blocks, { order, timeZone, hasFile, fileCount = Infinity }) {
+  const clock = clockOf(timeZone);
   const times = blocks.map(({ header }) => {
     const day = header ? dayIn(header.date, order) : NaN;
-    return header && !Number.isNaN(day) ? clock(day, header.seconds) : undefined;
+    return header && !Number.isNaN(day + header.seconds) ? clock(day, header.seconds) : undefined;
   });
   let time = times.find((each) => each !== undefined) ?? 0;
-  const entries = blocks.map(({ header, text }, at) => {
-    if (!header || times[at] === undefined) return { time, ...parsed(text, "", () => false) };
-    time = times[at];
-    const { name, length } = authorOf(header.rest, known), lineEnd = text.indexOf("\n");
-    return { time, ...parsed(header.rest.slice(length) + (lineEnd < 0 ? "" : text.slice(lineEnd)), name, hasFile) };
+  const authors = authorsOf(blocks.map(({ header }, at) => times[at] === undefined ? undefined : header));
+  const messages = blocks.map(({ header, text }, at) => {
+    const { name, length } = authors[at], lineEnd = text.indexOf("\n"), isRead = header && times[at] !== undefined;
+    const raw = isRead ? header.rest.slice(length) + (lineEnd < 0 ? "" : text.slice(lineEnd)) : text;
+    time = times[at] ?? time;
+    return { time, name, text: trimmed(raw), ...(!name || NOTE.test(raw)) && { note: true } };
   });
+  const editMarks = editMarksIn(messages);
+  const parsed = messages.flatMap((message) => {
+    const ending = endingOf(message.text), isEdited = ending && editMarks.has(ending.phrase);
+    return withAttachments(isEdited ? { ...message, text: trimmed(ending.before), edited: true } : message, hasFile);
+  });
+  // Looking for names everywhere is slow, and most exports have no file left by now.
+  const isComplete = new Set(parsed.flatMap(({ fileName }) => fileName ?? [])).size >= fileCount;
+  const entries = isComplete ? parsed : withLooseAttachments(parsed, hasFile);
   // iOS gives its own lines the group's name as their author.
   const first = entries[0]?.name, isTitle = first && entries.every(({ name, note }) => name !== first || note);
   return { entries: entries.flatMap(divided), title: isTitle ? first : undefined };
