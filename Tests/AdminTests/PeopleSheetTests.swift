@@ -122,9 +122,17 @@ import Testing
             ci,ci@example.org,Bot,0,0,U3,Builds,
             """, "ida", 2
         ),
+        (
+            """
+            Name,User ID,Username,Display name,Email,Deactivated date (UTC)
+            Ida Moss,U1,ida,Idi,ida@example.org,
+            Tom Gone,U2,tom,Tom,tom@example.org,"Mar 14, 2024"
+            """, "ida", 1
+        ),
         ("Account name,Display name,Email,Enabled\nida,Ida Moss,ida@example.org,1\ntom,Tom,,0", "ida", 1),
         // Lists that somebody typed.
         ("Name;Vorname;E-Mail\nMoss;Ida;ida@example.org", "", 0),
+        ("Name,UID,Mail\nIda Moss,1001,ida@example.org", "", 0),
         ("Name,Surname,Mail\nIda,Moss,ida@example.org", "", 0),
         ("Name,First name,Mail\nIda Moss,Ida,ida@example.org", "", 0),
         ("Person\nname,email\nIda Moss,ida@example.org", "", 0),

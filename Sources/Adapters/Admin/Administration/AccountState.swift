@@ -26,7 +26,8 @@ enum AccountState {
         if ["enabled", "active"].contains(word) { return false }
         if no.contains(word) { return field == .enabled }
         if yes.contains(word) { return field == .disabled }
-        return isNamed && field == .disabled ? true : nil
+        let isDate = key.hasSuffix("dateutc") || key.hasSuffix("timestamp")
+        return isDate || isNamed && field == .disabled ? true : nil
     }
 
     private static func statusExcludes(_ cell: String, word: String, key: String) -> Bool {

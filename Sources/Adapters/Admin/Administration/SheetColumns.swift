@@ -36,7 +36,12 @@ struct SheetColumns {
             }
             places[column.field, default: []].append(column.place)
         }
+        // Outside LDAP, a uid is a number or a key.
+        if !isNamed(.username), !table.keys.contains("dn") {
+            places[.username]?.removeAll { table.keys[$0] == "uid" }
+        }
         findOtherHalfOfName()
+        preferFullNames()
         if namesParts, !named.keys.contains(.name) { places[.name] = nil }
         places[.groups] = places[.groups].map { Array($0.prefix(1)) }
         guard [.name, .firstName, .lastName].contains(where: { !self[$0].isEmpty }) else {
@@ -95,6 +100,16 @@ struct SheetColumns {
         }
         places[.name]?.removeAll { $0 == other }
         places[missing] = [other]
+    }
+
+    /// A display name is the full name in one directory, and a nickname in another.
+    private mutating func preferFullNames() {
+        let fullest = self[.name].filter(isOwn).first { place in
+            let names = table.rows.map { $0[place] }.filter { !$0.isEmpty }
+            return 2 * names.count { $0.contains(" ") } > names.count
+        }
+        guard let fullest, let first = self[.name].first, isOwn(first) else { return }
+        places[.name] = [fullest] + self[.name].filter { $0 != fullest }
     }
 
     private func place(of wanted: String, for field: SheetField) throws(SheetFailure) -> Int {

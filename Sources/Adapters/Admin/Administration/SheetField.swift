@@ -61,6 +61,7 @@ package enum SheetField: String, CaseIterable, Sendable {
             """
             blockcredential blocksignin blocksigninyesno signinblocked accountdisabled disabled suspended
             deactivated archived deleted anmeldeinformationenblockieren deaktiviert gesperrt
+            deactivateddateutc softdeletiontimestamp
             """
         case .status: "status accountstatus userstatus statut estado useraccountcontrol objectclass"
         }
