@@ -4,8 +4,8 @@ import NodeConfig
 /// What a path on the command line names. Declare one as `@Option(path: .file, help: "...")`.
 package enum PathArgument: Sendable {
     case file
-    /// A file that may be given as an empty string, for none.
-    case optionalFile
+    /// A file with CA certificates; an empty string for none.
+    case authority
     case directory
     /// A file that the command writes when its work is done.
     case output
@@ -13,15 +13,20 @@ package enum PathArgument: Sendable {
     fileprivate var completion: CompletionKind { self == .directory ? .directory : .file() }
 
     @Sendable package func resolve(_ typed: String) throws -> String {
-        if self == .optionalFile, typed.isEmpty { return typed }
+        if self == .authority, typed.isEmpty { return typed }
+        let path: String
         do throws(FileFailure) {
-            let path = try TypedPath.onThisHost.resolve(typed)
+            path = try TypedPath.onThisHost.resolve(typed)
             if self == .directory { _ = try TypedPath.absolute(path) }
             if self == .output { try TextFile.checkOutput(path) }
-            return path
         } catch {
             throw ValidationError(error.description)
         }
+        // TLS would report it only as a failed handshake.
+        if self == .authority, TextFile.isDirectory(path) {
+            throw ValidationError("this names a directory; give the name of a PEM file")
+        }
+        return path
     }
 }
 

@@ -50,7 +50,7 @@ package struct TerminalChat: AsyncParsableCommand {
     @Option(help: "Comma-separated client addresses, as host:port or URLs. (default: the local cluster)")
     var url: String?
 
-    @Option(path: .optionalFile, help: "PEM file with the CA certificate for https:// URLs.")
+    @Option(path: .authority, help: "PEM file with the CA certificate for https:// URLs.")
     var ca: String?
 
     @Option(help: "Your access token. (default: a new token signed with the secret)")

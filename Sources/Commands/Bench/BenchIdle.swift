@@ -44,6 +44,7 @@ struct BenchIdle: AsyncParsableCommand {
             throw ValidationError("--connections and --ramp must be positive")
         }
         try BenchLimits.check("--connections", connections, in: BenchLimits.connections)
+        try BenchLimits.check("--pid", pid ?? 0, in: BenchLimits.processID)
         try BenchLimits.check("--ramp", ramp, in: BenchLimits.connections)
     }
 

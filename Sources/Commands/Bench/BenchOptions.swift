@@ -8,7 +8,7 @@ struct BenchOptions: ParsableArguments {
     @Option(help: "Comma-separated client addresses, as host:port or URLs. (default: the local cluster)")
     var endpoints: String?
 
-    @Option(path: .optionalFile, help: "PEM file with the CA certificate for https:// endpoints.")
+    @Option(path: .authority, help: "PEM file with the CA certificate for https:// endpoints.")
     var ca: String?
 
     @Option(path: .file, help: "File containing the HS256 secret. (default: the local cluster's)")
@@ -46,6 +46,9 @@ struct BenchOptions: ParsableArguments {
         }
         guard (40...60_000).contains(size) else {
             throw ValidationError("--size must be between 40 and 60000")
+        }
+        for pid in (pids ?? "").split(separator: ",").compactMap({ Int($0) }) {
+            try BenchLimits.check("--pids", pid, in: BenchLimits.processID)
         }
         try BenchLimits.check("--seconds", seconds, in: BenchLimits.seconds)
     }

@@ -19,7 +19,7 @@ struct AdminOptions: ParsableArguments {
     @Option(path: .file, help: "File containing the admin bearer token, if the node requires one.")
     var tokenFile: String?
 
-    @Option(path: .optionalFile, help: "PEM file with the CA certificate for an https:// admin port.")
+    @Option(path: .authority, help: "PEM file with the CA certificate for an https:// admin port.")
     var ca: String?
 
     @Flag(help: "Print the response as JSON.")

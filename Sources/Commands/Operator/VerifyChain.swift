@@ -25,7 +25,7 @@ struct VerifyChain: AsyncParsableCommand {
     @Option(help: "Access token of a member (see 'martlet token').")
     var token: String
 
-    @Option(path: .optionalFile, help: "PEM file with the CA certificate for an https:// URL.")
+    @Option(path: .authority, help: "PEM file with the CA certificate for an https:// URL.")
     var ca: String?
 
     @Flag(help: "Print the result as JSON.")

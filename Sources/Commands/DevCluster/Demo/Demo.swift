@@ -1,6 +1,8 @@
 import ArgumentParser
 import CommandKit
+import Foundation
 import MartletClient
+import NodeConfig
 
 /// `martlet demo`: the promise of the project as a story of one minute, on a running local cluster.
 package struct Demo: AsyncParsableCommand {
@@ -23,6 +25,13 @@ package struct Demo: AsyncParsableCommand {
     var clusterTool: String?
 
     package init() {}
+
+    package func validate() throws {
+        guard let clusterTool else { return }
+        if TextFile.isDirectory(clusterTool) || !FileManager.default.isExecutableFile(atPath: clusterTool) {
+            throw ValidationError("--cluster-tool \(clusterTool.printable) is not a program")
+        }
+    }
 
     package func run() async throws {
         let story = DemoStory(

@@ -16,7 +16,7 @@ struct Doctor: AsyncParsableCommand {
     var config = PackagedService.file
 
     @Option(
-        path: .optionalFile,
+        path: .authority,
         help: "PEM file with the CA certificate, if the public address has a private one.")
     var ca: String?
 
