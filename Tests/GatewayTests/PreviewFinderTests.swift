@@ -83,7 +83,7 @@ import Testing
         }
         #expect(await title("0; URL = '/new'") == "New")
         #expect(await title("1,new") == "New")
-        for refresh in ["300; url=/new", "0", "0; url=/old", "0; url=app://open"] {
+        for refresh in ["300; url=/new", "0", "0; url=/old", "0; url=app://open", "0; url=/gone"] {
             #expect(await title(refresh) == "Old")
         }
         #expect(await title("0; url=/new", before: "<noscript>") == "Old")

@@ -27,6 +27,7 @@ struct PreviewAddress: Hashable, Sendable {
     func resolving(_ reference: String) -> PreviewAddress? {
         // Browsers drop line breaks and outer spaces, and read a backslash before the query as a slash.
         let bytes = reference.utf8.prefix { $0 != UInt8(ascii: "#") }.filter { $0 >= 0x20 }
+        guard bytes.count <= Self.bytesMax else { return nil }
         let trimmed = String(decoding: bytes, as: UTF8.self).trimmingCharacters(in: [" "])
         let path = trimmed.prefix { $0 != "?" }
         let cleaned = path.replacing("\\", with: "/") + trimmed[path.endIndex...]

@@ -15,8 +15,12 @@ struct PreviewFinder {
 
     /// `nil` rather than a preview that says nothing.
     func preview(of link: PreviewAddress) async -> Preview? {
+        await preview(of: link, requestsLeft: 1 + Self.redirectsMax)
+    }
+
+    private func preview(of link: PreviewAddress, requestsLeft: Int) async -> Preview? {
         var (address, hasAskedYouTube) = (link, false)
-        for _ in 0...Self.redirectsMax {
+        for left in (0..<requestsLeft).reversed() {
             if YouTubeLink.isConsentForm(address) { return nil }
             // A video that may not be embedded has no oEmbed response, but its page may have tags.
             if !hasAskedYouTube, let endpoint = YouTubeLink.oEmbed(for: address) {
@@ -34,9 +38,10 @@ struct PreviewFinder {
                 var page = PageSummary(
                     html: document.bytes, contentType: document.contentType, host: address.host)
                 let base = page.base.flatMap(address.resolving) ?? address
-                if !page.hasOwnTitle, let next = page.refresh.flatMap(base.resolving), next != address {
-                    address = next
-                    continue
+                if !page.hasOwnTitle, let next = page.refresh.flatMap(base.resolving), next != address,
+                    let preview = await preview(of: next, requestsLeft: left)
+                {
+                    return preview
                 }
                 if YouTubeLink.isOnSite(address), !page.hasOwnTitle { page.title = nil }
                 let endpoint =
