@@ -4,7 +4,8 @@ import Testing
 @Suite struct TypedPathTests {
     private let paths = TypedPath(
         home: { ["": "/home/ida", "tom": "/home/tom"][$0] },
-        exists: { ["~old", "nas:", "odd\r"].contains($0) })
+        exists: { ["~old", "nas:", "odd\r"].contains($0) },
+        destination: { $0 == "a/link" ? "/mnt/disk" : nil })
 
     @Test(arguments: [
         ".", "..", "/", "x", "a/", "a b/100% #1?", "-", "./~", "./user@host:/x", "/mnt/c:/x", "a/~", "nas:/x",
@@ -19,6 +20,11 @@ import Testing
         ("~old/x", "./~old/x"), ("~/\u{301}", "/home/ida/\u{301}"),
     ])
     func aTildeIsExpanded(typed: String, path: String) throws { #expect(try paths.resolve(typed) == path) }
+
+    @Test func aStepUpFromALinkStartsAtItsDestination() throws {
+        #expect(try paths.resolve("a/link/b/../../x/") == "/mnt/disk/b/../../x/")
+        for path in ["a/link/x", "/a//../x", "../../x"] { #expect(try paths.resolve(path) == path) }
+    }
 
     @Test(arguments: [
         ("", "empty"), ("~ann/x", "no user 'ann'"), ("user@host:/backups", "another host"),

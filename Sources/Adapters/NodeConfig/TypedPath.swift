@@ -10,11 +10,16 @@ package struct TypedPath: Sendable {
     /// The home directory of a user, or of the current one for an empty name.
     private let home: @Sendable (String) -> String?
     private let exists: @Sendable (String) -> Bool
+    /// Where a symbolic link leads in the end; `nil` for anything else.
+    private let destination: @Sendable (String) -> String?
 
-    package init(home: @escaping @Sendable (String) -> String?, exists: @escaping @Sendable (String) -> Bool)
-    {
+    package init(
+        home: @escaping @Sendable (String) -> String?, exists: @escaping @Sendable (String) -> Bool,
+        destination: @escaping @Sendable (String) -> String?
+    ) {
         self.home = home
         self.exists = exists
+        self.destination = destination
     }
 
     /// Expands `~` and `~user`, which a shell leaves alone between quotes and after `--option=`.
@@ -22,7 +27,7 @@ package struct TypedPath: Sendable {
         guard !typed.isEmpty else {
             throw FileFailure(description: "the path is empty; write . for the current directory")
         }
-        let path = try expandingHome(typed)
+        let path = followingLinks(in: try expandingHome(typed))
         let names = Self.names(in: path)
         guard path.utf8.count <= Self.pathBytesMax, names.allSatisfy({ $0.utf8.count <= Self.nameBytesMax })
         else {
@@ -63,6 +68,18 @@ package struct TypedPath: Sendable {
         return directory + String(typed.unicodeScalars.dropFirst(first.unicodeScalars.count))
     }
 
+    /// Foundation takes `link/..` for the directory that has the link, unlike the system.
+    private func followingLinks(in path: String) -> String {
+        let parts = path.unicodeScalars.split(separator: "/", omittingEmptySubsequences: false).map {
+            String($0)
+        }
+        guard let last = parts.lastIndex(of: ".."), path.utf8.count <= Self.pathBytesMax else { return path }
+        let start = parts[..<last].reduce("") { walked, name in
+            (destination(walked + name) ?? walked + name) + "/"
+        }
+        return start + parts[last...].joined(separator: "/")
+    }
+
     /// What a relative path looks like instead; `nil` if it looks like a path.
     package static func foreignForm(of path: String) -> String? {
         if path.prefixMatch(of: /[A-Za-z][A-Za-z0-9+.\-]*:\/\//) != nil { return "this is a URL, not a path" }
@@ -101,6 +118,14 @@ extension TypedPath {
         exists: { path in
             var status = stat()
             return lstat(path, &status) == 0
+        },
+        destination: { path in
+            var status = stat()
+            guard lstat(path, &status) == 0, status.st_mode & S_IFMT == S_IFLNK,
+                let real = realpath(path, nil)
+            else { return nil }
+            defer { free(real) }
+            return String(cString: real)
         })
 
     /// For a path that is stored, or that is passed to Foundation as a URL.
