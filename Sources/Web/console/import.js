@@ -194,6 +194,7 @@ export async function importPage() {
       const text = error instanceof Error ? error.message : String(error);
       if (inConsoleWords(text) !== text) options.element.open = true;
       status.replaceChildren(problem(inConsoleWords(text)));
+      status.scrollIntoView({ block: "nearest" });
     }
   };
   return [section("Import people", controls), output];
