@@ -267,3 +267,68 @@ Deno.test("a file is attached whichever program packed it", async () => {
   const chat = { path: [...utf8("WhatsApp Chat with "), 0x84, 0xa0, ...utf8(".txt")], content: ANDROID + "Да: hi" };
   assert.equal((await read(await packed([chat]))).title, "Да");
 });
+
+Deno.test("a schedule in a message stays there, though a locale has its words", async () => {
+  for (
+    const [header, ...lines] of [
+      ["14.03.24, 21:05 - ", "15.03.24, 19:00 Uhr - Probe", "16.03.2024 um 10:00 Uhr - Konzert: Kirche"],
+      ["14/3/24, 9:05 p. m. - ", "15/3/24 a las 7:30 p. m. - Cena: en casa"],
+      [ANDROID, "15/03/2024 - 19:00 - Ensaio", "16/03/2024 10:00 h - Missa"],
+    ]
+  ) {
+    const text = ["Plans:", ...lines].join("\n"),
+      { entries } = await read([`${header}Ida: ${text}`, header + "Tom: ok"]);
+    assert.deepEqual(entries.map((entry) => entry.text), [text, "ok"]);
+  }
+});
+
+Deno.test("a wordy contact who writes once is an author, and a notice about a long name is not", async () => {
+  const names = ["Ida", "Tom from the gym downstairs", "mamá de juan del cole", "محمد بن عبد الله بن سعيد آل حمد"];
+  const notice = "Anna Maria Müller hat dich zu einer Gruppe in der Community hinzugefügt: Chor";
+  for (const header of [ANDROID, IOS]) {
+    assert.deepEqual((await read([...names.map((name) => `${header}${name}: hi`), header + notice])).names, names);
+  }
+  assert.deepEqual((await read([ANDROID + "Tom lisäsi sinut ryhmään yhteisössä: Kuoro"])).names, []);
+});
+
+Deno.test("the word after a file's name is not the mark of an edit", async () => {
+  const files = ["1.jpg", "2.jpg", "3.jpg"].map((path) => ({ path, content: path }));
+  assert.deepEqual(
+    await attached(files.map(({ path }) => `${path} ${L}<添付済み>`), files),
+    files.map(({ path }) => ["", path, path]),
+  );
+});
+
+Deno.test("a chat's own name can have WhatsApp in it", async () => {
+  const title = "Year 4 parents WhatsApp group";
+  for (const form of ["WhatsApp Chat with %", "WhatsApp Chat - %", "% ile WhatsApp Sohbeti"]) {
+    assert.equal((await read([ANDROID + "Ida: hi"], form.replace("%", title) + ".txt")).title, title, form);
+  }
+});
+
+Deno.test("a later message that names an attached file keeps its words", async () => {
+  const files = ["a.pdf", "b.pdf"].map((path) => ({ path, content: path }));
+  const later = ["To do:\na.pdf (sign by Friday)\nb.pdf (only read)", "<see a.pdf for the details>"];
+  assert.deepEqual(await attached(["a.pdf (file attached)", "b.pdf (file attached)", ...later], files), [
+    ["", "a.pdf", "a.pdf"],
+    ["", "b.pdf", "b.pdf"],
+    ...later.map((text) => [text]),
+  ]);
+});
+
+Deno.test("a first notice does not settle the words of the headers", async () => {
+  const lines = [
+    "14/3/24 a la 1:05 - Ida creó el grupo",
+    "14/3/24 a las 21:05 - Ida: hi",
+    "14/3/24 a las 21:06 - Tom: ok",
+  ];
+  assert.deepEqual((await read(lines)).names, ["Ida", "Tom"]);
+});
+
+Deno.test("a region's own part of the day can stand before a new author", async () => {
+  const { entries } = await read(["14.03.24, 2:05 ноћу - Ida: a", "14.03.24, 1:05 у подне - Tom: b"]);
+  assert.deepEqual(entries.map((entry) => minuteOf(entry) + entry.name), [
+    "2024-03-14T02:05Ida",
+    "2024-03-14T13:05Tom",
+  ]);
+});

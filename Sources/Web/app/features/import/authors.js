@@ -11,7 +11,8 @@ import { NAME_MAX } from "./stored.js";
 export const NOTE = /^[\u200e\u200f]/;
 const QUOTES = /["“”„«»「」]/g;
 const NOBODY = { name: "", length: 0 };
-const SMALL_WORDS_MIN = 4, SMALL_SHARE_MIN = 0.6, CASELESS_WORDS_MIN = 7;
+/** The words in small letters and their share, or the words without case, from which a text reads as a sentence. */
+const LIKELY = { small: 4, share: 0.6, caseless: 7 }, SURE = { small: 6, share: 0, caseless: 10 };
 
 /** On iOS, a line without a mark of direction has an author. @param {Header} header */
 const hasAuthor = ({ style, rest }) => style.endsWith("]") && !NOTE.test(rest);
@@ -28,18 +29,19 @@ function authorOf(header, known) {
   return { name, length: end < 0 ? bare + 1 : Math.min(end + 2, line.length) };
 }
 
-/** Names are short, or have capitals. @param {string} name */
-function isSentence(name) {
+/** Names are short, or have capitals. @param {string} name @param {typeof SURE} least */
+function isSentence(name, least) {
   const isUnspaced = /\p{Lo}/u.test(name) && Intl.Segmenter;
   const words = isUnspaced ? [...new Intl.Segmenter("en", { granularity: "word" }).segment(name)] : [];
   const [small, capital] = [/(^|\s)\p{Ll}/gu, /(^|\s)\p{Lu}/gu].map((start) => name.match(start)?.length ?? 0);
-  return small >= SMALL_WORDS_MIN && small >= SMALL_SHARE_MIN * (small + capital) ||
-    words.filter(({ segment }) => /^\p{Lo}/u.test(segment)).length >= CASELESS_WORDS_MIN;
+  return small >= least.small && small >= least.share * (small + capital) ||
+    words.filter(({ segment }) => /^\p{Lo}/u.test(segment)).length >= least.caseless;
 }
 
 /**
  * "Tom added you to a group in the community: Choir" has no author: in any language, its start reads as a sentence, and
- * never says anything else.
+ * never says anything else. A short sentence could be a name too, so it counts only before anybody has written, which is
+ * where such notices usually are.
  * @param {(Header | undefined)[]} headers
  * @returns {Author[]}
  */
@@ -50,9 +52,13 @@ export function authorsOf(headers) {
   for (const [at, header] of headers.entries()) {
     if (!header) continue;
     const { name } = authors[at], { rest } = header;
-    const isPerson = hasAuthor(header) || (lines.get(name) ?? rest) !== rest;
-    lines.set(name, isPerson ? "" : rest);
+    if (name) lines.set(name, (lines.get(name) ?? rest) === rest ? rest : "");
   }
-  const notices = new Set([...lines].filter(([name, line]) => line && isSentence(name)).map(([name]) => name));
+  const notices = new Set();
+  let least = headers.some((header) => header && hasAuthor(header)) ? SURE : LIKELY;
+  for (const [name, line] of lines) {
+    if (line && isSentence(name, least)) notices.add(name);
+    else least = SURE;
+  }
   return authors.map((author) => notices.has(author.name) ? NOBODY : author);
 }

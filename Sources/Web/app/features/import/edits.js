@@ -33,8 +33,11 @@ export function editMarksIn(messages) {
   }
   const marks = [...uses].filter(([phrase, all]) => {
     const [texts, names] = [all.map(({ before }) => before), all.map(({ name }) => name)].map((each) => new Set(each));
-    return EDITED.test(phrase) || [...texts].every((text) => / [\u200e\u200f]?$/.test(text)) &&
-        ([...texts].some((text) => !text.endsWith(" ")) || texts.size >= TEXTS_MIN && names.size >= AUTHORS_MIN);
+    if (EDITED.test(phrase)) return true;
+    // Early versions for iOS wrote "NAME <attached>".
+    if ([...texts].every((text) => /\.\w{2,5} .?$/.test(text))) return false;
+    return [...texts].every((text) => / [\u200e\u200f]?$/.test(text)) &&
+      ([...texts].some((text) => !text.endsWith(" ")) || texts.size >= TEXTS_MIN && names.size >= AUTHORS_MIN);
   });
   return new Set(marks.map(([phrase]) => phrase));
 }

@@ -16,6 +16,7 @@ const MORNING = 10, AFTERNOON = 15, LAST_HOUR = 23;
  * @property {string} [period] The name of the part of the day. Without one, the clock has 24 hours.
  * @property {Set<number>} [hours] What that covers.
  * @property {string} [calendar]
+ * @property {string} [others] The words that name neither.
  */
 
 /**
@@ -55,7 +56,14 @@ function senseWithin(words, reach, is24Hours) {
     restAfter.every((word) => isFiller(word, reach, "afterTime")) && (!!late || areFillers(others));
   const isClear = isTimeClear && (reach === ALL || areFillers([...restOfDate, ...others]));
   const period = late ?? early;
-  return { isClear, period, hours: period ? hoursCalled(period, reach) : undefined, calendar: ofDate ?? ofBefore };
+  const hours = period ? hoursCalled(period, reach) : undefined;
+  return {
+    isClear,
+    period,
+    hours,
+    calendar: ofDate ?? ofBefore,
+    others: [...restOfDate, ...others, ...restAfter].join(),
+  };
 }
 
 /** Searches no further than it has to. @param {Words} words @param {Reach} reach @returns {Sense} */

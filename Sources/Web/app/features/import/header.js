@@ -84,7 +84,7 @@ export function headerOf(line) {
   for (const [layout, pattern] of LAYOUTS.entries()) {
     const found = pattern.exec(start);
     if (!found?.groups) continue;
-    const { open, lead, a, separator, b, c, hour, unit = "", minute, second = "0", tail, end } = found.groups;
+    const { open, lead, a, separator, b, c, middle, hour, unit = "", minute, second = "0", tail, end } = found.groups;
     if (!!open !== end.startsWith("]") || Number(hour) > 23) continue;
     if (layout === WORD_AND_COLON && !(lettersOf(tail) && hoursCalled(lettersOf(tail), COMMON))) continue;
     let at = 0;
@@ -93,7 +93,7 @@ export function headerOf(line) {
     }
     const first = layout === TIME_FIRST ? "time" : lead ? "era" : "",
       wording = wordingOf(found.groups, first === "time");
-    const style = first + separator + unit + end.trim().replace("–", "-");
+    const style = first + separator + (/ [-–] /.test(middle) ? "-" : "") + unit + end.trim().replace("–", "-");
     const secondsInHour = Number(minute) * 60 + Number(second);
     return readAs({ style, date: [a, b, c], rest: line.slice(at), wording, hour: +hour, secondsInHour }, wording.sense);
   }
@@ -139,12 +139,20 @@ export function settled(all) {
   const [first = []] = groups.values();
   const isKnown = (/** @type {Header[]} */ group) => group[0].wording.sense.isClear;
   const isFirstRead = !all.length || isKnown(first) || passesNoon(first);
-  const known = [...groups.values()].filter((group) => group === first || isKnown(group));
-  const writers = new Set(known.length < groups.size ? known.flat().map(writerOf) : []);
-  // "1/2/24, 10:30 sharp - be there" is no header. An unknown word is believed only in front of an author.
+  const othersOf = (/** @type {Header[]} */ group) => group[0].wording.sense.others;
+  /** @param {Header[]} group */
+  const isUsual = (group) =>
+    group === first || isKnown(group) && (!isKnown(first) || ["", othersOf(first)].includes(othersOf(group)));
+  const usual = [...groups.values()].filter(isUsual);
+  const writers = new Set(usual.length < groups.size ? usual.flat().flatMap((each) => writerOf(each) ?? []) : []);
+  // "1/2/24, 10:30 sharp - be there" is no header, nor is "10:30 Uhr" unless the first header has that word too. An
+  // unusual word is believed only in front of an author, who must be known unless the word is a rare part of the day.
   for (const [key, group] of groups) {
-    if (group === first || isKnown(group)) continue;
-    if (!group.map(writerOf).some((name) => name && (!isFirstRead || writers.has(name)))) groups.delete(key);
+    if (isUsual(group)) continue;
+    const names = group.flatMap((each) => writerOf(each) ?? []), [, before, after] = group[0].wording.words;
+    const isBelieved = names.some((name) => !isFirstRead || !writers.size || writers.has(name)) ||
+      names.length && first[0].wording.sense.period && hoursCalled(lettersOf(before + after), ALL);
+    if (!isBelieved) groups.delete(key);
   }
   const senses = new Map([...groups].map(([key, group]) => {
     const is24Hours = passesNoon(group) && (groups.size === 1 || !isKnown(group));

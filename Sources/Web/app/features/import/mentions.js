@@ -1,5 +1,8 @@
 // Where a message names a file. The words around the name differ by language, so only the name counts.
 
+import { tidied } from "./file-names.js";
+import { lettersOf } from "./locale-data.js";
+
 /** @typedef {{ fileName: string, start: number, end: number }} Mention The range is what WhatsApp wrote for the file. */
 
 const NAME_LENGTH_MAX = 255;
@@ -29,7 +32,7 @@ function nameIn(text, endings, hasFile) {
 }
 
 /** The mentions in one of WhatsApp's forms, in their order. @param {string} text @param {(name: string) => boolean} hasFile @returns {Mention[]} */
-export function mentionsIn(text, hasFile) {
+function mentionsIn(text, hasFile) {
   if (!/[)）>]/.test(text)) return [];
   const found = FORMS.flatMap((form, isBracketed) =>
     [...text.matchAll(form)].flatMap(({ 0: whole, 1: inner, index }) => {
@@ -38,6 +41,23 @@ export function mentionsIn(text, hasFile) {
     })
   ).sort((a, b) => a.start - b.start);
   return found.filter(({ start }, at) => !at || start >= found[at - 1].end);
+}
+
+/**
+ * Returns a function from a message to its mentions. Call it in the order of the messages. People name files too, as in
+ * "a.pdf (please sign)", so a file counts again only among words that have introduced a file.
+ * @param {(name: string) => boolean} hasFile
+ * @returns {(text: string) => Mention[]}
+ */
+export function mentionReaderOf(hasFile) {
+  const names = new Set(), phrases = new Set();
+  return (text) =>
+    mentionsIn(text, hasFile).filter(({ fileName, start, end }) => {
+      const name = tidied(fileName).toLowerCase(), phrase = lettersOf(text.slice(start, end).replace(fileName, ""));
+      if (!names.has(name)) phrases.add(phrase);
+      names.add(name);
+      return phrases.has(phrase);
+    });
 }
 
 /**

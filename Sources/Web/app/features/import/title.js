@@ -11,7 +11,7 @@ const FORMS = [
   String.raw`^(?:${BRAND} ?)?[与與和] ?(.+?) ?的 ?(?:${BRAND}.*|[对對].)$`,
   String.raw`^(.+?) ?(?:的|との|님과의) ?${BRAND}`,
   // "NAME ile WhatsApp Sohbeti". Hindi, Urdu and Bengali need two words for "with".
-  String.raw`^(.+?) (?:(?:के|کے|এর) \S+ ${BRAND} .+|${SMALL_WORD} ${BRAND} \S+)$`,
+  String.raw`^(?!${BRAND})(.+?) (?:(?:के|کے|এর) \S+ ${BRAND} .+|${SMALL_WORD} ${BRAND} \S+)$`,
   // "WhatsApp-chat met NAME", "Chat de WhatsApp con NAME". A few languages have further words around the name.
   String.raw`^Biseda me (.+) në ${BRAND}$`,
   String.raw`^${BRAND}\S* henkilön (.+) kanssa$`,

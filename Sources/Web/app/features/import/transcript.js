@@ -2,6 +2,7 @@
 
 /** @import { Order } from "./dates.js" */
 /** @import { Header } from "./header.js" */
+/** @import { Mention } from "./mentions.js" */
 /** @import { Entry } from "./stored.js" */
 
 import { authorsOf, NOTE } from "./authors.js";
@@ -9,7 +10,7 @@ import { clockOf, dayIn } from "./dates.js";
 import { editMarksIn, endingOf } from "./edits.js";
 import { tidied } from "./file-names.js";
 import { headerOf, MARKS, settled } from "./header.js";
-import { looseMentionIn, mentionsIn } from "./mentions.js";
+import { looseMentionIn, mentionReaderOf } from "./mentions.js";
 import { TEXT_MAX } from "./stored.js";
 
 /** @typedef {{ header?: Header, text: string }} Block A line with a header, and the lines that follow it. */
@@ -62,11 +63,11 @@ function trimmed(text) {
 /**
  * Takes the mentions of attachments out of a message. An entry has one file, so each further one gets its own.
  * @param {Parsed} entry
- * @param {(name: string) => boolean} hasFile
+ * @param {(text: string) => Mention[]} mentionsIn
  * @returns {Parsed[]}
  */
-function withAttachments(entry, hasFile) {
-  const { note: _, ...message } = entry, { time, name, text } = entry, mentions = mentionsIn(text, hasFile);
+function withAttachments(entry, mentionsIn) {
+  const { note: _, ...message } = entry, { time, name, text } = entry, mentions = mentionsIn(text);
   if (!mentions.length) return [entry];
   const around = [0, ...mentions.map(({ end }) => end)].map((start, at) => text.slice(start, mentions[at]?.start));
   const caption = around.map(trimmed).filter(Boolean).join("\n");
@@ -117,10 +118,10 @@ export function entriesOf(blocks, { order, timeZone, hasFile, fileCount = Infini
     time = times[at] ?? time;
     return { time, name, text: trimmed(raw), ...(!name || NOTE.test(raw)) && { note: true } };
   });
-  const editMarks = editMarksIn(messages);
+  const editMarks = editMarksIn(messages), mentionsIn = mentionReaderOf(hasFile);
   const parsed = messages.flatMap((message) => {
     const ending = endingOf(message.text), isEdited = ending && editMarks.has(ending.phrase);
-    return withAttachments(isEdited ? { ...message, text: trimmed(ending.before), edited: true } : message, hasFile);
+    return withAttachments(isEdited ? { ...message, text: trimmed(ending.before), edited: true } : message, mentionsIn);
   });
   // Looking for names everywhere is slow, and most exports have no file left by now.
   const isComplete = new Set(parsed.flatMap(({ fileName }) => fileName ?? [])).size >= fileCount;
