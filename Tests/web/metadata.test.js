@@ -140,6 +140,20 @@ Deno.test("a damaged video never fails or changes its length", async () => {
   }
 });
 
+Deno.test("a small file cannot claim millions of samples", async () => {
+  const many = 2_000_000, empty = box("moov", trak(1, "vide", "avc1", []), xyz);
+  const listed = movie({ inMovie: xyz }).replace("stsc" + u32(0, 1, 1, 1), "stsc" + u32(0, 1, 1, many))
+    .replace("stsz" + u32(0, 0, 2), "stsz" + u32(0, 1, many))
+    .replace("stco" + u32(0, 2, DATA_AT), "stco" + u32(0, 2, 2 ** 20));
+  const run = box("traf", box("tfhd", u32(0x11, 1, 0, 2 ** 20, 1)), box("trun", u32(0, many)));
+  for (const text of [listed, FTYP + empty + box("moof", run) + box("mdat", "FRAME1")]) {
+    const result = await cleaned(text);
+    assert.equal(result.mayHaveLocation, true);
+    assert.doesNotMatch(result.text, TRACES);
+    assert.match(result.text, /FRAME1/);
+  }
+});
+
 Deno.test("an edit can cross the windows in which a file is copied", async () => {
   const at = 2 ** 19 - 1,
     text = await textOf(await edited(blobOf("x".repeat(2 ** 21)), [{ start: at, end: at + 4, bytes: [65, 66] }]));

@@ -4,7 +4,7 @@
 import { allIn, childrenOf, headerIn } from "./boxes.js";
 import { bytesOf, letters, numberAt, uncovered } from "./bytes.js";
 import { contentOfCues, hasCameraData } from "./payloads.js";
-import { fragmentSamples, itemsOf, listedSamples, trackOf } from "./samples.js";
+import { counterFor, fragmentSamples, itemsOf, listedSamples, trackOf } from "./samples.js";
 
 /** @import { Box, Header } from "./boxes.js" */
 /** @import { Edit, Read, Span } from "./bytes.js" */
@@ -87,10 +87,12 @@ function withoutTracks(gone, all) {
  * @param {Box} moov
  * @param {Box[]} fragments
  * @param {Read} read
+ * @param {number} size
  * @param {Edit[]} edits
  */
-async function playedSamples(moov, fragments, read, edits) {
-  const tracks = allIn(moov, "trak").map(trackOf), inFragments = fragmentSamples(moov, fragments);
+async function playedSamples(moov, fragments, read, size, edits) {
+  const counted = counterFor(size);
+  const tracks = allIn(moov, "trak").map(trackOf), inFragments = fragmentSamples(moov, fragments, counted);
   /** @type {Span[][]} */
   const played = [];
   /** @type {Track[]} */
@@ -103,7 +105,7 @@ async function playedSamples(moov, fragments, read, edits) {
       continue;
     }
     if (description.type.startsWith("enc")) throw new RangeError("a track is encrypted");
-    const samples = listedSamples(track).concat(inFragments.get(id) ?? []);
+    const samples = listedSamples(track, counted).concat(inFragments.get(id) ?? []);
     const textOf = ["wvtt", "stpp"].includes(description.type) ? boxedText : timedText;
     const content = isText && await contentOfCues(samples, read, textOf);
     if (content === "readings") gone.push(track);
@@ -161,7 +163,7 @@ export async function cleanMP4(read, size, edits) {
   for (const parent of parents) keepNeeded(parent, edits);
   const images = metas.flatMap((meta) => imageSpans(meta, edits));
   if (movies.length !== 1) return false;
-  const { samples, isSure } = await playedSamples(movies[0], fragments, read, edits);
+  const { samples, isSure } = await playedSamples(movies[0], fragments, read, size, edits);
   const data = others.filter(({ type }) => type === "mdat").map(({ body, end }) => ({ start: body, end }));
   // Samples anywhere else mean that the boxes are not what they seem, and blanking could destroy the video.
   const outside = uncovered([{ start: 0, end: size }], data);

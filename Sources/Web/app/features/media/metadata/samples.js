@@ -6,13 +6,18 @@ import { letters, numberAt } from "./bytes.js";
 /** @import { Box } from "./boxes.js" */
 /** @import { Span } from "./bytes.js" */
 
-/** Of one table or run. A day of video has fewer. */
+/** A day of video has fewer. */
 const SAMPLES_MAX = 10_000_000;
 
-/** @param {number} count */
-function limited(count) {
-  if (count > SAMPLES_MAX) throw new RangeError("too many samples");
-  return count;
+/** @typedef {(sample: Span) => Span} Counted */
+
+/** Counts the samples of all tracks, because a few damaged bytes can claim any number. @param {number} size The file's. @returns {Counted} */
+export function counterFor(size) {
+  let left = Math.min(size, SAMPLES_MAX);
+  return (sample) => {
+    if (--left < 0) throw new RangeError("too many samples");
+    return sample;
+  };
 }
 
 /** @param {Box} trak */
@@ -34,8 +39,8 @@ function soundSampleBytes({ type, bytes }) {
   return ["raw ", "twos", "sowt", "NONE"].includes(type) ? numberAt(bytes, 16, 2) * numberAt(bytes, 18, 2) / 8 : NaN;
 }
 
-/** The samples that the movie's tables list. Sound of one sample size has a span for each chunk. @param {Track} track */
-export function listedSamples({ table, handler, description }) {
+/** The samples that the movie's tables list. Sound of one sample size has a span for each chunk. @param {Track} track @param {Counted} counted */
+export function listedSamples({ table, handler, description }, counted) {
   const [long] = allIn(table, "co64");
   const offsets = fieldsOf(long ?? boxIn(table, "stco"), 4), runs = fieldsOf(boxIn(table, "stsc"), 4);
   const sizes = fieldsOf(boxIn(table, "stsz"), 4), commonSize = sizes(4);
@@ -56,15 +61,15 @@ export function listedSamples({ table, handler, description }) {
       continue;
     }
     for (let count = Math.min(perChunk, left); count > 0; count--, left--) {
-      limited(samples.push({ start, end: start += commonSize || sizes(4) }));
+      samples.push(counted({ start, end: start += commonSize || sizes(4) }));
     }
   }
   if (left > 0 && !soundBytes) throw new RangeError("some samples are in no chunk");
   return samples;
 }
 
-/** The samples in the fragments, by track ID. @param {Box} moov @param {Box[]} fragments */
-export function fragmentSamples(moov, fragments) {
+/** The samples in the fragments, by track ID. @param {Box} moov @param {Box[]} fragments @param {Counted} counted */
+export function fragmentSamples(moov, fragments, counted) {
   const defaults = allIn(moov, "mvex").flatMap((mvex) => allIn(mvex, "trex"));
   const defaultSizes = new Map(defaults.map(({ bytes }) => [numberAt(bytes, 4, 4), numberAt(bytes, 16, 4)]));
   /** @type {Map<number, Span[]>} */
@@ -78,13 +83,13 @@ export function fragmentSamples(moov, fragments) {
       const defaultSize = has & 0x10 ? header(4) : defaultSizes.get(id) ?? 0, samples = tracks.get(id) ?? [];
       tracks.set(id, samples);
       for (const trun of allIn(traf, "trun")) {
-        const run = fieldsOf(trun, 0), flags = run(4), count = limited(run(4));
+        const run = fieldsOf(trun, 0), flags = run(4), count = run(4);
         // This offset has a sign.
         if (flags & 0x1) start = base + (run(4) | 0);
         if (flags & 0x4) run(4);
         for (let index = 0; index < count; index++) {
           if (flags & 0x100) run(4);
-          limited(samples.push({ start, end: start += flags & 0x200 ? run(4) : defaultSize }));
+          samples.push(counted({ start, end: start += flags & 0x200 ? run(4) : defaultSize }));
           for (const skipped of [0x400, 0x800]) if (flags & skipped) run(4);
         }
       }
