@@ -187,3 +187,22 @@ async def test_the_console_keeps_a_text_that_is_too_long(stage):
     await page.tap("nav a", "Groups")
     await page.click("New group")
     await refuses(page, "Name", "a" * 300, 44)
+
+
+async def test_a_password_that_an_earlier_page_cut_still_signs_in(stage):
+    password, owner = "two oars and a boat " * 60, await stage.open("/")
+    await sign_up(owner, "Ida")
+    await owner.click("Settings")
+    await owner.click("Sign out")
+    await owner.fill("Username", "ida.cut")
+    await owner.fill("New password", password[:256])
+    await owner.click("Save and sign out")
+    await owner.click("I have an account")
+    await owner.click("Use a password")
+    await owner.fill("Username", "ida.cut")
+    await owner.fill("Password", "x" + password[:299])
+    await owner.click("Sign in")
+    await owner.shows("Incorrect username or password", "[role=alert]")
+    await owner.fill("Password", password)
+    await owner.click("Sign in")
+    await owner.has(".side .search")

@@ -20,8 +20,6 @@ import { act } from "../sync/index.js";
 
 /** @typedef {{ session: Session, talk: Talk, message: Message, onClose: () => void }} Props */
 
-/** The server takes 1,000 bytes for the whole reason. */
-
 /** @param {Props} props */
 export function MessageInfo({ session, message, onClose }) {
   const [info] = useAnswer(() => /** @type {Promise<Info>} */ (session.chat.info(message)), [message]);

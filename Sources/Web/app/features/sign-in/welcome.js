@@ -177,7 +177,16 @@ function Password({ onSignIn }) {
   const submit = (event) => {
     event.preventDefault();
     // Nodes of the previous release know only `user_id`, which also takes a username.
-    run(() => onSignIn({ user_id: username.trim(), password }));
+    const signIn = (/** @type {string} */ password) => onSignIn({ user_id: username.trim(), password });
+    // Earlier pages silently cut a new password at this length.
+    const cut = password.slice(0, 256).replace(/[\ud800-\udbff]$/, "");
+    run(() =>
+      signIn(password).catch((error) =>
+        cut !== password && ["wrong_credentials", "invalid_request"].includes(error.code)
+          ? signIn(cut)
+          : Promise.reject(error)
+      )
+    );
   };
   return html`
     <form onSubmit=${submit}>
@@ -185,7 +194,7 @@ function Password({ onSignIn }) {
         autocomplete="username" autocapitalize="off" spellcheck=${false} ref=${field} value=${username}
         onInput=${(/** @type {any} */ event) => setUsername(event.target.value)} />
       <${PasswordField} label=${t("Password")} placeholder=${t("Password")} autocomplete="current-password"
-        value=${password} onInput=${setPassword} />
+        limit=${{ characters: Infinity }} value=${password} onInput=${setPassword} />
       <button type="submit" class="button" disabled=${isBusy || !username.trim() || !password}>${t("Sign in")}</button>
       ${problem}
     </form>
