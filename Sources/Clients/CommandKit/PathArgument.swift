@@ -4,7 +4,7 @@ import NodeConfig
 /// What a path on the command line names. Declare one as `@Option(path: .file, help: "...")`.
 package enum PathArgument: Sendable {
     case file
-    /// A file with CA certificates; an empty string for none.
+    /// A file or a hashed directory with CA certificates; an empty string for none.
     case authority
     case directory
     /// A file that the command writes when its work is done.
@@ -21,10 +21,6 @@ package enum PathArgument: Sendable {
             if self == .output { try TextFile.checkOutput(path) }
         } catch {
             throw ValidationError(error.description)
-        }
-        // TLS would report it only as a failed handshake.
-        if self == .authority, TextFile.isDirectory(path) {
-            throw ValidationError("this names a directory; give the name of a PEM file")
         }
         return path
     }
