@@ -63,6 +63,11 @@ struct ImportMatcher: Sendable {
         guard let identity = row.earlier?.identity, identity != row.identity else { return nil }
         let (user, status) = try await cluster.imported(identity)
         guard let profile = status.profile else { return nil }
+        if row.isEarlierAmbiguous {
+            return .problem(
+                "the user \(user) was imported as '\(row.earlier?.name ?? "")', and may be somebody else; "
+                    + Self.advice(user, otherwise: "write 'new' there"))
+        }
         if status.offer != nil, !row.hasName(of: profile), !row.hadName(of: profile) {
             return .problem(
                 "the user \(user) was imported with these cells, but is called '\(profile.name)'; "

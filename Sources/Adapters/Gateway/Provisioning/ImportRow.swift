@@ -31,12 +31,21 @@ struct ImportRow: Sendable {
     /// What recognises the person in a later import.
     var identity: String {
         if let email { return Self.identity(email: email) }
-        return usernameIdentity ?? "name\n" + Self.comparable(name)
+        return usernameIdentity ?? Self.identity(name: name)
+    }
+
+    /// Whether only a name that is now read differently leads to the earlier account. "Moss" may be Ida or Tom.
+    var isEarlierAmbiguous: Bool {
+        guard let earlier else { return false }
+        return earlier.identity == Self.identity(name: earlier.name)
+            && earlier.identity != Self.identity(name: name)
     }
 
     var usernameIdentity: String? { username.map { "username\n" + $0.key } }
 
     static func identity(email: String) -> String { "email\n" + email.lowercased() }
+
+    private static func identity(name: String) -> String { "name\n" + comparable(name) }
 
     /// The same for names that differ only in case and spaces.
     static func comparable(_ name: String) -> String {
