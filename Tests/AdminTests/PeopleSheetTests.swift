@@ -150,6 +150,50 @@ import Testing
         }
     }
 
+    @Test(arguments: [
+        ("S/N,Name\n1,Ida Moss", ["Ida Moss"]), ("SN,Name\n1,Ida", ["Ida"]),
+        ("S/N,Given name,Surname\n1,Ida,", ["Ida"]),
+        ("Nome,Apelido\nJoão Silva,Jão", ["João Silva"]),
+        ("Name,First name\nRobert Smith,Bob", ["Robert Smith"]),
+        ("Name,姓\n山田太郎,山田", ["山田太郎"]), ("Name,姓\n太郎,山田", ["山田太郎"]),
+        ("Name;Vorname\nvan der Berg;Ida", ["Ida van der Berg"]),
+        ("Name;Vorname\nEriksson;Erik", ["Erik Eriksson"]),
+        ("Name;Vorname\nMoss;Ida\nGarcía López;Ana", ["Ida Moss", "Ana García López"]),
+        ("Nombre,Apellidos\nJuan Carlos,García López", ["Juan Carlos García López"]),
+        ("Name;Anzeigename\nIda Moss;idam", ["Ida Moss"]), ("Name;Anzeigename\nimoss;Ida Moss", ["Ida Moss"]),
+        ("Name [Parent],Name\nTom Moss,Ida Moss", ["Ida Moss"]),
+    ])
+    func onlyHalvesOfANameAreJoined(text: String, names: [String]) throws {
+        #expect(try read(text).people.map(\.name) == names)
+    }
+
+    @Test(arguments: [
+        "Email [Manager]", "Manager [Email]", "Email [Optional]", "Groups [old]", "Account Name",
+    ])
+    func aColumnAboutSomethingElseIsIgnored(heading: String) throws {
+        let sheet = try read("Full Name,\(heading),Email,Groups\nIda Moss,tom@example.org,,")
+        #expect(sheet.ignored == [heading])
+        #expect(sheet.people.map { [$0.username, $0.email] + $0.groups } == [["", ""]])
+    }
+
+    @Test func aGuessedColumnNeverRefusesTheFile() throws {
+        let text = """
+            Name,E-Mail-Adresse,Benutzername
+            Ann,a@example.org; b@example.org,office
+            Ida,Ida <i@example.org>,Office
+            Tom,home@example.org,tom
+            Una,Home@example.org,
+            Ulf,ulf@example.org,
+            """
+        let sheet = try read(text)
+        #expect(sheet.people.map { $0.username + $0.email } == ["", "", "tom", "", "ulf@example.org"])
+        #expect(sheet.notes.count == 6 && sheet.people[0].earlier == nil)
+        // The node refuses these.
+        #expect(try read(text, "email=#2").people.allSatisfy { !$0.email.isEmpty })
+        #expect(
+            try read("name,email\nA,a@example.org\nB,a@example.org").people.allSatisfy { !$0.email.isEmpty })
+    }
+
     @Test func someLanguagesPutTheLastNameFirst() throws {
         #expect(try read("名,姓\n太郎,山田\nIda,Moss").people.map(\.name) == ["山田太郎", "Ida Moss"])
         #expect(try read("Vezetéknév;Keresztnév\nNagy;Éva").people.map(\.name) == ["Nagy Éva"])
@@ -225,7 +269,28 @@ import Testing
         ("Micha³ Nowak", "latin2", "Michał Nowak"), ("Ayþe Yýlmaz", "windows-1254", "Ayşe Yılmaz"),
         ("Jânis Bçrziòð", "windows-1257", "Jānis Bērziņš"), ("Èâàí", "windows-1251", "Иван"),
         ("é×ÁÎ", "koi8-r", "Иван"), ("Íßêïò", "windows-1253", "Νίκος"),
-        ("M\u{9F}ller", "macintosh", "Müller"),
+        ("M\u{9F}ller", "macintosh", "Müller"), ("M\u{81}ller", "cp850", "Müller"),
+        ("Jos\u{82}", "IBM437", "José"),
+        ("Aslý", "windows-1254", "Aslı"),
+        ("Pýnar", "windows-1254", "Pınar"),
+        ("Uður", "windows-1254", "Uğur"),
+        ("Tuðba", "windows-1254", "Tuğba"),
+        ("Yaðmur", "windows-1254", "Yağmur"),
+        ("Þule", "windows-1254", "Şule"),
+        ("Ýrem", "windows-1254", "İrem"),
+        ("Jânis", "windows-1257", "Jānis"),
+        ("Pçteris", "windows-1257", "Pēteris"),
+        ("Lîga", "windows-1257", "Līga"),
+        ("Eglë", "windows-1257", "Eglė"),
+        ("Rûta", "windows-1257", "Rūta"),
+        ("Mâra", "windows-1257", "Māra"),
+        ("Srðan", "windows-1250", "Srđan"),
+        ("Anðela", "windows-1250", "Anđela"),
+        ("Bøetislav", "windows-1250", "Břetislav"),
+        ("Tõkés", "windows-1250", "Tőkés"),
+        ("Erdõs", "windows-1250", "Erdős"),
+        ("Szûcs", "windows-1250", "Szűcs"),
+        ("Vìra", "windows-1250", "Věra"),
         ("Jos\u{8E}", "macintosh", "José"), ("\u{8E}R\u{93}c", "shift_jis", "山田"), ("ÍõÎ°", "gbk", "王伟"),
     ])
     func anotherEncodingIsRefusedUntilItIsNamed(bytes: String, encoding: String, name: String) throws {
@@ -238,12 +303,20 @@ import Testing
         "Zoë Müller", "Hélène Lefèvre", "Søren Bøe", "Øystein Sæther", "João Gonçalves Simões",
         "Mª José Muñoz",
         "Niccolò Forlì", "Þórður Guðmundsson", "Päivi Jääskeläinen", "Tõnu Kõiv", "Anaïs D´Août", "GROß",
-        "Mercè Col·lell",
+        "Mercè Col·lell", "François Benoît", "Noè", "Sìne", "Tânia Câmara", "Sigurður Jónsson",
+        "Raphaël Brûlé",
     ])
     func westernNamesNeedNoEncoding(name: String) throws {
         let sheet = try read(bytes: "name,groups,notes\n\(name),2º piso \u{96} R&D,£5 for 3m²")
         #expect(sheet.people.map { [$0.name] + $0.groups } == [[name, "2º piso – R&D"]])
         #expect(sheet.notes.count == 1 && sheet.notes[0].contains("read as windows-1252: '\(name)'"))
+    }
+
+    @Test func aRowKeepsTheNameThatItHadWithoutAnEncoding() throws {
+        #expect(
+            try read(bytes: "name\n£ucja\nIda", as: "windows-1250").people.map(\.earlier) == [
+                ["name": "£ucja"], nil,
+            ])
     }
 
     @Test func aRefusalShowsOtherReadings() {

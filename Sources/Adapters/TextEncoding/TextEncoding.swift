@@ -1,6 +1,6 @@
 /// One of the encodings that browsers know (WHATWG's Encoding Standard), decoded with the C library's converters.
 ///
-/// Input selects a converter only through the standard's labels, so it cannot reach the library's other ones.
+/// Input selects a converter only through fixed lists of labels, so it cannot reach the library's other ones.
 package struct TextEncoding: Hashable, Sendable {
     package static let utf8 = TextEncoding(name: "utf-8")
     package static let utf16LittleEndian = TextEncoding(name: "utf-16le")
@@ -19,6 +19,19 @@ package struct TextEncoding: Hashable, Sendable {
         let lower = trimmed.map { (0x41...0x5A).contains($0) ? $0 | 0x20 : $0 }
         guard let name = Self.names[Substring(decoding: lower, as: UTF8.self)] else { return nil }
         self.name = String(name)
+        guard decodeStrictly([]) != nil else { return nil }
+    }
+
+    /// Also takes the code pages of MS-DOS, such as `cp850`, which spreadsheets write but browsers do not know.
+    package init?(labelOrCodePage label: String) {
+        let pages = [437, 737, 775, 850, 852, 855, 857, 858, 860, 861, 862, 863, 865, 869]
+        guard
+            let page = pages.first(where: { ["cp\($0)", "ibm\($0)", "\($0)"].contains(label.lowercased()) })
+        else {
+            self.init(label: label)
+            return
+        }
+        self.init(name: "cp\(page)")
         guard decodeStrictly([]) != nil else { return nil }
     }
 

@@ -69,24 +69,16 @@ package struct PeopleSheet {
             throw SheetFailure(
                 "\(error). The file is not UTF-8; if these look wrong, name its encoding with --encoding")
         }
-        let earlier = [SheetField.name, .username, .email].compactMap { field in
-            columns.earlierPlace(of: field).map { (field.rawValue, $0) }
-        }
+        var rows: [SpreadsheetText.Row] = []
         for row in table.rows {
             guard row.cells.dropFirst(table.headings.cells.count).allSatisfy({ $0.isEmpty }) else {
                 throw SheetFailure(
                     "line \(row.line) has more cells than there are headings; put quotes around a cell that contains the separator"
                 )
             }
-            guard var person = try read(row) else { continue }
-            let before = Dictionary(uniqueKeysWithValues: earlier.map { ($0, row[$1]) }).filter {
-                !$1.isEmpty
-            }
-            let now = ["name": person.name, "username": person.username, "email": person.email].filter {
-                !$1.isEmpty
-            }
-            if before["name"] != nil, before != now { person.earlier = before }
+            guard let person = try read(row) else { continue }
             people.append(person)
+            rows.append(row)
             if people.count > Self.peopleMax {
                 throw SheetFailure("there are more than \(Self.peopleMax) people; split the file")
             }
@@ -95,11 +87,50 @@ package struct PeopleSheet {
             let cause = skipped.first.map { " who can be imported (line \($0.line): \($0.reason))" } ?? ""
             throw SheetFailure("there is nobody below the headings in line \(table.headings.line)\(cause)")
         }
+        leaveOutShared(.username, \.username, in: rows) { Username($0.withoutHandleSign)?.key ?? $0 }
+        leaveOutShared(.email, \.email, in: rows) { $0.lowercased() }
+        // Releases up to 0.3 had no --encoding.
+        let guessed =
+            options.encoding == nil
+            ? nil : try? SheetTable(SpreadsheetText.decode(bytes, as: nil).text, named: [])
+        addEarlierReadings(from: guessed?.rows ?? rows)
         if file.isGuess { try checkGuess() }
         if let stated = options.encoding, stated != encoding {
             notes.append("the file is in \(encoding.name), so it was not read as \(stated.name)")
         }
         try checkLostLetters(isFromPowerShell: file.text.starts(with: "#TYPE ".unicodeScalars))
+    }
+
+    /// A family's or an office's address identifies none of those who share it.
+    private mutating func leaveOutShared(
+        _ field: SheetField, _ value: WritableKeyPath<Person, String>, in rows: [SpreadsheetText.Row],
+        key: (String) -> String
+    ) {
+        let holders = Dictionary(grouping: people.indices) { key(people[$0][keyPath: value]) }
+        for (index, row) in rows.enumerated() {
+            let text = people[index][keyPath: value]
+            guard !text.isEmpty, holders[key(text), default: []].count > 1,
+                let place = columns[field].first(where: { row[$0].hasPrefix(text) }),
+                columns.isGuessed(place, for: field)
+            else { continue }
+            people[index][keyPath: value] = ""
+            notes.append("line \(row.line): '\(text.prefix(80))' is in several rows, and is left out")
+        }
+    }
+
+    private mutating func addEarlierReadings(from rows: [SpreadsheetText.Row]) {
+        let places = [SheetField.name, .username, .email].compactMap { field in
+            columns.earlierPlace(of: field).map { (field.rawValue, $0) }
+        }
+        let byLine = Dictionary(rows.map { ($0.line, $0) }) { first, _ in first }
+        for (index, person) in people.enumerated() {
+            guard let row = byLine[person.line] else { continue }
+            let before = Dictionary(uniqueKeysWithValues: places.map { ($0, row[$1]) }).filter { !$1.isEmpty }
+            let now = ["name": person.name, "username": person.username, "email": person.email].filter {
+                !$1.isEmpty
+            }
+            if before["name"] != nil, before != now { people[index].earlier = before }
+        }
     }
 
     /// `nil` if the row is skipped.
@@ -133,11 +164,7 @@ package struct PeopleSheet {
         if first.isEmpty || last.isEmpty { return whole.isEmpty ? first + last : whole }
         // An LDAP entry's cn is often its login.
         if columns[.name].contains(where: { !row[$0].isEmpty && columns.key($0) != "cn" }) { return whole }
-        let isEastAsian = (first + last).unicodeScalars.allSatisfy {
-            $0.properties.isIdeographic || (0x3005...0x30FF).contains($0.value)
-                || (0xAC00...0xD7A3).contains($0.value)
-        }
-        if isEastAsian { return last + first }
+        if (first + last).isEastAsian { return last + first }
         return columns.key(columns[.lastName][0]) == "vezeteknev" ? "\(last) \(first)" : "\(first) \(last)"
     }
 
@@ -171,15 +198,25 @@ package struct PeopleSheet {
     private mutating func email(in row: SpreadsheetText.Row) -> String {
         // Google Contacts joins several addresses.
         let cells = columns[.email].compactMap { place in
-            row[place].split(separator: " ::: ").first.map { (text: String($0), isOwn: columns.isOwn(place)) }
+            row[place].split(separator: " ::: ").first.map { (text: String($0), place: place) }
         }
-        let usable = cells.first { text, isOwn in
-            !text.hasPrefix("/") && !text.contains("#EXT#") && (isOwn || text.contains("@"))
+        let usable = cells.first { text, place in
+            if text.hasPrefix("/") || text.contains("#EXT#") { return false }
+            if columns.isGuessed(place, for: .email) { return Self.isOneAddress(text) }
+            return columns.isOwn(place) || text.contains("@")
         }
         if usable == nil, let text = cells.first?.text {
             notes.append("line \(row.line): '\(text.prefix(80))' is not an e-mail address, and is left out")
         }
         return usable?.text ?? ""
+    }
+
+    /// At least as strict as the node.
+    private static func isOneAddress(_ text: String) -> Bool {
+        let parts = text.split(separator: "@", omittingEmptySubsequences: false)
+        return parts.count == 2 && !parts.contains("") && text.utf8.count <= 254
+            && !text.contains { $0.isWhitespace || "<>,;:".contains($0) }
+            && !text.unicodeScalars.contains { $0.properties.generalCategory == .control }
     }
 
     private static func groups(in cell: String) -> [String] {

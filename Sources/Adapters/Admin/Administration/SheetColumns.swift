@@ -5,6 +5,15 @@ struct SheetColumns {
     private let table: SheetTable
     private let named: Set<SheetField>
 
+    /// Headings that count only beside one of these. Elsewhere they are a key, a serial number or a customer.
+    private static let companions = [
+        "uid": ["dn"], "sn": ["dn", "cn", "givenname"], "accountname": ["displayname"],
+    ]
+    /// They do not make two names of "van der Berg".
+    private static let particles = Set(
+        "van von vom zu zur der den de del della di da do dos das du la le ter ten el al".split(
+            separator: " "))
+
     subscript(field: SheetField) -> [Int] { places[field] ?? [] }
 
     init(_ table: SheetTable, named: [SheetField: String]) throws(SheetFailure) {
@@ -26,7 +35,7 @@ struct SheetColumns {
             SheetField.meaning(of: key).map { (field: $0.field, rank: $0.rank, place: place, key: key) }
         }
         for column in found.sorted(by: { ($0.rank, $0.place) < ($1.rank, $1.place) })
-        where !closed.contains(column.field) && !taken.contains(column.place) {
+        where !closed.contains(column.field) && !taken.contains(column.place) && isMeant(column.place) {
             if let twin = self[column.field].first(where: { table.keys[$0] == column.key }), isOwn(twin),
                 isOwn(column.place)
             {
@@ -35,10 +44,6 @@ struct SheetColumns {
                         + "one with --column '\(column.field.rawValue)=#\(twin + 1)'")
             }
             places[column.field, default: []].append(column.place)
-        }
-        // Outside LDAP, a uid is a number or a key.
-        if !isNamed(.username), !table.keys.contains("dn") {
-            places[.username]?.removeAll { table.keys[$0] == "uid" }
         }
         findOtherHalfOfName()
         preferFullNames()
@@ -70,6 +75,9 @@ struct SheetColumns {
     /// Whether the column has a heading of Martlet's own format.
     func isOwn(_ place: Int) -> Bool { SheetField.own[SheetField.letters(heading(place))] != nil }
 
+    /// Whether the import chose the column by another system's heading. Its cells must not refuse the file.
+    func isGuessed(_ place: Int, for field: SheetField) -> Bool { !isOwn(place) && !isNamed(field) }
+
     /// The one column that releases up to 0.3 took for a field.
     func earlierPlace(of field: SheetField) -> Int? {
         let all = table.keys.indices.filter { SheetField.own[table.keys[$0]] == field && isOwn($0) }
@@ -83,16 +91,7 @@ struct SheetColumns {
             self[.firstName].isEmpty ? (.lastName, .firstName) : (.firstName, .lastName)
         guard !isNamed(missing) else { return }
         let half = self[given][0]
-        func words(_ text: String) -> [Substring] { text.lowercased().split { !$0.isLetter } }
-        let other = self[.name].first { place in
-            guard SheetField.isPlainName(key(place)) else { return false }
-            let rows = table.rows.filter { !$0[place].isEmpty && !$0[half].isEmpty }
-            let whole = rows.count { row in
-                let (all, part) = (words(row[place]), words(row[half]))
-                return all.count > part.count && part.first.map(Set(all).contains) == true
-            }
-            return 2 * whole < rows.count
-        }
+        let other = self[.name].first { SheetField.isPlainName(key($0)) && !hasWholeNames($0, beside: half) }
         guard let other else {
             // Half a name must not stand in for a missing one.
             if !self[.name].isEmpty, !isNamed(given) { places[given] = nil }
@@ -102,13 +101,41 @@ struct SheetColumns {
         places[missing] = [other]
     }
 
+    /// Whether most cells contain the other column's half, or have more words than it, as beside a nickname.
+    private func hasWholeNames(_ place: Int, beside half: Int) -> Bool {
+        func words(_ text: String) -> [Substring] { text.split { !$0.isLetter } }
+        func length(_ text: String) -> Int {
+            max(1, text.split(separator: " ").count { !Self.particles.contains($0) })
+        }
+        let rows = table.rows.map { (all: $0[place].lowercased(), part: $0[half].lowercased()) }
+            .filter { !$0.all.isEmpty && !$0.part.isEmpty }
+        let containing = rows.count { all, part in
+            if all.isEastAsian {
+                return all.count > part.count && (all.hasPrefix(part) || all.hasSuffix(part))
+            }
+            return words(all).count > words(part).count && words(part).first.map(words(all).contains) == true
+        }
+        return 2 * containing >= rows.count
+            || 2 * rows.count { length($0.all) > length($0.part) } > rows.count
+    }
+
+    /// Whether a known heading has its usual meaning among the others.
+    private func isMeant(_ place: Int) -> Bool {
+        let key = key(place)
+        if let companions = Self.companions[key] {
+            return !heading(place).contains("/") && companions.contains(where: table.keys.contains)
+        }
+        func isPlain(_ place: Int) -> Bool { SheetField.letters(heading(place)) == key }
+        return isPlain(place) || !table.keys.indices.contains { table.keys[$0] == key && isPlain($0) }
+    }
+
     /// A display name is the full name in one directory, and a nickname in another.
     private mutating func preferFullNames() {
         let fullest = self[.name].filter(isOwn).first { place in
             let names = table.rows.map { $0[place] }.filter { !$0.isEmpty }
             return 2 * names.count { $0.contains(" ") } > names.count
         }
-        guard let fullest, let first = self[.name].first, isOwn(first) else { return }
+        guard let fullest else { return }
         places[.name] = [fullest] + self[.name].filter { $0 != fullest }
     }
 
@@ -134,5 +161,15 @@ struct SheetColumns {
         guard !headings.isEmpty else { return "" }
         let shown = headings.prefix(30).map { "'\($0.prefix(40))'" } + (headings.count > 30 ? ["..."] : [])
         return ". Line \(table.headings.line) has " + shown.joined(separator: ", ")
+    }
+}
+
+extension String {
+    /// Such names have no spaces, and start with the last name.
+    var isEastAsian: Bool {
+        unicodeScalars.allSatisfy {
+            $0.properties.isIdeographic || (0x3005...0x30FF).contains($0.value)
+                || (0xAC00...0xD7A3).contains($0.value)
+        }
     }
 }

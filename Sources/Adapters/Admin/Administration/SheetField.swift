@@ -93,12 +93,22 @@ package enum SheetField: String, CaseIterable, Sendable {
 
     static func isPlainName(_ key: String) -> Bool { plainNameKeys.contains(key) }
 
+    private static let remarks: Set = ["required", "optional", "readonly", "uploadonly"]
+    private static let entraAttributes: Set = [
+        "displayname", "givenname", "surname", "userprincipalname", "accountenabled",
+    ]
+
     /// A heading without Google's `[Required]` and Okta's `user.`. Entra puts the attribute's name between brackets.
+    /// Other brackets change the meaning, as in `Email [Manager]`.
     static func key(of heading: String) -> String {
         let whole = letters(heading.prefix(100))
         let parts = heading.prefix(100).split(whereSeparator: { "[]".contains($0) }).prefix(2).map(letters)
-        // "Block sign in (Yes/No) [accountEnabled]" means what its label says.
-        let bracketed = known[parts.first ?? ""]?.field == .disabled ? parts : parts.reversed()
+        var bracketed: [String] = []
+        if parts.count == 2, remarks.contains(parts[1]) { bracketed = [parts[0]] }
+        if parts.count == 2, entraAttributes.contains(parts[1]) {
+            // "Block sign in (Yes/No) [accountEnabled]" means what its label says.
+            bracketed = [known[parts[0]]?.field == .disabled ? parts[0] : parts[1]]
+        }
         let unprefixed = ["user.", "profile."].filter(heading.hasPrefix).map {
             letters(heading.prefix(100).dropFirst($0.count))
         }

@@ -24,10 +24,10 @@ package struct SheetOptions {
             }
         }
         guard let label else { return }
-        guard let encoding = TextEncoding(label: label), encoding.name != "replacement" else {
+        guard let encoding = TextEncoding(labelOrCodePage: label), encoding.name != "replacement" else {
             throw SheetFailure(
                 "'\(label.prefix(80))' is not a known encoding; use a name such as windows-1250, windows-1251, "
-                    + "iso-8859-2, macintosh, shift_jis or gbk, or save the sheet as CSV UTF-8")
+                    + "iso-8859-2, cp850, macintosh, shift_jis or gbk, or save the sheet as CSV UTF-8")
         }
         self.encoding = encoding
     }

@@ -17,26 +17,38 @@ struct WesternText {
 
     /// Where Western spelling does not put a letter that stands for another one in a neighbouring encoding.
     private let misplaced = [
-        /è[aeiouyáéíýk]|[iaoá]è$|áè|[aou]è[nl]/,  // č
+        /è[aeiouyáéíýk]|[iaá]è$|áè|[aou]è[nl]/,  // č
         /iæ|æ$|æ[aio]|[aeu]æ/,  // ć
-        /ì.|ù./,  // ě, ů
-        /[aeiouá]ø|ø[aoí]|[dpkv]ø[ei][^gd]|øe[jzh]/,  // ř
+        /[bdfmnptv]ì.|ù./,  // ě, ů
+        /[aeiouá]ø|ø[aoí]|[dpkv]ø[ei][^gd]|øe[jzh]|[bt]øe[^nr]/,  // ř
         /[aeu]ò|ò[aeáo]/,  // ň
         /ê[dkgbzw]|ñ(?:[^aeiouyáéíóú]|$)/,  // ę, ń
         /[aeiouy]œ|œ$|^œ[^ud]|œ[wm]|œci/,  // ś
         /ã[^oeis]|icã$/,  // ă
-        /õs?$|(?:sz|gy|cs|zs).*õ|õ.*(?:gy|c|z)|ûs?$|szû|û(?:cs|z)/,  // ő, ű
-        /yý|ýn$|ý.*ý|ý[zkç]|^ý[^rm]/,  // ı, İ
-        /þ(?:[^óoröúuyýj]|$)|[aeiu]þ|^ð|oð[alu]|yið|ýð$|[ck]ð/,  // ş, ğ
-        /(?:^|[^aeiouy])ï|(?:ien|ait|yt)ë$/,  // ď, ė
+        /û(?![tl][eé]|t$|n)/,  // ű, ū
+        /â(?:[^nmtcgu]|$)|â.*[^e]s$|iân.|ç[b-df-hj-np-tv-xz]|[^aeo]î/,  // ā, ē, ī
+        /(?:^|[^aeiouy])ï|[^aeiouyé]ë/,  // ď, ė
         /[bfghjlmt]š[hlnrt]/,  // ö on the Macintosh
     ]
+
+    /// Letters that are more often Turkish, Croatian or Hungarian ones, and the words that show Icelandic or Estonian.
+    private let rare = [
+        (letters: /[ýðþ]/, evidence: /dóttir\b|[áéíóúýðþ][a-z]*sson\b|þó|ór?ð|ríð/),
+        (letters: /õ(?!e)/, evidence: /\b[a-z]?õ[iuõ]|\btõn[iu]|ää|öö|üü/),
+    ]
+    private var unexplained: [Regex<Substring>] = []
 
     /// The texts with letters beyond ASCII, the least Western first.
     private(set) var samples: [(line: Int, text: String)] = []
     private(set) var isPlausible = true
 
     init(_ texts: [(line: Int, text: String)]) {
+        let accented = Set(texts.lazy.map(\.text).filter { !$0.allSatisfy(\.isASCII) }).map {
+            $0.prefix(256).lowercased()
+        }
+        unexplained = rare.filter { letters, evidence in
+            accented.contains { $0.contains(letters) } && !accented.contains { $0.contains(evidence) }
+        }.map(\.letters)
         var verdicts: [Substring: Bool] = [:]
         var (broken, doubtful, others): ([Int], [Int], [Int]) = ([], [], [])
         var seen = Set<String>()
@@ -68,11 +80,11 @@ struct WesternText {
         let labels = [
             "windows-1250", "windows-1251", "windows-1253", "windows-1254", "windows-1257", "macintosh",
             "shift_jis",
-            "gbk",
+            "gbk", "cp850",
         ]
         var seen: Set = [String(text.prefix(40))]
         return labels.compactMap { label in
-            guard let reading = TextEncoding(label: label)?.decodeStrictly(bytes),
+            guard let reading = TextEncoding(labelOrCodePage: label)?.decodeStrictly(bytes),
                 seen.insert(reading).inserted,
                 reading.allSatisfy({ $0.isASCII || isLetter($0) || $0.isWhitespace })
             else { return nil }
@@ -95,7 +107,7 @@ struct WesternText {
             return false
         }
         return Self.alphabets.contains { $0.isSuperset(of: accented) }
-            && !misplaced.contains { lower.contains($0) }
+            && !(misplaced + unexplained).contains { lower.contains($0) }
     }
 
     private static func isLetter(_ character: Character) -> Bool {

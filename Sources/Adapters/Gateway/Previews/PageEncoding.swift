@@ -28,7 +28,7 @@ enum PageEncoding {
         if 3 * others.count(where: { $0 == "\u{FFFD}" }) <= others.count { return .utf8 }
         let tags = hints.map { $0.lowercased() }.flatMap { [$0, String($0.prefix { $0 != "-" })] }
         let label = tags.lazy.compactMap { tag in usual.first { $0.value.contains(tag) }?.key }.first
-        return label.flatMap(TextEncoding.init) ?? .windows1252
+        return label.flatMap(TextEncoding.init(label:)) ?? .windows1252
     }
 
     /// The value of the `charset` parameter in a header or in the `content` of a `meta` element.
