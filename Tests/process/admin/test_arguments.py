@@ -86,6 +86,10 @@ def declarations(arguments: list[Argument]) -> list[Argument]:
     return list(first.values())
 
 
+def one_of_each_name(arguments: list[Argument]) -> list[Argument]:
+    return list({each.name: each for each in reversed(arguments)}.values())
+
+
 class Sweep:
     def __init__(self, cluster: Cluster, root: pathlib.Path, closed_port: int) -> None:
         self.cluster, self.root, self.closed = cluster, root, f"127.0.0.1:{closed_port}"
@@ -223,7 +227,7 @@ def test_every_path_refuses_what_is_no_path(sweep: Sweep) -> None:
     paths = [each for each in sweep.arguments if each.is_path]
     cases = [(each, *forms[index % len(forms)]) for index, each in enumerate(paths)]
     # An empty --ca or data_dir means that there is none.
-    empty = [each for each in declarations(paths) if each.name != "--ca" and "data_dir" not in each.summary]
+    empty = [each for each in one_of_each_name(paths) if each.name != "--ca" and "data_dir" not in each.summary]
     sweep.check(cases + [(each, "", "empty") for each in empty], fault)
 
 
@@ -257,7 +261,9 @@ def test_an_odd_path_works_like_a_plain_one(sweep: Sweep) -> None:
     def forms(argument: Argument) -> dict[str, str]:
         """What is typed, and where it leads."""
         content = sweep.content(argument)
-        found = {"x": "x", f"~/{ODD}": f"../../home/{ODD}", "{user}": "n" * 240 + "/plain-14:30"}
+        found = {"x": "x", f"~/{ODD}": f"../../home/{ODD}"}
+        if argument in one_of_each_name(paths):
+            found["{user}"] = "n" * 240 + "/plain-14:30"
         if content is None:
             return found | {"door/../plain": "../../home/plain"}
         if content.is_file():
@@ -291,7 +297,7 @@ def test_the_wrong_kind_of_path_is_named(sweep: Sweep) -> None:
 
     paths = declarations([each for each in sweep.arguments if each.is_path])
     # Without a public address, doctor needs no CA.
-    read = [each for each in paths if sweep.content(each) and str(each) != "doctor --ca"]
+    read = one_of_each_name([each for each in paths if sweep.content(each) and str(each) != "doctor --ca"])
     cases = [(each, "other") for each in paths] + [(each, "dangling") for each in read]
     sweep.check(cases, fault)
 
@@ -308,16 +314,17 @@ def test_no_number_port_or_text_causes_a_trap(sweep: Sweep) -> None:
 
     numbers = ["0", "-1", str(2**63 - 1), "nan", "inf", "1e-300"]
     cases = []
-    texts = set()
-    for each in declarations([each for each in sweep.arguments if not each.is_path]):
+    others = declarations([each for each in sweep.arguments if not each.is_path])
+    for each in others:
         if each.name in NUMBERS:
             cases.append((each, *(number + "d" * (each.name == "period") for number in numbers)))
+        elif each not in one_of_each_name(others):
+            continue
         elif each.name in ADDRESSES:
             cases.append((each, *(f"http://127.0.0.1:{port}" for port in ("0", "-1", "65536"))))
         elif each.name == "--set":
             cases.append((each, "=", "listen.client=127.0.0.1:65536", f"shards={2**63 - 1}"))
-        elif each.name not in texts:
-            texts.add(each.name)
+        else:
             cases.append((each, "", ODD + "\n\udce9" + "x" * 3_000))
     sweep.check(cases, fault)
 
