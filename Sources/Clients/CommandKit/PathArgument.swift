@@ -1,4 +1,5 @@
 import ArgumentParser
+import Foundation
 import NodeConfig
 
 /// What a path on the command line names. Declare one as `@Option(path: .file, help: "...")`.
@@ -21,6 +22,12 @@ package enum PathArgument: Sendable {
             if self == .output { try TextFile.checkOutput(path) }
         } catch {
             throw ValidationError(error.description)
+        }
+        // TLS finds a directory's certificates as HASH.0, and would report their lack only as a failed handshake.
+        if self == .authority, let names = try? FileManager.default.contentsOfDirectory(atPath: path),
+            !names.contains(where: { $0.hasSuffix(".0") })
+        {
+            throw ValidationError("this directory has no hashed certificates; give the name of a PEM file")
         }
         return path
     }
