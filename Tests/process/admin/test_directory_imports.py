@@ -53,18 +53,20 @@ async def test_a_sync_follows_disabled_accounts(admin: Commands) -> None:
 
 
 async def test_a_file_that_is_now_read_more_fully_creates_no_second_accounts(admin: Commands) -> None:
-    for text in (
-        "Name;Vorname;Primary Email\nMoss;Ida;ida@example.org\n",
-        "Name;Vorname;Username\nBerg;Ulf;ulf\n",
-        "Name;SamAccountName\nAnn Lee;alee\n",
-    ):
+    for text in ("Name;Vorname;Username\nBerg;Ulf;ulf\n", "Name;SamAccountName\nAnn Lee;alee\n"):
         # What releases up to 0.3 took.
         flags = ["--column=name=Name", "--column=email="] + ["--column=username="] * ("Sam" in text)
         (first,) = await admin.imports(text, *flags)
         (again,) = await admin.imports(text)
         assert (first["status"], again["status"], again["user_id"]) == ("new", "waiting", first["user_id"])
-    (other,) = await admin.imports("Name;Vorname;Primary Email;account\nMoss;Tom;tom@example.org;new\n")
-    assert other["status"] == "new"
+    # A surname alone does not tell whether this is the same person.
+    headings = "Name;Vorname;Primary Email;account\n"
+    (ida,) = await admin.imports(f"{headings}Moss;Ida;ida@example.org;\n", "--column=name=Name", "--column=email=")
+    refusal = await admin.fails("user", "import", admin.file(f"{headings}Moss;Tom;tom@example.org;\n"))
+    assert "may be somebody else" in refusal
+    rows = f"Moss;Ida;ida@example.org;{ida['user_id']}\nMoss;Tom;tom@example.org;new\n"
+    again, tom = await admin.imports(headings + rows)
+    assert (again["user_id"], tom["status"]) == (ida["user_id"], "new")
 
 
 async def test_the_operator_names_the_encoding(admin: Commands) -> None:
