@@ -4,7 +4,7 @@ import statistics
 
 import pytest
 
-from checks import say
+from checks import figures
 from encrypted_clients import browser_clients
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(900)]
@@ -38,4 +38,4 @@ async def test_benchmark(start_cluster, browser):
     plain = statistics.median(await js.run(f"{TIMES}({DIRECT})"))
     await js.run("ann.encrypt(bob.me)")
     encrypted = statistics.median(await js.run(f"{TIMES}({DIRECT})"))
-    say(f"direct message, p50: {plain:.1f} ms plain, {encrypted:.1f} ms encrypted ({encrypted - plain:+.1f} ms)")
+    figures("direct_message", plain_ms=round(plain, 1), encrypted_ms=round(encrypted, 1))

@@ -9,7 +9,7 @@ import time
 
 import pytest
 
-from checks import poll, say
+from checks import figures, poll
 from encrypted_clients import Clients, browser_clients, urls
 from javascript import Program
 from page_users import Stage
@@ -81,8 +81,8 @@ async def test_catching_up(scene):
         times.append(await catch_up(stage, js, user, page, last, MISSED))
         await page.go(stage.origin + "/v1/server")
     (plain_shown, plain), (shown, encrypted) = times
-    say(f"{MISSED} messages: {plain:.1f} s plain, {encrypted:.1f} s encrypted, {encrypted / plain:.1f} times as long")
-    say(f"the newest is shown after {plain_shown:.1f} s plain, {shown:.1f} s encrypted")
+    figures("catch_up", messages=MISSED, is_encrypted=False, newest_s=plain_shown, all_s=plain)
+    figures("catch_up", messages=MISSED, is_encrypted=True, newest_s=shown, all_s=encrypted)
 
 
 async def test_searching(scene, browser):
@@ -106,4 +106,4 @@ async def test_searching(scene, browser):
           return {{ ms: performance.now() - began, count: hits.length, partial: hits.partial }};
         }})()""")
         assert not result["partial"] and min(result["count"], 30) == count
-        say(f"the first search of {SEARCHED} messages after a reload, for '{query}': {result['ms']:.0f} ms")
+        figures("first_search", messages=SEARCHED, query=query, ms=round(result["ms"]))

@@ -5,7 +5,7 @@ import statistics
 
 import pytest
 
-from checks import say
+from checks import figures
 from encrypted_clients import browser_clients
 from large_group import LargeGroup, publish_crowd
 from test_encryption_benchmark import ROUNDS, TIMES
@@ -22,17 +22,17 @@ async def test_benchmark(start_cluster, browser):
     group = LargeGroup(js)
     await group.sign_up()
 
-    say(f"set up for {PEOPLE} people: {await group.create(crowd):.1f} s")
+    seconds = {"set_up": await group.create(crowd)}
     assert await group.devices() == 3 * PEOPLE
-    say(f"first message: {await group.send('ann', 'first', 'bob'):.1f} s")
-    say(f"link a device and send from it: {await group.add_device():.1f} s")
-    say(f"remove a member: {await group.remove(crowd[0]):.1f} s")
+    seconds["first_message"] = await group.send("ann", "first", "bob")
+    seconds["add_device"] = await group.add_device()
+    seconds["remove_member"] = await group.remove(crowd[0])
     await group.send("ann", "last", "bob")
-    say(f"restore and read as the standby: {await group.read_as_standby(['first', 'from the tablet', 'last']):.1f} s")
-    say(f"new generation: {await group.start_generation():.1f} s")
+    seconds["read_as_standby"] = await group.read_as_standby(["first", "from the tablet", "last"])
+    seconds["new_generation"] = await group.start_generation()
     assert await group.devices() == 3 * (PEOPLE - 1) + 2, "with the tablet and the phone"
     times = await js.run(f"{TIMES}((round) => ann.send(g, 'Group ' + round))")
     await group.arrival("bob", f"Group {ROUNDS - 1}")
-    say(f"send, p50: {statistics.median(times):.1f} ms")
-    say(f"largest commit: {await group.largest_commit():,} bytes; requests: {await js.run('commits.length')}")
+    commits = {"count": await js.run("commits.length"), "largest_bytes": await group.largest_commit()}
+    figures("large_group", people=PEOPLE, seconds=seconds, send_p50_ms=statistics.median(times), commits=commits)
     assert await js.run("bob.encryption.conversation(g).then(({ readers }) => readers.length)") == PEOPLE - 1

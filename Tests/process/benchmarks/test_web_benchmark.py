@@ -10,7 +10,7 @@ import statistics
 
 import pytest
 
-from checks import say
+from checks import figures
 from encrypted_clients import Clients, urls
 from javascript import Program
 from page_steps import sign_up, start_chat
@@ -65,7 +65,7 @@ async def measure(page, start, cause):
         await page.run(f"idle().then(() => void (window.time = {start(number)}))")
         await cause(number)
         times.append(await page.run("time"))
-    return f"p50 {statistics.median(times):.0f} ms, p95 {statistics.quantiles(times, n=20)[-1]:.0f} ms"
+    return {"p50": round(statistics.median(times)), "p95": round(statistics.quantiles(times, n=20)[-1])}
 
 
 async def reload(page, user, query):
@@ -110,8 +110,7 @@ async def test_benchmark(start_cluster, browser, is_encrypted):
         for part in range(7, -1, -1):
             while not await page.run(f"scrollUpTo({MESSAGES * part // 8 + 3})"):
                 pass
-            heaps.append(f"{await heap_megabytes(page):.1f}")
-        say(f"heap after each eighth of {MESSAGES} messages: {', '.join(heaps)} MB")
+            heaps.append(round(await heap_megabytes(page), 1))
 
         # The worst case: the window is full and follows new messages.
         await page.until("the end is back", TO_END)
@@ -123,20 +122,20 @@ async def test_benchmark(start_cluster, browser, is_encrypted):
         async def press(_):
             await page.call("Input.dispatchKeyEvent", type="keyDown", key="a", text="a")
 
-        say("keystroke: " + await measure(page, lambda _: "nextKey()", press))
+        keystroke = await measure(page, lambda _: "nextKey()", press)
         assert await page.run("find('textbox', 'Message').value") == "a" * ROUNDS
         here = await measure(
             page,
             lambda number: f"nextText('article:last-child', 'New {number}.')",
             lambda number: js.run(f"bob.send({to_ann}, 'New {number}.').then(() => 0)"),
         )
-        say(f"message in the open chat, with {await page.run('articles().length')} bubbles: {here}")
         elsewhere = await measure(
             page,
             lambda number: f"nextText('.rows li:first-child', 'Other {number}.')",
             lambda number: others[number % len(others)].send(ann, f"Other {number}."),
         )
-        say(f"message in another of {CHATS} chats: {elsewhere}")
+        times = {"keystroke_ms": keystroke, "open_chat_ms": here, "other_chat_ms": elsewhere}
+        figures("long_chat", is_encrypted=is_encrypted, heap_mb_by_eighth=heaps, **times)
     await stage.close()
 
 
@@ -145,10 +144,10 @@ async def test_signing_up_and_a_second_visit(start_cluster, browser):
     await sign_up(await stage.open("/"), "Bob")
     page = await stage.open("/", **PHONE)
     await page.until("the first screen is there", "!!find('textbox', 'Your name')")
-    say(f"first screen: {await page.run(DOWNLOADED) / 1000:.0f} KB")
+    first_screen = await page.run(DOWNLOADED)
     await sign_up(page, "Ann")
     await start_chat(page, "Bob")
-    say(f"up to the first chat: {await page.run(DOWNLOADED) / 1000:.0f} KB")
+    first_chat = await page.run(DOWNLOADED)
     await page.say("Hello")
     await page.click("Send")
     await page.until("the list is saved", "localStorage.getItem('martlet view')?.includes('Hello')")
@@ -162,5 +161,5 @@ async def test_signing_up_and_a_second_visit(start_cluster, browser):
         await page.call("Page.navigate", url="about:blank")
         await page.go(stage.origin + "/")
         times.append(await page.until("the list shows", "window.listedAt"))
-    say(f"second visit, until the list shows: p50 {statistics.median(times):.0f} ms")
+    figures("visits", first_screen_bytes=first_screen, first_chat_bytes=first_chat, second_ms=statistics.median(times))
     await stage.close()

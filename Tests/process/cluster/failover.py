@@ -7,7 +7,7 @@ import argparse
 import asyncio
 import time
 
-from checks import Failed, check, equal, main, poll, say
+from checks import Failed, check, equal, figures, main, poll, say
 from client import Client, Sender, verify
 from cluster import Cluster
 
@@ -70,6 +70,7 @@ async def test():
             f"max {gaps[-1]:.2f} s")
         say(f"{len(others)} did not, nor did their client's node go: longest pause p50 {others[len(others) // 2]:.2f} s, "
             f"p99 {others[len(others) * 99 // 100]:.2f} s")
+        figures("failover", p50_s=gaps[len(gaps) // 2], p99_s=p99)
         quiet = others[len(others) * 99 // 100]
         check(quiet <= options.max_others, f"others pause at most {options.max_others} s at p99", quiet)
         check(p99 <= options.max_gap, f"the gap is at most {options.max_gap} s at p99", p99)
