@@ -89,7 +89,11 @@ export function readingOptions(readHeadings) {
   offer([]);
   return {
     element,
-    reload,
+    /** The next file may have another encoding, and a wrong one would go unnoticed. */
+    fileChanged() {
+      encoding.value = "";
+      reload();
+    },
     /** The fields of the request. */
     async chosen() {
       await ready;

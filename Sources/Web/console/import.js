@@ -50,7 +50,7 @@ function changes({ people: rows, groups, sync, skipped }) {
   /** @param {(row: Json) => boolean} isWanted @returns {Json[]} */
   const listed = (isWanted) => rows.filter(isWanted);
   return [
-    ...each(sync?.suspended, (person) => [link(person), tag("Suspend", "bad"), "No longer listed"]),
+    ...each(sync?.suspended, (person) => [link(person), tag("Suspend", "bad"), "No longer listed, or disabled"]),
     ...each(sync?.spared, (person) => [
       link(person),
       tag("No change"),
@@ -146,7 +146,7 @@ export async function importPage() {
   const options = readingOptions(async (encoding) =>
     (await request("POST", "/users", { file: await content(), encoding, headings_only: true })).headings
   );
-  file.onchange = options.reload;
+  file.onchange = options.fileChanged;
   const form = el(
     "form",
     { className: "step" },

@@ -105,4 +105,8 @@ async def test_columns_and_encoding_in_the_console(admin: Commands, browser: Any
     await console.clicks("Import")
     await console.shows("Download links")
     assert [each["name"] for each in await admin.all("/users?query=Micha", "users")] == ["Michał Wąs"]
+    western = "name\nIñigo Peña\n".encode("cp1252")
+    await window.until("another file can be chosen", f"{CHOOSE_FILE}({list(western)})")
+    await console.clicks("Show the plan")
+    await console.shows("Iñigo Peña")
     await window.close()

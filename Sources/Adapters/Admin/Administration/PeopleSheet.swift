@@ -238,7 +238,7 @@ package struct PeopleSheet {
             })
         guard let first = text.samples.first else { return }
         guard text.isPlausible else {
-            let choices = WesternText.readings(of: first.text) + ["windows-1252 (as shown)"]
+            let choices = WesternText.readings(of: first.text) + ["or windows-1252 if it is right as shown"]
             throw SheetFailure(
                 "the file is not UTF-8, and '\(first.text.prefix(40))' in line \(first.line) does not look like "
                     + "Windows-1252; save the sheet as CSV UTF-8, or name its encoding with --encoding, such as "

@@ -56,7 +56,10 @@ package enum SheetField: String, CaseIterable, Sendable {
         case .groups: "groups group"
         case .account: "account"
         case .enabled:
-            "accountenabled enabled isenabled active isactive aktiv aktiviert kontoaktiviert actif activo"
+            """
+            accountenabled enabled isenabled active isactive aktiv aktiviert kontoaktiviert actif activo
+            ativo attivo actief aktywny aktivni
+            """
         case .disabled:
             """
             blockcredential blocksignin blocksigninyesno signinblocked accountdisabled disabled suspended

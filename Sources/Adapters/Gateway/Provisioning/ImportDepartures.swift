@@ -95,7 +95,7 @@ struct ImportDepartures: Sendable {
         throw Refusal(
             .forbidden,
             "this would suspend \(leavers.count) of \(activeCount) imported people, which is more than a tenth; "
-                + "nothing was changed. Check that the file is complete, and repeat this with force (--force)",
+                + "nothing was changed. If the file is complete, repeat this with force (--force) to go ahead",
             details: [RefusalDetail("field", .text("force"))])
     }
 

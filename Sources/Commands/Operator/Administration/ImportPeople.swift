@@ -10,8 +10,8 @@ struct ImportPeople: AsyncParsableCommand {
         commandName: "import",
         abstract: "Add the people in a CSV file, and print their sign-in links as CSV.",
         discussion: """
-            The file needs a column 'name', and may have 'username', 'email' and 'groups'. Separate several groups with \
-            semicolons. A group that does not exist is created, and its first person owns it. Running it again changes \
+            The file needs a column 'name', or first and last names, and may have 'username', 'email' and 'groups'. \
+            Separate several groups with semicolons. A group that does not exist is created, and its first person owns it. Running it again changes \
             nothing and prints the same links. If a row resembles an existing user, the column 'account' decides: that \
             user's ID, or 'new'.
 
@@ -169,7 +169,7 @@ struct ImportPeople: AsyncParsableCommand {
         let created = outcome.people.filter { $0.status == "new" }.count
         let renewed = outcome.people.filter { $0.status == "renewed" }.count
         var summary = "\(created) new, \(outcome.people.count - created) already here"
-        if renewed > 0 { summary += ", of whom \(renewed) get a new link" }
+        if renewed > 0 { summary += " (\(renewed) with a new link)" }
         if let plan = outcome.sync { summary += "; \(plan.suspended.count) of \(plan.imported) suspended" }
         return summary
     }
