@@ -18,7 +18,7 @@ from page_users import Page
 from released_build import released_program
 from test_call_page import browser, permit  # noqa: F401
 
-IS_NEW = "!!document.querySelector('meta[name=page-version]')"
+VERSION = "document.querySelector('meta[name=page-version]')?.content"
 DRAFT = "find('textbox', 'Message')?.value === 'Half a thought'"
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(3 * 3600)]
@@ -42,6 +42,7 @@ async def test_nothing_is_lost_and_pages_keep_their_drafts(start_cluster, browse
     cluster = await start_cluster(nodes=3, config=config, environment={"MARTLET_BINARY": old})
     origins = [f"http://127.0.0.1:{cluster.client_port(number)}" for number in cluster.numbers]
     pages = ann, bob, cat = [await Page.open(browser, origin) for origin in origins]
+    is_new = f"![undefined, {await ann.run(VERSION)!r}].includes({VERSION})"
     for page, name in zip(pages, ("Ann", "Bob", "Cat"), strict=True):
         await sign_up(page, name)
     await start_chat(ann, "Bob")
@@ -96,15 +97,24 @@ async def test_nothing_is_lost_and_pages_keep_their_drafts(start_cluster, browse
     await asyncio.gather(*load)
     assert [sender.errors for sender in senders if sender.errors] == []
     assert await verify(cluster, senders) > 100
-    assert [await page.run(IS_NEW) for page in pages] == [False] * 3
+    assert [await page.run(is_new) for page in pages] == [False] * 3
 
-    # Ann reloads once. Bob opens a second tab. Cat keeps the released page.
+    # Bob opens a second tab, which runs the new page beside the released one.
+    tab = await Page.open(browser, origins[1], context=bob.context)
+    await tab.until("the new page runs", is_new, 20)
+    await tab.chat("Club")
+    texts.append(f"From the new tab {MARKER}")
+    await tab.say(texts[-1])
+    for reader in (tab, *pages):
+        await shows_messages(reader, *texts)
+
+    # Ann takes the offer to reload, and Bob reloads by himself. Cat keeps the released page.
     for page in (ann, bob):
         await page.fill("Message", "Half a thought")
-    await ann.call("Page.reload")
-    await Page.open(browser, origins[1], context=bob.context)
+    await ann.click("Reload")
+    await bob.call("Page.reload")
     for page in (ann, bob):
-        await page.until("the new page runs", IS_NEW, 60)
+        await page.until("the new page runs", is_new, 60)
         await page.chat("Club")
         await page.until("the draft is in the field", DRAFT)
         assert await page.run("location.search") == ""
@@ -115,7 +125,7 @@ async def test_nothing_is_lost_and_pages_keep_their_drafts(start_cluster, browse
         await shows_picture(page, 320)
         await page.has(".security-banner, .doubt, .failed", False)
         assert await page.run("problems") == []
-    assert not await cat.run(IS_NEW)
+    assert not await cat.run(is_new)
     await bob.chat("Ann")
     await shows_messages(bob, "Only for Bob")
     assert files_with(MARKER, cluster.directory) == []
