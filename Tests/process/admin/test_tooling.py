@@ -11,6 +11,8 @@ import pytest
 from cluster import ROOT
 
 sys.path.append(str(ROOT / "tools"))
+from measuring.pages import BLOCK, PAGES, filled  # noqa: E402
+from measuring.tables import TABLES, figure, size  # noqa: E402
 from testing.progress import Progress, clean_commit  # noqa: E402
 from testing.runner import Runner, Stage, Step, report  # noqa: E402
 
@@ -144,3 +146,17 @@ def test_interrupted_slow_tests_resume_at_their_file_and_keep_their_failures(tmp
     (tmp_path / "again").touch()
     assert run() == (int(is_flaky), ["before", "cut"])
     assert run() == (int(is_flaky), [])
+
+
+def test_each_table_of_figures_has_one_place_in_the_manual():
+    pages = [(ROOT / page).read_text() for page in PAGES]
+    assert sorted(name for page in pages for name in BLOCK.findall(page)) == sorted(TABLES)
+    for page in pages:
+        rewritten = filled(page, {name: f"| {name} \\1 |" for name in TABLES})
+        assert BLOCK.sub("", rewritten) == BLOCK.sub("", page)
+        assert all(f"\n| {name} \\1 |\n" in rewritten for name in BLOCK.findall(page))
+
+
+def test_figures_have_two_significant_digits():
+    assert [figure(value) for value in (13_129, 51.6, 9.96, 1.729, 0.0456)] == ["13,000", "52", "10", "1.7", "0.046"]
+    assert [size(count) for count in (196, 13_762, 8.58e12, 4e15)] == ["200 bytes", "14 KB", "8.6 TB", "4,000 TB"]

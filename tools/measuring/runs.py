@@ -1,0 +1,79 @@
+"""The benchmarks behind the published figures. Each prints its results as lines of JSON."""
+
+import hashlib
+import json
+import os
+import re
+import subprocess
+import tempfile
+from pathlib import Path
+from typing import Any
+
+Json = dict[str, Any]
+PACKAGED = Path(".build/package/martlet")
+
+
+def bench(arguments: str, partitions: int = 64) -> str:
+    """Runs `martlet bench` against three new nodes."""
+    return f"""
+        export MARTLET_CLUSTER_DIR=$SCRATCH/cluster MARTLET_BASE_PORT=9300 MARTLET_PARTITIONS={partitions}
+        trap 'tools/cluster wipe' EXIT
+        tools/cluster up 3
+        "$MARTLET_BINARY" bench {arguments} --json"""
+
+
+RUN = "Tests/process/run"
+# For bash.
+COMMANDS = {
+    "isolated": bench("isolated --seconds 60", partitions=1024),
+    "sustained": bench("direct --rate 2000 --seconds 600"),
+    "highest": bench("direct --seconds 120"),
+    "group": bench("group"),
+    "idle": bench("idle --connections 9000"),
+    "overload": f"{RUN} overload twice",
+    "comparison": "tools/compare 3 --seconds 7",
+    "failover": f"{RUN} failover",
+    "reconnect": f"{RUN} reconnect_storm",
+    "rebuild": f"{RUN} rebuild --megabytes 600",
+    "rebuild_words": f"{RUN} rebuild --words",
+    "restore": f"{RUN} restore_share --megabytes 1000",
+    "idle_cpu": f"{RUN} idle_cpu --nodes 3 30",
+    "first_search": f"{RUN} search_speed first",
+    "search": f"{RUN} search_speed queries --others 0",
+    "direct_message": f"{RUN} test_encryption_benchmark -m slow -s",
+    "large_group": f"{RUN} test_large_group_benchmark -m slow -s",
+    "history": f"MARTLET_TEST_MISSED=12000 {RUN} test_history_benchmark -m slow -s -k 'not searching'",
+    "page": f"MARTLET_TEST_CHATS=500 {RUN} test_web_benchmark -m slow -s",
+    "calls": f"{RUN} call_speed",
+}
+
+
+class Measurements:
+    """Runs a benchmark when its results are first needed, and keeps its output."""
+
+    def __init__(self, program: Path, parent: Path) -> None:
+        self.program = program
+        with program.open("rb") as file:
+            self.folder = parent / hashlib.file_digest(file, "sha256").hexdigest()[:16]
+        self.folder.mkdir(parents=True, exist_ok=True)
+
+    def lines(self, name: str, **wanted: object) -> list[Json]:
+        """The benchmark's results that have the wanted fields."""
+        output = self.folder / f"{name}.txt"
+        if not output.exists():
+            self._run(name, output)
+        # Pytest may print a file's name or a dot before a result.
+        found = [json.loads(line) for line in re.findall(r'^[^{\n]*(\{".*\})$', output.read_text(), re.MULTILINE)]
+        return [line for line in found if wanted.items() <= line.items()]
+
+    def last(self, name: str, **wanted: object) -> Json:
+        return self.lines(name, **wanted)[-1]
+
+    def _run(self, name: str, output: Path) -> None:
+        unfinished = output.with_suffix(".unfinished")
+        print(f"measuring {name}; its output goes to {unfinished}", flush=True)
+        # On a disk: in memory, a sync would cost nothing.
+        with tempfile.TemporaryDirectory(dir=self.folder.resolve()) as scratch, unfinished.open("w") as file:
+            environment = os.environ | {"MARTLET_BINARY": str(self.program), "SCRATCH": scratch}
+            subprocess.run(["bash", "-ec", COMMANDS[name]], env=environment, stdout=file, check=True)
+        unfinished.rename(output)

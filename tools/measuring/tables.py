@@ -1,0 +1,196 @@
+"""The generated blocks of docs/performance.md and README.md."""
+
+import os
+import re
+import subprocess
+import textwrap
+from collections.abc import Callable
+from pathlib import Path
+
+from .runs import PACKAGED, Json, Measurements
+
+# The messages that `rebuild --words` stores.
+WORD_MESSAGES = 500_000
+# The assumptions of the capacity table.
+DAILY_USERS = (1_000, 1_000_000, 10_000_000)
+DAILY_MESSAGES, PEAK_FACTOR, CONNECTED_SHARE, REPLICAS = 40, 3, 0.1, 3
+
+
+def figure(value: float) -> str:
+    """Two significant digits: a further one would differ in the next run."""
+    rounded = float(f"{value:.2g}")
+    return f"{rounded:,.0f}" if rounded >= 10 else f"{rounded:g}"
+
+
+def size(count: float) -> str:
+    unit = min(4, (len(str(int(count))) - 1) // 3)
+    return f"{figure(count / 1000**unit)} {('bytes', 'KB', 'MB', 'GB', 'TB')[unit]}"
+
+
+def latency(percentiles: Json) -> str:
+    return f"{figure(percentiles['p50'])} / {figure(percentiles['p99'])} ms"
+
+
+def table(*rows: list[str]) -> str:
+    lines = ["| " + " | ".join(row) + " |" for row in rows]
+    return "\n".join([lines[0], "|---" * len(rows[0]) + "|", *lines[1:]])
+
+
+def machine(results: Measurements) -> str:
+    version = subprocess.check_output([results.program, "version"], text=True).split()[1]
+    processor = re.search(r"^model name\s*: (.*)$", Path("/proc/cpuinfo").read_text(), re.MULTILINE)
+    cores = f"{len(os.sched_getaffinity(0))} cores" + (f" ({processor[1]})" if processor else "")
+    build = "package" if results.program == PACKAGED.resolve() else "development build"
+    return f"The figures are from the {build} of Martlet {version}, on a machine with {cores}."
+
+
+def headline(results: Measurements) -> str:
+    steady = results.last("sustained")["send_to_deliver_ms"]
+    return textwrap.fill(
+        f"Three nodes and the load generator, sharing {len(os.sched_getaffinity(0))} cores, sustain "
+        f"{figure(results.last('highest')['delivered_per_second'])} messages per second. At 2,000 per second, the "
+        f"median latency from send to delivery is {figure(steady['p50'])} ms, and the 99th percentile is "
+        f"{figure(steady['p99'])} ms.",
+        120,
+    )
+
+
+def load(results: Measurements) -> str:
+    def row(title: str, name: str) -> list[str]:
+        found = results.last(name)
+        memory = size(1e6 * max(process["resident_mb"] for process in found["processes"]))
+        cpu = f"{figure(found['cpu_us_per_message'] / 1000)} ms"
+        return [title, figure(found["delivered_per_second"]), latency(found["send_to_deliver_ms"]), cpu, memory]
+
+    return table(
+        ["Workload", "Messages/s", "Latency, p50 / p99", "CPU per message", "Memory per node"],
+        row("Isolated messages, for one minute", "isolated"),
+        row("Steady load, for ten minutes", "sustained"),
+        row("The highest rate, for two minutes", "highest"),
+    )
+
+
+def comparison(results: Measurements) -> str:
+    ratios = results.last("comparison")
+
+    def row(title: str, key: str) -> list[str]:
+        found = (ratios.get(prefix + key) for prefix in ("", "ejabberd_", "synapse_"))
+        return [title, *("–" if ratio is None else figure(ratio) for ratio in found)]
+
+    return table(
+        ["Martlet's figure, divided by that of", "RabbitMQ", "ejabberd", "Synapse"],
+        *(
+            row(f"{share} latency at {rate:,} messages/s", f"{share}_at_{rate}")
+            for rate in (10, 100, 1000, 2000)
+            for share in ("p50", "p99")
+        ),
+        row("Highest rate", "rate"),
+    )
+
+
+def cluster(results: Measurements) -> str:
+    group, failover = results.last("group")["send_to_last_ms"], results.last("failover", test="failover")
+    highest, twice = (line["delivered_per_second"] for line in results.lines("overload", test="overload"))
+    idle = (figure(line["cpu_percent"]) for line in results.lines("idle_cpu", test="idle_cpu"))
+    back = results.last("reconnect", test="reconnect_storm")["seconds_until_all_back"]
+    return table(
+        ["Measurement", "Result"],
+        ["Delivery to the last of 1,024 connected group members, at 20 messages/s, p50 / p99", latency(group)],
+        ["Memory for each of 9,000 idle connections", size(results.last("idle")["bytes_per_connection"])],
+        ["Idle CPU per node, with 3 and with 30 nodes", "{}% and {}% of a core".format(*idle)],
+        ["Messages delivered at twice the highest rate, relative to that rate", figure(twice / highest)],
+        [
+            "Time until sends resume after `kill -9` of a leader, p50 / p99",
+            f"{figure(failover['p50_s'])} / {figure(failover['p99_s'])} s",
+        ],
+        ["Time until 5,000 devices have reconnected and caught up after a node fails", f"{figure(back)} s"],
+    )
+
+
+def message_bytes(results: Measurements) -> float:
+    megabytes: float = results.last("rebuild_words", test="rebuild")["state_mb"]
+    return megabytes * 1e6 / WORD_MESSAGES
+
+
+def storage(results: Measurements) -> str:
+    def rebuilding(name: str) -> str:
+        found = results.last(name, test="rebuild")
+        return f"{figure(found['unlimited_mb_per_second'])} MB/s"
+
+    restore = results.last("restore", test="restore_share")
+    pages = results.last("first_search")["first_page"]
+    search = results.last("search")
+    return table(
+        ["Measurement", "Result"],
+        ["A stored message of 100 characters, per replica", size(message_bytes(results))],
+        ["Rebuilding a node with such messages, under load and without a rate limit", rebuilding("rebuild_words")],
+        ["The same with messages of 4,000 characters", rebuilding("rebuild")],
+        ["Restoring 1 GB onto six nodes, while nodes are killed", f"{figure(restore['seconds'])} s"],
+        ["Peak memory of a node in that restore", size(1e6 * max(restore["peak_memory_mb"]))],
+        ["Its peak disk use, relative to its final share", figure(restore["peak_over_final_share"])],
+        [
+            "First search of a user's 100,000 messages, for a common word and for a rare one",
+            f"{figure(pages['common']['ms'])} and {figure(pages['rare']['ms'])} ms",
+        ],
+        ["Later searches of those messages, p95", f"{figure(search['query_ms']['p95'])} ms"],
+    )
+
+
+def page(results: Measurements) -> str:
+    def row(title: str, name: str, test: str, cell: Callable[[Json], str]) -> list[str]:
+        return [title, *(cell(results.last(name, test=test, is_encrypted=each)) for each in (False, True))]
+
+    def median(key: str) -> Callable[[Json], str]:
+        return lambda found: f"{figure(found[key]['p50'])} ms"
+
+    direct = results.last("direct_message", test="direct_message")
+    return table(
+        ["Measurement", "Plaintext", "Encrypted"],
+        [
+            "A direct message, from the SDK's `send` to the listener, p50",
+            *(f"{figure(direct[key])} ms" for key in ("plain_ms", "encrypted_ms")),
+        ],
+        row("Drawing a keystroke on a slow CPU, p50", "page", "long_chat", median("keystroke_ms")),
+        row("Drawing a new message on a slow CPU, p50", "page", "long_chat", median("open_chat_ms")),
+        row("Catching up with 12,000 messages", "history", "catch_up", lambda found: f"{figure(found['all_s'])} s"),
+        row("Until the newest of them is shown", "history", "catch_up", lambda found: f"{figure(found['newest_s'])} s"),
+    )
+
+
+def clients(results: Measurements) -> str:
+    visits, group = results.last("page", test="visits"), results.last("large_group", test="large_group")
+    ring, media = (results.last("calls", measure=each)["median"] for each in ("ring", "media"))
+    seconds = {name: f"{figure(value)} s" for name, value in group["seconds"].items()}
+    return table(
+        ["Measurement", "Result"],
+        ["Download for the first screen", size(visits["first_screen_bytes"])],
+        ["Download up to the first chat", size(visits["first_chat_bytes"])],
+        ["Second visit until the chat list shows, with a round trip of 400 ms", f"{figure(visits['second_ms'])} ms"],
+        ["Setting up an encrypted group of 1,024 people with two devices each", seconds["set_up"]],
+        ["Sending a message to that group, p50", f"{figure(group['send_p50_ms'])} ms"],
+        ["Adding a device to it", seconds["add_device"]],
+        ["Removing a member from it", seconds["remove_member"]],
+        ["A video call from Chromium or Firefox to the other, until it rings, p50", f"{figure(ring)} s"],
+        ["From the answer until sound and picture, p50", f"{figure(media)} s"],
+    )
+
+
+def capacity(results: Measurements) -> str:
+    cpu_seconds = results.last("isolated")["cpu_us_per_message"] / 1e6
+    peak = DAILY_MESSAGES * PEAK_FACTOR / 86_400
+
+    def row(title: str, per_user: float, form: Callable[[float], str] = figure) -> list[str]:
+        return [title, *(form(users * per_user) for users in DAILY_USERS)]
+
+    return table(
+        row("Daily users", 1),
+        row("Peak messages/s", peak),
+        row("Connections", CONNECTED_SHARE),
+        row("Cores busy with messages", peak * cpu_seconds),
+        row("Disk per year, on all nodes together", 365 * DAILY_MESSAGES * REPLICAS * message_bytes(results), size),
+    )
+
+
+TABLES: dict[str, Callable[[Measurements], str]] = {
+    each.__name__: each for each in (machine, headline, load, comparison, cluster, storage, page, clients, capacity)
+}
