@@ -17,7 +17,7 @@ struct MoveMedia: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "move", abstract: "Move all uploaded files to the bucket, or back to the nodes' disks.",
         discussion: """
-            All nodes need the media.s3 settings. Files stay readable meanwhile. To resume after an interruption, \
+            All nodes must be up, with the same bucket. Files stay readable meanwhile. To resume after an interruption, \
             run the command again.
             """)
 
@@ -41,7 +41,6 @@ struct MoveMedia: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try await requireBucketOnAllNodes()
         var summary = Summary()
         var step = try await step(from: "0")
         let progress = CopyProgress("partitions", of: step.partitions, isSilent: options.json)
@@ -58,29 +57,6 @@ struct MoveMedia: AsyncParsableCommand {
         }
         progress.finish()
         try report(summary, uploads: step.uploads)
-    }
-
-    /// A node without the bucket could not serve the moved files. It refuses even a step that has nothing to do.
-    private func requireBucketOnAllNodes() async throws {
-        struct View: Decodable {
-            struct Member: Decodable { var name, admin, state: String }
-            var members: [Member]
-        }
-        let scheme = try options.endpoint().isSecure ? "https" : "http"
-        for member in try options.decode(View.self, from: await options.get("/cluster")).members
-        where to == .s3 && member.state == "up" {
-            var other = options
-            other.admin = "\(scheme)://" + (member.admin.split(separator: "://").last ?? "")
-            do {
-                _ = try await other.post("/media/move?to=s3&cursor=\(UInt32.max)")
-            } catch  where "\(error)".contains("has no bucket") {
-                throw CommandFailure(
-                    .failed, "\(member.name) has no bucket: set media.s3 on all nodes, and restart them")
-            } catch {
-                StandardStream.error.write(
-                    "note: cannot check that \(member.name) has the bucket: \(error)\n")
-            }
-        }
     }
 
     private func step(from cursor: String) async throws -> Step {

@@ -54,6 +54,13 @@ struct RestoreDriver: Sendable {
         }
         if plan.stage < RestoreStage.finished.rawValue {
             status.withLockedValue { $0 = $0 ?? "restoring: opening the backup" }
+            if plan.storesFilesInBucket {
+                let objections = try await running.media.files.agreement.objections()
+                guard objections.isEmpty || running.media.files.agreement.isReached else {
+                    throw BackupFailure.failed(
+                        objections.joined(separator: "; ") + ". Give all nodes the same media.s3")
+                }
+            }
             try await BackupFolder.open(plan.address, for: .read) { folder in
                 let backup = try await BackupGeneration(
                     folder.generation(sha256: plan.generation), in: folder)

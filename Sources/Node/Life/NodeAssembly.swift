@@ -274,13 +274,17 @@ final class NodeAssembly: Sendable {
             peers: ChunkPeers(transport: transport, roster: roster, loops: loops), ledgers: ports.files,
             uploadBytesPerSecond: configuration.thresholds.uploadBytesPerSecond, metrics: metrics,
             logger: logger, isDiskLow: { disk.reason != nil })
+        let agreement = BucketAgreement(
+            configuration.media?.bucket, keeper: chunks, transport: ports.transport)
         ports.onChunk { request, peer, answer in
+            guard request != BucketAgreement.question else { return answer(agreement.own) }
             Task { answer(await chunks.answer(request, from: peer)) }
         }
         let bucket = try configuration.media.map {
             try MediaBucket($0.bucket, cluster: cluster, metrics: metrics, logger: logger)
         }
-        let files = try FileStore(keeper: chunks, bucket: bucket, settings: configuration.media)
+        let files = try FileStore(
+            keeper: chunks, bucket: bucket, agreement: agreement, settings: configuration.media)
         let media = MediaUpkeep(
             state: state, ports: ports, clusterAccess: clusterAccess, files: files,
             moveBytesPerSecond: configuration.thresholds.moveBytesPerSecond, metrics: metrics)

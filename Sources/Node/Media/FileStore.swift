@@ -11,8 +11,9 @@ final class FileStore: MediaStore {
     let keeper: ChunkKeeper
     /// `nil` without `media.s3`.
     let bucket: MediaBucket?
+    let agreement: BucketAgreement
     let cache: ChunkCache
-    private let takesUploads: Bool
+    let takesUploads: Bool
 
     private static let noBucket = Refusal(
         .unavailable, "the file is in a bucket, but this node has no media.s3 settings",
@@ -20,16 +21,20 @@ final class FileStore: MediaStore {
     private static let missing = Refusal(
         .unavailable, "a part of the file is missing from the bucket", retryAfterMilliseconds: 10_000)
 
-    init(keeper: ChunkKeeper, bucket: MediaBucket?, settings: MediaSection?) throws {
+    init(keeper: ChunkKeeper, bucket: MediaBucket?, agreement: BucketAgreement, settings: MediaSection?)
+        throws
+    {
         self.keeper = keeper
         self.bucket = bucket
+        self.agreement = agreement
         cache = try ChunkCache(beside: keeper.store, bytesMax: settings?.cacheBytes ?? 0)
         takesUploads = settings?.takesUploads ?? false
     }
 
-    /// During an upgrade, files stay on the disks until every node can read the bucket.
+    /// During an upgrade or a change of the settings, files stay on the disks until every node can read the bucket.
     var uploadsToBucket: Bool {
         takesUploads && Feature.release5.isEnabled(at: keeper.state.metadata.featureMax)
+            && agreement.isReached
     }
 
     func requireBucket() throws(Refusal) -> MediaBucket {

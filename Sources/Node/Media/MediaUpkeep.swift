@@ -80,6 +80,7 @@ final class MediaUpkeep: Sendable {
                 Task { try? await bucketUpkeep.runCleanups() }, Task { try? await bucketUpkeep.runSweeps() },
             ]
         }
+        if files.takesUploads { tasks.append(Task { [files] in try? await files.agreement.run() }) }
         own.withLockedValue { $0.tasks = tasks }
         ports.onCopyFiles { [mover] in mover.copyFiles(of: $0, to: $1) }
         Task { try? await keeper.onDisk { [store = keeper.store] in store.removeOrphans() } }

@@ -1,0 +1,97 @@
+import Consensus
+import Logging
+import Model
+import NIOConcurrencyHelpers
+import NodeConfig
+import ObjectStorage
+import PeerFrames
+import PeerTransport
+import Vocabulary
+
+/// Finds out whether all members have this node's bucket. One that does not could not serve the files in it.
+///
+/// The question is a read of the file with the ID zero, which no upload gets. A node answers with its bucket's address.
+final class BucketAgreement: Sendable {
+    private struct Reply {
+        var bootEpoch: UInt32?
+        var answer: ChunkAnswer
+    }
+
+    private static let pause = Duration.milliseconds(200)
+    static let question = ChunkHash([UInt8](repeating: 0, count: 32)).map {
+        ChunkRequest.read(
+            ChunkPlace(
+                partition: PartitionID(0), media: MediaID(high: 0, low: 0),
+                chunk: MediaChunk(hash: $0, size: 1)),
+            offset: 0, count: 1)
+    }
+
+    /// This node's answer to `question`.
+    let own: ChunkAnswer
+    private let keeper: ChunkKeeper
+    private let transport: PeerTransport
+    private let replies = NIOLockedValueBox<[NodeID: Reply]>([:])
+
+    init(_ bucket: BucketSettings?, keeper: ChunkKeeper, transport: PeerTransport) {
+        own = bucket.map { .bytes(Array("\($0.name) at \($0.endpoint)".utf8)) } ?? .missing
+        self.keeper = keeper
+        self.transport = transport
+    }
+
+    private var others: [ClusterMember] {
+        keeper.state.metadata.membersByNumber.filter {
+            $0.node != keeper.node && $0.state != .left && $0.state != .dead
+        }
+    }
+
+    /// A member that is down counts with its last answer, if it gave one, so that an outage does not fill the disks.
+    var isReached: Bool {
+        let (known, alive) = (replies.withLockedValue { $0 }, keeper.peers.others)
+        return others.allSatisfy { member in
+            known[member.node].map { $0.answer == own } ?? !alive.contains(member.node)
+        }
+    }
+
+    /// Keeps `isReached` current. A member that agrees is asked again only after it has restarted.
+    func run() async throws {
+        while true {
+            if Feature.release5.isEnabled(at: keeper.state.metadata.featureMax) {
+                let (known, epochs, alive) = (
+                    replies.withLockedValue { $0 }, transport.bootEpochs, keeper.peers.others
+                )
+                let due = others.filter {
+                    alive.contains($0.node)
+                        && (known[$0.node]?.answer != own || known[$0.node]?.bootEpoch != epochs[$0.node])
+                }
+                _ = try await due.map(atOnce: 16) { await self.objection(of: $0) }
+            }
+            try await Task.sleep(for: Self.pause)
+        }
+    }
+
+    /// Asks every member now, and describes those that do not confirm the bucket.
+    func objections() async throws -> [String] {
+        try await others.map(atOnce: 16) { await self.objection(of: $0) }.compactMap(\.self).sorted()
+    }
+
+    private func objection(of member: ClusterMember) async -> String? {
+        let epoch = transport.bootEpochs[member.node]
+        guard let question = Self.question, let answer = await keeper.peers.ask(question, of: member.node)
+        else { return "\(member.name) does not respond" }
+        let before = replies.withLockedValue {
+            $0.updateValue(Reply(bootEpoch: epoch, answer: answer), forKey: member.node)
+        }
+        guard answer != own else { return nil }
+        var objection = "\(member.name) has no bucket"
+        if case .bytes(let address) = answer {
+            objection =
+                "\(member.name) has another bucket, \(String(decoding: address.prefix(300), as: UTF8.self).printable)"
+        }
+        if before?.answer != answer {
+            keeper.logger.warning(
+                "new files stay on the disks until all nodes have the same bucket",
+                metadata: ["error": "\(objection)"])
+        }
+        return objection
+    }
+}
