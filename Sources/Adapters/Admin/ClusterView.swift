@@ -30,6 +30,8 @@ package struct ClusterView: Codable, Hashable, Sendable {
     package var survives: SurvivesView?
     /// The replication factor, or less in a cluster that is smaller by design.
     package var replicasWanted: Int?
+    /// How far a restore is, which only its first node knows in detail; absent when none is under way.
+    package var restore: String?
 
     package init(
         clusterID: String, name: String, epoch: UInt64, replicationFactor: Int, partitionCount: Int,
@@ -65,6 +67,7 @@ package struct ClusterView: Codable, Hashable, Sendable {
         case losses
         case survives
         case replicasWanted = "replicas_wanted"
+        case restore
     }
 }
 

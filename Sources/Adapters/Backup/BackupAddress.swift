@@ -61,6 +61,8 @@ package struct BackupAddress: Codable, Sendable {
         }
     }
 
+    package var isInBucket: Bool { if case .bucket = place { true } else { false } }
+
     private static func key(in file: String) throws(BackupFailure) -> [UInt8] {
         let bytes: [UInt8]
         do { bytes = TextFile.secret(try TextFile.contents(of: file)) } catch {

@@ -61,9 +61,14 @@ extension BackupFolder {
         var known: [String: Listing] = [:]
         if let time, let root = try await root(at: time) { return try await expand(root, known: &known) }
         guard let manifest = try await readManifest() else {
+            if try await earlierNumbers().isEmpty {
+                let isEmpty = try await storage.files(in: "pieces").isEmpty
+                if isEmpty {
+                    throw BackupFailure(.storageCorrupt, "there is no backup at \(path); check the address")
+                }
+            }
             throw BackupFailure.damaged(
-                "\(path) contains no \(BackupManifest.fileName); check the path, or finish the backup with 'martlet backup'"
-            )
+                "\(path) contains no \(BackupManifest.fileName); finish the backup with 'martlet backup'")
         }
         return manifest
     }

@@ -39,8 +39,12 @@ package final class BackupFolder: Sendable {
             (storage, path) = (try DirectoryStorage(path: directory, access: access), directory)
         case .bucket(let settings, let prefix):
             path = "s3://\(settings.name)/\(prefix)".trimmingCharacters(in: ["/"])
-            storage = try await BucketStorage(
-                Bucket(settings, patience: .long), prefix: prefix, access: access, name: path)
+            do {
+                storage = try await BucketStorage(
+                    Bucket(settings, patience: .long), prefix: prefix, access: access, name: path)
+            } catch {
+                throw explained(error, at: path, for: access)
+            }
         }
         do {
             let result = try await body(BackupFolder(storage, path: path, key: address.key, access: access))
@@ -48,8 +52,17 @@ package final class BackupFolder: Sendable {
             return result
         } catch {
             await storage.close()
-            throw error
+            throw explained(error, at: path, for: access)
         }
+    }
+
+    private static func explained(_ error: any Error, at path: String, for access: BackupAccess) -> any Error
+    {
+        guard access != .write, var failure = error as? BucketFailure, failure.isBucketMissing else {
+            return error
+        }
+        failure.description = "there is no backup at \(path): \(failure.description)"
+        return failure
     }
 
     package var isEncrypted: Bool { cipher != nil }

@@ -6,6 +6,7 @@ package enum TextFile {
     package static func contents(of path: String) throws(FileFailure) -> [UInt8] {
         if let data = FileManager.default.contents(atPath: path) { return [UInt8](data) }
         if isDirectory(path) { throw FileFailure(description: "is a directory") }
+        if isBarred(path) { throw FileFailure(description: barred) }
         var status = stat()
         if stat(path, &status) == 0, status.st_mode & S_IFMT != S_IFREG {
             throw FileFailure(description: "is a pipe or a device; give a regular file")
@@ -15,12 +16,22 @@ package enum TextFile {
                 ? "cannot be read; check its permissions" : "no such file")
     }
 
+    package static let barred =
+        "cannot be reached, because the current user may not enter a directory on its path"
+
+    /// Whether permissions hide if there is a file at this path.
+    package static func isBarred(_ path: String) -> Bool {
+        var status = stat()
+        return stat(path, &status) != 0 && errno == EACCES
+    }
+
     /// Throws if no file can be at this path.
     package static func checkOutput(_ path: String) throws(FileFailure) {
         if isDirectory(path) || path.hasSuffix("/") {
             throw FileFailure(description: "this names a directory; give the name of a file")
         }
         let parent = TypedPath.parent(of: try TypedPath.absolute(path))
+        if isBarred(parent) { throw FileFailure(description: barred) }
         guard isDirectory(parent) else {
             throw FileFailure(description: "there is no directory \(parent.printable); create it first")
         }

@@ -14,6 +14,7 @@ package struct BucketFailure: ProcessEnding, Hashable, Sendable {
 
     package var kind: Kind
     package var description: String
+    package private(set) var isBucketMissing = false
 
     package init(_ kind: Kind, _ description: String) {
         self.kind = kind
@@ -37,6 +38,7 @@ package struct BucketFailure: ProcessEnding, Hashable, Sendable {
     init(_ response: BucketResponse, bucket: BucketSettings) {
         let (code, message) = (response.errorCode ?? "", XMLText(response.body).text(of: "Message") ?? "")
         let words = (code + " " + message).lowercased()
+        isBucketMissing = code == "NoSuchBucket"
         var advice = ""
         if response.status == 507
             || ["quota", "storagefull", "storage cap", "cap exceeded"].contains(where: words.contains)

@@ -41,6 +41,7 @@ struct Status: AsyncParsableCommand {
         /// Missing in responses of older releases.
         var survives: Survives?
         var replicasWanted: Int?
+        var restore: String?
 
         enum CodingKeys: String, CodingKey {
             case name
@@ -53,6 +54,7 @@ struct Status: AsyncParsableCommand {
             case moves
             case survives
             case replicasWanted = "replicas_wanted"
+            case restore
         }
     }
 
@@ -66,6 +68,7 @@ struct Status: AsyncParsableCommand {
             "cluster \(cluster.name), epoch \(cluster.epoch): \(cluster.partitionCount) partitions, "
                 + "\(copies) each; \(cluster.underReplicated) under-replicated, "
                 + "\(cluster.unavailable) unavailable, \(cluster.moves.count) moving")
+        if let restore = cluster.restore { print("NOT READY: \(restore)") }
         if let survives = cluster.survives { print(survives.summary) }
         print()
         var table = TextTable([

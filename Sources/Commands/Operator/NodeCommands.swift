@@ -63,6 +63,7 @@ struct Initialise: AsyncParsableCommand {
 
     func run() async throws {
         let configuration = try options.load()
+        try DataOwner.refuseRoot(in: configuration.dataDirectory)
         LogOutput.start(configuration.log)
         try NodeProcess.initialise(
             configuration: configuration, expectNodes: expectNodes ?? configuration.cluster.expectNodes ?? 1)

@@ -22,7 +22,9 @@ struct Rebuild: ParsableCommand {
     var json = false
 
     func run() throws {
-        let outcome = try NodeRebuild.run(configuration: try options.load(), isForced: force)
+        let configuration = try options.load()
+        try DataOwner.refuseRoot(in: configuration.dataDirectory)
+        let outcome = try NodeRebuild.run(configuration: configuration, isForced: force)
         if json {
             let members = ["moved_to": outcome.movedTo, "old_node_id": outcome.oldNode ?? ""]
             let encoder = JSONEncoder()

@@ -51,11 +51,18 @@ struct RecoverPlan: ParsableCommand {
     }
 
     private func read(_ path: String) throws -> RecoverySurvey {
+        if TextFile.isBarred(path + "/IDENTITY") {
+            throw CommandFailure(.failed, "\(path) \(TextFile.barred)")
+        }
         var isDirectory: ObjCBool = false
         guard FileManager.default.fileExists(atPath: path, isDirectory: &isDirectory) else {
             throw CommandFailure(.failed, "\(path) does not exist")
         }
-        if isDirectory.boolValue { return try RecoverySurvey.make(dataDirectory: path) }
+        if isDirectory.boolValue {
+            // Opening the store writes files.
+            try DataOwner.refuseRoot(in: path)
+            return try RecoverySurvey.make(dataDirectory: path)
+        }
         do {
             return try JSONDecoder().decode(
                 RecoverySurvey.self, from: Data(contentsOf: URL(fileURLWithPath: path)))
@@ -96,6 +103,7 @@ struct RecoverApply: ParsableCommand {
     }
 
     func run() throws {
+        try DataOwner.refuseRoot(in: dataDir)
         let plan = try RecoveryRecord.read(file: plan)
         let count = try QuorumRecovery.apply(plan, dataDirectory: dataDir)
         print(

@@ -103,6 +103,11 @@ final class NodeAdmin: AdminSource {
         let tolerance = FaultTolerance(metadata, metadataGroup: running.state.metadataGroup, alive: alive)
         cluster.survives = SurvivesView(nodes: tolerance.nodes, zones: tolerance.zones)
         cluster.replicasWanted = metadata.replicasWanted
+        if metadata.isRestoring {
+            cluster.restore =
+                restoreStatus.withLockedValue { $0 }
+                ?? "a restore is under way; /readyz on the node that began it shows the progress"
+        }
         return cluster
     }
 

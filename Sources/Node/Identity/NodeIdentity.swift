@@ -63,6 +63,7 @@ package struct NodeIdentity: Sendable, Codable {
 /// Why a data directory cannot be used.
 package enum DataDirectoryFailure: Error, CustomStringConvertible {
     case cannotCreate(path: String, reason: String)
+    case cannotOpen(path: String, reason: String)
     case inUse(path: String)
     case alreadyFormed(path: String)
     case unreadableIdentity(path: String, reason: String)
@@ -76,8 +77,10 @@ package enum DataDirectoryFailure: Error, CustomStringConvertible {
         case .unfinishedRestore(let path):
             "a restore into \(path) was interrupted: repeat 'martlet restore', or empty the directory"
         case .cannotCreate(let path, let reason): "cannot create the data directory \(path): \(reason)"
+        case .cannotOpen(let path, let reason): "cannot use the data directory \(path): \(reason)"
         case .inUse(let path): "another process uses the data directory \(path)"
-        case .alreadyFormed(let path): "the data directory \(path) already belongs to a cluster"
+        case .alreadyFormed(let path):
+            "the data directory \(path) already belongs to a cluster: start the node to use it, or move its data aside to begin again"
         case .unreadableIdentity(let path, let reason): "cannot read \(path): \(reason)"
         case .cannotWrite(let path, let reason): "cannot write \(path): \(reason)"
         case .newerFormat(let path, let found, let known):
@@ -112,13 +115,14 @@ package final class DataDirectory: Sendable {
             }
             throw .cannotCreate(path: path, reason: error.localizedDescription)
         }
+        if let reason = Self.obstacle(in: path) { throw .cannotOpen(path: path, reason: reason) }
         Self.makePrivate(path)
         let descriptor = open(path + "/LOCK", O_CREAT | O_RDWR | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else {
             let code = errno
             let reason = String(cString: strerror(code))
             if code == ENOSPC || code == EDQUOT { throw .cannotWrite(path: path + "/LOCK", reason: reason) }
-            throw .cannotCreate(path: path, reason: reason)
+            throw .cannotOpen(path: path, reason: "\(path)/LOCK: \(reason)")
         }
         guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
             close(descriptor)

@@ -1,4 +1,6 @@
+import CoreFoundation
 import Foundation
+import Glibc
 import NodeConfig
 import Vocabulary
 
@@ -18,6 +20,7 @@ extension DataDirectory {
             throw configuration.failure(
                 key: "data_dir", reason: "the current user cannot write to \(existing)")
         }
+        if let reason = obstacle(in: path) { throw configuration.failure(key: "data_dir", reason: reason) }
         guard let data = FileManager.default.contents(atPath: "\(path)/\(formatName)"),
             let found = try? JSONDecoder().decode(Int.self, from: data),
             !(DataFormat.oldest...DataFormat.current).contains(found)
@@ -27,5 +30,25 @@ extension DataDirectory {
             ? .newerFormat(path: path, found: found, known: DataFormat.current)
             : .olderFormat(path: path, found: found, known: DataFormat.oldest)
         throw configuration.failure(key: "data_dir", reason: failure.description)
+    }
+
+    /// Names a part of the directory that the current user cannot use because it is another user's.
+    static func obstacle(in path: String) -> String? {
+        func name(_ user: uid_t) -> String {
+            getpwuid(user).map { String(cString: $0.pointee.pw_name) } ?? "\(user)"
+        }
+        // These two are replaced, not written to.
+        let replaced = ["/IDENTITY", "/" + formatName]
+        for part in ["", "/LOCK", "/wal", "/state", "/media"] + replaced {
+            var status = stat()
+            guard stat(path + part, &status) == 0, status.st_uid != geteuid() else { continue }
+            // Unlike `access`, this takes the process's capabilities into account.
+            let mode = replaced.contains(part) ? R_OK : R_OK | W_OK
+            guard faccessat(AT_FDCWD, path + part, mode, AT_EACCESS) != 0, errno == EACCES else { continue }
+            let (owner, user) = (name(status.st_uid), name(geteuid()))
+            return "\(path + part) belongs to \(owner), but this process runs as \(user). "
+                + "If \(user) is the node's user, run 'sudo chown -R \(user): \(path)'"
+        }
+        return nil
     }
 }

@@ -35,7 +35,7 @@ extension DataDirectory {
 extension DataDirectoryFailure: ProcessEnding {
     package var exit: ProcessExit {
         switch self {
-        case .newerFormat, .olderFormat, .cannotCreate: .badConfiguration
+        case .newerFormat, .olderFormat, .cannotCreate, .cannotOpen: .badConfiguration
         case .unfinishedRestore, .inUse, .alreadyFormed, .unreadableIdentity, .cannotWrite:
             .failed
         }

@@ -75,6 +75,7 @@ struct RestoreCommand: AsyncParsableCommand {
             throw ValidationError(
                 "this node is a gateway (node.weight is 0); count the storage nodes in --expect-nodes")
         }
+        try DataOwner.refuseRoot(in: configuration.dataDirectory)
         let address = try backup.address()
         var (repeated, undone): ([NewerGenerations.Item], [NewerGenerations.Item]) = ([], [])
         let (manifest, outcome, progress) = try await BackupFolder.open(address, for: .read) { folder in
@@ -109,7 +110,7 @@ struct RestoreCommand: AsyncParsableCommand {
         if !repeated.isEmpty {
             print("repeating \(repeated.count) of \(repeated.count + undone.count) later changes")
         }
-        let next = Self.nextStep(for: configuration)
+        let next = Self.nextStep(for: configuration, isFromBucket: address.isInBucket)
         guard outcome.isLoaded else {
             return print(
                 """
@@ -140,19 +141,29 @@ struct RestoreCommand: AsyncParsableCommand {
         return newer
     }
 
-    private static func nextStep(for node: NodeConfiguration) -> String {
+    static func nextStep(for node: NodeConfiguration, isFromBucket: Bool) -> String {
         let others = "then start the other nodes with empty data directories"
         guard node.file == PackagedService.file else {
             return "next: run 'martlet node' with this configuration, \(others)"
         }
         let start =
             "next: run 'sudo systemctl enable --now martlet'\(node.seeds.isEmpty ? "" : ", " + others)"
-        guard let name = Certbot(for: node)?.domain else {
-            return start + "\nOn a new server, also run 'sudo systemctl enable --now martlet-backup.timer'."
+        var steps = [start]
+        let name = Certbot(for: node)?.domain
+        if let name {
+            steps.append(
+                "On a new server, backups, certificate renewal and the relay are off until you run "
+                    + "'sudo martlet setup \(name) --email ADDRESS', with the options of its first run.")
         }
-        return start
-            + "\nOn a new server, backups, certificate renewal and the relay are off until you run "
-            + "'sudo martlet setup \(name) --email ADDRESS', with the options of its first run."
+        if isFromBucket {
+            steps.append(
+                "On a new server, the nightly backup goes to the local disk until you point it at the bucket with "
+                    + "'sudo systemctl edit martlet-backup' (see \"Object storage\" in the manual). Then enable its timer."
+            )
+        } else if name == nil {
+            steps.append("On a new server, also run 'sudo systemctl enable --now martlet-backup.timer'.")
+        }
+        return steps.joined(separator: "\n")
     }
 
     private func warn(

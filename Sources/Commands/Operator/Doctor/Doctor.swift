@@ -7,9 +7,10 @@ struct Doctor: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "doctor", abstract: "Check this server through its public address.",
         discussion: """
-            Checks DNS, the port, the certificate, a WebSocket, an upload, the push keys, the relay for calls, the \
-            bucket, the services and timers, the clock, the disk, the backup and its copy off site, and says what to do about each failure. \
-            Exits with 1 if any check fails. Run it as root: it signs a token for a temporary user, and erases that user afterward.
+            Checks the files that the node needs, DNS, the port, the certificate, a WebSocket, an upload, the push keys, \
+            the relay for calls, the bucket, the services and timers, the clock, the disk, the backup and its copy off site, and \
+            says what to do about each failure. Exits with 1 if any check fails. Run it as root: \
+            it signs a token for a temporary user, and erases that user afterward.
             """)
 
     @Option(name: [.short, .long], path: .file, help: "The node's YAML file.")
@@ -27,6 +28,7 @@ struct Doctor: AsyncParsableCommand {
         let service = try PackagedService(file: config)
         let host = HostChecks(service: service)
         var findings = [await host.readiness()]
+        if let files = host.files(in: config) { findings.append(files) }
         let outside = await PublicChecks(service, authorityFile: ca)
         findings += outside.findings
         findings.append(host.pushKey(served: outside.server))

@@ -19,8 +19,26 @@ struct HostChecks {
 
     func readiness() async -> Finding {
         guard let reason = await service.admin.obstacle() else { return .ok("node", "ready") }
+        let isRunning = (try? await service.admin.answer(to: "/readyz")) != nil
         return .failed(
-            "node", reason, "Run 'sudo systemctl start martlet', and read 'journalctl -u martlet'.")
+            "node", reason,
+            isRunning
+                ? "The node is running. If this does not pass, check 'martlet status' and 'journalctl -u martlet'."
+                : "Run 'sudo systemctl start martlet', and read 'journalctl -u martlet'.")
+    }
+
+    /// Root can read every file, so the node's user has to try them. `nil` if that is the current user.
+    func files(in config: String) -> Finding? {
+        guard let user = DataOwner(of: node.dataDirectory)?.name else { return nil }
+        guard getpwnam(user) != nil, SystemTool.path(of: "runuser") != nil,
+            let program = Bundle.main.executablePath, let file = try? TypedPath.absolute(config)
+        else { return Finding(check: "files", status: .skipped, detail: "not checked") }
+        let outcome = SystemTool.run(["runuser", "-u", user, "--", program, "check-config", "--files", file])
+        if outcome.succeeded { return .ok("files", "the user \(user) can use the configuration's files") }
+        return .failed(
+            "files", outcome.output.split(separator: "\n").joined(separator: "; "),
+            "The node will not start again until the user \(user) can use these files. Check their owner and mode."
+        )
     }
 
     func pushKey(served server: PublicChecks.Server?) -> Finding {
