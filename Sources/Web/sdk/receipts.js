@@ -7,6 +7,9 @@ import { directConversation } from "./ids.js";
 
 const STATUSES = ["sent", "delivered", "read"];
 
+/** @param {string} conversation_id @param {string} user_id @param {string} status */
+const keyOf = (conversation_id, user_id, status) => JSON.stringify([conversation_id, user_id, status]);
+
 /** Tracks how far all other members have received and read this user's messages. */
 export class Receipts {
   #self;
@@ -17,6 +20,8 @@ export class Receipts {
   #watermarks = new Map();
   /** The group messages whose status is about to be requested. @type {Set<string>} */
   #checking = new Set();
+  /** Each group member's latest receipt, by `keyOf`. @type {Map<string, Json>} */
+  #latest = new Map();
 
   /**
    * @param {Self} self
@@ -57,7 +62,9 @@ export class Receipts {
     frame.all = !isOwn && conversation_id === directConversation(this.#self.user_id, user_id);
     if (frame.all) return this.#advance(conversation_id, seq, status, frame);
     this.#emitter.emit("receipt", frame);
-    if (!isOwn) this.#checkGroup(frame);
+    if (isOwn) return;
+    this.#latest.set(keyOf(conversation_id, user_id, status), frame);
+    this.#checkGroup(frame);
   }
 
   /**
@@ -90,14 +97,33 @@ export class Receipts {
     await sleep(100);
     this.#checking.delete(message_id);
     const info = await this.#info(message_id).catch(() => {});
-    if (!info || info.status === "sent") return;
-    const self = this.#self.user_id;
-    if (![info.members].flat().some((member) => member?.user_id === self)) {
-      return this.#advance(conversation_id, seq, info.status);
+    if (!info) return;
+    const self = this.#self.user_id, isOwn = ![info.members].flat().some((member) => member?.user_id === self);
+    for (const status of /** @type {const} */ (["delivered", "read"])) {
+      const slowest = this.#slowest(conversation_id, info, status);
+      if (!(slowest?.seq < seq)) continue;
+      // Nobody is behind that receipt, so one check is enough.
+      if (isOwn) this.#latest.delete(keyOf(conversation_id, slowest.user_id, status));
+      this.#checkGroup(slowest);
     }
+    if (info.status === "sent") return;
+    if (isOwn) return this.#advance(conversation_id, seq, info.status);
     // The status of another member's message leaves that member out.
     const messages = await this.#around(conversation_id, message_id).catch(() => []);
     await this.discover(conversation_id, messages.map((each) => ({ ...each, mine: each.sender_id === self })));
+  }
+
+  /**
+   * Members who lack a status for one message may all have it for an earlier one.
+   * @param {string} conversation_id @param {Info} info @param {"delivered" | "read"} status
+   * @returns {Json} The receipt of the member who is furthest behind, if all of theirs are above the watermark.
+   */
+  #slowest(conversation_id, { members }, status) {
+    const receipts = [members].flat()
+      .filter((member) => member?.user_id !== this.#self.user_id && !member?.[`${status}_at`])
+      .map((member) => this.#latest.get(keyOf(conversation_id, member?.user_id, status)));
+    const watermark = this.#watermarksOf(conversation_id)[status];
+    return receipts.every((each) => each?.seq > watermark) ? receipts.sort((a, b) => a.seq - b.seq)[0] : undefined;
   }
 
   /** @param {string} conversation_id @param {number} seq @param {"delivered" | "read"} status @param {Json} [frame] */

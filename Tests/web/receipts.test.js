@@ -1,0 +1,64 @@
+// The ticks of a group's messages, which the SDK derives from each member's receipts.
+
+import assert from "node:assert/strict";
+import { Receipts } from "../../Sources/Web/sdk/receipts.js";
+import { Random, seeds } from "./random.js";
+import { CHAT, ME, range } from "./support.js";
+import { test } from "./virtual-time.js";
+
+const OTHERS = ["bob", "cleo", "dan"];
+
+/** A group with one message of each of `senders`, numbered from 1. All have arrived. */
+function group(senders, pass) {
+  const messages = senders.map((sender_id, at) => ({ seq: at + 1, message_id: "m" + (at + 1), sender_id }));
+  const read = Object.fromEntries([ME, ...OTHERS].map((user) => [user, 0]));
+  let requests = 0;
+  const infoOf = ({ seq, sender_id }) => {
+    const members = [ME, ...OTHERS].filter((user) => user !== sender_id)
+      .map((user_id) => ({ user_id, delivered_at: 1, read_at: read[user_id] >= seq ? 1 : undefined }));
+    return { members, status: members.every(({ read_at }) => read_at) ? "read" : "delivered" };
+  };
+  const respond = (value) => (requests++, Promise.resolve(value));
+  const info = (id) => respond(infoOf(messages.find(({ message_id }) => message_id === id)));
+  const receipts = new Receipts({ user_id: ME }, { emit() {} }, info, () => respond(messages));
+  const own = messages.filter(({ sender_id }) => sender_id === ME);
+  return {
+    read,
+    requests: () => requests,
+    shown: () => own.filter(({ seq }) => receipts.status(CHAT, seq) === "read").map(({ seq }) => seq),
+    truth: () => own.filter((message) => infoOf(message).status === "read").map(({ seq }) => seq),
+    async reads(user_id, seq) {
+      read[user_id] = seq;
+      receipts.receive({ conversation_id: CHAT, message_id: "m" + seq, seq, user_id, status: "read" });
+      await pass(1_000);
+    },
+  };
+}
+
+test("a message is read once everybody has passed it, wherever each has stopped", async (pass) => {
+  const { reads, shown } = group([ME, ME, "bob", ME], pass);
+  await reads("cleo", 1);
+  await reads("dan", 3);
+  assert.deepEqual(shown(), []);
+  await reads("bob", 4);
+  assert.deepEqual(shown(), [1]);
+  await reads("cleo", 4);
+  assert.deepEqual(shown(), [1, 2]);
+});
+
+test("the ticks are true after each receipt, in any order", async (pass) => {
+  for (const seed of seeds(40)) {
+    const random = new Random(seed), senders = range(1, 8).map(() => random.pick([ME, ME, ME, ...OTHERS]));
+    const { read, reads, shown, truth } = group(senders, pass);
+    for (const user of range(1, 12).map(() => random.pick(OTHERS))) {
+      if (read[user] < 8) await reads(user, Math.min(8, read[user] + 1 + random.below(4)));
+      assert.deepEqual(shown(), truth(), `seed ${seed}`);
+    }
+  }
+});
+
+test("a member who never reads causes no further requests", async (pass) => {
+  const { reads, requests } = group([ME, ME, ME], pass);
+  for (const seq of [1, 2, 3]) for (const user of ["bob", "cleo"]) await reads(user, seq);
+  assert.equal(requests(), 6);
+});
