@@ -299,6 +299,20 @@ async def test_a_phone(stage):
         await visitor.shows("This invite link is incomplete", "[role=alert]")
 
 
+async def test_a_notice_about_an_invite_outlasts_a_passing_one(stage):
+    ann, bob = await stage.users("Ann", "Bob")
+    await bob.send(ann, "Hello")
+    invite = await stage.cluster.http(stage.cluster.admin_port(1), "POST", "/invites", {})
+    page = await ann.open(query="?invite=" + invite.json["code"])
+    await page.shows("You're already signed in.", ".toast")
+    await page.chat("Bob")
+    await page.menu("Hello")
+    await page.click("Copy")
+    await page.shows("Copied", ".toast")
+    await page.tap(".toast button")
+    await page.shows("You're already signed in.", ".toast")
+
+
 async def test_mentions_in_edits_and_from_hooks(stage):
     ann, bob, cleo = await stage.users("Ann", "Bob", "Cleo")
     group = await ann.group("Lake", bob, cleo)

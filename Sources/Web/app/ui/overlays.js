@@ -12,8 +12,9 @@ const TOAST_MS = 6_000;
 /** @type {{ title: string, text?: string, actions: string[], resolve: (index: number) => void } | undefined} */
 let question;
 /** @typedef {{ label: string, run: () => unknown }} Action */
-/** @type {{ text: string, isError: boolean, action?: Action } | undefined} */
-let notice;
+/** @typedef {{ text: string, isError: boolean, stays: boolean, action?: Action }} Notice */
+/** @type {Notice[]} The first is shown. A passing notice only covers one that stays. */
+let notices = [];
 let redraw = () => {};
 
 /**
@@ -45,8 +46,9 @@ export const confirmDiscard = () => whileAsking(confirm({ title: t("Discard your
  * @param {{ isError?: boolean, stays?: boolean, action?: Action }} [options]
  */
 export function toast(text, { isError = false, stays = false, action } = {}) {
-  const shown = notice = { text, isError, action };
-  const close = () => notice === shown && dismiss();
+  const notice = { text, isError, stays, action };
+  notices = [notice, ...notices.filter((earlier) => earlier.stays && !stays)];
+  const close = () => dismiss(notice);
   if (!stays) setTimeout(close, TOAST_MS);
   redraw();
   return close;
@@ -55,8 +57,9 @@ export function toast(text, { isError = false, stays = false, action } = {}) {
 /** @param {unknown} error @param {Record<string, string>} [texts] As for `reason`. */
 export const toastError = (error, texts) => toast(reason(error, texts), { isError: true });
 
-function dismiss() {
-  notice = undefined;
+/** @param {Notice} notice */
+function dismiss(notice) {
+  notices = notices.filter((other) => other !== notice);
   redraw();
 }
 
@@ -73,13 +76,14 @@ export function Overlays() {
   useLayoutEffect(() => {
     (redraw = () => setState({}))();
   }, []);
+  const [notice] = notices;
   return html`
     ${notice && html`
       <div class="toast ${notice.isError ? "bad" : ""}" role="alert">
         <p>${notice.text}</p>
         ${notice.action &&
           html`<button type="button" class="button quiet" onClick=${notice.action.run}>${notice.action.label}</button>`}
-        <${IconButton} icon="close" label=${t("Dismiss")} onClick=${dismiss} />
+        <${IconButton} icon="close" label=${t("Dismiss")} onClick=${() => dismiss(notice)} />
       </div>
     `}
     ${question && html`
