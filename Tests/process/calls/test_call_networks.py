@@ -206,7 +206,7 @@ async def test_sound_returns_after_the_relay_restarts(internet, server, call, tr
     hosts = [internet.router().host() if transport == "udp" else without_udp(internet) for _ in range(2)]
     people = await call(server, *hosts, relay_only=True)
     old = await settles(people, lambda a, b: kinds(a, b) == [f"relay/{transport}"] * 2)
-    server.run("kill -KILL $(cat /run/martlet-relay.pid); rm /run/martlet-relay.pid; systemctl start martlet-relay")
+    server.run("systemctl kill --signal KILL martlet-relay")
     await recovers("relay_restart", people, lambda a, b: (a["port"], b["port"]) != (old[0]["port"], old[1]["port"]))
 
 
