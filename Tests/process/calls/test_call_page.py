@@ -250,6 +250,9 @@ async def test_missed_and_declined_calls_with_two_tabs(stage):
     await notifies(bobs)
     await bobs.shows("Voice call · Declined", ".notice")
     await inspect(bobs, "history")
+    await anns.click("Calls")
+    for outcome in ("Outgoing · No answer", "Outgoing · Declined"):
+        await anns.shows(outcome, ".side .rows")
 
     await bobs.info()
     await bobs.run(KEEP_DOWNLOAD)

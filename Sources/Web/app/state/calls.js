@@ -14,7 +14,7 @@ function callIn({ message_type, content = "", conversation_id, seq, timestamp },
     // A call from before this device's first is history, and no news.
     const isNew = isMissed && timestamp > account.callsSince &&
       seq > (conversations.get(conversation_id)?.readSeq ?? 0);
-    const call = { conversation_id, seq, timestamp, video: !!video, isOutgoing, isMissed, isNew, duration_ms };
+    const call = { conversation_id, seq, timestamp, video: !!video, isOutgoing, isMissed, isNew, reason, duration_ms };
     return event === "call_ended" ? [call] : [];
   } catch {
     return [];

@@ -120,6 +120,7 @@ export type PastCall = Readonly<{
   isOutgoing: boolean;
   isMissed: boolean;
   isNew: boolean;
+  reason?: string;
   duration_ms?: number;
 }>;
 

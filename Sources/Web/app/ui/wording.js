@@ -97,12 +97,17 @@ function settingText(key, settings) {
 /** @param {boolean} hasVideo */
 export const callName = (hasVideo) => hasVideo ? t("Video call") : t("Voice call");
 
+/** The length of a call, or why it has none. @param {{ reason?: string, duration_ms?: number }} call */
+export function callEnding({ reason: why, duration_ms }) {
+  if (why === "missed") return t("No answer");
+  if (why === "declined") return t("Declined");
+  return Number(duration_ms) > 0 ? lengthText(Number(duration_ms) / 1_000) : "";
+}
+
 /** @param {Record<string, any>} event A `call_ended` event. @param {boolean} byMe The user was the caller. */
-function callOutcome({ video, reason: why, duration_ms = 0 }, byMe) {
-  if (why === "missed" && !byMe) return t("Missed call");
-  const length = duration_ms && lengthText(duration_ms / 1_000);
-  const outcome = why === "missed" ? t("No answer") : why === "declined" ? t("Declined") : length;
-  return callName(video) + (outcome ? " · " + outcome : "");
+function callOutcome(event, byMe) {
+  if (event.reason === "missed" && !byMe) return t("Missed call");
+  return [callName(event.video), callEnding(event)].filter(Boolean).join(" · ");
 }
 
 /** A system message as a sentence. Sentences about the user are separate texts, because verbs differ. @param {Session} session @param {Message} message */

@@ -5,19 +5,20 @@
 
 import { html, useEffect } from "preact";
 import { t } from "../../lib/i18n.js";
-import { lengthText, whenText } from "../../lib/times.js";
+import { whenText } from "../../lib/times.js";
 import { ChatAvatar, Name } from "../../ui/avatar.js";
 import { Icon, IconButton } from "../../ui/icons.js";
 import { canCall } from "../../ui/rights.js";
 import { walk } from "../../ui/search-field.js";
 import { useSlice } from "../../ui/use-slice.js";
+import { callEnding } from "../../ui/wording.js";
 import { noticeCalls } from "../sync/index.js";
 import { callsOf } from "./actions.js";
 
 /** @param {PastCall} call */
-function outcomeOf({ isMissed, isOutgoing, duration_ms }) {
-  const what = isMissed ? t("Missed call") : isOutgoing ? t("Outgoing") : t("Incoming");
-  return Number(duration_ms) > 0 ? `${what} · ${lengthText(Number(duration_ms) / 1_000)}` : what;
+function outcomeOf(call) {
+  if (call.isMissed) return t("Missed call");
+  return [call.isOutgoing ? t("Outgoing") : t("Incoming"), callEnding(call)].filter(Boolean).join(" · ");
 }
 
 /** @param {{ session: Session, onOpen: (talk: Talk) => void, onClose: () => void }} props */

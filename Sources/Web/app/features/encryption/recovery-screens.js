@@ -257,8 +257,10 @@ export async function devicesWithKeys(chat) {
 /** @param {{ session: Session, onSignOut?: () => void, onClose: () => void }} props */
 export function KeepRecoveryCode({ session, onSignOut, onClose }) {
   const [code] = useAnswer(() => session.chat.encryption.recoveryCode());
+  const loss = t("It's the only device that has your encrypted chats. Without your recovery code, you'll lose them.");
   return html`
     <${Dialog} title=${t("Recovery code")} onClose=${onClose}>
+      ${onSignOut && session.account.connection === "online" && html`<p>${loss}</p>`}
       <p class="soft">${codeHint()}</p>
       ${code ? html`<${RecoveryCode} session=${session} code=${code} />` : html`<${Pending} response=${code} />`}
       ${onSignOut &&
