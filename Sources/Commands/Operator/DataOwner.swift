@@ -1,5 +1,6 @@
 import CommandKit
 import Foundation
+import Node
 import NodeConfig
 
 /// The user whose data directory root is about to use. A node that runs as that user cannot open what root writes there.
@@ -11,13 +12,12 @@ struct DataOwner {
 
     /// `nil` unless this process runs as root, and the directory belongs to another user.
     init?(of directory: String) {
-        var status = stat()
-        guard geteuid() == 0, stat(directory, &status) == 0, status.st_mode & S_IFMT == S_IFDIR,
-            status.st_uid != 0
+        guard geteuid() == 0, TextFile.isDirectory(directory),
+            let found = DataDirectory.ownership(of: directory), found.user != 0
         else { return nil }
-        name = getpwuid(status.st_uid).map { String(cString: $0.pointee.pw_name) } ?? "#\(status.st_uid)"
+        name = getpwuid(found.user).map { String(cString: $0.pointee.pw_name) } ?? "#\(found.user)"
         self.directory = directory
-        isPrivate = status.st_mode & 0o007 == 0
+        isPrivate = found.mode & 0o007 == 0
     }
 
     /// Call this before a command writes to a data directory.
@@ -37,7 +37,6 @@ struct DataOwner {
     }
 
     private var hasNodeOfRoot: Bool {
-        var status = stat()
-        return stat(directory + "/IDENTITY", &status) == 0 && status.st_uid == 0
+        DataDirectory.ownership(of: directory + "/IDENTITY")?.user == 0
     }
 }

@@ -147,11 +147,9 @@ package final class DataDirectory: Sendable {
     /// Makes the directory unreadable for other users, because it contains all messages. A directory that belongs to
     /// another user is not changed.
     private static func makePrivate(_ path: String) {
-        let directory = URL(fileURLWithPath: path).resolvingSymlinksInPath().path
-        guard let found = try? FileManager.default.attributesOfItem(atPath: directory),
-            let owner = found[.ownerAccountID] as? NSNumber, owner.uint32Value == geteuid(),
-            let mode = found[.posixPermissions] as? NSNumber, mode.uint16Value & 0o077 != 0
-        else { return }
+        guard let found = ownership(of: path), found.user == geteuid(), found.mode & 0o077 != 0 else {
+            return
+        }
         chmod(path, 0o700)
     }
 

@@ -1,6 +1,4 @@
-import CoreFoundation
 import Foundation
-import Glibc
 import NodeConfig
 import Vocabulary
 
@@ -32,6 +30,15 @@ extension DataDirectory {
         throw configuration.failure(key: "data_dir", reason: failure.description)
     }
 
+    /// The owner and the permissions of what a path leads to; `nil` if it cannot be reached.
+    package static func ownership(of path: String) -> (user: UInt32, mode: UInt16)? {
+        let target = URL(fileURLWithPath: path).resolvingSymlinksInPath().path
+        guard let found = try? FileManager.default.attributesOfItem(atPath: target),
+            let user = found[.ownerAccountID] as? NSNumber, let mode = found[.posixPermissions] as? NSNumber
+        else { return nil }
+        return (user.uint32Value, mode.uint16Value)
+    }
+
     /// Names a part of the directory that the current user cannot use because it is another user's.
     static func obstacle(in path: String) -> String? {
         func name(_ user: uid_t) -> String {
@@ -40,12 +47,11 @@ extension DataDirectory {
         // These two are replaced, not written to.
         let replaced = ["/IDENTITY", "/" + formatName]
         for part in ["", "/LOCK", "/wal", "/state", "/media"] + replaced {
-            var status = stat()
-            guard stat(path + part, &status) == 0, status.st_uid != geteuid() else { continue }
+            guard let found = ownership(of: path + part), found.user != geteuid() else { continue }
             // Unlike `access`, this takes the process's capabilities into account.
             let mode = replaced.contains(part) ? R_OK : R_OK | W_OK
             guard faccessat(AT_FDCWD, path + part, mode, AT_EACCESS) != 0, errno == EACCES else { continue }
-            let (owner, user) = (name(status.st_uid), name(geteuid()))
+            let (owner, user) = (name(found.user), name(geteuid()))
             return "\(path + part) belongs to \(owner), but this process runs as \(user). "
                 + "If \(user) is the node's user, run 'sudo chown -R \(user): \(path)'"
         }
