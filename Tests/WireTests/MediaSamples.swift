@@ -62,5 +62,5 @@ let mediaFrames: [PeerFrame] = {
                 .result(.history(HistoryPage(messages: [record, record], hasMore: false, newest: Seq(9))))),
             .control(id: 6, .chunk(.hold(chunkPlace))),
             .control(id: 6, .chunk(.read(chunkPlace, offset: 512, count: 488))),
-        ] + chunkAnswers.map { .controlAnswer(id: 6, .chunk($0)) }
+        ] + chunkAnswers.map { .controlAnswer(id: 6, .chunk($0)) } + [.control(id: 6, .chunk(.bucket))]
 }()

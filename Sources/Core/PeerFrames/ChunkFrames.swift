@@ -24,6 +24,8 @@ package enum ChunkRequest: Hashable, Sendable {
     case hold(ChunkPlace)
     /// Reads a part of a chunk, at most `bytesMax`.
     case read(ChunkPlace, offset: Int, count: Int)
+    /// Asks where the node's bucket is: `bytes` with its address, or `missing`. Sent from `Feature.release5` on.
+    case bucket
 
     /// Bytes of one answer at most.
     package static let bytesMax = 128 << 10
@@ -51,6 +53,7 @@ extension ChunkRequest: BinaryCodable {
         switch self {
         case .hold(let place): writer.write(tag: 1, place)
         case .read(let place, let offset, let count): writer.write(tag: 2, place, offset, count)
+        case .bucket: writer.write(tag: 3)
         }
     }
 
@@ -61,6 +64,7 @@ extension ChunkRequest: BinaryCodable {
             self = try .read(
                 reader.read(), offset: reader.length(max: MediaChunk.sizeMax),
                 count: reader.length(max: Self.bytesMax))
+        case 3: self = .bucket
         case let tag: throw .unknown(field: "chunk request", value: UInt64(tag))
         }
     }

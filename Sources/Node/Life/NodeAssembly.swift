@@ -9,6 +9,7 @@ import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 import NodeConfig
+import ObjectStorage
 import Observability
 import PeerProtocol
 import PeerTransport
@@ -272,12 +273,11 @@ final class NodeAssembly: Sendable {
         let chunks = ChunkKeeper(
             store: try ChunkStore(dataDirectory: directory.path), node: node, state: state,
             peers: ChunkPeers(transport: transport, roster: roster, loops: loops), ledgers: ports.files,
+            bucketAddress: configuration.media.map { "\($0.bucket.name) at \($0.bucket.endpoint)" },
             uploadBytesPerSecond: configuration.thresholds.uploadBytesPerSecond, metrics: metrics,
             logger: logger, isDiskLow: { disk.reason != nil })
-        let agreement = BucketAgreement(
-            configuration.media?.bucket, keeper: chunks, transport: ports.transport)
+        let agreement = BucketAgreement(keeper: chunks, transport: ports.transport)
         ports.onChunk { request, peer, answer in
-            guard request != BucketAgreement.question else { return answer(agreement.own) }
             Task { answer(await chunks.answer(request, from: peer)) }
         }
         let bucket = try configuration.media.map {

@@ -9,8 +9,6 @@ import PeerTransport
 import Vocabulary
 
 /// Finds out whether all members have this node's bucket. One that does not could not serve the files in it.
-///
-/// The question is a read of the file with the ID zero, which no upload gets. A node answers with its bucket's address.
 final class BucketAgreement: Sendable {
     private struct Reply {
         var bootEpoch: UInt32?
@@ -18,25 +16,17 @@ final class BucketAgreement: Sendable {
     }
 
     private static let pause = Duration.milliseconds(200)
-    static let question = ChunkHash([UInt8](repeating: 0, count: 32)).map {
-        ChunkRequest.read(
-            ChunkPlace(
-                partition: PartitionID(0), media: MediaID(high: 0, low: 0),
-                chunk: MediaChunk(hash: $0, size: 1)),
-            offset: 0, count: 1)
-    }
 
-    /// This node's answer to `question`.
-    let own: ChunkAnswer
     private let keeper: ChunkKeeper
     private let transport: PeerTransport
     private let replies = NIOLockedValueBox<[NodeID: Reply]>([:])
 
-    init(_ bucket: BucketSettings?, keeper: ChunkKeeper, transport: PeerTransport) {
-        own = bucket.map { .bytes(Array("\($0.name) at \($0.endpoint)".utf8)) } ?? .missing
+    init(keeper: ChunkKeeper, transport: PeerTransport) {
         self.keeper = keeper
         self.transport = transport
     }
+
+    private var own: ChunkAnswer { keeper.bucketAddress }
 
     private var others: [ClusterMember] {
         keeper.state.metadata.membersByNumber.filter {
@@ -76,7 +66,7 @@ final class BucketAgreement: Sendable {
 
     private func objection(of member: ClusterMember) async -> String? {
         let epoch = transport.bootEpochs[member.node]
-        guard let question = Self.question, let answer = await keeper.peers.ask(question, of: member.node)
+        guard let answer = await keeper.peers.ask(.bucket, of: member.node)
         else { return "\(member.name) does not respond" }
         let before = replies.withLockedValue {
             $0.updateValue(Reply(bootEpoch: epoch, answer: answer), forKey: member.node)

@@ -28,6 +28,8 @@ final class ChunkKeeper: Sendable {
     let node: NodeID
     let state: NodeState
     let peers: ChunkPeers
+    /// This node's answer to `ChunkRequest.bucket`.
+    let bucketAddress: ChunkAnswer
     private let ledgers: FileLedgers
     private let pool = NIOThreadPool(numberOfThreads: 4)
     private let fetches = Turnstile(ChunkKeeper.fetchesMax)
@@ -39,13 +41,14 @@ final class ChunkKeeper: Sendable {
 
     init(
         store: ChunkStore, node: NodeID, state: NodeState, peers: ChunkPeers, ledgers: FileLedgers,
-        uploadBytesPerSecond: UInt64, metrics: NodeMetrics, logger: Logger,
+        bucketAddress: String?, uploadBytesPerSecond: UInt64, metrics: NodeMetrics, logger: Logger,
         isDiskLow: @escaping @Sendable () -> Bool
     ) {
         pace = NIOLockedValueBox(UploadPace(bytesPerSecond: uploadBytesPerSecond))
         // Faster than all uploads of three nodes together, but no chunk reaches the disk at once.
         fetchPace = NIOLockedValueBox(
             UploadPace(bytesPerSecond: min(uploadBytesPerSecond, 1 << 40) * 4, advanceMicroseconds: 0))
+        self.bucketAddress = bucketAddress.map { .bytes(Array($0.utf8)) } ?? .missing
         self.store = store
         self.node = node
         self.state = state
@@ -222,6 +225,7 @@ final class ChunkKeeper: Sendable {
             }
             if bytes == nil { doubt(place) }
             return bytes.map { .bytes($0) } ?? .missing
+        case .bucket: return bucketAddress
         }
     }
 
