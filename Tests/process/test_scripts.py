@@ -58,7 +58,7 @@ SCRIPTS = [
     default(
         "hostile_short",
         "hostile --seconds 1 --no-timing bodies_without_a_token pipelined_history_frames a_laptops_token"
-        " control_frames a_removed_member dns_rebinding lost_log dead_disk"),
+        " control_frames a_removed_member dns_rebinding hostile_admin_requests lost_log dead_disk"),
     *map(slow, """
         accounts api_fuzz backup big_group corruption crash_all death dev devices failover groups guards hostile_values
         idle_cpu join lagging many_partitions media messages monitoring operations privacy reconnect_storm recover

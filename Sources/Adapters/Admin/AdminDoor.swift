@@ -11,6 +11,8 @@ final class AdminDoor: ChannelInboundHandler, RemovableChannelHandler {
     static let connectionsMax = 256
     /// A connection without a request is closed after this time.
     static let idleTime = TimeAmount.seconds(10)
+    /// The server queues a number of reads for each connection, whatever their size, so small ones bound its memory.
+    private static let readBytesMax = 8 << 10
 
     private let doorkeeper: Doorkeeper
     private var place: Doorkeeper.Place?
@@ -20,6 +22,8 @@ final class AdminDoor: ChannelInboundHandler, RemovableChannelHandler {
     func handlerAdded(context: ChannelHandlerContext) {
         do throws(Doorkeeper.Refusal) {
             place = try doorkeeper.admit(context.channel)
+            _ = context.channel.setOption(
+                .recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: Self.readBytesMax))
         } catch {
             context.close(promise: nil)
         }
