@@ -141,7 +141,7 @@ def exchange(port, data):
     return answer
 
 
-@attack("H2", "the admin port keeps neither long bodies nor endless headers")
+@attack("H2", "the admin port keeps neither long bodies nor endless headers", memory_mb=40)
 async def hostile_admin_requests(scene):
     port = scene.cluster.admin_port(1)
     host = "Host: 127.0.0.1\r\n"
