@@ -20,7 +20,8 @@ struct RestRequest: Sendable {
 }
 
 /// Everything on the client port that is no WebSocket: who asks, may it ask now, then the router.
-struct RestResponder: Sendable {
+/// It is a class so that all connections share it: a copy takes several kilobytes.
+final class RestResponder: Sendable {
     private let services: GatewayServices
     private let router: RouterResponder<RestContext>
     private let logger: Logger
@@ -184,7 +185,8 @@ struct RestResponder: Sendable {
             source: RestContext.Origin(
                 logger: logger, caller: caller, body: request.body, customer: request.customer,
                 cost: Self.cost(of: request),
-                cluster: cluster, baseURL: { address.base(for: request.head, cluster: services.cluster) }))
+                cluster: cluster,
+                baseURL: { self.address.base(for: request.head, cluster: self.services.cluster) }))
         return try await respond(to: request, context: context)
     }
 
