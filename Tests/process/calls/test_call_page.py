@@ -253,6 +253,7 @@ async def test_missed_and_declined_calls_with_two_tabs(stage):
     await anns.click("Calls")
     for outcome in ("Outgoing · No answer", "Outgoing · Declined"):
         await anns.shows(outcome, ".side .rows")
+    await inspect(anns, "recent")
 
     await bobs.info()
     await bobs.run(KEEP_DOWNLOAD)

@@ -165,6 +165,16 @@ async def test_a_passkey_brings_everything_back_also_after_the_secret_is_replace
     await ann.shows("It may have been removed.")
 
 
+async def test_the_last_device_warns_before_it_signs_out(stage):
+    ann = await ann_with_a_chat(stage, has_prf=True, **PHONE)
+    await ann.shows("Your passkey is ready.")
+    await ann.click("Settings")
+    await ann.click("Sign out")
+    await ann.shows("the only device that has your encrypted chats", "dialog")
+    await ann.until("the code is shown", SECRET)
+    await ann.photograph_sizes("last-device")
+
+
 @pytest.mark.slow
 async def test_a_passkey_is_renewed_in_the_settings(stage):
     ann = await ann_with_a_chat(stage, has_prf=True)

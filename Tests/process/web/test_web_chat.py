@@ -620,6 +620,22 @@ async def test_a_message_renders_only_its_own_conversation(stage):
     assert [url for url in await page.run("attempted") if "/v1/conversations?" in url] == []
 
 
+async def test_a_group_message_is_read_when_members_stop_at_different_later_ones(stage):
+    ann, bob, cleo = await stage.users("Ann", "Bob", "Cleo")
+    group = await ann.group("Crew", bob, cleo)
+    page = await ann.open("Crew")
+    for text in ("One", "Two", "Three"):
+        await page.say(text)
+        await page.tick(text, "sent")
+    _, two, three = (await ann.history(group))[-3:]
+    for member, message in ((bob, two), (cleo, three)):
+        path = f"/messages/{message['message_id']}"
+        await member.call("POST", path + "/status", {"status": "read"})
+        await page.until("the page has checked", f"performance.getEntriesByName(origin + '/v1{path}/info').length")
+    await page.tick("Two", "read")
+    await page.tick("Three", "sent")
+
+
 async def test_two_tabs_share_a_draft(stage):
     ann, bob, cleo = await stage.users("Ann", "Bob", "Cleo")
     question = await bob.send(ann, "Question")
