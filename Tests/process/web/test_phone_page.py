@@ -34,6 +34,16 @@ SCROLL_UP = """(async () => {
   }
   return Math.max(...heights) - Math.min(...heights);
 })()"""
+# Lets three further pages of history load, and then holds all requests until `release()`.
+HOLD_HISTORY = """{
+  const realFetch = fetch, released = new Promise((done) => window.release = done);
+  window.pages = 0;
+  window.fetch = async (url, options) => {
+    if (String(url).includes('around=')) pages++;
+    if (pages > 3) await released;
+    return realFetch(url, options);
+  };
+}"""
 # A notification is tapped as soon as the page listens, which is before it has a session.
 EARLY_TAP = """navigator.serviceWorker.addEventListener = function (type, listener) {
   EventTarget.prototype.addEventListener.call(this, type, listener);
@@ -383,3 +393,20 @@ async def test_a_long_chat_has_only_the_messages_near_the_view(stage):
     in_view = "(({ top }) => top > 0 && top < innerHeight)(document.activeElement.getBoundingClientRect())"
     await page.until("the quoted message shows", f"document.activeElement.innerText.startsWith('0 first') && {in_view}")
     assert await page.run("articles().length") < 50
+
+
+@pytest.mark.cluster(nodes=1, config={"limits.send_burst": 1_000})
+async def test_the_newest_message_is_reached_while_the_list_still_scrolls(stage):
+    ann, bob = await stage.users("Ann", "Bob")
+    for number in range(360):
+        await ann.send(bob, f"Message {number}")
+    page = await ann.open("Bob", **PHONE)
+    await page.shows("Message 359", "article")
+    await page.run(HOLD_HISTORY)
+    feed = "find('feed', 'Messages')"
+    await page.until("the window has dropped the newest messages", f"{feed}.scrollTop = 0, pages > 3")
+    await page.click("Newest message")
+    await page.run(f"{feed}.dispatchEvent(new Event('scroll')), release()")
+    await page.until("the end is shown", f"{feed}.ariaBusy !== 'true' && bubbles().at(-1)[0] === 'Message 359'")
+    await bob.send(ann, "Next")
+    await page.until("the view follows", "bubbles().at(-1)[0] === 'Next' && !find('button', 'Newest message')")

@@ -41,6 +41,8 @@ const isTarget = ({ key, props }) => key === "divider" || !!props.found || !!pro
 export class Messages extends Component {
   state = { isAtEnd: true };
   rows = new RowWindow();
+  /** Jumps to the end that wait for their page. A list that is still scrolling must not undo them. */
+  jumps = 0;
 
   componentDidMount() {
     this.resizes = new ResizeObserver(() => {
@@ -110,7 +112,9 @@ export class Messages extends Component {
   toNewest = async () => {
     const { talk, session } = this.props;
     this.isAtEnd = true;
+    this.jumps++;
     await showNewest(session, talk.conversation_id);
+    this.jumps--;
     this.toEnd();
     this.setState({ isAtEnd: true });
   };
@@ -132,7 +136,7 @@ export class Messages extends Component {
   scrolled = () => {
     const { talk, timeline, session } = this.props;
     const left = this.box.scrollHeight - this.box.scrollTop - this.box.clientHeight;
-    this.isAtEnd = left < NEAR_END && !timeline.hasNewer;
+    this.isAtEnd = this.jumps > 0 || left < NEAR_END && !timeline.hasNewer;
     setReadingUp(session, talk.conversation_id, !this.isAtEnd);
     if (this.state.isAtEnd !== this.isAtEnd) this.setState({ isAtEnd: this.isAtEnd });
     this.moveWindow();
