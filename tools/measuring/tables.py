@@ -164,7 +164,6 @@ def clients(results: Measurements) -> str:
     return table(
         ["Measurement", "Result"],
         ["Download for the first screen", size(visits["first_screen_bytes"])],
-        ["Download up to the first chat", size(visits["first_chat_bytes"])],
         ["Second visit until the chat list shows, with a round trip of 400 ms", f"{figure(visits['second_ms'])} ms"],
         ["Setting up an encrypted group of 1,024 people with two devices each", seconds["set_up"]],
         ["Sending a message to that group, p50", f"{figure(group['send_p50_ms'])} ms"],
