@@ -62,6 +62,19 @@ func hot(_ path: String, _ dependencies: [Target.Dependency], exclude: [String] 
     return hot
 }
 
+/// A hot target whose generic code all others use. `-cross-module-optimization` skips `package` declarations unless the
+/// build is for testing, so the packaged program would encode and decode through unspecialized generics.
+func basic(_ path: String, _ dependencies: [Target.Dependency]) -> Target {
+    let basic = hot(path, dependencies)
+    if Context.environment["MARTLET_BUILD"] == "package" {
+        basic.swiftSettings = strict + [.unsafeFlags(["-enable-cmo-everything"])]
+        // Each such module exports its copy of the standard library's specializations. The development build still
+        // rejects real duplicates.
+        basic.linkerSettings = [.unsafeFlags(["-Xlinker", "--allow-multiple-definition"])]
+    }
+    return basic
+}
+
 /// A target that no message passes through, in a node or in the load generator. The development build compiles it
 /// without optimization.
 func cold(_ path: String, _ dependencies: [Target.Dependency]) -> Target {
@@ -150,8 +163,8 @@ let package = Package(
             plugins: ["BundlePages"]),
 
         // Core: types, schemas and pure functions; no decisions.
-        hot("Core/Vocabulary", []),
-        hot("Core/Codec", ["Vocabulary"]),
+        basic("Core/Vocabulary", []),
+        basic("Core/Codec", ["Vocabulary"]),
         hot("Core/Sealing", ["COpenSSL", "Vocabulary", "Codec"]),
         hot("Core/Model", ["Vocabulary", "Codec", "Sealing"]),
         hot("Core/ClientProtocol", ["Vocabulary", "Codec", "Sealing", "Model"]),

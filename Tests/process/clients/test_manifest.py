@@ -14,7 +14,7 @@ def manifest(scratch, **variables):
 def test_an_app_gets_none_of_our_own_settings(tmp_path):
     """Xcode passes -suppress-warnings to dependencies, and the compiler rejects that with warnings as errors."""
     text = manifest(tmp_path)
-    assert [word for word in ("treatAllWarnings", "MUTANTS", "-enable-testing") if word in text] == []
+    assert [word for word in ("treatAllWarnings", "MUTANTS", "-enable-testing", "-enable-cmo") if word in text] == []
 
 
 def test_only_the_development_build_is_testable_and_has_the_planted_bugs(tmp_path):
