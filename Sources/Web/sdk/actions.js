@@ -35,6 +35,9 @@ const ALREADY_DONE = /** @type {Record<string, string[]>} */ ({ remove: ["gone"]
 /** A chat's settings are the user's own, so they do not wait for its messages. @param {Action} action */
 const laneOf = ({ method, conversation_id }) => method === "set" ? "settings " + conversation_id : conversation_id;
 
+/** @param {Action} action */
+const isUnfinished = ({ status }) => status === "waiting" || status === "failed";
+
 export class Actions {
   #parts;
   /** The waiting and failed ones. @type {Map<string, Action>} */
@@ -53,8 +56,14 @@ export class Actions {
 
   /** Loads what an earlier run has left. */
   async restore() {
-    for (const action of await this.#parts.store.all(KEY_PREFIX)) {
-      if (action.user_id === this.#parts.self.user_id) this.#actions.set(action.action_id, action);
+    this.addMissing(await this.#parts.store.all(KEY_PREFIX));
+  }
+
+  /** @param {Action[]} actions */
+  addMissing(actions) {
+    for (const action of actions) {
+      if (action.user_id !== this.#parts.self.user_id || this.#actions.has(action.action_id)) continue;
+      this.#actions.set(action.action_id, action);
     }
   }
 
@@ -114,10 +123,17 @@ export class Actions {
     return this.items().find((action) => action.status === "waiting" && laneOf(action) === conversation_id)?.action_id;
   }
 
-  /** Applies an action's new status, which was set in this tab or another. @param {Action} action */
-  apply(action) {
+  /** Applies a status that another tab has set. @param {Action} action */
+  receive(action) {
+    // This tab's record can reach the store after the other's deletion, and the next start would repeat the action.
+    if (!isUnfinished(action)) this.#parts.store.set(KEY_PREFIX + action.action_id, undefined);
+    this.#apply(action);
+  }
+
+  /** @param {Action} action */
+  #apply(action) {
     const { action_id: id, status, error, result } = action;
-    if (status === "waiting" || status === "failed") this.#actions.set(id, action);
+    if (isUnfinished(action)) this.#actions.set(id, action);
     else this.#actions.delete(id);
     this.#parts.emitter.emit("action", action);
     if (status === "done") this.#results.get(id)?.resolve(result);
@@ -176,10 +192,10 @@ export class Actions {
 
   /** Stores a change made in this tab, tells the other tabs, and applies it. @param {Action} action */
   #publish(action) {
-    const { store, transport } = this.#parts, isKept = action.status === "waiting" || action.status === "failed";
+    const { store, transport } = this.#parts, isKept = isUnfinished(action);
     store.set(KEY_PREFIX + action.action_id, isKept ? action : undefined);
     transport.shareOutgoing({ action });
-    this.apply(action);
+    this.#apply(action);
     // The plaintext of an edit must not stay on the disk.
     if (!isKept && !this.#actions.size) store.compact?.().catch(() => {});
   }

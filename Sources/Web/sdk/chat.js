@@ -179,8 +179,10 @@ export class Chat {
       onTick: () => this.#outbox.sender.checkResponses(),
       check: (raw) => this.#check(raw),
       onFrame: (frame) => this.#receive(frame),
-      onOutgoing: (item, key) => this.#outbox.apply(item, key),
-      onAction: (action) => this.#outbox.actions.apply(action),
+      onOutgoing: (item, key) => this.#outbox.receive(item, key),
+      onAction: (action) => this.#outbox.actions.receive(action),
+      onJoined: () => this.#outbox.handOver(),
+      onUnsent: (unsent) => this.#outbox.takeOver(unsent),
       onUnwatched: (ids) => this.#presence.resubscribe(ids),
     });
   }
@@ -276,7 +278,7 @@ export class Chat {
     this.#deviceID = device_id;
     this.#isIdentified = true;
     if (this.#restores.isNew) this.#inbox.restored();
-    if (wasUnknown) this.#outbox.restore().then(() => this.#outbox.flush(), console.error);
+    if (wasUnknown) this.#outbox.restore().then(() => this.#outbox.handOver(), console.error);
     this.#credentials.rememberUser(user_id);
     this.#nodes.learn(nodes);
     this.#store.set("nodes", this.#nodes.list);

@@ -6,7 +6,7 @@
 /** @import { People } from "./people.js" */
 /** @import { Places } from "./places.js" */
 /** @import { Transport } from "./transport.js" */
-/** @import { Json, OutboxEntry, Request, Self, Store } from "./types.d.ts" */
+/** @import { Json, OutboxEntry, Request, Self, Store, Unsent } from "./types.d.ts" */
 
 import { Actions } from "./actions.js";
 import { isBrowser, sleep } from "./clock.js";
@@ -39,6 +39,9 @@ const orderOf = ({ key }) => key.slice(KEY_PREFIX.length);
 
 /** @param {Outgoing} item */
 const needsUpload = ({ files, media, status }) => status === "waiting" && !!files && !media;
+
+/** @param {Outgoing} item */
+const isUnsent = ({ status }) => status === "waiting" || status === "failed";
 
 /** The form in which a message is stored and sent to other tabs. @param {Outgoing} item @param {string} key */
 const record = (item, key) => ({ key, item: { ...item, sender: undefined } });
@@ -89,11 +92,35 @@ export class Outbox {
 
   /** Loads the messages that an earlier run left unsent. */
   async restore() {
-    for (const { item, key } of await this.#parts.store.all(KEY_PREFIX)) {
+    this.#addMissing(await this.#parts.store.all(KEY_PREFIX));
+    await this.actions.restore();
+  }
+
+  /**
+   * Has the leader send what this tab has restored. The leader may have finished some of it before this tab listened.
+   * It then repeats those, which is idempotent, so that this tab learns the result.
+   */
+  handOver() {
+    const messages = [...this.#entries.values()].filter(({ item }) => item.status === "waiting")
+      .map(({ item, key }) => record(item, key));
+    const actions = this.actions.items().filter(({ status }) => status === "waiting");
+    if (messages.length || actions.length) this.#parts.transport.shareOutgoing({ unsent: { messages, actions } });
+    this.flush();
+  }
+
+  /** @param {Unsent} unsent From another tab's `handOver`. */
+  takeOver({ messages, actions }) {
+    this.#addMissing(messages);
+    this.actions.addMissing(actions);
+    this.flush();
+  }
+
+  /** @param {Unsent["messages"]} records */
+  #addMissing(records) {
+    for (const { item, key } of records) {
       if (item.sender_id !== this.#parts.self.user_id || this.#entries.has(item.client_message_id)) continue;
       this.#enqueue(this.#parts.people.annotate(item), key, true);
     }
-    await this.actions.restore();
   }
 
   items() {
@@ -154,10 +181,17 @@ export class Outbox {
     return true;
   }
 
-  /** Applies a message's new status, which was set in this tab or another. @param {Outgoing} item @param {string} key */
-  apply(item, key) {
+  /** Applies a status that another tab has set. @param {Outgoing} item @param {string} key */
+  receive(item, key) {
+    // Tabs write in no common order, so this tab's record can reach the store after the other's deletion.
+    if (!isUnsent(item)) this.#parts.store.set(key, undefined);
+    this.#apply(item, key);
+  }
+
+  /** @param {Outgoing} item @param {string} key */
+  #apply(item, key) {
     this.#parts.people.annotate(item);
-    if (item.status === "waiting" || item.status === "failed") this.#enqueue(item, key);
+    if (isUnsent(item)) this.#enqueue(item, key);
     else this.#dequeue(item.client_message_id);
     if (item.status !== "waiting") this.#settle(item);
     this.#parts.emitter.emit("outgoing", item);
@@ -212,10 +246,10 @@ export class Outbox {
   #publish(item, key) {
     const saved = record(this.#parts.people.annotate(item), key);
     // Only IndexedDB can hold files.
-    const isKept = (item.status === "waiting" || item.status === "failed") && (isBrowser || !needsUpload(item));
+    const isKept = isUnsent(item) && (isBrowser || !needsUpload(item));
     this.#parts.store.set(key, isKept ? saved : undefined);
     this.#parts.transport.shareOutgoing(saved);
-    this.apply(item, key);
+    this.#apply(item, key);
     // The plaintext of encrypted messages must not stay on the disk.
     if (item.encrypted && !isKept && !this.sender.isWaiting) this.#parts.store.compact?.().catch(() => {});
   }

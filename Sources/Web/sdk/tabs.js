@@ -3,7 +3,7 @@
 
 /** @import { Action, Outgoing, State } from "./martlet-types.d.ts" */
 /** @import { Connection } from "./connection.js" */
-/** @import { Json } from "./types.d.ts" */
+/** @import { Json, Unsent } from "./types.d.ts" */
 
 import { now } from "./clock.js";
 
@@ -20,6 +20,7 @@ const LEADER_SILENCE_MS = 2_000;
  * @property {Outgoing} [item] A changed message in the outbox.
  * @property {string} [key] The store key of `item`.
  * @property {Action} [action] A changed action in the outbox.
+ * @property {Unsent} [unsent] What a new tab has found in the store. The leader sends whatever it does not have.
  */
 
 /**
@@ -30,6 +31,8 @@ const LEADER_SILENCE_MS = 2_000;
  * @property {(frame: Json) => void} onWrite
  * @property {(item: Outgoing, key: string) => void} onOutgoing
  * @property {(action: Action) => void} onAction
+ * @property {() => void} onJoined This tab has started, and another is the leader.
+ * @property {(unsent: Unsent) => void} onUnsent
  */
 
 export class Tabs {
@@ -38,6 +41,8 @@ export class Tabs {
   #connection;
   #events;
   #leaderSeenAt = 0;
+  /** Until this tab has led, or heard a leader's announcement. */
+  #isNew = true;
 
   /** @param {string} name @param {Connection} connection @param {TabEvents} events */
   constructor(name, connection, events) {
@@ -53,6 +58,7 @@ export class Tabs {
   }
 
   announce() {
+    this.#isNew = false;
     this.post({ here: this.#events.status() });
   }
 
@@ -76,18 +82,21 @@ export class Tabs {
   }
 
   /** @param {TabMessage} message */
-  #receive({ hello, here, bye, frame, write, item, key, action }) {
+  #receive({ hello, here, bye, frame, write, item, key, action, unsent }) {
     if (action) return this.#events.onAction(action);
     if (item && key) return this.#events.onOutgoing(item, key);
     if (write) this.#events.onWrite(write);
     if (this.#connection.isRunning) {
       if (hello) this.announce();
+      if (unsent) this.#events.onUnsent(unsent);
       return;
     }
     if (bye) this.elect(Math.random() * 50);
     if (frame || here) this.#leaderSeenAt = now();
     if (frame) this.#events.onFrame(frame);
     if (!here) return;
+    if (this.#isNew) this.#events.onJoined();
+    this.#isNew = false;
     if (here.state !== "online") this.#events.onState(here.state);
     else if (this.#events.status().state !== "online") this.#events.onFrame(here.welcome);
   }

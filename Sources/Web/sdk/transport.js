@@ -5,7 +5,7 @@
 /** @import { MartletError } from "./errors.js" */
 /** @import { Nodes } from "./nodes.js" */
 /** @import { Restores } from "./restores.js" */
-/** @import { Json } from "./types.d.ts" */
+/** @import { Json, Unsent } from "./types.d.ts" */
 
 import { isBrowser } from "./clock.js";
 import { Connection } from "./connection.js";
@@ -29,6 +29,8 @@ const FIRST_ELECTION_MS = 80;
  * @property {(frame: Json) => void} onFrame
  * @property {(item: Outgoing, key: string) => void} onOutgoing Another tab changed a message in the outbox.
  * @property {(action: Action) => void} onAction The same for an action.
+ * @property {() => void} onJoined This tab has started, and another is the leader.
+ * @property {(unsent: Unsent) => void} onUnsent Another tab has found these in the store. Only the leader is told.
  * @property {(user_ids: string[]) => void} onUnwatched Another tab ended a presence subscription.
  */
 
@@ -88,6 +90,8 @@ export class Transport {
       onWrite: (frame) => this.#relay(frame),
       onOutgoing: this.#events.onOutgoing,
       onAction: this.#events.onAction,
+      onJoined: this.#events.onJoined,
+      onUnsent: this.#events.onUnsent,
     });
     this.#tabs.elect(FIRST_ELECTION_MS);
   }
@@ -113,7 +117,7 @@ export class Transport {
     if (this.connection.isOpen) this.connection.send(toJSON(frame));
   }
 
-  /** @param {{ item: Json, key: string } | { action: Action }} record */
+  /** @param {{ item: Json, key: string } | { action: Action } | { unsent: Unsent }} record */
   shareOutgoing(record) {
     this.#tabs?.post(record);
   }

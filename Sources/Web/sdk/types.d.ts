@@ -2,7 +2,7 @@
 
 import type { Encryption } from "./encryption.js";
 import type { Incoming } from "./incoming.js";
-import type { Outgoing } from "./martlet-types.d.ts";
+import type { Action, Outgoing } from "./martlet-types.d.ts";
 import type { Nodes } from "./nodes.js";
 import type { People } from "./people.js";
 import type { Places } from "./places.js";
@@ -58,6 +58,12 @@ export interface OutboxEntry {
   key: string;
   /** The recipient as first given. Messages with the same value stay in order. */
   to: string;
+}
+
+/** The waiting part of an outbox, as one tab sends it to another. */
+export interface Unsent {
+  messages: { item: Json; key: string }[];
+  actions: Action[];
 }
 
 /** The decrypted body of a message, an edit, a reaction or an annotation. docs/encryption-protocol.md lists the fields. */
