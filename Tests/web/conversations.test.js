@@ -8,7 +8,8 @@ import {
   withRow,
 } from "../../Sources/Web/app/state/conversations.js";
 import * as reducers from "../../Sources/Web/app/state/reducers.js";
-import { talkOf, timelineOf } from "../../Sources/Web/app/state/state.js";
+import { changeTimeline, talkOf, timelineOf } from "../../Sources/Web/app/state/state.js";
+import { requested } from "../../Sources/Web/app/state/timeline.js";
 import { CHAT, ME, message, seqs, stateWith, update } from "./support.js";
 
 const NOW = 1_000_000;
@@ -98,6 +99,19 @@ Deno.test("an unsent message becomes one bubble, whether its echo or its acknowl
   for (const state of [arrive(waiting, sent), acknowledge(arrive(waiting, sent)), arrive(acknowledge(waiting), sent)]) {
     assert.deepEqual([talkOf(state, CHAT).waiting, seqs(timelineOf(state, CHAT))], [[], [1]]);
   }
+});
+
+Deno.test("a waiting message is not shown beside its copy in the history", () => {
+  const waiting = outgoing(outgoing(stateWith({}), { status: "waiting" }), {
+    status: "waiting",
+    client_message_id: "d",
+  });
+  const state = changeTimeline(waiting, CHAT, (timeline) => requested(timeline));
+  // Somebody else's message can have the same ID.
+  const messages = [message(1, { sender_id: ME, client_message_id: "c" }), message(2, { client_message_id: "d" })];
+  const request = { id: timelineOf(state, CHAT).request.id, lastSeq: 0 };
+  const loaded = reducers.pageArrived(state, CHAT, request, { messages, newestSeq: 2 });
+  assert.deepEqual(talkOf(loaded, CHAT).waiting.map((item) => item.client_message_id), ["d"]);
 });
 
 Deno.test("a refusal has the page check the user's rights again", () => {

@@ -155,6 +155,12 @@ export function withMention(talk, seq, isMentioned) {
 /** @param {Talk["waiting"]} waiting @param {{ client_message_id?: string }} message */
 const without = (waiting, message) => waiting.filter((item) => item.client_message_id !== message.client_message_id);
 
+/** After a reload, the history can have a message that still waits for its acknowledgement. @param {Talk} talk @param {readonly Message[]} messages @returns {Talk} */
+export function withStored(talk, messages) {
+  const waiting = messages.filter(({ mine }) => mine).reduce(without, talk.waiting);
+  return waiting.length < talk.waiting.length ? { ...talk, waiting } : talk;
+}
+
 /** @param {Talk} talk @param {Outgoing} item @returns {Talk} */
 export function withOutgoing(talk, item) {
   if (item.status === "discarded") return { ...talk, waiting: without(talk.waiting, item) };

@@ -130,7 +130,7 @@ export function pageArrived(state, id, request, page) {
     const missed = pending.missed;
     state = changeTimeline(state, id, (each) => ({ ...timelines.reset(each), request: { id: request.id, missed } }));
   }
-  state = withCalls(state, id, page.messages);
+  state = changeTalk(withCalls(state, id, page.messages), id, (talk) => conversations.withStored(talk, page.messages));
   return changeTimeline(state, id, (timeline) => timelines.pageLoaded(timeline, request.id, page));
 }
 
