@@ -11,6 +11,7 @@ import { backoff, sleep } from "./clock.js";
 import { toJSON } from "./encoding.js";
 import { canRetry, failure, MartletError } from "./errors.js";
 import { messageID } from "./ids.js";
+import { Outcomes } from "./outcomes.js";
 
 const KEY_PREFIX = "act ";
 const METHODS = ["react", "edit", "editCaption", "remove", "pin", "unpin", "vote", "closePoll", "star", "set"];
@@ -46,6 +47,7 @@ export class Actions {
   #results = new Map();
   /** By lane. @type {Map<string, Action>} */
   #running = new Map();
+  #outcomes = new Outcomes();
   /** @type {MartletError | undefined} */
   #ended;
 
@@ -63,8 +65,19 @@ export class Actions {
   addMissing(actions) {
     for (const action of actions) {
       if (action.user_id !== this.#parts.self.user_id || this.#actions.has(action.action_id)) continue;
-      this.#actions.set(action.action_id, action);
+      if (!this.#outcomes.get(action.action_id)) this.#actions.set(action.action_id, action);
     }
+  }
+
+  /** Those that have ended, with their final status. @param {Action[]} actions @returns {Action[]} */
+  endedOf(actions) {
+    return actions.filter(({ action_id }) => this.#outcomes.get(action_id))
+      .map((action) => ({ ...action, ...this.#outcomes.get(action.action_id) }));
+  }
+
+  /** Applies the outcomes that this tab has missed. @param {Action[]} ended */
+  catchUp(ended) {
+    for (const action of ended) if (this.#actions.has(action.action_id)) this.receive(action);
   }
 
   /** Oldest first. */
@@ -134,7 +147,10 @@ export class Actions {
   #apply(action) {
     const { action_id: id, status, error, result } = action;
     if (isUnfinished(action)) this.#actions.set(id, action);
-    else this.#actions.delete(id);
+    else {
+      this.#actions.delete(id);
+      this.#outcomes.add(id, { status });
+    }
     this.#parts.emitter.emit("action", action);
     if (status === "done") this.#results.get(id)?.resolve(result);
     else if (status !== "waiting") {

@@ -183,6 +183,7 @@ export class Chat {
       onAction: (action) => this.#outbox.actions.receive(action),
       onJoined: () => this.#outbox.handOver(),
       onUnsent: (unsent) => this.#outbox.takeOver(unsent),
+      onFinished: (finished) => this.#outbox.catchUp(finished),
       onUnwatched: (ids) => this.#presence.resubscribe(ids),
     });
   }

@@ -6,7 +6,7 @@
 /** @import { People } from "./people.js" */
 /** @import { Places } from "./places.js" */
 /** @import { Transport } from "./transport.js" */
-/** @import { Json, OutboxEntry, Request, Self, Store, Unsent } from "./types.d.ts" */
+/** @import { Json, OutboxEntry, Request, Self, Store, OutboxRecords } from "./types.d.ts" */
 
 import { Actions } from "./actions.js";
 import { isBrowser, sleep } from "./clock.js";
@@ -14,6 +14,7 @@ import { toJSON, wellFormed } from "./encoding.js";
 import { failure, isTransient, MartletError } from "./errors.js";
 import { EXTRAS } from "./extras.js";
 import { messageID, randomID } from "./ids.js";
+import { Outcomes } from "./outcomes.js";
 import { conformJSON } from "./schema.js";
 import { Sender } from "./sender.js";
 
@@ -46,6 +47,9 @@ const isUnsent = ({ status }) => status === "waiting" || status === "failed";
 /** The form in which a message is stored and sent to other tabs. @param {Outgoing} item @param {string} key */
 const record = (item, key) => ({ key, item: { ...item, sender: undefined } });
 
+/** A message without what the user wrote. @param {Outgoing} item */
+const outcomeOf = ({ content: _content, text: _text, files: _files, extras: _extras, poll: _poll, ...rest }) => rest;
+
 export class Outbox {
   #parts;
   /** The waiting and failed messages, by `client_message_id`. @type {Map<string, OutboxEntry>} */
@@ -54,6 +58,7 @@ export class Outbox {
   #results = new Map();
   /** @type {Map<string, AbortController>} */
   #uploads = new Map();
+  #outcomes = new Outcomes();
   #lastOrder = 0;
   /** The client's final state, once it has one. */
   #endedAs = "";
@@ -96,10 +101,7 @@ export class Outbox {
     await this.actions.restore();
   }
 
-  /**
-   * Has the leader send what this tab has restored. The leader may have finished some of it before this tab listened.
-   * It then repeats those, which is idempotent, so that this tab learns the result.
-   */
+  /** Tells the leader what this tab has restored. Some of it may have ended before this tab listened to the others. */
   handOver() {
     const messages = [...this.#entries.values()].filter(({ item }) => item.status === "waiting")
       .map(({ item, key }) => record(item, key));
@@ -108,18 +110,29 @@ export class Outbox {
     this.flush();
   }
 
-  /** @param {Unsent} unsent From another tab's `handOver`. */
+  /** Sends what is new to the leader, and reports what has ended. @param {OutboxRecords} unsent From `handOver`. */
   takeOver({ messages, actions }) {
     this.#addMissing(messages);
     this.actions.addMissing(actions);
+    const ended = messages.filter(({ key }) => this.#outcomes.get(key))
+      .map(({ item, key }) => record({ ...item, ...this.#outcomes.get(key) }, key));
+    this.#parts.transport.shareOutgoing({ finished: { messages: ended, actions: this.actions.endedOf(actions) } });
     this.flush();
   }
 
-  /** @param {Unsent["messages"]} records */
+  /** Applies the outcomes that this tab has missed. @param {OutboxRecords} finished From `takeOver`. */
+  catchUp({ messages, actions }) {
+    for (const { item, key } of messages) {
+      if (this.#entries.get(item.client_message_id)?.key === key) this.receive(item, key);
+    }
+    this.actions.catchUp(actions);
+  }
+
+  /** @param {OutboxRecords["messages"]} records */
   #addMissing(records) {
     for (const { item, key } of records) {
       if (item.sender_id !== this.#parts.self.user_id || this.#entries.has(item.client_message_id)) continue;
-      this.#enqueue(this.#parts.people.annotate(item), key, true);
+      if (!this.#outcomes.get(key)) this.#enqueue(this.#parts.people.annotate(item), key, true);
     }
   }
 
@@ -192,7 +205,10 @@ export class Outbox {
   #apply(item, key) {
     this.#parts.people.annotate(item);
     if (isUnsent(item)) this.#enqueue(item, key);
-    else this.#dequeue(item.client_message_id);
+    else {
+      this.#dequeue(item.client_message_id);
+      this.#outcomes.add(key, outcomeOf(item));
+    }
     if (item.status !== "waiting") this.#settle(item);
     this.#parts.emitter.emit("outgoing", item);
     this.flush();

@@ -3,7 +3,7 @@
 
 /** @import { Action, Outgoing, State } from "./martlet-types.d.ts" */
 /** @import { Connection } from "./connection.js" */
-/** @import { Json, Unsent } from "./types.d.ts" */
+/** @import { Json, OutboxRecords } from "./types.d.ts" */
 
 import { now } from "./clock.js";
 
@@ -20,7 +20,8 @@ const LEADER_SILENCE_MS = 2_000;
  * @property {Outgoing} [item] A changed message in the outbox.
  * @property {string} [key] The store key of `item`.
  * @property {Action} [action] A changed action in the outbox.
- * @property {Unsent} [unsent] What a new tab has found in the store. The leader sends whatever it does not have.
+ * @property {OutboxRecords} [unsent] What a new tab has found in the store. The leader sends what is new to it.
+ * @property {OutboxRecords} [finished] The leader's response: those of them that have already ended.
  */
 
 /**
@@ -32,7 +33,8 @@ const LEADER_SILENCE_MS = 2_000;
  * @property {(item: Outgoing, key: string) => void} onOutgoing
  * @property {(action: Action) => void} onAction
  * @property {() => void} onJoined This tab has started, and another is the leader.
- * @property {(unsent: Unsent) => void} onUnsent
+ * @property {(unsent: OutboxRecords) => void} onUnsent
+ * @property {(finished: OutboxRecords) => void} onFinished
  */
 
 export class Tabs {
@@ -82,9 +84,10 @@ export class Tabs {
   }
 
   /** @param {TabMessage} message */
-  #receive({ hello, here, bye, frame, write, item, key, action, unsent }) {
+  #receive({ hello, here, bye, frame, write, item, key, action, unsent, finished }) {
     if (action) return this.#events.onAction(action);
     if (item && key) return this.#events.onOutgoing(item, key);
+    if (finished) return this.#events.onFinished(finished);
     if (write) this.#events.onWrite(write);
     if (this.#connection.isRunning) {
       if (hello) this.announce();

@@ -5,7 +5,8 @@
 /** @import { MartletError } from "./errors.js" */
 /** @import { Nodes } from "./nodes.js" */
 /** @import { Restores } from "./restores.js" */
-/** @import { Json, Unsent } from "./types.d.ts" */
+/** @import { TabMessage } from "./tabs.js" */
+/** @import { Json, OutboxRecords } from "./types.d.ts" */
 
 import { isBrowser } from "./clock.js";
 import { Connection } from "./connection.js";
@@ -30,7 +31,8 @@ const FIRST_ELECTION_MS = 80;
  * @property {(item: Outgoing, key: string) => void} onOutgoing Another tab changed a message in the outbox.
  * @property {(action: Action) => void} onAction The same for an action.
  * @property {() => void} onJoined This tab has started, and another is the leader.
- * @property {(unsent: Unsent) => void} onUnsent Another tab has found these in the store. Only the leader is told.
+ * @property {(unsent: OutboxRecords) => void} onUnsent Another tab has found these in the store. Only the leader is told.
+ * @property {(finished: OutboxRecords) => void} onFinished The leader's response to that.
  * @property {(user_ids: string[]) => void} onUnwatched Another tab ended a presence subscription.
  */
 
@@ -92,6 +94,7 @@ export class Transport {
       onAction: this.#events.onAction,
       onJoined: this.#events.onJoined,
       onUnsent: this.#events.onUnsent,
+      onFinished: this.#events.onFinished,
     });
     this.#tabs.elect(FIRST_ELECTION_MS);
   }
@@ -117,7 +120,7 @@ export class Transport {
     if (this.connection.isOpen) this.connection.send(toJSON(frame));
   }
 
-  /** @param {{ item: Json, key: string } | { action: Action } | { unsent: Unsent }} record */
+  /** @param {Pick<TabMessage, "key" | "action" | "unsent" | "finished"> & { item?: Json }} record */
   shareOutgoing(record) {
     this.#tabs?.post(record);
   }

@@ -60,8 +60,8 @@ export interface OutboxEntry {
   to: string;
 }
 
-/** The waiting part of an outbox, as one tab sends it to another. */
-export interface Unsent {
+/** Entries of the outbox, as one tab sends them to another. */
+export interface OutboxRecords {
   messages: { item: Json; key: string }[];
   actions: Action[];
 }

@@ -60,12 +60,16 @@ async def test_a_tab_starts_while_the_leader_empties_the_outbox(tabs):
     leader, follower = tabs
     await leader.run("""ann.history(bobID).then(([first]) => {
       pause("sends");
-      globalThis.done = Promise.all([ann.send(bobID, "second"), ann.queue("edit", first, "edited")]).then(() => 0);
+      globalThis.edit = (text) => ann.queue("edit", first, text).then(() => 0);
+      globalThis.done = Promise.all([ann.send(bobID, "second"), edit("outdated")]).then(() => 0);
+      // It waits behind the edit.
+      ann.send(bobID, "discarded", { client_message_id: "third" }).catch(() => {});
     })""")
-    await leader.until("storedOutbox().then((keys) => keys.length === 2 && held.length === 1)")
+    await leader.until("storedOutbox().then((keys) => keys.length === 3 && held.length === 1)")
     await follower.run(f"pause('read'), void (globalThis.opening = open('ann', {follower.options('ann')}))")
     await follower.until("held.length === 1")
-    await leader.run("resume(), done")
+    assert await leader.run("ann.discard('third')")
+    await leader.run("resume(), done.then(() => edit('edited'))")
     await follower.run("resume(), opening")
     await follower.until(IS_EMPTY, 10)
     assert await leader.run("texts(bob, ann.user_id)") == ["edited", "second"]
