@@ -48,6 +48,8 @@ class Resuming:
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         if report.failed:
+            # pytest explains failures only at the end, which can be hours away.
+            print(f"\n{report.longreprtext}", flush=True)
             self.failed.append(report.nodeid)
             self.save()
 
