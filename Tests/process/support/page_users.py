@@ -46,7 +46,8 @@ class User:
 
         async def probe():
             answer = await self.call("GET", path)
-            return condition(answer) and answer
+            assert condition(answer), answer
+            return answer
 
         return await poll(f"{path} changes", 30, probe)
 

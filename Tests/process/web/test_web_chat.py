@@ -43,7 +43,9 @@ async def test_reading_and_searching(stage):
     )
     assert 0 < read < 22
     await ann.sees(f"/conversations/{chat}", lambda row: row["unread_count"] == 22 - read)
-    await ann.sees("/conversations", lambda found: found["conversations"][1]["unread_count"] == 22 - read)
+    # Either chat can be first: a burst dates its messages 1 ms apart, so the last can be later than Cleo's.
+    rows = (await ann.call("GET", "/conversations"))["conversations"]
+    assert [row["unread_count"] for row in rows if row["conversation_id"] == chat] == [22 - read]
     await page.has(f'li[aria-label="Bob, {22 - read} unread"]')
 
     # The hit is further back than the page that a chat opens with.
