@@ -37,9 +37,9 @@ ONLY_REFUSED = {
     "useResetLink",
     # They need a provider, push keys or link previews in the configuration.
     "fetchPreview", "finishSignOn", "linkSignOn", "registerPush", "signOnCallback", "startSignOn",
-    # They need valid keys, an encrypted group or a file.
-    "changeEncryptedMessage", "commit", "describeMedia", "getGroupInfo", "getWelcome", "leaveNote", "linkMedia",
-    "publishKeyPackages", "publishStandby", "readMedia", "setAccountKey", "uploadKeys",
+    # They need valid keys or an encrypted group.
+    "changeEncryptedMessage", "commit", "getGroupInfo", "getWelcome", "leaveNote",
+    "publishKeyPackages", "publishStandby", "setAccountKey", "uploadKeys",
 }
 
 
@@ -65,7 +65,7 @@ async def prepare(cluster):
     things = {"users": users, "waiting": ["eve"], "devices": ["phone", "tablet"], "spare": ["watch", "car"],
               "ending": [f"ending{n}" for n in range(40)], "groups": [], "codes": [],
               "messages": [], "conversations": [], "hooks": [], "revoked hooks": []}
-    for user in things["ending"]:
+    for user in [*things["ending"], "approveJoin", "rejectJoin"]:
         await ask("PUT", f"/v1/users/{user}", token=backend)
     for device in things["devices"] + things["spare"]:
         await ask("GET", f"/v1/poll?device={device}&wait_ms=0")
@@ -97,6 +97,20 @@ async def prepare(cluster):
     things["pins"] = [{"id": sent["conversation_id"], "message": sent["message_id"]}]
     await ask("PUT", "/v1/conversations/{id}/pins/{message}".format(**things["pins"][0]), token=backend_as(cluster))
     things["uploads"] = [begin_upload(cluster) for _ in range(30)]
+    things["open uploads"] = [begin_upload(cluster)]
+    things["files"] = [upload(cluster)]
+    things["links"] = [(await ask("POST", "/v1/links", {}))["link_id"]]
+    # No other operation ends these groups, their links or their requests.
+    for operation in ("approveJoin", "rejectJoin", "describeInvite", "deleteGroup", "leaveGroup"):
+        things[operation] = []
+        for _ in range(8):
+            group = (await ask("POST", "/v1/groups", {
+                "name": operation, "member_ids": users, "settings": {"approve_joins": True}},
+                token=backend_as(cluster)))["group_id"]
+            code = (await ask("POST", f"/v1/groups/{group}/invites", {}, token=backend_as(cluster)))["code"]
+            if operation.endswith("Join"):
+                await ask("POST", f"/v1/invites/{code}/join", {}, user=operation)
+            things[operation].append({"id": group, "code": code, "user": operation})
     key = {"identity_key": "aWQ=", "signed_prekey": {"key_id": 1, "public_key": "c3A=", "signature": "c2ln"}}
     await ask("PUT", "/v1/users/me/devices/phone/keys", key, token=backend_as(cluster))
     return things
@@ -108,6 +122,14 @@ def begin_upload(cluster):
         headers={"Authorization": f"Bearer {backend_as(cluster)}", "Upload-Length": "1000"})
     with urllib.request.urlopen(request) as response:
         return response.headers["Location"].rsplit("/", 1)[1]
+
+
+def upload(cluster):
+    request = urllib.request.Request(
+        f"http://127.0.0.1:{cluster.client_port(1)}/v1/media", data=b"file",
+        headers={"Authorization": f"Bearer {backend_as(cluster)}", "Content-Type": "application/octet-stream"})
+    with urllib.request.urlopen(request) as response:
+        return json.load(response)["media_id"]
 
 
 def backend_as(cluster):
@@ -145,6 +167,8 @@ async def test():
         total = sum(sum(counts.values()) for counts in answers.values())
         done = sum(counts[2] for counts in answers.values())
         check(len(answers) > 40, f"{len(answers)} operations were tried, {total} calls, {done} of them with success")
+        rarest = sorted((counts[2], name) for name, counts in answers.items() if name not in ONLY_REFUSED)[:12]
+        say(f"the fewest successes: {rarest}")
         refused = {name for name, counts in answers.items() if not counts[2]}
         equal(sorted(refused - ONLY_REFUSED), [], "each of the others succeeded at least once")
         check(all([(await cluster.http(cluster.admin_port(n), "GET", "/readyz")).status == 200

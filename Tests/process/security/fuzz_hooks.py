@@ -26,6 +26,14 @@ def chosen(kind):
 
 def path_values(operation, path):
     """What stands for the names in a path."""
+    if operation in THINGS:
+        return chosen(operation)
+    if operation == "readUpload":
+        return {"id": chosen("open uploads")}
+    if operation == "readLink":
+        return {"id": chosen("links")}
+    if path.startswith("/v1/media/{id}"):
+        return {"id": chosen("files")}
     if operation == "revokeDevice":
         return {"id": chosen("spare")}
     if operation in ("revokeHook", "postToHook"):
@@ -34,7 +42,7 @@ def path_values(operation, path):
         return {"id": chosen("uploads")}
     if operation in ("pin", "unpin"):
         return chosen("pins")
-    if operation in ("unreact", "removeAnnotation"):
+    if operation in ("unreact", "removeAnnotation", "annotate", "editMessage"):
         # The other messages may have been deleted by then.
         return {"id": chosen("pins")["message"], "kind": "fuzz"}
     if path.startswith("/v1/messages/"):
@@ -58,6 +66,8 @@ def change_body(operation, body):
             body.pop(name, None)
         body.setdefault("message_type", "text")
         body["client_message_id"] = f"fuzz-{CHANCE.getrandbits(64)}"
+    if operation == "setProfile":
+        body.pop("avatar", None)
     if operation == "postToHook":
         body["text"] = "fuzz"
     for name in ("user_ids", "member_ids"):
