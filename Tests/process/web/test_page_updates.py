@@ -17,6 +17,8 @@ HIDE_FOR_A_MINUTE = """
   document.dispatchEvent(new Event('visibilitychange'));
   Date.now = ((now) => () => now() + 61_000)(Date.now), 0
 """
+# Chromium activates a new service worker only once the old one is idle.
+ENDLESS_WORK = 'self.addEventListener("message", (e) => e.data === "work" && e.waitUntil(new Promise(() => {})));\n'
 
 
 class Releases:
@@ -28,6 +30,8 @@ class Releases:
         for name in ("tools", "Sources/Web", "docs", ".build/bundle-pages"):
             # Another worker may be bundling, in a temporary folder.
             shutil.copytree(ROOT / name, folder / name, ignore=shutil.ignore_patterns("tmp*", "__pycache__"))
+        with (folder / "Sources/Web/app/worker.js").open("a") as worker:
+            worker.write(ENDLESS_WORK)
         self.server = PageServer(self.node_port, root=folder)
 
     def upgrade(self, edition):
@@ -60,6 +64,7 @@ async def test_pages_reload_when_that_loses_nothing(module_cluster, browser, rel
     await busy.attach(picture(300, 120))
     for page in (hidden, busy, with_token):
         await page.run(HIDE_FOR_A_MINUTE)
+    await visible.run("navigator.serviceWorker.controller.postMessage('work')")
     address = await closed.run("location.href")
     await closed.go(stage.origin + "/v1/server")
 

@@ -10,6 +10,8 @@ import { worker } from "../notifications/index.js";
 /** Long enough for a phone's file picker, which hides the page. */
 const HIDDEN_MS = 60_000;
 const RETRY_MS = 5_000;
+/** A new service worker can wait for minutes until the old one is idle. The old one serves the new files too. */
+const ACTIVATION_MS = 2_000;
 /** What a reload would lose or interrupt. Drafts and unsent messages survive it. */
 const BUSY = "dialog[open], .call-surface, .call-bar, .outbox, .speaking, .composer .quote, .side form";
 /** A page reloads by itself only once for each version, in case it gets the old files again. */
@@ -30,9 +32,14 @@ async function fetchFiles() {
   const registration = await worker;
   await registration?.update().catch(() => {});
   const starting = registration?.installing ?? registration?.waiting;
-  while (starting && !["activated", "redundant"].includes(starting.state)) {
-    await new Promise((resolve) => starting.addEventListener("statechange", resolve, { once: true }));
-  }
+  /** @param {ServiceWorkerState[]} states */
+  const leaves = async (...states) => {
+    while (starting && states.includes(starting.state)) {
+      await new Promise((resolve) => starting.addEventListener("statechange", resolve, { once: true }));
+    }
+  };
+  await leaves("parsed", "installing");
+  await Promise.race([leaves("installed", "activating"), new Promise((resolve) => setTimeout(resolve, ACTIVATION_MS))]);
 }
 
 /**
