@@ -67,7 +67,8 @@ def change_body(operation, body):
         body.setdefault("message_type", "text")
         body["client_message_id"] = f"fuzz-{CHANCE.getrandbits(64)}"
     if operation == "setProfile":
-        body.pop("avatar", None)
+        for name in ("avatar", "username"):
+            body.pop(name, None)
     if operation == "postToHook":
         body["text"] = "fuzz"
     for name in ("user_ids", "member_ids"):
