@@ -71,6 +71,8 @@ async def test_a_poll_in_a_group_where_only_admins_send(module_cluster, unique):
             assert (await laptop.message("When?"))["extras"] == EXTRAS
             await laptop.acknowledge(group, sent["seq"])
 
+        # A device that gets the message later finds the annotations in it, and gets no frames for them.
+        await bobs.message("When?")
         assert (await annotate(cluster, bob, message, STAR, value="1")).status == 200
         vote = await annotate(cluster, bob, message, "vote", node=2, value="a")
         assert await anns.wait("the vote", lambda it: it.get("kind") == "vote") == {"type": "annotation", **vote.json}

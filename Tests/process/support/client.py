@@ -26,7 +26,10 @@ class Client:
         self._reader = None
 
     async def __aenter__(self):
-        return await self.open()
+        """Also waits for the catch-up, because `welcome` comes before the session is registered for live frames."""
+        await self.open()
+        await self.sync_done(60)
+        return self
 
     async def __aexit__(self, *_):
         await self.close()
