@@ -133,6 +133,7 @@ def test_interrupted_slow_tests_resume_at_their_file_and_keep_their_failures(tmp
     files = {
         "test_a.py": "def test_done(): pass",
         "test_b.py": f"{start}def test_before(): assert not (FIRST and {is_flaky})\n"
+        "import pytest\n@pytest.mark.timeout(3600)\ndef test_long_and_done(): pass\n"
         "def test_cut():\n    if FIRST: raise KeyboardInterrupt",
     }
     write(tmp_path, files)

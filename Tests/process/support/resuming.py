@@ -1,4 +1,4 @@
-"""A pytest plugin that resumes an interrupted run, with the first test file or script that had not finished."""
+"""A pytest plugin that resumes an interrupted run, with the first file, script or long test that had not finished."""
 
 import json
 import pathlib
@@ -7,6 +7,14 @@ from collections.abc import Generator
 import pytest
 
 from workers import unit_of
+
+LONG_SECONDS = 3600
+
+
+def part_of(item: pytest.Item) -> str:
+    """What is repeated as a whole: a file, or a test that may take an hour by itself."""
+    is_long = any(mark.name == "timeout" and mark.args[0] >= LONG_SECONDS for mark in item.own_markers)
+    return item.nodeid if is_long else unit_of(item.nodeid)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -27,6 +35,7 @@ class Resuming:
         self.finished: list[str] = earlier["finished"]
         self.failed: list[str] = earlier["failed"]
         self.failed_earlier = list(self.failed)
+        self.last_tests: dict[str, pytest.Item] = {}
 
     def save(self) -> None:
         new = self.path.with_suffix(".new")
@@ -35,14 +44,15 @@ class Resuming:
 
     @pytest.hookimpl(trylast=True)
     def pytest_collection_modifyitems(self, config: pytest.Config, items: list[pytest.Item]) -> None:
-        config.hook.pytest_deselected(items=[item for item in items if unit_of(item.nodeid) in self.finished])
-        items[:] = [item for item in items if unit_of(item.nodeid) not in self.finished]
+        config.hook.pytest_deselected(items=[item for item in items if part_of(item) in self.finished])
+        items[:] = [item for item in items if part_of(item) not in self.finished]
+        self.last_tests = {part_of(item): item for item in items}
 
     @pytest.hookimpl(wrapper=True)
-    def pytest_runtest_protocol(self, item: pytest.Item, nextitem: pytest.Item | None) -> Generator[None, bool, bool]:
+    def pytest_runtest_protocol(self, item: pytest.Item) -> Generator[None, bool, bool]:
         result = yield
-        if nextitem is None or unit_of(nextitem.nodeid) != unit_of(item.nodeid):
-            self.finished.append(unit_of(item.nodeid))
+        if item is self.last_tests[part_of(item)]:
+            self.finished.append(part_of(item))
             self.save()
         return result
 
