@@ -8,7 +8,6 @@ which is searched first so that it is indexed.
 
 import argparse
 import asyncio
-import contextlib
 import json
 import pathlib
 import random
@@ -20,6 +19,7 @@ import time
 from checks import check, figures, main, poll, say
 from client import Client
 from cluster import BINARY, Cluster
+from processes import cpu_seconds, threads
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
 parser.add_argument("--sizes", default="200000,2000000", help="numbers of messages, ascending")
@@ -42,11 +42,6 @@ ROWS = {
     "state_mb": "State store, MB",
     "wal_mb": "Log, MB",
 }
-
-
-def cpu_seconds(pid: int) -> float:
-    """Reads the process's CPU clock, because /proc counts in steps of 10 ms."""
-    return time.clock_gettime(~pid << 3 | 2)
 
 
 async def has_index_work(cluster: Cluster) -> bool:
@@ -104,11 +99,7 @@ async def write_sentences(cluster: Cluster) -> tuple[str, list[str]]:
 
 def thread_seconds(pid: int) -> tuple[float, float]:
     """The CPU time of the event loops, and that of the other threads."""
-    loops = 0.0
-    for task in pathlib.Path(f"/proc/{pid}/task").iterdir():
-        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
-            if (task / "comm").read_text().startswith("NIO-ELT"):
-                loops += int((task / "schedstat").read_text().split()[0]) / 1e9
+    loops = sum(thread.cpu_seconds for thread in threads(pid).values() if thread.name.startswith("NIO-ELT"))
     return loops, cpu_seconds(pid) - loops
 
 

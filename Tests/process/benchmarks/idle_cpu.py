@@ -7,11 +7,11 @@ Prints the mean over all nodes, and its ratio to that of the first size. Every n
 
 import argparse
 import asyncio
-import pathlib
 import time
 
 from checks import figures, main, poll
 from cluster import Cluster, is_free
+from processes import cpu_seconds, threads
 
 parser = argparse.ArgumentParser()
 parser.add_argument("--nodes", type=int, nargs="+", default=[3, 12, 30])
@@ -21,10 +21,9 @@ options = parser.parse_args()
 
 
 def usage(pids):
-    """Nanoseconds on a CPU and the number of times scheduled, summed over all threads."""
-    files = [file for pid in pids for file in pathlib.Path(f"/proc/{pid}/task").glob("*/schedstat")]
-    rows = [file.read_text().split() for file in files]
-    return sum(int(row[0]) for row in rows), sum(int(row[2]) for row in rows)
+    """The CPU seconds of all processes, and the wakeups of each thread that is still running."""
+    wakeups = {number: thread.wakeups for pid in pids for number, thread in threads(pid).items()}
+    return sum(map(cpu_seconds, pids)), wakeups
 
 
 async def settle(cluster):
@@ -49,10 +48,13 @@ async def measure(count):
         ready = time.monotonic() - start
         await settle(cluster)
         pids = [cluster.pid(number) for number in cluster.numbers]
-        before = usage(pids)
+        cpu_before, wakeups_before = usage(pids)
         await asyncio.sleep(options.seconds)
-        cpu, wakeups = ((new - old) / options.seconds / count for old, new in zip(before, usage(pids), strict=True))
-    return {"cpu_percent": round(cpu / 1e7, 2), "wakeups_per_second": round(wakeups), "ready_seconds": round(ready, 1)}
+        cpu_after, wakeups_after = usage(pids)
+    node_seconds = options.seconds * count
+    cpu = (cpu_after - cpu_before) / node_seconds
+    wakeups = sum(after - wakeups_before.get(thread, 0) for thread, after in wakeups_after.items()) / node_seconds
+    return {"cpu_percent": round(cpu * 100, 2), "wakeups_per_second": round(wakeups), "ready_seconds": round(ready, 1)}
 
 
 async def test():

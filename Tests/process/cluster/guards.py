@@ -12,6 +12,7 @@ import signal
 from checks import Failed, check, equal, main, poll, say
 from client import Client
 from cluster import Cluster, ExtraNode, martlet, node_file, run_node_copy
+from processes import open_files
 
 
 def log_of(cluster, number):
@@ -42,7 +43,7 @@ def ports_are_not_inherited(cluster):
     for table, state in (("tcp", "0A"), ("tcp6", "0A"), ("udp", "07"), ("udp6", "07")):
         lines = pathlib.Path(f"/proc/{pid}/net/{table}").read_text().splitlines()[1:]
         held |= {f"socket:[{fields[9]}]" for fields in map(str.split, lines) if fields[3] == state}
-    files = [n for n in os.listdir(f"/proc/{pid}/fd") if os.readlink(f"/proc/{pid}/fd/{n}") in held]
+    files = [n for n, target in open_files(pid).items() if target in held]
     flags = [int(pathlib.Path(f"/proc/{pid}/fdinfo/{n}").read_text().split("flags:")[1].split()[0], 8) for n in files]
     equal([bool(flag & os.O_CLOEXEC) for flag in flags], [True] * 4, "no other program inherits the four ports of a node")
 

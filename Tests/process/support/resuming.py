@@ -59,7 +59,8 @@ class Resuming:
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         if report.failed:
             # pytest explains failures only at the end, which can be hours away.
-            print(f"\n{report.longreprtext}\n{report.capstdout[-10_000:]}", flush=True)
+            parts = ("", report.longreprtext, report.capstdout[-10_000:], report.capstderr[-10_000:])
+            print(*parts, sep="\n", flush=True)
             self.failed.append(report.nodeid)
             self.save()
 
