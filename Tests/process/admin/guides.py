@@ -39,7 +39,7 @@ async def years(all_hosts):
     all_hosts.follow("operations", "Upgrading", following)
     equal({all_hosts[f"host{n}"].run("dpkg-query -W -f '${Version}' martlet")[-5:] for n in (1, 2, 3)}, {"+next"},
           "all nodes are upgraded")
-    all_hosts["host3"].stop()
+    await all_hosts.lose("host3", "node3", witness="host1")
     all_hosts.follow("runbooks", "A node is down")
     await all_hosts.agree("host4", {"node1": "up", "node2": "up", "node3": "left", "node4": "up"})
 

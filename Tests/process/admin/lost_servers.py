@@ -96,7 +96,7 @@ async def of_a_grown_cluster(hosts: Hosts) -> None:
         internet.connect(hosts[name])
     hosts.follow("security", "Certificates for the nodes")
     hosts.follow("operations", GROWING)
-    hosts["host3"].stop()
+    await hosts.lose("host3", "node3", witness="host1")
     hosts.follow("runbooks", "A node is down")
     await hosts.agree("host4", {"node1": "up", "node2": "up", "node3": "left", "node4": "up"})
     step_five(hosts, "host4", "host1", "10.0.0.2 10.0.0.4")
@@ -108,7 +108,7 @@ async def of_a_grown_cluster(hosts: Hosts) -> None:
     for name in ("host1", "host4"):
         diagnoses(hosts[name], f"the doctor is content on {name}", {})
 
-    first.stop()
+    await hosts.lose("host1", "node1", witness="host2")
     second = hosts["host2"]
     internet.point(NAME, "10.0.0.4", "10.0.0.2")
     internet.point("relay.example.org", "10.0.0.2")

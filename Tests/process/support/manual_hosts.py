@@ -90,11 +90,23 @@ class Hosts:
                 printed += self[name].run(script, seconds=600)
         return printed
 
+    def members(self, name):
+        """The members that a host's node sees."""
+        return json.loads(self[name].run("curl -fs http://127.0.0.1:8412/cluster"))["members"]
+
+    async def lose(self, name, node, witness):
+        """Cuts a host's power, and waits until `witness` sees its node as dead, which is where the runbooks begin."""
+        self[name].stop()
+
+        async def is_dead():
+            return [m["gossip"] for m in self.members(witness) if m["name"] == node] == ["dead"]
+        await poll(f"{witness} sees {node} as dead", 60, is_dead)
+        say(f"ok   {witness} sees {node} as dead")
+
     async def agree(self, name, states):
         """A host's node sees exactly these members; a state may take a moment to get there."""
         async def probe():
-            view = json.loads(self[name].run("curl -fs http://127.0.0.1:8412/cluster"))
-            found = {m["name"]: m["state"] for m in view["members"]}
+            found = {m["name"]: m["state"] for m in self.members(name)}
             if found != states:
                 raise Failed(found)
             return True
