@@ -139,8 +139,11 @@ async def test_missed_messages_reach_a_new_phone_only_if_their_sender_agrees(sta
         await page.say(f"Before {MARKER}")
         await lost.chat(name)
         await page.tick(f"Before {MARKER}", "read")
-    # Showing the code waits for the archive's upload. Without that, the new phone could read these messages through the
-    # standby, which proves their senders and needs no dividing line.
+    # The new phone finds old keys in the archive, or through the standby, which proves a sender whose key is unchanged.
+    # Bob's own key changes, so his answer needs the dividing line in both cases.
+    await lost.chat("Ann")
+    await lost.say("Answer")
+    await lost.tick("Answer", "read")
     code = await recovery_code(lost)
     await lost.go(stage.origin + "/v1/server")
     for page, text in ((anns, "One"), (anns, "Two"), (cats, "Private")):
@@ -158,11 +161,13 @@ async def test_missed_messages_reach_a_new_phone_only_if_their_sender_agrees(sta
     await anns.shows("Bob has a new phone. Send the 2 messages that Bob missed?", ".security-banner")
     await anns.photograph_sizes("share")
     assert await bobs.run("bubbles()") == []
+    await bobs.tap(".notice button", "What can I do?")
+    await bobs.fill("Recovery code", code)
     await anns.click("Yes, send")
     await bobs.until("they arrive", "bubbles().map(([text]) => text).join() === 'One,Two'")
+    assert await bobs.run("find('textbox', 'Recovery code')?.value") == code, "the dialog outlasts their arrival"
 
     await bobs.run(KEEP_COPIED)
-    await bobs.tap(".notice button", "What can I do?")
     await bobs.click("Copy diagnostics")
     log = await bobs.until("the log is copied", "window.copied")
     assert bob.id in log

@@ -230,7 +230,7 @@ export class Messages extends Component {
         continue;
       }
       if (message.unreadable) {
-        lines.push(html`<${Unreadable} key=${"unreadable " + message.seq} session=${session} talk=${talk} message=${message} />`);
+        lines.push(html`<${Unreadable} key=${"unreadable " + message.seq} message=${message} onCard=${actions.card} />`);
         before = undefined;
         continue;
       }

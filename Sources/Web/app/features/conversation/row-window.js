@@ -86,7 +86,7 @@ export class RowWindow {
 
   /** @param {Element} column @returns {(Extent & { key: string, element?: Element, isNeeded?: boolean })[]} */
   #measure(column) {
-    const elements = [...column.children].filter(({ localName }) => localName !== "dialog").slice(-this.#parts.length);
+    const elements = [...column.children].slice(-this.#parts.length);
     const [first] = elements;
     let bottom = first ? first.getBoundingClientRect().top - parseFloat(getComputedStyle(first).marginTop) : 0;
     return elements.flatMap((element, at) => {

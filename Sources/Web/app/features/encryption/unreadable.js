@@ -1,10 +1,8 @@
 // Encrypted messages that this device cannot read.
 
 /** @import { Message } from "../../../sdk/martlet-types.d.ts" */
-/** @import { Talk } from "../../state/types.d.ts" */
-/** @import { Session } from "../../ui/session.js" */
 
-import { html, useState } from "preact";
+import { html } from "preact";
 import { t } from "../../lib/i18n.js";
 import { Icon } from "../../ui/icons.js";
 import { lazy } from "../../ui/lazy.js";
@@ -30,9 +28,13 @@ export function unreadableText({ unreadable, awaited, expires_in_ms }) {
   return t("A message that failed its security check is not shown.");
 }
 
-/** One line for a run of unreadable messages that starts with `message`. @param {{ session: Session, talk: Talk, message: Message }} props */
-export function Unreadable({ session, talk, message }) {
-  const [isOpen, setOpen] = useState(false);
+/**
+ * One line for a run of unreadable messages that starts with `message`. The conversation owns the dialog, because lines
+ * are replaced whenever keys arrive.
+ * @param {{ message: Message, onCard: (Card: unknown, props: object) => void }} props
+ */
+export function Unreadable({ message, onCard }) {
+  const help = () => onCard(MissingMessages, { message });
   const { unreadable, expires_in_ms, awaited } = message;
   const canHelp = unreadable === "not_for_device"
     ? !expires_in_ms && awaited !== "history"
@@ -40,9 +42,7 @@ export function Unreadable({ session, talk, message }) {
   return html`
     <div class="notice security">
       <span><${Icon} name="lock" size="14" />${unreadableText(message)}${canHelp &&
-        html`<button type="button" onClick=${() => setOpen(true)}>${t("What can I do?")}</button>`}</span>
+        html`<button type="button" onClick=${help}>${t("What can I do?")}</button>`}</span>
     </div>
-    ${isOpen &&
-      html`<${MissingMessages} session=${session} talk=${talk} message=${message} onClose=${() => setOpen(false)} />`}
   `;
 }
