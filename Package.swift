@@ -11,7 +11,7 @@ let isDevelopment = Context.environment["MARTLET_BUILD"] == "development"
 let development: [SwiftSetting] =
     isDevelopment ? [.unsafeFlags(["-enable-testing"]), .define("MUTANTS")] : []
 
-// One settings array for every target of this package (docs/adr/0001-layers.md).
+// One settings array for every target of this package.
 let strict: [SwiftSetting] =
     [.swiftLanguageMode(.v6)] + warnings + development + [
         .enableUpcomingFeature("ExistentialAny"),

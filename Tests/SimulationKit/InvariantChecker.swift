@@ -6,6 +6,23 @@ import Vocabulary
 
 /// Judges every step of a simulation from outside (research 2.6). It knows what each replica has said, what
 /// the disks confirmed and what was committed first, and holds everybody to it.
+///
+/// The invariants that failures name, here and in the other checkers:
+///
+/// - I1, I3: A term has one leader, which holds all committed entries.
+/// - I2, I4, I12: Replicas apply the same entries and reach the state that the log implies.
+/// - I5, I8: Terms and commit indexes never decrease; a replica votes once per term.
+/// - I6, I7: Successive quorums overlap; messages for another replica have no effect.
+/// - I9, I10, I11: Acknowledged entries survive a restart; only durable entries are applied; only persisted
+///   entries are discarded.
+/// - I13, I14: Cluster metadata is consistent and matches each group's configuration.
+/// - I15, I16, I17: Sequence numbers have no gaps; each acknowledged send is stored, exactly once.
+/// - I18, I20, I21: Only members send and receive; each membership change has its own epoch.
+/// - I19, I22: Receipts and inbox versions never decrease.
+///
+/// V1 to V6 are liveness checks: a connected majority elects a leader, operations finish, states converge, fan-out
+/// completes, membership changes finish, and gossip agrees. From feature level 6 on, each leader must also end with
+/// exactly the nodes' sessions and watches. F1 to F16 are the scenarios in `ChatScenarioTests`.
 final class InvariantChecker {
     struct ReplicaKey: Hashable {
         var group: RaftGroupID

@@ -1,4 +1,15 @@
 // When a person may or must be asked, and how a message may be marked. Nothing here does I/O.
+//
+// The SDK may:
+// - ask for consent to plaintext only if the released client has started the chat without encryption. It must ask then.
+// - offer a new secret only if another device was signed out. The person confirms it if it begins like their code.
+// - hold a contact's new keys only if the person had verified the contact, or a restore has undone a change of keys. A
+//   verification must hold on all devices, unless the secret was replaced by one that had never met the contact, and the
+//   contact must see `held_by`.
+// - ask before it shares earlier messages only if the member has lost the secret. Or the member has never had those
+//   messages, and one of the two has a new device or new keys, or the released client has made the group.
+// - mark a message as unconfirmed only if somebody has lost the secret, has left or has shared it, or a device was away
+//   for the whole life of the author's key. Votes and reactions under such a key may be missing too.
 
 import { devicesOf, isAdmitted, messagesIn, workingDevices } from "./model.js";
 

@@ -2,7 +2,18 @@ import Chat
 import Codec
 import Vocabulary
 
-/// The tables of the index (docs/adr/0020-search-index.md).
+/// The tables of the index.
+///
+/// Each conversation has small segments in our own format. A deletion rewrites one segment, whatever the size of the
+/// history, and a lookup reads about 4 KB for each word and segment, never from other people's conversations. A
+/// conversation takes at least 1 KB.
+///
+/// FTS5 does not fit: in SQLite 3.40, it deletes by adding markers that repeat the deleted words, so only rebuilding a
+/// table removes them. With 64 tables, one deletion took 0.7 s at two million messages. Tables of a fixed size would
+/// make starts and searches grow with the history instead.
+///
+/// Rows are verified when they are read, so a start reads almost no segments. Any damage rebuilds the whole index,
+/// because SQLite cannot safely free damaged pages.
 enum IndexLayout {
     /// An index with another version is rebuilt.
     static let version = "3.\(SearchText.version).\(SearchDocument.version)"

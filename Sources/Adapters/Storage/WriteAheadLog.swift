@@ -6,8 +6,7 @@ import Vocabulary
 ///
 /// The writer takes everything that is queued, writes it as one batch, syncs once, and calls the completions in
 /// order. Meanwhile the next batch collects. If several nodes share a disk and the cores of a host, a pause between
-/// syncs makes batches larger (`docs/adr/0005-several-nodes-on-one-host.md`). The log is in use from `open` to
-/// `close`; its threads keep it in memory.
+/// syncs makes batches larger. The log is in use from `open` to `close`; its threads keep it in memory.
 package final class WriteAheadLog: LogStore {
     package struct Options: Sendable {
         /// The size of a segment. A larger batch gets its own segment, which grows.

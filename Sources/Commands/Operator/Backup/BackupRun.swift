@@ -10,6 +10,7 @@ import Vocabulary
 ///
 /// If the time since the last run has only added data, and the nodes still have it in their logs, it is copied from
 /// there. Otherwise the rows of the partitions that have changed are read anew, and only pieces that are new are copied.
+/// That keeps erased text out of new generations. Rows are also read anew after 12 hours.
 /// A piece of an earlier run counts only if it matches its checksum, so a run also repairs the backup.
 struct BackupRun {
     struct Summary: Encodable {

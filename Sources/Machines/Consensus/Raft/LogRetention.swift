@@ -5,6 +5,9 @@ import Vocabulary
 ///
 /// All groups share one budget. With a limit for each group alone, many groups together would keep enough to
 /// trigger a flush of the state store at once, again and again.
+///
+/// A follower that is further behind receives a snapshot. Reading old entries from the shared log instead would need
+/// an index, and would compete with the writer.
 package struct LogRetention: Hashable, Sendable {
     package var entries: Int
     package var bytes: Int
