@@ -1,7 +1,7 @@
 import SimulationKit
 import Testing
 
-/// The failure cases of fan-out and sync, by name (docs/testing.md). Each run ends only when every screen, receipt
+/// The failure cases of fan-out and sync, by name. Each run ends only when every screen, receipt
 /// and list is as the log says.
 struct ChatScenarioTests {
     private func run(_ scenario: ChatScenario, seeds: ClosedRange<UInt64> = 1...3, atLeast: Int) {
