@@ -1,7 +1,8 @@
 """Fixtures for the process tests. The markers are listed in pytest.ini.
 
-Each worker takes whole files, has its own range of ports, and shares one Chromium and one `shared_cluster` among its files.
-Use `module_cluster` for another configuration, and `cluster` only if the test kills nodes or changes the cluster.
+Each worker takes whole files, has its own range of ports, and shares one Chromium and one `shared_cluster` among its
+files. Use `module_cluster` for another configuration, and `cluster` only if the test kills nodes or changes the
+cluster.
 
 Modules import each other by bare name, so file names must be unique across folders. Pin a new Python package in
 requirements.txt; a test must not install into the shared environment.

@@ -1,7 +1,7 @@
 """WebKitGTK's MiniBrowser (apt-get install webkit2gtk-driver xvfb) with one page, driven by classic WebDriver.
 
-It cannot test push, sharing, persistent storage, voice messages, browser restarts, unsent files after a reload, or Apple's
-cryptography. Its driver misses errors that occur before the load event. It crashes on degenerate Ed25519 keys;
+It cannot test push, sharing, persistent storage, voice messages, browser restarts, unsent files after a reload, or
+Apple's cryptography. Its driver misses errors that occur before the load event. It crashes on degenerate Ed25519 keys;
 Sources/Web/mls/crypto.js works around its other faults with keys.
 """
 
