@@ -111,9 +111,10 @@ import Testing
         try await server.stop()
     }
 
-    @Test(arguments: [true, false]) func aFailingProviderIsLeftAloneAfterwards(closes: Bool) async throws {
-        let server = try await ScriptedServer.start { _, _ in .init(texts: [Self.welcome()], closeCode: 4002)
-        }
+    /// Connects with a provider that fails after its first token, and returns when it has been called `least` times.
+    private func connect(_ server: ScriptedServer, untilCalls least: Int) async throws
+        -> (client: MartletClient, count: NIOLockedValueBox<Int>)
+    {
         let (calls, sink) = AsyncStream.makeStream(of: Void.self)
         let count = NIOLockedValueBox(0)
         let provider = Authentication.tokenProvider {
@@ -126,10 +127,18 @@ import Testing
             return "t"
         }
         let client = try await connect(server, as: provider) { $0.backoffLongest = .milliseconds(1) }
-        for await _ in calls.prefix(3) {}
+        for await _ in calls.prefix(least) {}
+        return (client, count)
+    }
+
+    @Test(arguments: [true, false]) func aFailingProviderIsLeftAloneAfterwards(closes: Bool) async throws {
+        let server = try await ScriptedServer.start { _, _ in .init(texts: [Self.welcome()], closeCode: 4002)
+        }
+        let (client, count) = try await connect(server, untilCalls: 3)
         await closes ? client.shutdown() : client.suspend()
         let before = count.withLockedValue { $0 }
-        try await Task.sleep(for: .milliseconds(200))
+        // A client that still runs has time for a hundred attempts.
+        try await connect(server, untilCalls: 100).client.shutdown()
         // One call may have been on its way.
         #expect(count.withLockedValue { $0 } <= before + 1)
         try await server.stop()
