@@ -4,16 +4,20 @@
 /** @import { Talk } from "../../state/types.d.ts" */
 /** @import { Session } from "../../ui/session.js" */
 
-import { html, useState } from "preact";
+import { html, useEffect, useState } from "preact";
 import { t } from "../../lib/i18n.js";
 import { lazy } from "../../ui/lazy.js";
 import { heldText, loadSecurity, useSecurity } from "../encryption/index.js";
 
 export const SafetyNumber = lazy("SafetyNumber");
 
-/** @param {{ session: Session, talk: Talk, call?: Call }} props */
-export function Holds({ session, talk, call }) {
+/**
+ * @param {{ session: Session, talk: Talk, call?: Call, failure?: { user_ids?: string[] } }} props `failure` is an attempt to
+ *   answer that a changed number has stopped. Each one opens the review.
+ */
+export function Holds({ session, talk, call, failure }) {
   const [reviewed, setReviewed] = useState("");
+  useEffect(() => void (failure?.user_ids?.length && setReviewed(failure.user_ids[0])), [failure]);
   useSecurity(session, talk);
   const refused = call?.participants.filter(({ refusal }) => refusal === "keys_changed") ?? [];
   const changed = new Set([...talk.security?.changed ?? [], ...refused.map(({ user_id }) => user_id)]);

@@ -23,6 +23,7 @@ export function Incoming({ session, calls, call, talk }) {
   const kind = call.video ? t("Incoming video call") : t("Incoming voice call");
   const error =
     /** @type {{ code?: string } | undefined} */ (calls.problem?.call === call ? calls.problem.error : undefined);
+  const isHeld = error?.code === "keys_changed";
   const accept = (/** @type {boolean} */ video) => () => calls.join(talk, { video });
   return html`
     <dialog ref=${element} class="call-surface incoming" role="alertdialog" aria-label=${kind}
@@ -36,9 +37,9 @@ export function Incoming({ session, calls, call, talk }) {
           html`<p>${t("{actor} started a call", { actor: session.name(call.started_by) })}</p>`}
         ${calls.own && html`<p>${t("Answering ends your current call.")}</p>`}
       </div>
-      ${error && error.code !== "keys_changed" &&
-        html`<p class="call-problem" role="alert">${problemText(session, error)}</p>`}
-      ${talk.encrypted && html`<${Holds} session=${session} talk=${talk} call=${call} />`}
+      ${error && !isHeld && html`<p class="call-problem" role="alert">${problemText(session, error)}</p>`}
+      ${talk.encrypted &&
+        html`<${Holds} session=${session} talk=${talk} call=${call} failure=${isHeld ? error : undefined} />`}
       <${HideAddress} session=${session} />
       <footer>
         <${RoundButton} icon="hang-up" kind="stop" label=${t("Decline")} hasCaption onClick=${() => call.decline()} />

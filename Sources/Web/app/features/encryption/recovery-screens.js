@@ -2,7 +2,7 @@
 
 /** @import { Session } from "../../ui/session.js" */
 
-import { html, useEffect, useLayoutEffect, useState } from "preact";
+import { html, useEffect, useLayoutEffect, useRef, useState } from "preact";
 import { Problem, unsupportedText } from "../../lib/errors.js";
 import { t } from "../../lib/i18n.js";
 import { passkeyEvents } from "../../lib/passkey-events.js";
@@ -221,6 +221,9 @@ export function EncryptionSettings({ session }) {
   const [isEntering, setEntering] = useState(false);
   const [run, isBusy, problem] = useAction();
   useEffect(() => void (session.account.replacedCode && setCode("")), [session.account.replacedCode]);
+  const section = useRef(/** @type {HTMLElement | null} */ (null));
+  // On a phone the code would end below the screen, and somebody could write down only its first rows.
+  useLayoutEffect(() => void section.current?.querySelector(".secret")?.scrollIntoView({ block: "center" }), [code]);
   if (session.account.keys === "unsupported") return html`<p class="soft">${unsupportedText()}</p>`;
   if (session.account.keys === "locked") return html`<${Unlocking} session=${session} onDone=${() => {}} />`;
   /** @param {string} label @param {() => unknown} action */
@@ -228,7 +231,7 @@ export function EncryptionSettings({ session }) {
     html`<button type="button" class="button ${kind}" disabled=${isBusy} onClick=${() =>
       run(action)}>${label}</button>`;
   return html`
-    <div class="encryption">
+    <div ref=${section} class="encryption">
       <p class="soft">${codeHint()}</p>
       ${code
         ? html`<${RecoveryCode} session=${session} key=${code} code=${code} />`
