@@ -695,7 +695,7 @@ export namespace API {
   export type ListMessagesResponse = {
     messages: Message[];
     next_cursor: NextCursor;
-    /** With around; continues in the opposite order. */
+    /** With around. Pass it as cursor together with the opposite order. */
     prev_cursor?: string | null;
     has_more: boolean;
     newest_seq: Seq;

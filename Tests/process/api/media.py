@@ -104,6 +104,7 @@ async def basics(cluster, files):
     equal((await send(cluster, "ann", "bob", [media], message_id="with-a-picture")).status, 200, "a retry is the same")
     again = await send(cluster, "ann", "eve", [media])
     equal((again.status, again.code), (404, "media_unknown"), "it can be attached once")
+    check("copy it first" in again.json["error"]["message"], "the error says how to send it again")
     stolen = await send(cluster, "bob", "ann", [media])
     equal((stolen.status, stolen.code), (404, "media_unknown"), "only its uploader can attach it")
     history = await cluster.history(3, answer.json["conversation_id"], "bob")

@@ -156,7 +156,7 @@ paths:
         - {name: stale_ok, in: query, description: Allows a read from the node's own replica., schema: {type: string, enum: ['0', '1', 'true', 'false']}}
         - {name: min_seq, in: query, description: With stale_ok; reads from the leader if the replica has not reached this seq., schema: {type: integer, minimum: 0}}
       responses:
-        '200': {description: A page, content: {application/json: {schema: {type: object, required: [messages, next_cursor, has_more, newest_seq], properties: {messages: {type: array, items: {$ref: '#/components/schemas/Message'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}, prev_cursor: {type: [string, 'null'], description: With around; continues in the opposite order.}, has_more: {type: boolean}, newest_seq: {$ref: '#/components/schemas/Seq'}, gone_up_to_seq: {$ref: '#/components/schemas/Seq'}}}}}}
+        '200': {description: A page, content: {application/json: {schema: {type: object, required: [messages, next_cursor, has_more, newest_seq], properties: {messages: {type: array, items: {$ref: '#/components/schemas/Message'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}, prev_cursor: {type: [string, 'null'], description: With around. Pass it as cursor together with the opposite order.}, has_more: {type: boolean}, newest_seq: {$ref: '#/components/schemas/Seq'}, gone_up_to_seq: {$ref: '#/components/schemas/Seq'}}}}}}
         default: {$ref: '#/components/responses/Refusal'}
   /v1/conversations/{id}/attachments:
     parameters: [{$ref: '#/components/parameters/ConversationID'}]

@@ -129,7 +129,7 @@ struct HostChecks {
             if !isScheduled, !node.seeds.isEmpty {
                 return .warning(
                     "backup", "this node knows of no backup",
-                    "Check on the node that makes them. If none does: \(advice)")
+                    "Check on the node that makes them, or make them here. \(advice)")
             }
             let isFirstDay =
                 SetupFile.age(of: node.dataDirectory + "/FORMAT") ?? .infinity < Self.backupSecondsMax

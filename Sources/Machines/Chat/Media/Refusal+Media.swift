@@ -5,6 +5,11 @@ extension Refusal {
     /// The same for every reason, so that nobody learns whether another user's file exists.
     static let mediaUnknown = Refusal(
         .mediaUnknown, "the file does not exist, or you do not have access to it")
+    /// The same for every reason too.
+    static let mediaNotSendable = Refusal(
+        .mediaUnknown,
+        "a file in media is not one of your uploads, or is already in use; to send a file again, copy it first"
+    )
     static let mediaInUse = Refusal(
         .forbidden, "the file is in use by a message or profile; delete that to delete the file")
 

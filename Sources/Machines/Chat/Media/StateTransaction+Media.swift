@@ -207,7 +207,7 @@ extension StateTransaction {
     /// Why a message with files cannot be stored; `nil` when it can, or has none.
     func mediaRefusal(to request: SendRequest, in conversation: ConversationID) -> Refusal? {
         if request.media.isEmpty { return nil }
-        guard let claim = request.claim else { return .mediaUnknown }
+        guard let claim = request.claim else { return .mediaNotSendable }
         let message = MediaMessage(
             conversation: conversation, clientMessageID: request.clientMessageID, claim: claim)
         let void = voidSend(message, by: request.sender)?.claim ?? 0
