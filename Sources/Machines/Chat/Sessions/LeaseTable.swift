@@ -5,6 +5,9 @@ import Vocabulary
 ///
 /// Each renewal compares the node's claims with what the leaders have. Where they agree, the sessions and watches stay
 /// registered. Where they keep differing, the node is asked to send its own again, and the others expire.
+///
+/// At worst, a group then costs as much as without a lease. That happens while one of its users has more than
+/// `limits.presence_watchers_max` watchers.
 struct LeaseTable: Sendable {
     /// Whether a leader has what was claimed.
     typealias Agreement = (sessions: Bool, watches: Bool)
