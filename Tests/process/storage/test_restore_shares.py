@@ -127,7 +127,8 @@ async def test_three_people_through_failures_and_a_restore_onto_five_nodes(bucke
 
 @pytest.mark.parametrize("partitions", ["2", "32"])
 async def test_a_restore_resumes_after_kills(start_cluster, tmp_path, partitions):
-    cluster = await start_cluster(partitions=16)
+    # Bob's 72 writes can take less time than the default burst of 60 needs to refill.
+    cluster = await start_cluster(partitions=16, config={"limits.send_burst": 100})
     shared = [await share(cluster, 300_000, f"sender{number}") for number in range(12)]
     groups = [await create_group(cluster, cluster.token("bob"), "Club", []) for _ in range(24)]
     for text in ("in the rows", "in the changes"):
