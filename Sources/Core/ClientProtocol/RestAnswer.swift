@@ -27,7 +27,8 @@ package enum RestAnswer {
     }
 
     package static func conversations(
-        _ page: ConversationsPage, _ details: [ConversationID: ConversationDetails] = [:]
+        _ page: ConversationsPage, _ details: [ConversationID: ConversationDetails] = [:],
+        isPartial: Bool = false
     ) -> [UInt8] {
         object { json in
             json.key("conversations")
@@ -45,6 +46,7 @@ package enum RestAnswer {
                     CursorText.text($0.place)
                 })
             json.field("has_more", page.hasMore)
+            if isPartial { json.field("partial", true) }
         }
     }
 

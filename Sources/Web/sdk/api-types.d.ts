@@ -633,6 +633,8 @@ export namespace API {
     conversations: Conversation[];
     next_cursor: NextCursor;
     has_more: boolean;
+    /** A partition did not respond, so encrypted and avatar may be missing from some conversations. */
+    partial?: true;
   };
 
   export type GetConversationQuery = {

@@ -276,3 +276,48 @@ export async function history_follows_a_link_after_new_keys(world) {
   assert.ok(await world.until(async () => (await bob.chat.history(group.id)).some((each) => each.content === content)));
   assert.deepEqual((await ann.chat.encryption.conversation(group.id)).share_requests, []);
 }
+
+/** The next lists of conversations are as during a failover, when a node cannot tell which chats are encrypted. */
+function failOver(device, lists) {
+  // The catch-up waits for the same partition.
+  device.line.liar.route = (frame, deliver) => frame.conversation_id || deliver(frame);
+  device.line.liar.alter = (site, page) => {
+    if (site !== "GET /v1/conversations" || lists-- <= 0) return;
+    for (const row of page.conversations) delete row.encrypted;
+    page.partial = true;
+  };
+}
+
+/** Bob has a password and a group with Ann. */
+async function withPassword(world) {
+  const [ann] = await world.users("ann"), bob = world.device("bob"), password = "correct horse battery";
+  await bob.open({ name: "bob", password });
+  return { ann, bob, group: await world.group(ann, bob), credentials: { user_id: bob.user_id, password } };
+}
+
+export async function new_keys_during_a_failover_reach_the_group(world) {
+  const { ann, bob, credentials } = await withPassword(world), phone = world.device("phone");
+  bob.close();
+  failOver(phone, Infinity);
+  await phone.open(credentials);
+  failOver(phone, 3);
+  await phone.chat.encryption.replaceKeys();
+  const { number } = await phone.chat.encryption.safetyNumber(ann.user_id);
+  assert.equal((await ann.chat.encryption.safetyNumber(bob.user_id)).number, number);
+}
+
+export async function new_device_during_an_outage_keeps_the_accounts_keys(world) {
+  const { bob, group, credentials } = await withPassword(world), phone = world.device("phone");
+  const code = await bob.chat.encryption.recoveryCode();
+  await bob.chat.signOut();
+  failOver(phone, Infinity);
+  await phone.open(credentials);
+  assert.equal(phone.status, "locked");
+  await phone.chat.encryption.restore(code);
+  assert.equal(await phone.chat.encryption.recoveryCode(), code);
+  assert.equal(stateOf(phone, group), undefined, "setup");
+
+  failOver(phone, 0);
+  await phone.open();
+  assert.ok(stateOf(phone, group), "the next connection has not joined the group");
+}

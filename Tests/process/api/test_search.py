@@ -314,7 +314,10 @@ async def test_a_lost_node_makes_results_partial_and_a_damaged_index_is_rebuilt(
         (other,) = await users(cluster, f"{ann}x{number}")
         if (await cluster.admin(1, f"/cluster/locate?user_id={other}"))["leader"] != leader:
             break
+    assert "partial" not in (await cluster.rest(kept, "GET", "/v1/conversations", user=ann)).json
     await cluster.kill(lost)
+    listed = (await cluster.rest(kept, "GET", "/v1/conversations", user=ann)).json
+    assert listed.get("partial") and groups[lost] in [it["conversation_id"] for it in listed["conversations"]]
     page = (await search(cluster, ann, node=kept, **{"from": ann})).json
     assert ([it["content"] for it in page["messages"]], page["partial"]) == ([words[kept]], True)
     people = (await search(cluster, ann, node=kept, path="/v1/users", query=ann)).json

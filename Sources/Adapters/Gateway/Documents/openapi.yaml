@@ -100,7 +100,7 @@ paths:
       summary: Lists pinned conversations first, then the others by latest activity.
       parameters: [{$ref: '#/components/parameters/Cursor'}, {$ref: '#/components/parameters/Limit'}, {$ref: '#/components/parameters/ActingFor'}]
       responses:
-        '200': {description: A page, content: {application/json: {schema: {type: object, required: [conversations, next_cursor, has_more], properties: {conversations: {type: array, items: {$ref: '#/components/schemas/Conversation'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}, has_more: {type: boolean}}}}}}
+        '200': {description: A page, content: {application/json: {schema: {type: object, required: [conversations, next_cursor, has_more], properties: {conversations: {type: array, items: {$ref: '#/components/schemas/Conversation'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}, has_more: {type: boolean}, partial: {const: true, description: 'A partition did not respond, so encrypted and avatar may be missing from some conversations.'}}}}}}
         default: {$ref: '#/components/responses/Refusal'}
   /v1/conversations/{id}:
     parameters: [{$ref: '#/components/parameters/ConversationID'}]

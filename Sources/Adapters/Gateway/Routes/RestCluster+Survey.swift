@@ -25,16 +25,17 @@ extension RestCluster {
         return survey
     }
 
-    /// Leaves out conversations that cannot be read at the moment, and all until the cluster is upgraded.
-    func details(of ids: [ConversationID], for user: UserID) async -> [ConversationID: ConversationDetails] {
-        guard !ids.isEmpty, allows(.release3), let survey = try? await survey(.details(ids, for: user)) else {
-            return [:]
-        }
+    /// Empty until the cluster is upgraded. With `isPartial`, some conversations could not be read and are left out.
+    func details(of ids: [ConversationID], for user: UserID) async -> (
+        found: [ConversationID: ConversationDetails], isPartial: Bool
+    ) {
+        guard !ids.isEmpty, allows(.release3) else { return ([:], false) }
+        guard let survey = try? await survey(.details(ids, for: user)) else { return ([:], true) }
         var details: [ConversationID: ConversationDetails] = [:]
         for case .details(let found) in survey.findings {
             for each in found { details[each.conversation] = each }
         }
-        return details
+        return (details, survey.isPartial)
     }
 
     /// Those of the users whose accounts were deleted. Users whose partition does not respond are left out.

@@ -134,7 +134,7 @@ extension RestRoutes {
         if case .conversationSettings(let answer)? = try? await context.cluster.perform(question) {
             settings = answer
         }
-        let details = await context.cluster.details(of: [row.conversation], for: user)[row.conversation]
+        let details = await context.cluster.details(of: [row.conversation], for: user).found[row.conversation]
         return Self.json(.ok, RestAnswer.conversation(await context.titled([row])[0], settings, details))
     }
 }

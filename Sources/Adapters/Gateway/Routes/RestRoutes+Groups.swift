@@ -98,7 +98,7 @@ extension RestRoutes {
             throw RestCluster.wrongKind
         }
         let details = await context.cluster.details(of: [group.group], for: try await context.actor(request))
-        return Self.json(.ok, RestAnswer.description(group, details[group.group]))
+        return Self.json(.ok, RestAnswer.description(group, details.found[group.group]))
     }
 
     private func members(_ request: Request, _ context: RestContext) async throws(Refusal) -> Response {

@@ -57,9 +57,9 @@ extension RestRoutes {
         let detailed = page.rows.filter { $0.kind == .group || ["", "[encrypted]"].contains($0.preview) }
         async let found = context.cluster.details(of: detailed.map(\.conversation), for: user)
         page.rows = await context.titled(page.rows)
-        var details = await found
+        var (details, isPartial) = await found
         for id in details.keys { details[id]?.isBlocked = false }
-        return Self.json(.ok, RestAnswer.conversations(page, details))
+        return Self.json(.ok, RestAnswer.conversations(page, details, isPartial: isPartial))
     }
 
     private func history(_ request: Request, _ context: RestContext) async throws(Refusal) -> Response {

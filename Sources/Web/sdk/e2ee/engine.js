@@ -205,7 +205,7 @@ export class Engine {
   /** Archives what the user's other devices may still need, and signs for those who used this user's links. */
   async leave() {
     const failed = this.#parts.host.log.failed("signing for invited users");
-    await this.#conversations.joinAll(false).finally(() =>
+    await this.#conversations.joinListed(false).finally(() =>
       Promise.all(this.#conversations.withInvites().map((target) => this.members.leaving(target).catch(failed)))
     );
   }

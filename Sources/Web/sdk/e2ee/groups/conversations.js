@@ -18,6 +18,8 @@ import { Session } from "./session.js";
 
 const RENEWAL_RETRY_MS = 3_600_000;
 const STORED_MAX = 100_000;
+/** Enough to outlast a failover. */
+const LIST_ATTEMPTS = 5, LIST_PAUSE_MS = 1_000;
 
 /** Whether this user has chosen something that is still to be committed. @param {Session} session */
 const hasIntents = ({ head, head: { admitting, removing = [], opening = [], ending = [] }, state }) =>
@@ -73,10 +75,14 @@ export class Conversations {
     return session.transact(() => work(session));
   }
 
-  /** The user's conversations, with `encrypted` set from this device's memory too. @returns {Promise<Json[]>} */
-  async rows() {
+  /**
+   * The user's conversations, with `encrypted` set from this device's memory too. With `isPartial`, the server could not
+   * tell for all of them, so further ones may be encrypted.
+   * @returns {Promise<{ rows: Json[], isPartial: boolean }>}
+   */
+  async list() {
     const { host } = this.#parts, rows = new Map();
-    let cursor;
+    let cursor, isPartial = false;
     do {
       /** @type {Json} */
       const page = await host.request("GET", "/v1/conversations" + query({ limit: 100, cursor }));
@@ -85,10 +91,13 @@ export class Conversations {
       const checked = listOf(page.conversations).map((raw) => checkRow(raw, host.user_id));
       const added = checked.filter((row) => row && !rows.has(row.conversation_id));
       for (const row of added) rows.set(row.conversation_id, row);
-      cursor = added.length && checkPage(page).next_cursor;
+      const { next_cursor, partial } = checkPage(page);
+      cursor = added.length && next_cursor;
+      isPartial ||= !!partial;
     } while (cursor);
     for (const row of rows.values()) if (row.encrypted) host.remember(row.conversation_id);
-    return [...rows.values()].map((row) => ({ ...row, encrypted: host.since(row.conversation_id) !== undefined }));
+    for (const row of rows.values()) row.encrypted = host.since(row.conversation_id) !== undefined;
+    return { rows: [...rows.values()], isPartial };
   }
 
   /** The conversation of a row or message. A peer counts only if the ID follows from it. @param {Json} row @returns {Target} */
@@ -97,13 +106,27 @@ export class Conversations {
     return { id, peer: isPeerOf(id, user_id, peer) ? peer : undefined };
   }
 
-  /** Reads every encrypted conversation's log, joins its group, and archives the keys. @param {boolean} isCommitting Also updates the groups' devices. */
+  /** `joinListed`, repeated for a few seconds while the list is partial. After that, the next connection retries. */
   async joinAll(isCommitting = !this.#parts.identity.hasJoinedAll) {
+    const done = new Set();
+    for (let attempt = 1; !await this.joinListed(isCommitting, done) && attempt < LIST_ATTEMPTS; attempt++) {
+      await this.#parts.host.clock.sleep(LIST_PAUSE_MS);
+    }
+  }
+
+  /**
+   * Reads every encrypted conversation's log, joins its group, and archives the keys. False if the list was partial.
+   * @param {boolean} isCommitting Also updates the groups' devices.
+   * @param {Set<string>} done The conversations to skip. The others are added.
+   */
+  async joinListed(isCommitting, done = new Set()) {
     const { host, identity, archive } = this.#parts, { proof } = identity;
-    if (!proof) return;
-    let problem;
+    if (!proof) return true;
+    let problem, listed;
     try {
-      for (const row of (await this.rows()).filter(({ encrypted }) => encrypted)) {
+      listed = await this.list();
+      for (const row of listed.rows.filter((row) => row.encrypted && !done.has(row.conversation_id))) {
+        done.add(row.conversation_id);
         await this.transact(this.target(row), (session) => synchronize(session, isCommitting)).catch((error) => {
           host.log.failed("joining", { conversation: row.conversation_id })(error);
           if (["unavailable", "unknown", "storage_failed"].includes(error.code)) problem = error;
@@ -114,7 +137,9 @@ export class Conversations {
     }
     await archive.upload();
     if (problem) throw problem;
+    if (listed.isPartial) return false;
     if (!identity.hasJoinedAll) await identity.markJoined(proof.certificate);
+    return true;
   }
 
   /** A replaced key of this user counts in no conversation, even if the server has hidden one or withheld its log. */

@@ -73,7 +73,8 @@ export class Keys {
     const others = devices.filter((device) => device.device_id !== host.device_id && !isStandby(device));
     // A device that has just made the account's keys publishes its certificate next, and the standby last.
     if (others.some(({ certificate }) => certificate) || others.length && !devices.some(isStandby)) return false;
-    return !(await this.#conversations.rows()).some(({ encrypted }) => encrypted);
+    const { rows, isPartial } = await this.#conversations.list();
+    return !isPartial && !rows.some(({ encrypted }) => encrypted);
   }
 
   /** The next connection retries. @param {boolean} [isCommitting] */

@@ -47,7 +47,7 @@ export class Reading {
     this.#opener = opener;
     this.#sharing = sharing;
     this.indexer = new Indexer(parts, {
-      rows: () => conversations.rows(),
+      rows: async () => (await conversations.list()).rows,
       history: (id, options) => this.#history(id, options),
       expiryOf: (message) => this.expiryOf(message),
     });
@@ -202,7 +202,7 @@ export class Reading {
   /** Opens the history of all encrypted conversations, newest pages first. @param {() => boolean} mayContinue */
   async readAll(mayContinue) {
     /** @type {{ id: string, cursor?: string }[]} */
-    const due = (await this.#conversations.rows()).filter(({ encrypted }) => encrypted).map((row) => ({
+    const due = (await this.#conversations.list()).rows.filter(({ encrypted }) => encrypted).map((row) => ({
       id: row.conversation_id,
     }));
     await Promise.all(Array.from({ length: READERS_MAX }, async () => {
