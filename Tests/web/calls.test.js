@@ -302,9 +302,10 @@ callTest("a seat that the server adds is refused, signed or not", "ann bob eve m
   await talk(world, clients);
   await world.pass(5_000);
   assert.deepEqual(ann.peers, ["bob connected", "eve unverified", "mal unverified"]);
-  assert.ok(
-    ann.call.encrypted && world.server.log.every(({ box = "" }) => !atob(box.replace(/[-_]/g, "A")).includes("sdp")),
-  );
+  assert.ok(ann.call.encrypted);
+  // With its quotes and colon, the marker is too long to occur in ciphertext by chance.
+  const boxes = world.server.log.map(({ box = "" }) => atob(box.replaceAll("-", "+").replaceAll("_", "/")));
+  assert.ok(boxes.some(Boolean) && !boxes.some((box) => box.includes('"sdp":')));
 });
 
 callTest("altered and reflected signals are dropped", "ann bob", async (world, ann, bob) => {
