@@ -105,6 +105,8 @@ class Writer:
             await self.level_five()
         if self.facts["level"] >= 6:
             await self.level_six()
+        if self.facts["level"] >= 7:
+            await self.level_seven()
 
     async def record(self):
         self.facts["responses"] = [
@@ -303,6 +305,19 @@ class Writer:
 
         body = {"name": f"Everybody {self.copy}", "owner_id": self.facts["names"][NAMES[-1]], "auto_join": True}
         self.facts["auto_join"] = (await admin.ok("POST", "/groups", body=body))["group_id"]
+
+    async def level_seven(self) -> None:
+        """A bot, a group's extras, an imported person and a rename in the audit log."""
+        admin = Operator(self.cluster)
+        self.facts["bot_token"] = (await admin.ok("POST", "/bots", body={"name": f"Helpdesk {self.copy}"}))["token"]
+        body = {"name": "Order", "member_ids": [self.bob], "extras": {"total": 17}}
+        path = "/v1/groups/" + (await self.call(self.ann, "POST", "/v1/groups", body))["group_id"]
+        await self.call(self.ann, "PATCH", path, {"extras": {"paid": True}})
+        self.will_read(self.bob, path)
+        self.facts["imported"] = f"Imported {self.copy}"
+        await admin.ok("POST", "/users", body={"people": [{"name": self.facts["imported"]}]})
+        await admin.ok("PATCH", "/users/{}", self.dee, body={"name": f"Renamed {self.copy}"})
+        self.facts["audit"] = await admin.all("/audit", "entries")
 
 
 def tables(home):

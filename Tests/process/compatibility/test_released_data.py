@@ -19,7 +19,7 @@ from providers import Providers
 from released_data import COPIES, PARTITIONS, call, configure_push, transfer
 
 FIXTURES = pathlib.Path(__file__).parent / "fixtures"
-FEATURE_LEVELS = {"c03699b": 4, "b561689": 5, "caa1f614": 6}
+FEATURE_LEVELS = {"c03699b": 4, "b561689": 5, "caa1f614": 6, "d93cadf7": 7}
 pytestmark = pytest.mark.packages("xz-utils")
 
 
@@ -237,6 +237,17 @@ async def test_polls_passkeys_administrators_and_auto_join_continue(release, upg
     newcomer = await call(upgraded, None, "POST", "/v1/accounts", {"request_id": fresh_id(), "name": "Newcomer"})
     path = f"/v1/conversations/{facts['auto_join']}"
     await poll("the newcomer is in the group", 30, lambda: call(upgraded, None, "GET", path, token=newcomer["token"]))
+
+
+async def test_bots_and_imports_continue(release, upgraded, facts):
+    if FEATURE_LEVELS[release] < 7:
+        pytest.skip("this release has no bots, and does not record whom an import listed")
+    frame = send_frame(facts["bob"], "How can I help?", fresh_id())
+    sent = await call(upgraded, None, "POST", "/v1/messages", frame, token=facts["bot_token"])
+    assert (await upgraded.history(1, sent["conversation_id"], facts["bob"]))[-1]["bot"]
+    body = {"people": [{"name": "Somebody Else"}], "sync": True, "dry_run": True}
+    plan = await Operator(upgraded).ok("POST", "/users", body=body)
+    assert facts["imported"] in [person["name"] for person in plan["sync"]["suspended"]]
 
 
 async def test_push_registrations_still_deliver(upgraded, facts, providers):

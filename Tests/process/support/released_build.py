@@ -6,7 +6,7 @@ import tempfile
 
 from tool_cache import ROOT, cached
 
-RELEASE = "caa1f614"
+RELEASE = "d93cadf7"
 
 
 def _build(folder: pathlib.Path) -> None:
