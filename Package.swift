@@ -178,10 +178,14 @@ let package = Package(
         hot(
             "Machines/Chat",
             ["Vocabulary", "Codec", "Sealing", "Model", "PeerProtocol", "PeerFrames", "Placement", heap]),
+        target("Machines/Health", ["Vocabulary", "Codec", "Consensus"]),
         hot("Machines/Snapshots", ["Vocabulary", "PeerProtocol"]),
         hot(
             "Machines/Shard",
-            ["Vocabulary", "Consensus", "Chat", "Snapshots", "Codec", "Model", "PeerProtocol", "PeerFrames"]),
+            [
+                "Vocabulary", "Consensus", "Chat", "Health", "Snapshots", "Codec", "Model", "PeerProtocol",
+                "PeerFrames",
+            ]),
         hot("Machines/ClientSession", ["Vocabulary", "Model", "ClientProtocol"]),
 
         // Adapters: disks, sockets, files.
@@ -244,7 +248,7 @@ let package = Package(
             [
                 "Vocabulary", "Codec", "Sealing", "Model", "ClientProtocol", "PeerProtocol", "PeerFrames",
                 "Membership", "Placement", "Consensus", "Chat", "ClientSession", "Snapshots", "Shard",
-                "Storage",
+                "Health", "Storage",
                 "RocksStorage", "SearchIndex",
                 "Observability", "NodeConfig", "PeerTransport", "Push", "Gateway", "Admin", "Backup",
                 "PortSecurity", "ObjectStorage", log, lifecycle,
@@ -303,7 +307,7 @@ let package = Package(
             name: "SimulationKit",
             dependencies: [
                 "Vocabulary", "Membership", "Placement", "Consensus", "Chat", "ClientSession", "Storage",
-                "Snapshots", "Shard", heap,
+                "Snapshots", "Shard", "Health", heap,
             ] + wire,
             path: "Tests/SimulationKit", swiftSettings: strict),
         tests("SimulationTests", ["Vocabulary", "Storage", "Consensus", "Shard", "SimulationKit"] + wire),
@@ -316,6 +320,7 @@ let package = Package(
             "ConsensusTests", ["Vocabulary", "Codec", "PeerProtocol", "Placement", "Consensus", "GoldenKit"]),
         tests(
             "ChatTests", ["Vocabulary", "Sealing", "Placement", "Chat", "SearchIndex", "GoldenKit"] + wire),
+        tests("HealthTests", ["Vocabulary", "Codec", "Consensus", "Health", "GoldenKit"]),
         tests("ShardTests", ["Vocabulary", "Shard"]),
         tests("ClientSessionTests", ["Vocabulary", "Codec", "Model", "ClientProtocol", "ClientSession"]),
         tests("StorageTests", ["Vocabulary", "Codec", "PeerProtocol", "Snapshots", "Storage", "GoldenKit"]),

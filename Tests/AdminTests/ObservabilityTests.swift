@@ -1,3 +1,4 @@
+import Admin
 import Foundation
 import Logging
 import Observability
@@ -51,8 +52,10 @@ import Vocabulary
     @Test func theDashboardKnowsItsMetrics() throws {
         let text = try String(contentsOfFile: "cluster-configs/grafana-dashboard.json", encoding: .utf8)
         let families = Set(
-            NodeMetrics().text.split(separator: "\n").filter { $0.hasPrefix("# TYPE") }
-                .map { String($0.split(separator: " ")[2]) })
+            (NodeMetrics().text + HealthMetrics().text).split(separator: "\n").filter {
+                $0.hasPrefix("# TYPE")
+            }
+            .map { String($0.split(separator: " ")[2]) })
         let asked = Set(
             text.matches(of: /martlet_[a-z_]+/).map { match in
                 let name = String(match.output)

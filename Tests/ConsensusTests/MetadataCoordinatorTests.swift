@@ -393,6 +393,23 @@ struct Driver {
         #expect(all.allSatisfy { $0.from == metadataNode(1) && $0.to != metadataNode(1) })
     }
 
+    @Test func favouredNodesLeadEverythingUnlessTheyAreUnfit() {
+        let state = formedCluster(up: 3)
+        let liveness = Driver(state: state, alive: [1, 2, 3]).liveness
+        func targets(from leader: NodeID, unfit: Set<NodeID> = []) -> [NodeID] {
+            Coordinator().leaderTransfers(
+                state: state, leaders: Array(repeating: leader, count: 16), liveness: liveness, unfit: unfit,
+                favoured: [metadataNode(2)], limit: 64
+            ).map(\.to)
+        }
+        #expect(targets(from: metadataNode(1)) == Array(repeating: metadataNode(2), count: 16))
+        #expect(targets(from: metadataNode(2)) == [])
+        #expect(
+            Set(targets(from: metadataNode(2), unfit: [metadataNode(2)])) == [
+                metadataNode(1), metadataNode(3),
+            ])
+    }
+
     @Test func aRemovalThatWouldLoseAQuorumIsRefused() {
         let state = formedCluster(up: 3)
         let everyone = Set([1, 2, 3].map(metadataNode))

@@ -116,6 +116,32 @@ struct RaftElectionTests {
         for number in cluster.numbers { #expect(cluster.commands(number) == [1, 3]) }
     }
 
+    /// The third voter is down, and the second one pauses. Only the leader's log can win.
+    @Test(arguments: [1_100, 1_500, 4_000] as [UInt64])
+    func aLeaderThatLostItsQuorumIsElectedSoonAfterItReturns(pause: UInt64) {
+        for seed in 1...20 as ClosedRange<UInt64> {
+            var cluster = Cluster(voters: [1, 2, 3], seed: seed)
+            cluster.elect(1)
+            cluster.crash(3)
+            cluster.isolate(2)
+            cluster.propose(1, on: 1)
+            cluster.advance(pause)
+            #expect(cluster.leaders.isEmpty)
+            cluster.heal()
+            cluster.advance(520)
+            #expect(cluster.leaders == [1], "seed \(seed)")
+        }
+    }
+
+    @Test func twoVotersThatTimeOutTogetherDoNotSplitTheVote() {
+        var settings = Cluster.settings
+        settings.electionMaxMilliseconds = settings.electionMinMilliseconds
+        var cluster = Cluster(voters: [1, 2, 3], settings: settings)
+        cluster.crash(1)
+        cluster.advance(settings.electionMinMilliseconds + 20)
+        #expect(cluster.leaders == [3])
+    }
+
     @Test func section4_2_3_aFollowerThatHearsItsLeaderVotesForNobodyElse() {
         var cluster = Cluster(voters: [1, 2, 3])
         cluster.elect(1)

@@ -135,7 +135,8 @@ final class LinkRig: Sendable {
 
     func transport(
         _ node: UInt64, cluster: ClusterID = LinkRig.cluster, key: [UInt8] = LinkRig.key, epoch: UInt32 = 1,
-        nonce: UInt64 = 1, outboxBytesMax: Int = 1 << 20, memory: (any BootMemory)? = nil
+        nonce: UInt64 = 1, outboxBytesMax: Int = 1 << 20, memory: (any BootMemory)? = nil,
+        addressBook: AddressBook = .shared
     ) -> PeerTransport {
         let transport = PeerTransport(
             identity: PeerIdentity(
@@ -143,7 +144,7 @@ final class LinkRig: Sendable {
                 keys: [key]),
             group: loop, outboxBytesMax: outboxBytesMax, memory: memory,
             // Longer than any test: what closes a stranger's connection here is something else.
-            handshakeTime: .hours(1),
+            handshakeTime: .hours(1), addressBook: addressBook,
             logger: Logger(label: "test", factory: { _ in SwiftLogNoOpLogHandler() }))
         transports.withLockedValue { $0.append(transport) }
         return transport

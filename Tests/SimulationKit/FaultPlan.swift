@@ -16,6 +16,8 @@ package enum FaultKind: String, CaseIterable, Sendable {
     case lostDirectories = "lost_directories", failedWrites = "failed_writes"
     case joins, drains, decommissions, coordinatorKills = "coordinator_kills"
     case clockJumps = "clock_jumps"
+    case livenessPhases = "liveness_phases", lastingFaults = "lasting_faults", lostCores = "lost_cores",
+        redirects
     case slowCPUs = "slow_cpus", overloadRefusals = "overload_refusals", tablePieces = "table_pieces"
     case resumedSnapshots = "resumed_snapshots", backlogPages = "backlog_pages", undoneMoves = "undone_moves"
 }
@@ -27,7 +29,7 @@ struct FaultPlan {
     static let seedsWithAllFeatures: Range<UInt64> = 1_000_000..<1_000_000_000_000
     /// The even ones of these also have an operator who sets up people and a group. The noted seeds are outside this range.
     static let seedsWithProvisioning: Range<UInt64> = 2_000_000..<1_000_000_000_000
-    /// Clusters of these seeds build and maintain the cluster-wide indexes.
+    /// Clusters of these seeds build and maintain the cluster-wide indexes, and some have zones.
     static let seedsWithIndexes: Range<UInt64> = 3_000_000..<1_000_000_000_000
     /// Wrong clocks are survived from the second level on, where nodes compare them.
     var featureMax: UInt32 {
@@ -79,6 +81,9 @@ struct FaultPlan {
     var statesSeed: UInt64 = 0
 
     var chat = ChatPlan()
+    var hasLivenessPhase = false
+    /// The run ends only when no node is set aside, which can take minutes.
+    var awaitsProbation = false
 
     var hasWrongClocks: Bool { kinds.contains(.clockJumps) }
 
@@ -105,6 +110,8 @@ struct FaultPlan {
     mutating func useAllFeatures(seed: UInt64) {
         var random = SeededGenerator(seed: seed &* 31)
         featureMax = FeatureLevel.supported
+        hasLivenessPhase = true
+        if Self.seedsWithIndexes.contains(seed) { drawZones(seed: seed) }
         chat.usesLinks = true
         chat.annotates = seed.isMultiple(of: 3)
         chat.encrypts = random.chance(percent: 20)
@@ -113,6 +120,13 @@ struct FaultPlan {
         chat.keepsImports = random.chance(percent: 50)
         chat.hasIndexes = Self.seedsWithIndexes.contains(seed) && random.chance(percent: 70)
         chat.sendsChanges = chat.sendsEvents && Self.seedsWithIndexes.contains(seed) && seed % 3 != 1
+    }
+
+    mutating func drawZones(seed: UInt64) {
+        var random = SeededGenerator(seed: seed &* 37)
+        guard random.chance(percent: 25) else { return }
+        zones = .random(in: 2...3, using: &random)
+        zoneRoundTrip = .random(in: 2_000...100_000, using: &random)
     }
 
     /// How many nodes a run may ever have.

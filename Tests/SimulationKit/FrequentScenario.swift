@@ -39,6 +39,8 @@ package enum FrequentScenario: String, CaseIterable, Sendable {
     case slowDisks = "many-slow-disks"
     /// Plans take seconds, while nodes join, crash and return.
     case slowPlans = "many-slow-plans"
+    /// Changes to the cluster-wide indexes time out on their way to another partition.
+    case indexTimeouts = "many-index-timeouts"
 
     /// Runs it; once more if something is violated, with its history.
     package func run(seed: UInt64) -> SimulationResult {
@@ -153,6 +155,13 @@ package enum FrequentScenario: String, CaseIterable, Sendable {
             plan.kinds = [.joins, .moves, .crashes, .partitions]
             plan.replaceAfterMilliseconds = 1_000
             plan.slowPlanPercent = 80
+        case .indexTimeouts:
+            plan.featureMax = FeatureLevel.supported
+            plan.kinds = [.pauses, .partitions]
+            plan.meanInterval = 2_000
+            plan.chat.annotates = true
+            plan.chat.hasIndexes = true
+            plan.chat.holdMilliseconds = 400
         case .mutes:
             plan.chat.wakesDevices = true
             plan.chat.rowChanges = 15

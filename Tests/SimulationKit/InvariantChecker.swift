@@ -20,7 +20,7 @@ import Vocabulary
 /// - I18, I20, I21: Only members send and receive; each membership change has its own epoch.
 /// - I19, I22: Receipts and inbox versions never decrease.
 ///
-/// V1 to V6 are liveness checks: a connected majority elects a leader, operations finish, states converge, fan-out
+/// C1 to C6 are liveness checks: a connected majority elects a leader, operations finish, states converge, fan-out
 /// completes, membership changes finish, and gossip agrees. From feature level 6 on, each leader must also end with
 /// exactly the nodes' sessions and watches. F1 to F16 are the scenarios in `ChatScenarioTests`.
 final class InvariantChecker {

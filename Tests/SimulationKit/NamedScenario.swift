@@ -9,12 +9,13 @@ package enum NamedScenario: Hashable, Sendable {
     case largeMove(LargeMoveScenario)
     case threeZones
     case gossip
+    case lastingFaults
 
     package static var all: [Self] {
         RaftScenario.allCases.map(Self.raft) + MoveScenario.allCases.map(Self.move)
             + SessionScenario.allCases.map(Self.session) + ChatScenario.allCases.map(Self.chat)
             + MediaScenario.allCases.map(Self.media) + FrequentScenario.allCases.map(Self.frequent)
-            + LargeMoveScenario.allCases.map(Self.largeMove) + [.threeZones, .gossip]
+            + LargeMoveScenario.allCases.map(Self.largeMove) + [.threeZones, .gossip, .lastingFaults]
     }
 
     package var name: String {
@@ -28,6 +29,7 @@ package enum NamedScenario: Hashable, Sendable {
         case .largeMove(let scenario): scenario.rawValue
         case .threeZones: "three-zones"
         case .gossip: "gossip"
+        case .lastingFaults: "lasting-faults"
         }
     }
 
@@ -48,6 +50,7 @@ package enum NamedScenario: Hashable, Sendable {
         case .media(let scenario): return scenario.run(seed: seed)
         case .largeMove(let scenario): return scenario.run(seed: seed)
         case .threeZones: return ThreeZones.run(seed: seed, nodes: nodes ?? ThreeZones.defaultNodes)
+        case .lastingFaults: return (LastingFaults.run(seed: seed, nodes: nodes), true)
         case .gossip: return (LargeGossip.run(seed: seed, nodes: nodes ?? LargeGossip.defaultNodes), true)
         case .chat(let scenario):
             let (result, happened) = scenario.run(seed: seed)

@@ -52,6 +52,12 @@ struct SimulatedNetwork {
     private let plan: FaultPlan
     /// Directed links that carry nothing.
     private(set) var cut: Set<Link> = []
+    /// Between these hosts no datagram passes, or no connection can be opened, in this direction.
+    var withoutUDP: Set<Link> = []
+    var withoutTCP: Set<Link> = []
+    /// Hosts that lose a tenth of their packets, and all of them.
+    var lossyHosts: Set<Int> = []
+    var darkHosts: Set<Int> = []
     private var streams: [Stream]
     private(set) var framesSent = 0
     private(set) var framesLost = 0
@@ -72,7 +78,7 @@ struct SimulatedNetwork {
     /// the ends live.
     mutating func delays(from: Int, to: Int) -> [UInt64] {
         framesSent += 1
-        if !cut.isEmpty, cut.contains(Link(from: from, to: to)) { return [] }
+        if isCut(from, to) || losesPacket(from, to) { return [] }
         let distance = plan.distance(from: from, to: to)
         if isCalm { return [distance + delay()] }
         if random.chance(percent: plan.lossPercent) {
@@ -84,6 +90,10 @@ struct SimulatedNetwork {
             return [distance + delay(), distance + lateness()]
         }
         return [distance + delay()]
+    }
+
+    mutating func losesPacket(_ from: Int, _ to: Int) -> Bool {
+        (lossyHosts.contains(from) || lossyHosts.contains(to)) && random.chance(percent: 10)
     }
 
     /// A copy can also come when everybody has forgotten it.
@@ -105,6 +115,9 @@ struct SimulatedNetwork {
     private func place(_ link: Link) -> Int { link.from * numbersMax + link.to }
 
     func isOpen(_ link: Link) -> Bool { streams[place(link)].isOpen }
+
+    /// Changes whenever the link opens or closes.
+    func epoch(of link: Link) -> Int { streams[place(link)].epoch }
 
     /// True when a frame that left in this epoch still belongs to the link.
     func isCurrent(_ link: Link, epoch: Int) -> Bool {
@@ -160,12 +173,18 @@ struct SimulatedNetwork {
 
     mutating func cut(_ links: [Link]) { cut.formUnion(links) }
     mutating func mend(_ links: [Link]) { cut.subtract(links) }
-    func isCut(_ from: Int, _ to: Int) -> Bool { !cut.isEmpty && cut.contains(Link(from: from, to: to)) }
+    func isCut(_ from: Int, _ to: Int) -> Bool {
+        cut.contains(Link(from: from, to: to)) || darkHosts.contains(from) || darkHosts.contains(to)
+    }
+
+    func canDial(_ from: Int, _ to: Int) -> Bool {
+        areConnected(from, to) && !withoutTCP.contains(Link(from: from, to: to))
+    }
     func areConnected(_ one: Int, _ other: Int) -> Bool { !isCut(one, other) && !isCut(other, one) }
 
     /// From here on links are quick and lose nothing, unless they are cut.
     mutating func calm() {
-        cut = []
+        (cut, withoutUDP, withoutTCP, lossyHosts, darkHosts) = ([], [], [], [], [])
         isCalm = true
     }
 }

@@ -1,5 +1,6 @@
 import Chat
 import Consensus
+import Health
 import Membership
 import PeerFrames
 import PeerProtocol
@@ -68,6 +69,11 @@ final class SimulatedNode {
     /// The leaderships that it has announced.
     var led: [RaftGroupID: Term] = [:]
     var clocks: PeerClocks
+    var health: NodeHealth
+    var redirects = ClientRedirects()
+    var nextHealthWatch = Tick.zero
+    /// Only the turns of a slow CPU take time.
+    var cpuMicroseconds: UInt64 = 0
     /// Nodes that it dials.
     var peers: Set<Int> = []
     /// How many snapshots of each group it has begun to receive.
@@ -88,6 +94,7 @@ final class SimulatedNode {
         disk = SimulatedDisk(
             cluster: simulation.cluster, node: id, segmentBytes: plan.segmentBytes,
             purgeBytes: plan.purgeBytes)
+        health = NodeHealth(node: id, bootEpoch: 0)
         clocks = PeerClocks(node: id)
         skew = Int64.random(in: -5_000...5_000, using: &simulation.random)
         ports = SimulatedShardPorts(simulation, of: id, store: store)
@@ -126,6 +133,8 @@ final class SimulatedNode {
         led = [:]
         clocks = PeerClocks(node: id)
         peers = []
+        health = NodeHealth(node: id, bootEpoch: identity.bootEpoch)
+        redirects = ClientRedirects()
         readFloors = [:]
         waiting = [:]
         ticks = 0

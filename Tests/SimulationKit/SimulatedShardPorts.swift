@@ -1,6 +1,8 @@
 import Chat
 import Codec
 import Consensus
+import Health
+import Membership
 import Model
 import PeerFrames
 import PeerProtocol
@@ -159,6 +161,27 @@ final class SimulatedShardPorts: ShardPorts {
     }
     func secretBytes(count: Int) -> [UInt8] {
         (0..<count).map { _ in .random(in: 0...255, using: &simulation.random) }
+    }
+
+    // MARK: Health
+
+    func withHealth<Result>(_ body: (inout NodeHealth) -> Result) -> Result { body(&node.health) }
+    var cpuMilliseconds: UInt64 { node.cpuMicroseconds / 1_000 }
+
+    var links: [NodeID: LinkStatus] {
+        let withoutUDP = node.swim?.membersWithoutUDP ?? []
+        var links: [NodeID: LinkStatus] = [:]
+        for (peer, incarnation) in node.incarnations {
+            let out = SimulatedNetwork.Link(from: node.number, to: SimulatedNode.number(of: peer))
+            var link = LinkStatus()
+            link.bootEpoch = incarnation.bootEpoch
+            link.isSending = simulation.network.isOpen(out)
+            link.isReceiving = simulation.network.isOpen(SimulatedNetwork.Link(from: out.to, to: out.from))
+            link.connections = UInt64(simulation.network.epoch(of: out))
+            link.isUDPFailing = withoutUDP.contains(peer)
+            links[peer] = link
+        }
+        return links
     }
 
     // MARK: Time

@@ -220,6 +220,7 @@ extension Simulation {
             checker.elected(status.replica, group: group, term: term, firstIndex: status.firstIndex) {
                 node.raft.entryTerm(of: group, at: $0)
             }
+            checkElection(of: node, in: group)
             scenario?.elected(self, node, group)
         case .committed(let group, _, let outcomes):
             scenario?.chatApplied(self, node, group, outcomes.map(\.outcome))

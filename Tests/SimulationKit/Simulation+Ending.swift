@@ -1,5 +1,6 @@
 import Chat
 import Consensus
+import Health
 import Membership
 import Model
 import PeerProtocol
@@ -13,13 +14,14 @@ extension Simulation {
     func beginEnding() {
         note("everything is healed")
         isEnding = true
+        endingStart = now
         network.calm()
         reviveAll()
     }
 
-    /// V1 to V6: leaders, finished operations, equal replicas, no change stuck, equal views.
+    /// C1 to C6: leaders, finished operations, equal replicas, no change stuck, equal views.
     var isConverged: Bool {
-        guard isEnding, eventCount % 64 == 0, now > faultsEnd + Standstill.length + 500_000 else {
+        guard isEnding, liveness == nil, eventCount % 256 == 0, now > endingStart + 500_000 else {
             return false
         }
         return whatIsMissing() == nil
@@ -87,10 +89,18 @@ extension Simulation {
         let leaders = metadata.partitions.indices.map { index in
             living.first { $0.raft.isLeader(of: RaftGroupID(PartitionID(UInt32(index)))) }?.id
         }
-        let unfit = membersWithWrongClocks(among: living)
+        for node in living {
+            if let fault = node.health.status.faults.first(where: {
+                $0.kind != .probation || plan.awaitsProbation
+            }) {
+                return
+                    "node \(node.number) reports \(fault.kind) on node \(SimulatedNode.number(of: fault.node))"
+            }
+        }
+        let unfit = membersWithWrongClocks(among: living).union(living.flatMap(\.health.status.unfit))
         let transfers = coordinator.leaderTransfers(
             state: metadata, leaders: leaders, liveness: liveness, unfit: unfit)
-        if transfers.contains(where: { unfit.contains($0.from) }) { return "a node with a wrong clock leads" }
+        if transfers.contains(where: { unfit.contains($0.from) }) { return "an unfit node leads" }
         return LeaderPlacement.isUneven(leaders: leaders, eligible: present.subtracting(unfit))
             && !transfers.isEmpty ? "leaders are uneven" : nil
     }
@@ -132,7 +142,7 @@ extension Simulation {
                     node.store.stateHash(group: group, generation: node.replicas[group]?.generation ?? 0)
                 })
             if hashes.count > 1 {
-                checker.fail("group \(group): the replicas' states differ at the end (V3)")
+                checker.fail("group \(group): the replicas' states differ at the end (C3)")
             }
         }
         for conversation in checker.model.conversations {

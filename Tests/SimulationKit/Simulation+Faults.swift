@@ -69,12 +69,16 @@ extension Simulation {
         }
     }
 
-    private func pause(_ node: SimulatedNode) {
+    func pause(_ node: SimulatedNode, for length: UInt64? = nil) {
         guard node.isRunning else { return }
         note("node \(node.number) is stopped")
         count(.pauses)
         node.pausedEvents = []
-        schedule(.resume(node: node.number), after: UInt64.random(in: 100_000...6_000_000, using: &random))
+        let length = length ?? .random(in: 100_000...6_000_000, using: &random)
+        schedule(.resume(node: node.number), after: length)
+        if plan.hasLivenessPhase, length > 1_200_000 {
+            schedule(.pauseNoticed(node: node.number), after: 1_200_000)
+        }
     }
 
     // MARK: Disks

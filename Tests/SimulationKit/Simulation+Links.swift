@@ -10,6 +10,8 @@ import Vocabulary
 extension Simulation {
     /// A frame that does not get through, or silence of a second, ends a link (rule L5).
     private static let silence: UInt64 = 1_000_000
+    /// Linux's shortest retransmission timeout.
+    private static let retransmission: UInt64 = 200_000
 
     // MARK: Sending
 
@@ -20,7 +22,7 @@ extension Simulation {
     func send(_ frame: PeerFrame, from node: SimulatedNode, to other: NodeID) {
         let number = SimulatedNode.number(of: other)
         let frame = plan.usesCodec ? passed(frame) : frame
-        if !plan.isStreamed && frame.needsNoLink {
+        if !plan.isStreamed && liveness == nil && frame.needsNoLink {
             guard self.node(number).life != .gone else { return }
             for delay in network.delays(from: node.host, to: self.node(number).host) {
                 schedule(.frame(.peer(frame), from: node.number, to: number, epoch: nil), after: delay)
@@ -28,8 +30,12 @@ extension Simulation {
             return
         }
         let link = SimulatedNetwork.Link(from: node.number, to: number)
-        let isCut = network.isCut(node.host, self.node(number).host)
-        let distance = plan.distance(from: node.host, to: self.node(number).host)
+        let host = self.node(number).host
+        let isCut =
+            network.isCut(node.host, host) || network.withoutTCP.contains(.init(from: node.host, to: host))
+        let distance =
+            plan.distance(from: node.host, to: host)
+            + (network.losesPacket(node.host, host) ? Self.retransmission : 0)
         switch network.pass(link, isCut: isCut, distance: distance, now: now) {
         case .arrives(let delay, let epoch):
             schedule(.frame(.peer(frame), from: node.number, to: number, epoch: epoch), after: delay)
@@ -40,6 +46,7 @@ extension Simulation {
 
     /// A datagram.
     func post(_ frame: SimulatedFrame, from node: SimulatedNode, toHost host: Int) {
+        if case .datagram = frame, network.withoutUDP.contains(.init(from: node.host, to: host)) { return }
         for delay in network.delays(from: node.host, to: host) {
             schedule(.post(frame, fromHost: node.host, toHost: host), after: delay)
         }
@@ -47,7 +54,7 @@ extension Simulation {
 
     /// A call over a connection of its own: both directions must be open.
     func call(_ call: SimulatedCall, from node: SimulatedNode, toHost host: Int) {
-        guard network.areConnected(node.host, host) else { return }
+        guard network.canDial(node.host, host) else { return }
         post(.call(call), from: node, toHost: host)
     }
 
@@ -80,6 +87,7 @@ extension Simulation {
         case .request, .response, .fanout, .fanoutAcks, .memberQueries, .memberSnapshots, .push, .typing,
             .lease, .calls:
             receive(chat: frame, from: sender, on: node)
+        case .health(let bytes): node.inputs.append(.health(bytes, from: sender))
         case .clock(let clock): receive(clock, from: sender, on: node)
         default: checker.fail("node \(node.number) got \(frame) from \(number)")
         }
@@ -102,7 +110,7 @@ extension Simulation {
         for number in node.peers.sorted() where number != node.number {
             let link = SimulatedNetwork.Link(from: node.number, to: number)
             let other = self.node(number)
-            guard !network.isOpen(link), network.areConnected(node.host, other.host) else { continue }
+            guard !network.isOpen(link), network.canDial(node.host, other.host) else { continue }
             if !other.isUp {
                 // Every other time its host is gone with it, and nothing answers.
                 if other.boots % 2 == 0 { portRefused(by: other.id, on: node) }
@@ -159,10 +167,14 @@ extension Simulation {
     }
 
     func endSilentLinks(_ links: [SimulatedNetwork.Link]) {
-        for hosts in links where !network.areConnected(hosts.from, hosts.to) {
+        for hosts in links {
             guard let one = self.hosts[hosts.from], let other = self.hosts[hosts.to] else { continue }
-            linkEnds(SimulatedNetwork.Link(from: one, to: other))
-            linkEnds(SimulatedNetwork.Link(from: other, to: one))
+            if !network.canDial(hosts.from, hosts.to) {
+                linkEnds(SimulatedNetwork.Link(from: one, to: other))
+            }
+            if !network.canDial(hosts.to, hosts.from) {
+                linkEnds(SimulatedNetwork.Link(from: other, to: one))
+            }
         }
     }
 }
@@ -174,6 +186,7 @@ extension PeerFrame {
         case .raft, .heartbeat, .heartbeatAck: true
         // Driven until it is acknowledged, in any order.
         case .fanout, .fanoutAcks, .memberQueries, .memberSnapshots: true
+        case .lease(.dropped): false
         // Numbered, and repaired by the next renewals.
         case .lease: true
         default: false

@@ -30,6 +30,10 @@ extension Simulation {
             noteLoneClock(of: node)
             checker.observe(node.raft, groups: node.replicas.keys)
         }
+        if tick >= node.nextHealthWatch {
+            node.nextHealthWatch = tick + 300
+            watchHealth(of: node)
+        }
         if node.ticks % 50 == 0 { returnToService(node) }
     }
 

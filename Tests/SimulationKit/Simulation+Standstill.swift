@@ -58,7 +58,7 @@ extension Simulation {
             guard voters.allSatisfy({ $0.life == .gone || $0.replicas[group] != nil }) else { continue }
             let leaders = nodes.filter { $0.isRunning && $0.raft.isLeader(of: group) }
             guard let leader = leaders.max(by: { term(of: group, $0) < term(of: group, $1) }) else {
-                return checker.fail("group \(group) has a connected majority and no leader (V1)")
+                return checker.fail("group \(group) has a connected majority and no leader (C1)")
             }
             standstill?.expectations.append(
                 Standstill.Expectation(
@@ -77,7 +77,7 @@ extension Simulation {
         for expected in standstill?.expectations ?? [] {
             let group = expected.group
             if checker.committedCount(group) <= expected.committed {
-                checker.fail("group \(group) has a connected majority and commits nothing (V1)")
+                checker.fail("group \(group) has a connected majority and commits nothing (C1)")
             }
             let others = nodes.filter { $0.isRunning }
             if let other = others.first(where: { term(of: group, $0) > expected.highest }) {

@@ -79,6 +79,7 @@ extension Simulation {
         tickGossip(node)
         tick(node)
         let work = UInt64(runTurns(of: node))
+        node.cpuMicroseconds += work * cpu.microsecondsPerWork
         guard now < end, areFaultsOn else { return node.slowCPU = nil }
         schedule(
             .slowTurn(node: node.number, boot: node.boots, until: end),

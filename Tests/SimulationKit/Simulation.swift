@@ -36,6 +36,9 @@ enum SimulationEvent {
     case upkeep
     case standstillMiddle
     case standstillEnd
+    case liveness(LivenessPhase.Event)
+    /// A process has been stopped for so long that its peers give up their links to it (rule L5).
+    case pauseNoticed(node: Int)
     case request(ClientRequest, ClientTicket, host: Int)
     case answer(ClientAnswer, ClientTicket)
     case attempt(client: Int, attempt: Int)
@@ -71,6 +74,12 @@ final class Simulation {
     let faultsEnd: UInt64
     var areFaultsOn = true
     var standstill: Standstill?
+    var hasStandstill = true
+    var liveness: LivenessPhase?
+    /// When some node last knew of each as set aside.
+    var lastSetAside: [NodeID: UInt64] = [:]
+    /// When everything was last healed.
+    var endingStart: UInt64 = 0
     /// Everything works, and clients finish what they have begun.
     var isEnding = false
     var trace: Trace
@@ -130,6 +139,13 @@ final class Simulation {
         }
         schedule(.fault, after: 4_000_000)
         schedule(.upkeep, after: 100_000)
+        converge(by: faultsEnd + 150_000_000)
+        guard plan.hasLivenessPhase, checker.violations.isEmpty else { return }
+        beginLiveness()
+        converge(by: now + (plan.awaitsProbation ? 700_000_000 : 150_000_000))
+    }
+
+    private func converge(by deadline: UInt64) {
         while checker.violations.isEmpty, !isConverged, let (time, event) = events.next() {
             now = time
             chat.checker.now = time
@@ -139,9 +155,9 @@ final class Simulation {
             if let wrong = chat.checker.violations.first { checker.fail(wrong) }
             if areFaultsOn && now > faultsEnd {
                 areFaultsOn = false
-                beginStandstill()
+                if hasStandstill { beginStandstill() } else { beginEnding() }
             }
-            if now > faultsEnd + 150_000_000 {
+            if now > deadline {
                 checker.fail("not converged: \(whatIsMissing() ?? "nothing")")
             }
         }
@@ -221,6 +237,10 @@ final class Simulation {
         case .upkeep: upkeep()
         case .standstillMiddle: standstillMiddle()
         case .standstillEnd: standstillEnd()
+        case .liveness(let event): run(event)
+        case .pauseNoticed(let number):
+            guard node(number).pausedEvents != nil else { return }
+            for link in network.openLinks(of: number) where link.to == number { linkEnds(link) }
         case .answer(let answer, let ticket): receive(answer, ticket)
         case .attempt(let client, let attempt): self.attempt(client, attempt)
         case .timeout(let client, let attempt): timedOut(client, attempt)

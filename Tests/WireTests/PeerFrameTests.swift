@@ -331,6 +331,7 @@ struct PeerFrameTests {
             .lease(.renewal(LeaseRenewal(number: 300, previous: nil, claims: [claim]))),
             .lease(.renewal(LeaseRenewal(number: 301, previous: 300, claims: []))), .lease(.restate),
             .lease(.differs(sessions: [RaftGroupID(2)], watches: [RaftGroupID(3), RaftGroupID(4)])),
+            .lease(.dropped([RaftGroupID(2), RaftGroupID(3)])), .health([3, 7]),
         ]
     }
 

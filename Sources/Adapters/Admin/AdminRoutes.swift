@@ -21,6 +21,7 @@ struct AdminRoutes: Sendable {
         addNode(to: router)
         addCluster(to: router)
         addOperations(to: router)
+        addLeaderPolicy(to: router)
         addRoles(to: router)
         addBackup(to: router)
         addMedia(to: router)
@@ -115,6 +116,29 @@ struct AdminRoutes: Sendable {
             await record(
                 "partition.transfer", String(partition.partition), detail: target?.name ?? "", context)
             return AdminAnswer.accepted
+        }
+    }
+
+    private func addLeaderPolicy(to router: Router<AdminContext>) {
+        router.post("/cluster/leaders/prefer") { request, context in
+            guard let zone = request.uri.queryParameters["zone"].map(String.init) else {
+                throw AdminRefusal.invalid("the zone parameter is required")
+            }
+            try await source.carryOut(.preferZone(zone))
+            await record("leaders.prefer", zone, context)
+            return AdminAnswer.accepted
+        }
+        router.delete("/cluster/leaders/prefer") { _, context in
+            try await source.carryOut(.preferZone(nil))
+            await record("leaders.spread", "", context)
+            return AdminAnswer.accepted
+        }
+        for state in ["on", "off"] {
+            router.post("/cluster/healing/\(state)") { _, context in
+                try await source.carryOut(.setHealing(state == "on"))
+                await record("healing.\(state)", "", context)
+                return AdminAnswer.accepted
+            }
         }
     }
 

@@ -5,8 +5,7 @@
 package protocol AdminSource: Sendable {
     /// Whether the process works at all: its loops turn and its disk takes writes.
     func health() async -> HealthView
-    /// Whether clients should be sent here: joined, metadata known, every led partition serving, disk fine,
-    /// not draining.
+    /// Whether clients should be sent here: it has started, is not draining, and they are no better off elsewhere.
     func readiness() async -> HealthView
     /// The metrics of this moment as Prometheus text.
     func metrics() async -> String
@@ -51,6 +50,10 @@ package enum AdminOperation: Hashable, Sendable {
     case replace(nodeID: String)
     /// Hands a partition's leadership over, to `nodeID` or to the best follower.
     case transfer(partition: Int, nodeID: String?)
+    /// Moves leaders to this zone; `nil` spreads them over all zones.
+    case preferZone(String?)
+    /// Whether nodes with lasting faults are set aside.
+    case setHealing(Bool)
 }
 
 /// What `GET /cluster/locate` is asked for.

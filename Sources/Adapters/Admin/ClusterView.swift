@@ -21,7 +21,7 @@ package struct ClusterView: Codable, Hashable, Sendable {
     package var answeredBy: String
     /// Partitions with fewer living replicas than `replicasWanted`.
     package var underReplicated: Int
-    /// Partitions without a quorum.
+    /// Partitions without a leader or a quorum.
     package var unavailable: Int
     package var moves: [MoveView]
     package var members: [MemberView]
@@ -32,6 +32,12 @@ package struct ClusterView: Codable, Hashable, Sendable {
     package var replicasWanted: Int?
     /// How far a restore is, which only its first node knows in detail; absent when none is under way.
     package var restore: String?
+    /// Some messages cannot be delivered now.
+    package var outage: Bool?
+    package var faults: [FaultView]?
+    /// Whether nodes with lasting faults are set aside.
+    package var healing: Bool?
+    package var preferredZone: String?
 
     package init(
         clusterID: String, name: String, epoch: UInt64, replicationFactor: Int, partitionCount: Int,
@@ -68,6 +74,10 @@ package struct ClusterView: Codable, Hashable, Sendable {
         case survives
         case replicasWanted = "replicas_wanted"
         case restore
+        case outage
+        case faults
+        case healing
+        case preferredZone = "preferred_zone"
     }
 }
 
@@ -180,6 +190,7 @@ package struct MemberView: Codable, Hashable, Sendable {
     package var zone: String?
     /// What an operator can do about a member that does not answer; absent while there is nothing to do.
     package var advice: String?
+    package var setAside: SetAsideView?
 
     package init(
         nodeID: String, name: String, number: Int, state: String, gossip: String, client: String,
@@ -221,6 +232,7 @@ package struct MemberView: Codable, Hashable, Sendable {
         case version
         case zone
         case advice
+        case setAside = "set_aside"
     }
 
     /// Every key is always there; what is not known is `null`.
@@ -243,5 +255,6 @@ package struct MemberView: Codable, Hashable, Sendable {
         try container.encode(zone, forKey: .zone)
         try container.encodeIfPresent(fenced, forKey: .fenced)
         try container.encodeIfPresent(advice, forKey: .advice)
+        try container.encodeIfPresent(setAside, forKey: .setAside)
     }
 }

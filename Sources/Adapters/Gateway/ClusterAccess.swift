@@ -105,6 +105,9 @@ package protocol SessionSink: AnyObject, Sendable {
     /// again, with `isRenewal` and its current cursor.
     func renew()
 
+    /// Asks the client to connect to one of these nodes, and keeps serving it.
+    func redirect(to origins: [String])
+
     /// Ends the session with a close code of the client protocol.
     func close(code: UInt16, reason: String)
 }

@@ -45,6 +45,17 @@ package struct PrometheusText: Sendable {
         for (value, level) in counter.values { sample(name, (label, value), String(level)) }
     }
 
+    /// Values that are computed for each scrape. Without a label, there is one.
+    package mutating func values(
+        _ name: String, _ help: String, type: String = "gauge", label: String? = nil,
+        _ values: [String: some LosslessStringConvertible]
+    ) {
+        family(name, help, type)
+        for (key, value) in values.sorted(by: { $0.key < $1.key }) {
+            sample(name, label.map { ($0, key) }, String(value))
+        }
+    }
+
     /// A histogram whose observations are microseconds, written in seconds as the conventions ask.
     package mutating func seconds(_ name: String, _ help: String, _ histogram: Histogram) {
         write(name, help, histogram) { decimal(millionths: $0) }

@@ -13,7 +13,6 @@ import Vocabulary
 package final class GossipSocket: Sendable {
     private let channel: any Channel
     private let sealer: NIOLockedValueBox<GossipSealer>
-    private let addresses = GossipAddressBook()
     private let counts: NIOLockedValueBox<GossipSocketCounters>
 
     private init(
@@ -51,7 +50,10 @@ package final class GossipSocket: Sendable {
 
     /// Encrypts a datagram and sends it to `host:port`.
     package func send(_ datagram: GossipDatagram, to address: String) {
-        guard let remote = addresses.address(of: address) else {
+        let needsIPv4 = channel.localAddress?.protocol == .inet
+        guard let peer = PeerAddress(address),
+            let remote = AddressBook.shared.datagramAddress(of: peer, needsIPv4: needsIPv4)
+        else {
             counts.withLockedValue { $0.unresolved += 1 }
             return
         }

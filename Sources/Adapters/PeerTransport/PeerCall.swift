@@ -42,12 +42,21 @@ extension PeerTransport {
     /// Sends one request over a new connection: joining, gossip's full sync, or commands for group 0.
     ///
     /// Half of `timeout` is for connecting. So a host that cannot be reached can be told from one that does not
-    /// answer.
+    /// answer. The first lookup of a name does not count towards `timeout`.
     ///
     /// - Returns: the answer and the node that sent it; fails with a `PeerCallFailure`.
     package func call(
         _ request: ControlRequest, at address: PeerAddress, expecting node: NodeID? = nil,
         on loop: any EventLoop, timeout: TimeAmount = .seconds(3)
+    ) -> EventLoopFuture<Reply> {
+        addressBook.addresses(of: address.host, on: loop).flatMap { known in
+            self.call(request, at: address, known: known, expecting: node, on: loop, timeout: timeout)
+        }
+    }
+
+    private func call(
+        _ request: ControlRequest, at address: PeerAddress, known: [SocketAddress], expecting node: NodeID?,
+        on loop: any EventLoop, timeout: TimeAmount
     ) -> EventLoopFuture<Reply> {
         let promise = loop.makePromise(of: Reply.self)
         let progress = NIOLockedValueBox(CallProgress())
@@ -60,6 +69,7 @@ extension PeerTransport {
         }
         promise.futureResult.whenComplete { _ in deadline.cancel() }
         ClientBootstrap(group: loop)
+            .resolver(KnownAddresses(addresses: known, loop: loop))
             .connectTimeout(.nanoseconds(timeout.nanoseconds / 2))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelInitializer { channel in

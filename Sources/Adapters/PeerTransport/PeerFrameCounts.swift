@@ -11,7 +11,8 @@ package struct PeerFrameCounts: Sendable {
     func count(_ frame: PeerFrame) {
         switch frame {
         case .raft: raft.add()
-        case .heartbeat, .heartbeatAck, .keepAlive, .clock, .lease, .controlAnswer(_, .fullSync): upkeep.add()
+        case .heartbeat, .heartbeatAck, .keepAlive, .clock, .lease, .health, .controlAnswer(_, .fullSync):
+            upkeep.add()
         default: other.add()
         }
     }

@@ -34,6 +34,8 @@ final class PeerLink: Sendable {
     private let bytesMax: Int
     private let outbox: NIOLockedValueBox<PeerOutbox>
     private let connection: NIOLoopBoundBox<Connection>
+    /// What `PeerTransport.linkStates` reads from other threads.
+    private let summary: NIOLockedValueBox<(host: String, connections: UInt64)>
 
     init(node: NodeID, address: PeerAddress, loop: any EventLoop, transport: PeerTransport, bytesMax: Int) {
         self.node = node
@@ -42,10 +44,13 @@ final class PeerLink: Sendable {
         self.bytesMax = bytesMax
         outbox = NIOLockedValueBox(PeerOutbox(bytesMax: bytesMax))
         connection = .makeBoxSendingValue(Connection(address: address), eventLoop: loop)
+        summary = NIOLockedValueBox((host: address.host, connections: 0))
     }
 
     var isOpen: Bool { outbox.withLockedValue { $0.isOpen && !$0.hasLost } }
     var queuedBytes: Int { outbox.withLockedValue { $0.count } }
+    var host: String { summary.withLockedValue { $0.host } }
+    var connections: UInt64 { summary.withLockedValue { $0.connections } }
 
     func send(_ frame: PeerFrame) { send([frame]) }
 
@@ -103,9 +108,12 @@ final class PeerLink: Sendable {
         loop.execute {
             if self.connection.value.address != address {
                 self.connection.value.address = address
+                self.summary.withLockedValue { $0.host = address.host }
                 self.end(self.connection.value.attempt)
             }
             self.connection.value.failures = 0
+            // The peer may have restarted elsewhere while an attempt still waits for its old address.
+            if self.connection.value.attempt != nil, !self.isOpen { self.followName() }
             self.dial()
         }
     }
@@ -128,8 +136,29 @@ extension PeerLink {
         let attempt = connection.value.attempts
         connection.value.attempt = attempt
         let address = connection.value.address
+        followName()
+        transport.addressBook.addresses(of: address.host, on: loop).whenSuccess { known in
+            self.connect(to: address, known: known, attempt: attempt)
+        }
+    }
+
+    /// Looks the peer's name up in the background, and dials again at once if it has moved and no socket is connected.
+    private func followName() {
+        transport.addressBook.refresh(connection.value.address.host) {
+            self.loop.execute {
+                guard !self.connection.value.sockets.contains(where: { $0.isActive }) else { return }
+                self.connection.value.failures = 0
+                self.end(self.connection.value.attempt)
+                self.dial()
+            }
+        }
+    }
+
+    private func connect(to address: PeerAddress, known: [SocketAddress], attempt: UInt64) {
+        guard connection.value.attempt == attempt else { return }
         let bound = NIOLoopBound(self, eventLoop: loop)
         ClientBootstrap(group: loop)
+            .resolver(KnownAddresses(addresses: known, loop: loop))
             .connectTimeout(.seconds(1))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelOption(.writeBufferWaterMark, value: .init(low: 1 << 20, high: 4 << 20))
@@ -203,6 +232,7 @@ extension PeerLink {
 
     private func opened(_ channel: any Channel) {
         connection.value.channel = channel
+        summary.withLockedValue { $0.connections += 1 }
         connection.value.failures = 0
         outbox.withLockedValue { $0 = PeerOutbox(bytesMax: bytesMax, isOpen: true) }
         transport.delegate?.linkOpened(to: node)

@@ -98,8 +98,15 @@ package final class PeerQuestions: Sendable {
 
     private func dial(_ address: PeerAddress, attempt: UInt64) {
         state.value.connection = .dialling(attempt)
+        transport.addressBook.addresses(of: address.host, on: loop).whenSuccess { known in
+            self.connect(to: address, known: known, attempt: attempt)
+        }
+    }
+
+    private func connect(to address: PeerAddress, known: [SocketAddress], attempt: UInt64) {
         let bound = NIOLoopBound(self, eventLoop: loop)
         ClientBootstrap(group: loop)
+            .resolver(KnownAddresses(addresses: known, loop: loop))
             .connectTimeout(.seconds(2))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelInitializer { channel in

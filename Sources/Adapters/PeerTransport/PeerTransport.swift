@@ -73,6 +73,7 @@ package final class PeerTransport: Sendable {
     private let memory: (any BootMemory)?
     /// How long a stranger may take to prove that it has the key.
     let handshakeTime: TimeAmount
+    let addressBook: AddressBook
     let logger: Logger
     package let framesSent = PeerFrameCounts()
     private let delegateBox = NIOLockedValueBox<(any PeerTransportDelegate)?>(nil)
@@ -82,8 +83,10 @@ package final class PeerTransport: Sendable {
     ///   process ends.
     package init(
         identity: PeerIdentity, group: any EventLoopGroup, outboxBytesMax: Int, security: PortSecurity? = nil,
-        memory: (any BootMemory)? = nil, handshakeTime: TimeAmount = .seconds(5), logger: Logger
+        memory: (any BootMemory)? = nil, handshakeTime: TimeAmount = .seconds(5),
+        addressBook: AddressBook = .shared, logger: Logger
     ) {
+        self.addressBook = addressBook
         self.handshakeTime = handshakeTime
         self.security = security
         self.memory = memory
@@ -204,6 +207,19 @@ package final class PeerTransport: Sendable {
 
     package func isOpen(to node: NodeID) -> Bool {
         state.withLockedValue { $0.links[node] }?.isOpen ?? false
+    }
+
+    /// The state of each peer's connections. Call it regularly, because it also starts the lookups that test DNS.
+    package func linkStates() -> [NodeID: PeerLinkState] {
+        let (links, pulses) = state.withLockedValue { ($0.links, $0.pulses) }
+        let failing = addressBook.check(links.values.map { $0.host })
+        let isQuiet = allowsQuietLinks
+        return links.mapValues { link in
+            PeerLinkState(
+                isSending: link.isOpen,
+                isReceiving: pulses[link.node]?.contains { $0.isFresh(isQuiet: isQuiet) } ?? false,
+                connections: link.connections, isNameFailing: failing.contains(link.host))
+        }
     }
 
     /// How many bytes may be queued for each peer by senders that can wait: a quarter of the queue, minus what it

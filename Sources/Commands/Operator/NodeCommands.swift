@@ -29,16 +29,29 @@ struct RunNode: AsyncParsableCommand {
         let configuration = try options.load(
             overriding: expectNodes.map { ["cluster.expect_nodes": "\($0)"] } ?? [:])
         LogOutput.start(configuration.log)
+        LogOutput.writeInBackground(configuration.log)
         if untilInputEnds {
             Task {
                 for await _ in StandardInput.bytes() {}
                 // As if killed: what was acknowledged is on disk.
-                _exit(ProcessExit.success.rawValue)
+                ProcessLog.exit(.success)
             }
         }
-        try await NodeProcess.run(configuration: configuration)
+        do {
+            try await NodeProcess.run(configuration: configuration)
+        } catch {
+            Self.end(with: error)
+        }
         // All is on disk. In `exit`, RocksDB would wait for a merge that is under way, and that can take minutes.
-        _exit(ProcessExit.success.rawValue)
+        ProcessLog.exit(.success)
+    }
+
+    /// The reason goes through the log's queue, so that it comes last and a blocked output cannot prevent the exit.
+    private static func end(with error: any Error) -> Never {
+        if let ending = error as? any ProcessEnding {
+            ProcessLog.exit(ending.exit, message: "martlet: \(ending)")
+        }
+        ProcessLog.exit(.failed, message: fullMessage(for: error))
     }
 }
 
@@ -78,8 +91,21 @@ enum LogOutput {
         let level = Logger.Level(rawValue: section.level.rawValue) ?? .info
         let format: LineLogHandler.Format = section.format == .json ? .json : .text
         LoggingSystem.bootstrap { label in
-            LineLogHandler(label: label, level: level, format: format, now: now, write: write)
+            LineLogHandler(label: label, level: level, format: format, now: now) { ProcessLog.write($0) }
         }
+    }
+
+    static func writeInBackground(_ section: NodeConfiguration.LogSection) {
+        let format: LineLogHandler.Format = section.format == .json ? .json : .text
+        let handler = LineLogHandler(
+            label: "martlet", level: .warning, format: format, now: now, write: write)
+        let direct = Logger(label: "martlet", factory: { _ in handler })
+        let queue = LogQueue(output: write) { count in
+            direct.warning(
+                "dropped log lines because the output was blocked; check what reads standard error",
+                metadata: ["count": "\(count)"])
+        }
+        ProcessLog.use(queue)
     }
 
     @Sendable private static func now() -> String {

@@ -10,6 +10,9 @@ package enum LeaseFrame: Hashable, Sendable {
     case restate
     /// The leaders of these groups have other sessions, or other watches, than were claimed.
     case differs(sessions: [RaftGroupID], watches: [RaftGroupID])
+    /// The leaders of these groups have dropped the receiver's sessions and watches with a broken connection, which may
+    /// also have lost responses (rule V7).
+    case dropped([RaftGroupID])
 }
 
 package struct LeaseRenewal: Hashable, Sendable {
@@ -46,6 +49,8 @@ extension LeaseFrame: BinaryCodable {
         case .renewal(let renewal): writer.write(tag: 1, renewal.number, renewal.previous, renewal.claims)
         case .restate: writer.write(tag: 2)
         case .differs(let sessions, let watches): writer.write(tag: 3, sessions, watches)
+        // Earlier releases read this as `differs`, and register again too. Group 0, which has no sessions, marks it.
+        case .dropped(let groups): writer.write(tag: 3, [RaftGroupID.metadata] + groups, groups)
         }
     }
 
@@ -55,7 +60,11 @@ extension LeaseFrame: BinaryCodable {
             self = try .renewal(
                 LeaseRenewal(number: reader.read(), previous: reader.read(), claims: reader.read()))
         case 2: self = .restate
-        case 3: self = try .differs(sessions: reader.read(), watches: reader.read())
+        case 3:
+            let (sessions, watches) = try (reader.read([RaftGroupID].self), reader.read([RaftGroupID].self))
+            self =
+                sessions == [.metadata] + watches
+                ? .dropped(watches) : .differs(sessions: sessions, watches: watches)
         case let tag: throw .unknown(field: "lease frame", value: UInt64(tag))
         }
     }

@@ -58,6 +58,7 @@ extension PeerFrame: BinaryCodable {
         case .calls(let items): writer.write(tag: 200, items)
         case .clock(let frame): writer.write(tag: 90, frame)
         case .lease(let frame): writer.write(tag: 100, frame)
+        case .health(let bytes): writer.write(tag: 110, bytes)
         }
     }
 
@@ -104,6 +105,7 @@ extension PeerFrame: BinaryCodable {
         case 200: self = try .calls(reader.read())
         case 90: self = try .clock(reader.read())
         case 100: self = try .lease(reader.read())
+        case 110: self = try .health(reader.read())
         case let kind: throw .unknown(field: "peer frame", value: UInt64(kind))
         }
     }

@@ -45,6 +45,8 @@ package indirect enum PeerFrame: Hashable, Sendable {
     case lease(LeaseFrame)
     /// Sent from `Feature.release4` on.
     case calls([CallItem])
+    /// An encoded `HealthFrame`. Sent if all members support `Feature.release6`.
+    case health([UInt8])
 }
 
 package struct GroupLeadership: Hashable, Sendable {

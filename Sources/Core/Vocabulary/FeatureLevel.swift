@@ -21,6 +21,8 @@ package enum Feature: UInt32, Hashable, Sendable, CaseIterable {
     case release4 = 6
     /// Everything that the fifth release adds.
     case release5 = 7
+    /// Everything that the sixth release adds.
+    case release6 = 8
 
     /// The cluster's level from which on it may be used.
     package var level: UInt32 { rawValue }

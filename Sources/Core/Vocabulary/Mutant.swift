@@ -129,6 +129,17 @@ public enum Mutant: String, CaseIterable, Sendable {
     case turnUnbounded = "TURN_UNBOUNDED"
     case overloadKeepsStream = "OVERLOAD_KEEPS_STREAM"
     case refusedSendOvertaken = "REFUSED_SEND_OVERTAKEN"
+    // Lasting faults.
+    case noHealing = "NO_HEALING"
+    case linksFromGossip = "LINKS_FROM_GOSSIP"
+    case slowNodeLeads = "SLOW_NODE_LEADS"
+    case noProbation = "NO_PROBATION"
+    case cutLinkIgnored = "CUT_LINK_IGNORED"
+    case clientsKept = "CLIENTS_KEPT"
+    case dropNotTold = "DROP_NOT_TOLD"
+    case sharedSlownessBlamed = "SHARED_SLOWNESS_BLAMED"
+    case distanceBlamed = "DISTANCE_BLAMED"
+    case majoritySetAside = "MAJORITY_SET_ASIDE"
 
     #if MUTANTS
     /// The one that is planted in this process. Only the simulator sets it, before its first run.

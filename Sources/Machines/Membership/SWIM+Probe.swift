@@ -12,6 +12,8 @@ struct Probe: Sendable {
     let ackDeadline: Tick
     var isIndirect = false
     var isAnswered = false
+    /// The member itself has responded over UDP.
+    var isAnsweredDirectly = false
     /// The connection to the member broke in this round.
     var isHurried = false
     /// After that, the member's peer port refused a connection.
@@ -113,6 +115,7 @@ extension SWIM {
         guard let probe, probe.node == node, probe.sequence == sequence, let member = members[node] else {
             return
         }
+        self.probe?.isAnsweredDirectly = true
         distances.add(now.since(probe.sentAt), zone: member.record.zone)
     }
 
@@ -212,6 +215,7 @@ extension SWIM {
     private mutating func concludeProbe(now: Tick, _ orders: inout [SWIMDirective]) {
         guard let finished = probe else { return }
         probe = nil
+        datagramPaths.probed(finished.node, neededDetour: finished.isAnswered && !finished.isAnsweredDirectly)
         guard !finished.isAnswered else { return }
         // The member has contradicted or restarted meanwhile. That is newer than the missing answer.
         guard members[finished.node]?.record.incarnation == finished.incarnation else { return }

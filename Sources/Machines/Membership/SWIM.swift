@@ -20,6 +20,7 @@ package struct SWIM: Sendable {
     var health: LocalHealth
     var broadcasts = BroadcastQueue()
     var distances = ZoneDistances()
+    var datagramPaths = DatagramPaths()
 
     let seeds: [String]
     var seedPings: Set<UInt32> = []

@@ -1,5 +1,6 @@
 import Chat
 import Consensus
+import Health
 import Model
 import PeerProtocol
 import Vocabulary
@@ -67,7 +68,8 @@ extension ShardHost {
 
     /// Hands a leadership over if the follower has nearly everything: until it has all, a transfer holds proposals up.
     mutating func rebalance(_ group: RaftGroupID, to node: NodeID) {
-        guard replicas[group]?.isLeader == true, let followers = raft.status(of: group)?.progress,
+        guard replicas[group]?.isLeader == true, health.status.fitness(of: node) == .fit,
+            let followers = raft.status(of: group)?.progress,
             followers.contains(where: {
                 $0.replica.node == node && $0.state == .replicate && $0.lag < Self.transferLagMax
             })
@@ -89,10 +91,10 @@ extension ShardHost {
             }
             // Each group asks another one first, or a single node would inherit everything.
             let first = Int(group.raw) / settings.count % max(1, targets.count)
-            for target in targets[first...] + targets[..<first]
-            where transferLeadership(of: group, to: target) {
-                break
+            let fittestFirst = (targets[first...] + targets[..<first]).sorted {
+                health.status.fitness(of: $0) < health.status.fitness(of: $1)
             }
+            for target in fittestFirst where transferLeadership(of: group, to: target) { break }
         }
     }
 }

@@ -1,6 +1,7 @@
 import Chat
 import Codec
 import Consensus
+import Health
 import PeerProtocol
 import Vocabulary
 
@@ -8,9 +9,11 @@ import Vocabulary
 extension ShardHost {
     /// Without news the coordinator looks this often.
     private static var coordinateMilliseconds: UInt64 { 1_000 }
+    private static var steadyMilliseconds: UInt64 { 60_000 }
 
     mutating func carryOut(_ result: ShardPlan.Result) {
         switch result.answer {
+        case .health(let result): announce(result)
         case .replicas(let round, let commands):
             planning.isCoordinating = false
             propose(commands, of: round)
@@ -84,15 +87,24 @@ extension ShardHost {
     /// Hands leaderships over that this node should not have (uneven, draining, a wrong clock); about once a second, for
     /// all shards. There is a new plan only when something has changed, or was left to do.
     mutating func balanceLeaders() {
-        guard let metadata, !planning.isBalancing else { return }
-        let leaders = ports.leaders
+        guard let metadata, !planning.isBalancing, health.status.setAside[settings.node] == nil else {
+            return
+        }
+        let (leaders, liveness) = (ports.leaders, ports.liveness)
         let seen = LeaderBalance(
-            epoch: metadata.epoch, leaders: leaders.version, liveness: ports.liveness,
-            unfit: membersWithWrongClocks())
+            epoch: metadata.epoch, leaders: leaders.version, liveness: liveness,
+            unfit: membersWithWrongClocks().union(health.status.unfit),
+            favoured: Set(liveness.filter { metadata.isInPreferredZone($0.key) && isSteady($0.value) }.keys))
         if seen == planning.balanced { return }
         planning.isBalancing = true
         ports.compute(
             ShardPlan(coordinator: settings.coordinator, state: metadata, question: .leaders(seen, leaders)))
+    }
+
+    /// A node that returns to the preferred zone gets only an ordinary share of the leaders at first.
+    private func isSteady(_ member: Coordinator.Liveness) -> Bool {
+        member.since.since(startedAt) < Coordinator.unheardMilliseconds
+            || now.since(member.since) >= Self.steadyMilliseconds
     }
 }
 
@@ -130,4 +142,5 @@ struct LeaderBalance: Hashable {
     var leaders: UInt64
     var liveness: [NodeID: Coordinator.Liveness]
     var unfit: Set<NodeID>
+    var favoured: Set<NodeID>
 }

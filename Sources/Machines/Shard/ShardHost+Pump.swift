@@ -1,5 +1,6 @@
 import Chat
 import Consensus
+import Health
 import PeerProtocol
 import Vocabulary
 
@@ -11,9 +12,13 @@ extension ShardHost {
             if output.isEmpty { break }
             if !output.persist.isEmpty {
                 retired.logged(in: output.sequence)
+                health.hasWritten = true
                 ports.append(output.persist, sequence: output.sequence)
             }
             ports.send(output)
+            for (peer, beat) in output.heartbeats {
+                health.heartbeats.sent(round: beat.round, to: peer, now: now)
+            }
             for change in output.leadership { leadershipChanged(change) }
             for (group, entries) in output.committed where !hasEnded { apply(entries, group: group) }
             // Entries of this leader were replaced. For partitions, `stopLeading` answers who waits.

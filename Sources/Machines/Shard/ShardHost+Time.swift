@@ -27,7 +27,9 @@ extension ShardHost {
     package mutating func tick() {
         running.ticked()
         raft.rooms = ports.rooms
-        raft.tick(now: running.now, walAge: ports.logAge)
+        let logAge = ports.logAge
+        raft.tick(now: running.now, walAge: logAge)
+        tendHealth(logAge: logAge)
         tickLeaders()
         snapshotsOut.resumeAll(now: now)
         continueHandover()

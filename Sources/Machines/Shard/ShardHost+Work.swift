@@ -38,6 +38,11 @@ extension ShardHost {
         case .leaderChanged(let group): partitions.leaderChanged(of: group)
         case .peerLost(let node):
             partitions.peerLost(node) { replicas.moment(in: $0) }
+            if Feature.release4.isEnabled(at: replicas.featureLevel), !partitions.groups.isEmpty,
+                !Mutant.plants(.dropNotTold)
+            {
+                ports.send([.lease(.dropped(partitions.groups))], to: node)
+            }
             partitions.resendFanout { [leaders = ports.leaders] in leaders.leader(of: RaftGroupID($0)) == node
             }
         case .pushed(let result, let group, let term):

@@ -1,5 +1,6 @@
 import Chat
 import Consensus
+import Health
 import PeerProtocol
 import Snapshots
 import Vocabulary
@@ -29,6 +30,7 @@ package struct ShardHost<Ports: ShardPorts> {
     var metadataHost: MetadataHost?
     var planning = Planning()
     var clockSurvey = ClockSurvey()
+    var health: ShardHealth
 
     /// Permanently removed replicas. A delayed or stale message must not recreate them (rules M2 and M3).
     var buried: [RaftGroupID: Set<ReplicaID>] = [:]
@@ -49,6 +51,7 @@ package struct ShardHost<Ports: ShardPorts> {
         self.ports = ports
         self.settings = settings
         startedAt = now
+        health = ShardHealth(status: HealthStatus(node: settings.node))
         running = RunningClock(now: now)
         raft = MultiRaft(node: settings.node, settings: settings.raft, generator: SeededGenerator(seed: seed))
         replicas = Replicas(ports: ports, now: now)
@@ -77,7 +80,10 @@ package struct ShardHost<Ports: ShardPorts> {
         case .work(let input): work.add(input, now: now)
         case .raft(let messages, let node): raft.receive(messages, from: node, now: running.now)
         case .heartbeat(let heartbeat, let node): raft.receive(heartbeat, from: node, now: running.now)
-        case .heartbeatAck(let ack, let node): raft.receive(ack, from: node, now: running.now)
+        case .heartbeatAck(let ack, let node):
+            health.heartbeats.acknowledged(round: ack.round, by: node, now: now)
+            raft.receive(ack, from: node, now: running.now)
+        case .health(let bytes, let node): receive(health: bytes, from: node)
         case .snapshot(let frame, let node): receive(frame, from: node)
         case .persisted(let sequence):
             raft.persisted(through: sequence)
@@ -100,6 +106,7 @@ package struct ShardHost<Ports: ShardPorts> {
         case .disk(let isLow, let isFull):
             raft.isDiskLow = isLow
             partitions.isDiskLow = isLow
+            ports.withHealth { $0.meters.diskSpace = isFull ? .full : isLow ? .low : .enough }
             updateInbox { $0.setDiskFull(isFull) }
         case .transfer(let group, let node): transferLeadership(of: group, to: node)
         case .rebalance(let group, let node): rebalance(group, to: node)

@@ -14,6 +14,8 @@ package enum ShardInput: Sendable {
     indirect case heartbeat(PairHeartbeat, from: NodeID)
     indirect case heartbeatAck(PairHeartbeatAck, from: NodeID)
     indirect case snapshot(SnapshotFrame, from: NodeID)
+    /// An encoded `HealthFrame`.
+    indirect case health([UInt8], from: NodeID)
     /// Everything handed to the log up to this batch is on disk.
     case persisted(sequence: UInt64)
     /// The committed metadata changed.

@@ -1,5 +1,6 @@
 import Chat
 import Consensus
+import Health
 import PeerProtocol
 import Vocabulary
 
@@ -9,12 +10,14 @@ package struct ShardPlan: Sendable {
     enum Question: Sendable {
         case replicas(Planning.Round, RaftStatus)
         case leaders(LeaderBalance, LeaderHints)
+        case health(Triage)
     }
 
     package struct Result: Sendable {
         enum Answer: Sendable {
             case replicas(Planning.Round, [MetadataCommand])
             case leaders(LeaderBalance, [Coordinator.Transfer])
+            case health(Triage.Result)
         }
 
         var answer: Answer
@@ -26,6 +29,7 @@ package struct ShardPlan: Sendable {
 
     package func compute() -> Result {
         switch question {
+        case .health(let triage): return Result(answer: .health(triage.decide()))
         case .replicas(let round, let status):
             return Result(answer: .replicas(round, commands(round, status)))
         case .leaders(let seen, let hints):
@@ -33,7 +37,8 @@ package struct ShardPlan: Sendable {
                 hints.leader(of: RaftGroupID(PartitionID($0)))
             }
             let transfers = coordinator.leaderTransfers(
-                state: state, leaders: leaders, liveness: seen.liveness, unfit: seen.unfit)
+                state: state, leaders: leaders, liveness: seen.liveness, unfit: seen.unfit,
+                favoured: seen.favoured)
             return Result(answer: .leaders(seen, transfers))
         }
     }

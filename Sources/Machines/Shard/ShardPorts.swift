@@ -1,6 +1,7 @@
 import Chat
 import Codec
 import Consensus
+import Health
 import Model
 import PeerFrames
 import PeerProtocol
@@ -78,6 +79,14 @@ package protocol ShardPorts: AnyObject {
     /// Reports `.filesCopied`. Called again until then.
     func copyFiles(of partition: PartitionID, to replicas: [Replica])
     func secretBytes(count: Int) -> [UInt8]
+
+    // MARK: Health
+
+    /// All shards of a node share it.
+    func withHealth<Result>(_ body: (inout NodeHealth) -> Result) -> Result
+    var links: [NodeID: LinkStatus] { get }
+    /// The CPU time that this shard's event loop has used.
+    var cpuMilliseconds: UInt64 { get }
 
     // MARK: Time
 

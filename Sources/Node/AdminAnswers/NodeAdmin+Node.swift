@@ -165,9 +165,10 @@ extension NodeAdmin {
         }
         metrics.replicationLag.set(lag.max() ?? 0)
         let metadata = running.state.metadata
-        let alive = Set(running.gossip.members.filter { $0.status.isPresent }.map(\.record.node))
+        let condition = ClusterCondition(of: running, metadata, clock: clock)
+        let alive = condition.alive
         metrics.partitionsBelowReplicationFactor.set(metadata.underReplicated(alive: alive).count)
-        metrics.partitionsUnavailable.set(metadata.unavailable(alive: alive).count)
+        metrics.partitionsUnavailable.set(condition.unavailable)
         let tolerance = FaultTolerance(metadata, metadataGroup: running.state.metadataGroup, alive: alive)
         metrics.survivableNodeFailures.set(tolerance.nodes)
         metrics.survivesZoneLoss.replace(tolerance.zones.mapValues { $0 ? 1 : 0 })
@@ -199,7 +200,7 @@ extension NodeAdmin {
         metrics.storeOperations.replace(running.store.counts.requested)
         metrics.databaseOperations.replace(running.store.counts.ofDatabase)
         setGossip(running.gossip.counters)
-        return metrics.text
+        return metrics.text + condition.metrics(of: running).text
     }
 
     private func setGossip(_ counters: MembershipCounters) {

@@ -1,6 +1,7 @@
 import Admin
 import Chat
 import Consensus
+import Health
 import Logging
 import NIOConcurrencyHelpers
 import Observability
@@ -73,8 +74,8 @@ final class NodeAdmin: AdminSource {
             throw .unavailable("this node has not joined a cluster yet")
         }
         let gossip = Dictionary(running.gossip.members.map { ($0.record.node, $0) }) { first, _ in first }
-        let alive = Set(gossip.filter { $0.value.status.isPresent }.keys).union([running.node])
-        let leaders = leaderCounts(running)
+        let condition = ClusterCondition(of: running, metadata, clock: clock)
+        let (alive, leaders) = (condition.alive, condition.leaders)
         let replicas = metadata.replicaCounts()
         let (boots, fenced) = (running.ports.transport.bootEpochs, running.ports.transport.fencedStarts)
         var cluster = ClusterView(
@@ -82,7 +83,7 @@ final class NodeAdmin: AdminSource {
             replicationFactor: metadata.replicationFactor, partitionCount: metadata.partitionCount,
             featureLevel: Int(metadata.featureLevel), answeredBy: running.node.description,
             underReplicated: metadata.underReplicated(alive: alive).count,
-            unavailable: metadata.unavailable(alive: alive).count, moves: await moves(metadata, running),
+            unavailable: condition.unavailable, moves: await moves(metadata, running),
             members: metadata.membersByNumber.map { member in
                 var member = view(
                     member, isSelf: member.node == running.node, gossip: gossip[member.node],
@@ -91,6 +92,9 @@ final class NodeAdmin: AdminSource {
                 member.bootEpoch = node.flatMap { boots[$0] }
                 member.fenced = node.flatMap { fenced[$0] }.map {
                     FencedView(bootEpoch: $0.bootEpoch, reason: $0.reason)
+                }
+                member.setAside = node.flatMap { condition.health.setAside[$0] }.map {
+                    SetAsideView(servesClients: $0.servesClients)
                 }
                 return member
             },
@@ -103,7 +107,15 @@ final class NodeAdmin: AdminSource {
         let tolerance = FaultTolerance(metadata, metadataGroup: running.state.metadataGroup, alive: alive)
         cluster.survives = SurvivesView(nodes: tolerance.nodes, zones: tolerance.zones)
         cluster.replicasWanted = metadata.replicasWanted
-        if metadata.isRestoring {
+        cluster.outage = condition.isOutage
+        cluster.healing = metadata.leaderPolicy.isHealing
+        cluster.preferredZone = metadata.leaderPolicy.preferredZone
+        cluster.faults = condition.faults.map { fault, summary in
+            FaultView(
+                kind: fault.kind.rawValue, node: fault.node.description,
+                peers: fault.peers.map(\.description), summary: summary)
+        }
+        if metadata.isRestoring || running.state.isRecovering {
             cluster.restore =
                 restoreStatus.withLockedValue { $0 }
                 ?? "a restore is under way; /readyz on the node that began it shows the progress"
@@ -118,12 +130,6 @@ final class NodeAdmin: AdminSource {
             )
         }
         return metadata
-    }
-
-    private func leaderCounts(_ running: RunningNode) -> [NodeID: Int] {
-        running.ports.leaders.all().reduce(into: [:]) { counts, entry in
-            if entry.key != .metadata { counts[entry.value, default: 0] += 1 }
-        }
     }
 
     private func moves(_ metadata: ClusterMetadata, _ running: RunningNode) async -> [MoveView] {

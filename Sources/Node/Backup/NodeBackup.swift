@@ -38,7 +38,7 @@ struct NodeBackup: BackupSource {
     // MARK: Where everything stands
 
     func overview() async throws(AdminRefusal) -> BackupOverview {
-        guard running.state.metadata.isReadyForClients else {
+        guard running.state.metadata.isReadyForClients, !running.state.isRecovering else {
             throw .unavailable("the cluster is not ready yet")
         }
         guard await FeatureSwitch(state: running.state, ports: running.ports).enable(.release2) else {

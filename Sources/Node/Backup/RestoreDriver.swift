@@ -27,6 +27,7 @@ struct RestoreDriver: Sendable {
     let logger: Logger
 
     private var partitionCount: Int { running.state.partitionCount }
+    private var steps: RestoreSteps { RestoreSteps(running: running) }
 
     /// Returns when the restore has finished, or at once if there is none.
     func run() async throws {
@@ -68,7 +69,7 @@ struct RestoreDriver: Sendable {
                 try await convert(backup, &plan)
             }
         }
-        try await forAllPartitions { _ = try await perform(.finish, in: $0) }
+        try await steps.finish()
         try await apply(RestorePlan.commands(in: directory))
         while running.state.metadata.isRestoring {
             running.ports.proposeMetadata(MetadataCommand.setRestoring(false).encoded())
@@ -108,7 +109,9 @@ struct RestoreDriver: Sendable {
     }
 
     private func send(_ batches: [(PartitionID, [StatePair])]) async throws {
-        try await batches.forEach(atOnce: Self.requestsAtOnce) { _ = try await perform(.rows($1), in: $0) }
+        try await batches.forEach(atOnce: Self.requestsAtOnce) {
+            _ = try await steps.perform(.rows($1), in: $0)
+        }
     }
 
     private func store(_ media: [BackupManifest.Media], from folder: BackupFolder, toBucket: Bool)
@@ -138,23 +141,10 @@ struct RestoreDriver: Sendable {
             status.withLockedValue {
                 $0 = "restoring: the backup is loaded; step \(number + 1) of \(Restoration.stages.count)"
             }
-            try await forAllPartitions { try await convert($0, stage, settings) }
+            try await steps.convert(stage, settings)
         }
         plan.stage = RestoreStage.finished.rawValue
         try plan.write(to: directory)
-    }
-
-    private func convert(_ partition: PartitionID, _ stage: RestoreStage, _ settings: RestoreSettings)
-        async throws
-    {
-        var cursor: RestoreCursor?
-        repeat {
-            let progress = try await perform(.convert(stage, from: cursor, settings), in: partition)
-            let count = partitionCount
-            try await Dictionary(grouping: progress.updates) { PartitionID.of($0.user, count: count) }
-                .forEach(atOnce: Self.requestsAtOnce) { _ = try await perform(.inbox($1), in: $0) }
-            cursor = progress.next
-        } while cursor != nil
     }
 
     /// Each command has an audit entry, which makes it idempotent.
@@ -169,24 +159,6 @@ struct RestoreDriver: Sendable {
         let result = await running.clusterAccess.perform(.admin(.write(command.change, command.audit)))
         // What is gone already needs no second removal.
         if case .refused(let refusal) = result, refusal.code != .notFound { throw refusal }
-    }
-
-    private func forAllPartitions(_ body: @escaping @Sendable (PartitionID) async throws -> Void) async throws
-    {
-        try await (0..<UInt32(partitionCount)).forEach(atOnce: Self.requestsAtOnce) {
-            try await body(PartitionID($0))
-        }
-    }
-
-    /// Repeats a step while its partition is overloaded or between leaders.
-    private func perform(_ step: RestoreStep, in partition: PartitionID) async throws -> RestoreProgress {
-        let deadline = ContinuousClock.now + .seconds(30)
-        while true {
-            let result = await running.clusterAccess.perform(.restore(partition, step))
-            if case .restored(let progress) = result { return progress }
-            guard .now < deadline else { throw result.failure }
-            try await Task.sleep(for: .milliseconds(100))
-        }
     }
 }
 

@@ -34,6 +34,7 @@ package actor MembershipShell {
     private var timer: RepeatedTask?
     private var roundTrips: [NodeID: Double] = [:]
     private var reportedRoundTrip: UInt64 = 0
+    private var withoutUDP: Set<NodeID> = []
     /// The latest ping of the current probe. Its time is more precise than the machine's ticks.
     private var pinged: (sequence: UInt32, at: NIODeadline)?
 
@@ -199,7 +200,8 @@ package actor MembershipShell {
     /// Updates the view in place: copying every member after each datagram would be too slow in a large cluster.
     private func publish(_ record: MemberRecord) {
         let roundTrip = record.node == machine.own.node ? 0 : roundTrips[record.node]
-        let member = MemberView(record: record, roundTripMilliseconds: roundTrip)
+        var member = MemberView(record: record, roundTripMilliseconds: roundTrip)
+        member.isUDPFailing = withoutUDP.contains(record.node)
         view.withLockedValue { $0.set(member) }
     }
 
@@ -210,6 +212,11 @@ package actor MembershipShell {
             view.withLockedValue { $0.members.removeAll { machine.record(of: $0.record.node) == nil } }
         }
         publish(machine.own)
+        let before = withoutUDP
+        withoutUDP = machine.membersWithoutUDP
+        for node in before.symmetricDifference(withoutUDP) {
+            if let record = machine.record(of: node) { publish(record) }
+        }
         let counters = MembershipCounters(
             machine: machine.counters, socket: socket?.counters ?? GossipSocketCounters(),
             localHealthMultiplier: machine.localHealthMultiplier)

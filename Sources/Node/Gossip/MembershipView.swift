@@ -8,6 +8,8 @@ package struct MemberView: Hashable, Sendable {
     package var record: MemberRecord
     /// The smoothed round trip of direct probes; `nil` before the first, 0 for this node.
     package var roundTripMilliseconds: Double?
+    /// It is alive, but does not respond to this node over UDP.
+    package var isUDPFailing = false
 
     package init(record: MemberRecord, roundTripMilliseconds: Double? = nil) {
         self.record = record

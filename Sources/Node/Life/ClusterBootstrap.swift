@@ -53,7 +53,7 @@ final class ClusterBootstrap: PeerTransportDelegate {
     /// The peer port is closed again on return.
     ///
     /// - Parameter onWait: called with what the node is waiting for.
-    func run(pool: NIOThreadPool, onWait: (String) -> Void) async throws -> Decision {
+    func run(onWait: (String) -> Void) async throws -> Decision {
         let address = configuration.listen.peer
         listener.setDelegate(self)
         try await ListeningSockets.open(address, key: "listen.peer") {
@@ -61,7 +61,7 @@ final class ClusterBootstrap: PeerTransportDelegate {
         }
         var logged = (reason: "", at: Tick.zero)
         while true {
-            let seeds = try await SeedResolver.expand(configuration.seeds, on: pool)
+            let seeds = try await SeedResolver.expand(configuration.seeds)
             let responses = await ask(seeds)
             let now = clock.tick()
             switch election.withLockedValue({ $0.finishRound(responses, now: now) }) {

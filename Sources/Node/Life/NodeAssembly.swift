@@ -127,10 +127,16 @@ final class NodeAssembly: Sendable {
         guard let running = running.withLockedValue({ $0 }) else { return }
         let restore = RestoreDriver(
             directory: directory, running: running, status: admin.restoreStatus, logger: logger)
+        let recovery = RecoveryDriver(
+            directory: directory, running: running, status: admin.restoreStatus, logger: logger)
         try await withThrowingTaskGroup(of: Void.self) { tasks in
             tasks.addTask { try await self.admin.sampleRates { self.directory.note(hasLeft: true) } }
             tasks.addTask {
+                try await HealthWatch(running: running, clock: self.clock, logger: self.logger).run()
+            }
+            tasks.addTask {
                 try await restore.run()
+                try await recovery.run()
                 try await IndexBuilder(
                     state: running.state, ports: running.ports, cluster: running.clusterAccess
                 ).run()
@@ -148,7 +154,7 @@ final class NodeAssembly: Sendable {
 
     private func start() async throws {
         pool.start()
-        let seeds = try await SeedResolver.expand(configuration.seeds, on: pool)
+        let seeds = try await SeedResolver.expand(configuration.seeds)
         let boot = NodeBoot(
             configuration: configuration, directory: directory, logger: logger,
             seeds: try await bootstrap() ?? seeds)
@@ -202,7 +208,7 @@ final class NodeAssembly: Sendable {
             configuration: configuration, expectedNodes: expected,
             keys: keys.withLockedValue { $0.keys.map(\.bytes) },
             security: security.peer, loop: loops[0], clock: clock, logger: logger
-        ).run(pool: pool) { reason in admin.joinProblem.withLockedValue { $0 = reason } }
+        ).run { reason in admin.joinProblem.withLockedValue { $0 = reason } }
         admin.joinProblem.withLockedValue { $0 = nil }
         if case .join(let members) = decision { return members }
         let cluster = try ClusterFormer.form(configuration, in: directory, expectNodes: expected)
@@ -225,6 +231,7 @@ final class NodeAssembly: Sendable {
         let (log, store) = (storage.log, storage.store)
         admin.isOpening.withLockedValue { $0 = false }
         let state = NodeState()
+        state.isRecovering = try PendingRecovery.read(in: directory) != nil
         let ports = NodePorts(
             node: node, state: state, transport: transport,
             sessions: SessionHub(bootEpoch: identity.bootEpoch), clock: clock, metrics: metrics)
@@ -244,7 +251,7 @@ final class NodeAssembly: Sendable {
         }
         try await restore(shards, storage, identity: identity)
         if state.metadata.members[node]?.state == .left { throw NodeFailure.removed }
-        let seeds = try await SeedResolver.expand(configuration.seeds, on: pool)
+        let seeds = try await SeedResolver.expand(configuration.seeds)
         let gossip = try await NodePeers(
             configuration: configuration, seeds: seeds, keys: keys.withLockedValue { $0 }, clock: clock,
             logger: logger,
@@ -256,15 +263,15 @@ final class NodeAssembly: Sendable {
             configuration: configuration, log: log, ports: ports, pool: pool, metrics: metrics,
             logger: logger,
             targets: { roster.alive().subtracting([node]).sorted() })
-        let readiness = Readiness(node: node, state: state, ports: ports, disk: disk)
         let origins = ClientOrigins(
             node: node, scheme: security.clientScheme, balancer: configuration.clientURL, clock: clock,
-            state: state, roster: roster)
+            state: state, roster: roster, health: { ports.healthStatus })
+        let readiness = Readiness(ports: ports, disk: disk, origins: origins, clock: clock)
         let responder = SurveyResponder(
             ports: ports, shards: shards, indexer: searchIndexer(ports, shards, store, disk), clock: clock,
             limits: configuration.limits)
         let clusterAccess = NodeClusterAccess(
-            cluster: cluster, ports: ports, state: state, hosts: hosts, ready: { readiness.isFormed },
+            cluster: cluster, ports: ports, state: state, hosts: hosts, ready: { state.isFormed },
             origins: origins,
             surveyor: Surveyor(responder: responder, ports: ports, roster: roster, loops: loops))
         let push = try await pushService(clusterAccess, ports: ports)
@@ -330,7 +337,7 @@ final class NodeAssembly: Sendable {
             node: node, configuration: configuration, state: state, ports: ports, log: log, store: store,
             readPool: pool, shards: shards, gateway: gateway, gossip: gossip, hosts: hosts,
             actions: actions,
-            readiness: readiness, disk: disk,
+            readiness: readiness, origins: origins, disk: disk,
             clusterAccess: clusterAccess, push: push, events: events, media: media)
     }
 

@@ -73,6 +73,7 @@ final class NodeLinks: PeerTransportDelegate {
             for index in snapshotShards(snapshot, count: count) {
                 inputs[index].append(.snapshot(snapshot, from: node))
             }
+        case .health(let bytes): inputs[0].append(.health(bytes, from: node))
         case .clock(let clock): ports.received(clock, from: node)
         default: ports.sort(frame, from: node, into: &inputs)
         }

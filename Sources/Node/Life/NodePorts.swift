@@ -1,4 +1,5 @@
 import Chat
+import Health
 import Model
 import NIOConcurrencyHelpers
 import NIOCore
@@ -28,6 +29,7 @@ package final class NodePorts: Sendable {
     let files = FileLedgers()
     let heartbeats = HeartbeatSplitter()
     let clocks: SharedClocks
+    let health: NIOLockedValueBox<NodeHealth>
     let transport: PeerTransport
     private let clock: NodeClock
     private let metrics: NodeMetrics
@@ -45,6 +47,7 @@ package final class NodePorts: Sendable {
         self.node = node
         self.state = state
         clocks = SharedClocks(node: node)
+        health = NIOLockedValueBox(NodeHealth(node: node, bootEpoch: transport.identity.bootEpoch))
         self.transport = transport
         self.sessions = sessions
     }
@@ -60,6 +63,9 @@ package final class NodePorts: Sendable {
         let shards = shards
         return shards[Int(group.raw) % shards.count]
     }
+
+    var healthStatus: HealthStatus { health.withLockedValue { $0.status } }
+    package var servesClients: Bool { healthStatus.servesClients }
 
     package func isReachable(_ peer: NodeID) -> Bool { peer == node || transport.isOpen(to: peer) }
 

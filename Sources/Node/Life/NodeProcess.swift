@@ -102,7 +102,7 @@ package enum NodeProcess {
                     // Closing may hang if the disk is stuck. Everything acknowledged is durable already.
                     Task {
                         try await Task.sleep(for: .seconds(5))
-                        _exit(0)
+                        ProcessLog.exit(.success)
                     }
                 }
             }

@@ -11,6 +11,7 @@ package final class NodeState: Sendable {
         var metadata = ClusterMetadata()
         var metadataGroup = Configuration.empty
         var isFormed = false
+        var isRecovering = false
         var service = Service.serving
         var drainDeadline: Tick?
         var groupsServing: Set<RaftGroupID> = []
@@ -23,7 +24,12 @@ package final class NodeState: Sendable {
     package var metadata: ClusterMetadata { values.withLockedValue { $0.metadata } }
     package var partitionCount: Int { values.withLockedValue { $0.metadata.partitionCount } }
     /// `ClusterMetadata.isReadyForClients`, without looking at every partition for every client.
-    var isFormed: Bool { values.withLockedValue { $0.isFormed } }
+    var isFormed: Bool { values.withLockedValue { $0.isFormed && !$0.isRecovering } }
+    /// `RecoveryDriver` has work to do.
+    var isRecovering: Bool {
+        get { values.withLockedValue { $0.isRecovering } }
+        set { values.withLockedValue { $0.isRecovering = newValue } }
+    }
     /// The key that signs the tokens of accounts.
     var accountKey: [UInt8]? { values.withLockedValue { $0.metadata.accountKey } }
     package var featureLevel: UInt32 { values.withLockedValue { $0.metadata.featureLevel } }
@@ -37,7 +43,7 @@ package final class NodeState: Sendable {
 
     /// Takes a newer metadata state.
     package func adopt(_ metadata: ClusterMetadata) {
-        let isFormed = isFormed || metadata.isReadyForClients
+        let isFormed = values.withLockedValue { $0.isFormed } || metadata.isReadyForClients
         values.withLockedValue { values in
             values.isFormed = isFormed
             if metadata.epoch >= values.metadata.epoch { values.metadata = metadata }

@@ -26,6 +26,7 @@ struct RunningNode: Sendable {
     let hosts: [NodeHostActor]
     let actions: OperatorActions
     let readiness: Readiness
+    let origins: ClientOrigins
     let disk: DiskWatch
     let clusterAccess: NodeClusterAccess
     /// `nil` if no push provider is configured.
@@ -52,41 +53,5 @@ struct RunningNode: Sendable {
         return await withCheckedContinuation { continuation in
             mailbox.post(.readMetadata { continuation.resume(returning: $0) })
         }
-    }
-}
-
-/// Whether clients should use this node, and the reasons if not.
-final class Readiness: Sendable {
-    private let state: NodeState
-    private let ports: NodePorts
-    private let node: NodeID
-    private let disk: DiskWatch
-
-    init(node: NodeID, state: NodeState, ports: NodePorts, disk: DiskWatch) {
-        self.disk = disk
-        self.node = node
-        self.state = state
-        self.ports = ports
-    }
-
-    /// Whether the cluster can serve clients: every partition has been assigned to nodes.
-    var isFormed: Bool { state.isFormed }
-
-    /// Empty when ready.
-    ///
-    /// - Parameter restoring: the progress of a restore that this node runs.
-    func reasons(restoring: String? = nil) -> [String] {
-        var reasons: [String] = []
-        let metadata = state.metadata
-        guard metadata.formation != nil else { return ["joining the cluster"] }
-        if metadata.members[node]?.state == .joining { reasons.append("joining the cluster") }
-        if let progress = metadata.formationProgress { reasons.append(restoring ?? progress) }
-        if let reason = disk.reason { reasons.append(reason) }
-        if state.service != .serving { reasons.append("\(state.service)") }
-        let leaders = ports.leaders.all()
-        let held = metadata.replicas(on: node).map(\.group)
-        let leaderless = held.filter { leaders[$0] == nil }.count
-        if leaderless > 0 { reasons.append("\(leaderless) partitions held here have no leader yet") }
-        return reasons
     }
 }

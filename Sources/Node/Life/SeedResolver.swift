@@ -1,36 +1,26 @@
-import Glibc
-import NIOPosix
+import NIOCore
 import NodeConfig
 import PeerTransport
 
 /// Expands a seed whose name stands for several nodes, such as a headless Kubernetes service or a scaled Compose service.
 enum SeedResolver {
     /// A name with at most one address stays a name, because its address may change.
-    static func expand(_ seeds: [HostPort], on pool: NIOThreadPool) async throws -> [PeerAddress] {
-        try await pool.runIfActive {
-            seeds.flatMap { seed in
-                // One family only: the others are further addresses of the same nodes.
-                let hosts = [AF_INET, AF_INET6].lazy.map { addresses(of: seed.host, family: $0) }
-                let found = hosts.first { !$0.isEmpty } ?? []
-                return (found.count > 1 ? found : [seed.host]).map { PeerAddress(host: $0, port: seed.port) }
-            }
+    static func expand(_ seeds: [HostPort]) async throws -> [PeerAddress] {
+        let found = await withTaskGroup(of: (String, [String]).self) { tasks in
+            for host in Set(seeds.map { $0.host }) { tasks.addTask { (host, await addresses(of: host)) } }
+            return await tasks.reduce(into: [String: [String]]()) { $0[$1.0] = $1.1 }
+        }
+        try Task.checkCancellation()
+        return seeds.flatMap { seed -> [PeerAddress] in
+            let hosts = found[seed.host] ?? []
+            return (hosts.count > 1 ? hosts : [seed.host]).map { PeerAddress(host: $0, port: seed.port) }
         }
     }
 
-    private static func addresses(of host: String, family: Int32) -> [String] {
-        var hints = addrinfo()
-        hints.ai_family = family
-        hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
-        var list: UnsafeMutablePointer<addrinfo>?
-        guard getaddrinfo(host, nil, &hints, &list) == 0, let first = list else { return [] }
-        defer { freeaddrinfo(first) }
-        let texts = sequence(first: first.pointee) { $0.ai_next?.pointee }.compactMap { entry -> String? in
-            var text = [CChar](repeating: 0, count: Int(NI_MAXHOST))
-            let status = getnameinfo(
-                entry.ai_addr, entry.ai_addrlen, &text, socklen_t(text.count), nil, 0, NI_NUMERICHOST)
-            guard status == 0 else { return nil }
-            return String(decoding: text.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
-        }
-        return Set(texts).sorted()
+    /// One family only: the others are further addresses of the same nodes.
+    private static func addresses(of host: String) async -> [String] {
+        let all = await AddressBook.shared.currentAddresses(of: host)
+        let version4 = all.filter { $0.protocol == .inet }
+        return Set((version4.isEmpty ? all : version4).compactMap { $0.ipAddress }).sorted()
     }
 }

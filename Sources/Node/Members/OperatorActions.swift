@@ -91,6 +91,8 @@ final class OperatorActions: Sendable {
             if let reason = state.metadata.refusalToDrain(node, alive: alive()) { throw .refused(reason) }
             startDraining()
         case .undrain: try await undrain()
+        case .preferZone(let zone): try await prefer(zone)
+        case .setHealing(let isHealing): try await changePolicy(.setHealing(isHealing))
         case .leave: try await leave(node)
         case .decommission(let id): try await leave(try member(id))
         case .replace(let id): try await replace(try member(id))
@@ -105,6 +107,29 @@ final class OperatorActions: Sendable {
             throw .notFound("there is no member \(id)")
         }
         return node
+    }
+
+    // MARK: Leaders
+
+    private func prefer(_ zone: String?) async throws(AdminRefusal) {
+        let zones = Set(state.metadata.present.filter { !$0.isGateway }.compactMap(\.profile.zone)).sorted()
+        if let zone, !zones.contains(zone) {
+            let advice =
+                zones.isEmpty
+                ? "set node.zone on the nodes first" : "the zones are \(zones.joined(separator: ", "))"
+            throw .notFound("no node with replicas is in the zone '\(zone.prefix(64))'; \(advice)")
+        }
+        try await changePolicy(.preferZone(zone))
+    }
+
+    private func changePolicy(_ command: MetadataCommand) async throws(AdminRefusal) {
+        guard Feature.release6.isEnabled(at: state.metadata.featureMax) else {
+            throw .unavailable("some nodes of this cluster have not been upgraded yet; upgrade them first")
+        }
+        if !Feature.release6.isEnabled(at: state.featureLevel) {
+            try await commit(.raiseFeatureLevel(Feature.release6.level))
+        }
+        try await commit(command)
     }
 
     // MARK: Draining

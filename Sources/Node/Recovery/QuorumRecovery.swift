@@ -77,6 +77,9 @@ package enum QuorumRecovery {
         // that do not exist, which has no effect.
         record.add(plan)
         try record.write(file: path + "/" + RecoveryRecord.fileName)
+        if let step = plan.steps.first(where: { $0.group != RaftGroupID.metadata.raw }) {
+            try PendingRecovery(id: step.newReplica, hopeless: plan.hopeless).write(to: directory)
+        }
         guard !items.isEmpty else { return 0 }
         let log = try WriteAheadLog.open(
             directory: directory.walPath, cluster: cluster, node: node, options: options

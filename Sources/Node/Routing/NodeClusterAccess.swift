@@ -10,7 +10,7 @@ import Vocabulary
 /// Passes operations from the client port to the `NodeHostActor` of the same event loop.
 package final class NodeClusterAccess: ClusterAccess {
     package let nodeID: NodeID
-    package let clusterID: ClusterID
+    private let cluster: ClusterID
     private let ports: NodePorts
     private let state: NodeState
     let hosts: [NodeHostActor]
@@ -25,13 +25,20 @@ package final class NodeClusterAccess: ClusterAccess {
         origins: ClientOrigins, surveyor: Surveyor
     ) {
         nodeID = ports.node
-        clusterID = cluster
+        self.cluster = cluster
         self.ports = ports
         self.state = state
         self.hosts = hosts
         self.ready = ready
         self.origins = origins
         self.surveyor = surveyor
+    }
+
+    /// Clients notice by it that data was lost, so a recovery changes it as a restore does.
+    package var clusterID: ClusterID {
+        var id = cluster
+        id.raw.low ^= state.metadata.losses.last?.epoch.raw ?? 0
+        return id
     }
 
     package var clusterName: String? { state.metadata.formation?.name }

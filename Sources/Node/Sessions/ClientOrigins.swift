@@ -1,4 +1,5 @@
 import Consensus
+import Health
 import NIOConcurrencyHelpers
 import PeerProtocol
 import Vocabulary
@@ -10,7 +11,6 @@ final class ClientOrigins: Sendable {
     private struct Made {
         var at = Tick.zero
         var all: [String] = []
-        var others: [String] = []
     }
 
     private static let freshMilliseconds: UInt64 = 500
@@ -21,6 +21,7 @@ final class ClientOrigins: Sendable {
     private let clock: NodeClock
     private let state: NodeState
     private let roster: MemberRoster
+    private let health: @Sendable () -> HealthStatus
     private let made = NIOLockedValueBox(Made())
 
     /// - Parameters:
@@ -28,7 +29,7 @@ final class ClientOrigins: Sendable {
     ///   - balancer: `advertise.client_url`.
     init(
         node: NodeID, scheme: String, balancer: String?, clock: NodeClock, state: NodeState,
-        roster: MemberRoster
+        roster: MemberRoster, health: @escaping @Sendable () -> HealthStatus
     ) {
         self.node = node
         self.scheme = scheme
@@ -36,13 +37,31 @@ final class ClientOrigins: Sendable {
         self.clock = clock
         self.state = state
         self.roster = roster
+        self.health = health
     }
 
     /// Addresses such as `http://host:port`.
     var all: [String] { balancer.map { [$0] } ?? current().all }
 
     /// Where this node's clients can connect when it goes out of service.
-    var others: [String] { balancer.map { [$0] } ?? current().others }
+    var others: [String] {
+        if let balancer { return [balancer] }
+        let nodes = Set(health().destinations(among: accepting, in: state.metadata))
+        return roster.members.filter { nodes.contains($0.record.node) }.map {
+            "\(scheme)://\($0.record.addresses.client)"
+        }
+    }
+
+    /// The other members that may be able to serve clients.
+    var alternatives: [NodeID] { health().alternatives(among: accepting, in: state.metadata) }
+
+    /// On a node that is cut off, gossip holds all others dead.
+    private var accepting: [NodeID] {
+        let isCutOff = health().isCutOff
+        return roster.members.filter {
+            !$0.record.addresses.client.isEmpty && (isCutOff || $0.status == .alive)
+        }.map(\.record.node)
+    }
 
     private func current() -> Made {
         let now = clock.tick()
@@ -61,7 +80,6 @@ final class ClientOrigins: Sendable {
             let accepts = isOwn ? state.service == .serving : members[id]?.state == .up
             guard accepts, isOwn || member.status == .alive, !address.isEmpty else { continue }
             made.all.append("\(scheme)://\(address)")
-            if !isOwn { made.others.append("\(scheme)://\(address)") }
         }
         return made
     }

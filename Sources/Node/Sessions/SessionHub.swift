@@ -27,6 +27,8 @@ package final class SessionHub: Sendable {
 
     package var count: Int { state.withLockedValue { $0.sessions.count } }
 
+    var registrations: [SessionRegistration] { Array(state.withLockedValue { $0.sessions }.values) }
+
     package func attach(_ registration: SessionRegistration) {
         state.withLockedValue { $0.sessions[registration.session.number] = registration }
     }

@@ -3,8 +3,10 @@ import Codec
 import Consensus
 import Dispatch
 import Gateway
+import Health
 import Logging
 import Model
+import NIOConcurrencyHelpers
 import NIOCore
 import Observability
 import PeerFrames
@@ -228,6 +230,15 @@ final class NodeShardPorts: ShardPorts {
     }
 
     func secretBytes(count: Int) -> [UInt8] { (0..<count).map { _ in .random(in: .min ... .max) } }
+
+    // MARK: Health
+
+    func withHealth<Result>(_ body: (inout NodeHealth) -> Result) -> Result {
+        node.health.withLockedValue(body)
+    }
+
+    var links: [NodeID: LinkStatus] { node.links(to: parts.roster.members) }
+    var cpuMilliseconds: UInt64 { threadCPUMicroseconds() / 1_000 }
 
     // MARK: Time
 

@@ -57,8 +57,7 @@ package struct StorageEnding: Sendable {
     }
 
     private func end(_ failure: NodeFailure) -> Never {
-        StandardStream.error.write("martlet: \(failure)\n")
-        _exit(failure.exit.rawValue)
+        ProcessLog.exit(failure.exit, message: "martlet: \(failure)")
     }
 }
 

@@ -49,6 +49,24 @@ struct RestorationTests {
         #expect(lost.flatMap { reader.message($0.messageID, for: ann) } == nil)
     }
 
+    @Test func eachRecoveryCountsOnceAlsoAfterARestore() {
+        let new = restored(rows())
+        #expect(new.recover(id: 7) == RestoreNumber(2))
+        #expect(sent(new.send(ann, to: .user(bob), "new"))?.messageID.restore == RestoreNumber(2))
+        new.rest()
+        // Another survivor comes late.
+        let before = new.partitions.map(\.store.content)
+        #expect(new.recover(id: 7) == RestoreNumber(2))
+        #expect(new.partitions.map(\.store.content) == before)
+        #expect(new.recover(id: 8) == RestoreNumber(3))
+    }
+
+    @Test func aRecoveryKeepsTheRowsOfConversationsThatItCannotReach() {
+        #expect(cluster.index(of: annBob) != cluster.index(of: bob))
+        #expect(cluster.recover(id: 7, without: cluster.index(of: annBob)) == RestoreNumber(1))
+        #expect(row(of: bob, in: cluster)?.head == Seq(3))
+    }
+
     @Test func aUsersRowsThatWereReadLaterFollowTheConversation() {
         let early = rows()
         for number in 4...6 { _ = cluster.send(ann, to: .user(bob), "\(number)") }

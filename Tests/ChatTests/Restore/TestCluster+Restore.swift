@@ -60,4 +60,32 @@ extension TestCluster {
         for partition in all { _ = perform(.finish, in: partition) }
         settle()
     }
+
+    /// Finishes a recovery, as `RecoveryDriver` does. Returns the new restore number.
+    func recover(id: UInt64, without hopeless: Int? = nil) -> RestoreNumber {
+        let count = partitions.count
+        func perform(_ step: RestoreStep, in partition: Int) -> RestoreProgress {
+            guard partition != hopeless,
+                case .restored(let progress)? = call(.restore(PartitionID(UInt32(partition)), step))
+            else { return RestoreProgress() }
+            return progress
+        }
+        let number = (0..<count).compactMap { perform(.beginRecovery(id: id), in: $0).number }.max() ?? .none
+        let settings = RestoreSettings(number: number, begun: now.wall)
+        for stage in Restoration.stagesOfRecovery(hasAllPartitions: hopeless == nil) {
+            for partition in 0..<count {
+                var cursor: RestoreCursor?
+                repeat {
+                    let progress = perform(.convert(stage, from: cursor, settings), in: partition)
+                    for update in progress.updates {
+                        _ = perform(.inbox([update]), in: index(of: update.user))
+                    }
+                    cursor = progress.next
+                } while cursor != nil
+            }
+        }
+        for partition in 0..<count { _ = perform(.finish, in: partition) }
+        settle()
+        return number
+    }
 }

@@ -320,20 +320,30 @@ final class ChatChecker {
 
     /// What a device still lacks; nothing when its screen is the log and it knows every receipt it must know.
     func lacks(_ viewer: Viewer) -> String? {
+        if let missing = missingMessage(of: viewer) { return missing }
+        for (id, known) in ledger.conversations.sorted(by: { $0.key < $1.key })
+        where known.visible(to: viewer.user) != nil {
+            let screen = screens[viewer.number]?[id]
+            if viewer.isLate && screen?.isStarted != true { continue }
+            if !viewer.isLate, let missing = lacksStatus(viewer, id, known, screen) { return missing }
+            if let wrong = showsWrongly(viewer, known, screen) { return "\(wrong) of \(id)" }
+        }
+        return nil
+    }
+
+    /// - Parameter heads: only messages up to these count.
+    func missingMessage(of viewer: Viewer, through heads: [ConversationID: UInt64]? = nil) -> String? {
         for (id, known) in ledger.conversations.sorted(by: { $0.key < $1.key }) {
             guard let visible = known.visible(to: viewer.user) else { continue }
             let screen = screens[viewer.number]?[id]
             if viewer.isLate && screen?.isStarted != true { continue }
             let from = max((screen?.shown ?? 0) + 1, visible.lowerBound)
-            if from <= visible.upperBound,
-                let missing = (from...visible.upperBound).first(where: {
-                    !isOwn(known.message(Seq($0)), viewer)
-                })
+            let last = min(visible.upperBound, heads.map { $0[id] ?? 0 } ?? .max)
+            if from <= last,
+                let missing = (from...last).first(where: { !isOwn(known.message(Seq($0)), viewer) })
             {
                 return "lacks \(missing) of \(visible) of \(id)"
             }
-            if !viewer.isLate, let missing = lacksStatus(viewer, id, known, screen) { return missing }
-            if let wrong = showsWrongly(viewer, known, screen) { return "\(wrong) of \(id)" }
         }
         return nil
     }
@@ -362,7 +372,7 @@ final class ChatChecker {
         return nil
     }
 
-    /// V4: a user's rows are what the conversations are.
+    /// C4: a user's rows are what the conversations are.
     func differs(_ rows: [InboxRow], of user: UserID) -> String? {
         let byID = Dictionary(rows.map { ($0.conversation, $0) }) { first, _ in first }
         if byID.count != rows.count { return "a conversation is listed twice" }

@@ -60,7 +60,7 @@ extension ChatLedger {
             isBlocked ? everSet.contains(block) : everLifted.contains(block) || !everSet.contains(block)
         }
 
-        /// V4: what a direct conversation still does not know, or knows wrongly.
+        /// C4: what a direct conversation still does not know, or knows wrongly.
         func differs(_ id: ConversationID, of pair: [UserID]) -> String? {
             for (user, peer) in zip(pair, pair.reversed()) {
                 let flags = known[id]?[user] ?? MemberFlags()

@@ -1,5 +1,6 @@
 import Chat
 import ClientSession
+import Health
 import Model
 import PeerFrames
 import Shard
@@ -137,6 +138,7 @@ final class ChatShell {
 extension ChatShell: HostView {
     func leader(of group: RaftGroupID) -> NodeID? { host.leaders.leader(of: group) }
     func isReachable(_ peer: NodeID) -> Bool { peer == node || reachable.contains(peer) }
+    var servesClients: Bool { host.health.status.servesClients }
     var featureLevel: UInt32 { now.featureLevel }
     func withUsers<Result>(_ body: (inout UserMemory) -> Result) -> Result { body(&users) }
     func withLeases<Result>(_ body: (inout LeaseHolder) -> Result) -> Result { body(&leases) }

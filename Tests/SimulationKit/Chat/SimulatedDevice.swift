@@ -84,6 +84,9 @@ struct SimulatedDevice {
     var wasSynced = false
     var heardAt: UInt64 = 0
     var pingedAt: UInt64 = 0
+    /// In the liveness phase: when it last had a connection that was in step, and where it connects next.
+    var syncedAt: UInt64 = 0
+    var nextHosts: [Int] = []
     /// When it connects again.
     var reconnectAt: UInt64 = 0
     /// The last one it was given.
@@ -176,6 +179,8 @@ struct ChatPlan {
     /// It leaves its imports to their groups.
     var keepsImports = false
     var hasIndexes = false
+    /// How long an operation waits for its leader.
+    var holdMilliseconds = Limits().sendHoldMilliseconds
     /// Devices create invite links and join with them.
     var usesLinks = false
     /// Leaders send outgoing events to an unreliable receiver.
@@ -197,6 +202,7 @@ struct ChatPlan {
         var limits = Limits()
         limits.fanoutDirectMax = directMax
         limits.missedRowsMax = 4
+        limits.sendHoldMilliseconds = holdMilliseconds
         limits.retentionMilliseconds = retention
         return limits
     }

@@ -198,7 +198,7 @@ extension Simulation {
 
     // MARK: The end
 
-    /// What the chat side still lacks at the end: V2, V4, and every screen as the log.
+    /// What the chat side still lacks at the end: C2, C4, and every screen as the log.
     func whatIsMissingInChat() -> String? {
         for device in chat.devices where !device.isGone {
             let name = "\(device.viewer.user)/\(device.viewer.device)"

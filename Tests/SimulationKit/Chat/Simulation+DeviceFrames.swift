@@ -37,6 +37,7 @@ extension Simulation {
             chat.devices[number].lastMessage[message.conversation] = object.text("message_id").map {
                 (message.seq, $0)
             }
+        case "draining": redirected(number, object)
         case "gone": chat.checker.gone(object, to: viewer, on: id)
         case "typing": chat.checker.typing(object, to: viewer, at: now)
         case "call": toldOfCall(object, number, on: id)

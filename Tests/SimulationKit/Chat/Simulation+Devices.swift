@@ -20,6 +20,7 @@ extension Simulation {
         schedule(
             .chat(.act(device: number)),
             after: UInt64.random(in: pace / 4...pace * 2, using: &chat.devices[number].random))
+        if liveness != nil { return keepChatting(number) }
         guard let id = chat.devices[number].connection else {
             guard now >= chat.devices[number].reconnectAt || isEnding else { return }
             return connect(
@@ -155,7 +156,7 @@ extension Simulation {
     }
 
     /// Under the same id: what a lost connection carried, and what was refused for the moment.
-    private func repeatSends(_ number: Int, on id: UInt64) {
+    func repeatSends(_ number: Int, on id: UInt64) {
         for place in chat.devices[number].sends.indices {
             let send = chat.devices[number].sends[place]
             if send.lastConnection != id || send.retryAt.map({ $0 <= now }) ?? false {

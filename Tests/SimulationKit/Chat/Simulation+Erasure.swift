@@ -27,7 +27,7 @@ extension Simulation {
                     let view = node.store.view(group: group, generation: replica.generation)
                     let pairs = view.pairs(
                         from: [], to: [UInt8](repeating: 0xFF, count: 8), limit: .max, reverse: false)
-                    for pair in pairs where traces.contains(where: { pair.value.firstRange(of: $0) != nil }) {
+                    for pair in pairs where traces.contains(where: { pair.value.includes($0) }) {
                         checker.fail(
                             "node \(node.number) has in \(group), at \(pair.key.prefix(40)), what \(user) wrote"
                         )
@@ -42,5 +42,17 @@ extension Simulation {
 extension ChatChecker {
     func acknowledgedErasure(of user: UserID) {
         if !ledger.isErased(user) { fail("the end of \(user) was acknowledged and is not in the log") }
+    }
+}
+
+extension [UInt8] {
+    /// The standard library's generic search would take a twelfth of a simulation's time.
+    fileprivate func includes(_ part: [UInt8]) -> Bool {
+        count >= part.count
+            && withUnsafeBytes { bytes in
+                (0...count - part.count).contains { start in
+                    bytes[start] == part[0] && bytes[start..<start + part.count].elementsEqual(part)
+                }
+            }
     }
 }

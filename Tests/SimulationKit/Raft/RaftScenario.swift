@@ -139,7 +139,7 @@ extension ScriptedCluster {
         guard begin(with: 1) else { return false }
         cut = [[2, 1], [3, 1]]
         if !run(20_000, until: { leads(2) || leads(3) }) {
-            checker.fail("1 hears nobody and leads on: two voters could commit and do not (V1)")
+            checker.fail("1 hears nobody and leads on: two voters could commit and do not (C1)")
         }
         return endQuietly()
     }
@@ -184,7 +184,7 @@ extension ScriptedCluster {
         guard isChanged else { return false }
         crash(1)
         connect([2, 5])
-        if !run(20_000, until: { leads(2) }) { checker.fail("2 and 5 are a majority, and nobody leads (V1)") }
+        if !run(20_000, until: { leads(2) }) { checker.fail("2 and 5 are a majority, and nobody leads (C1)") }
         return endQuietly()
     }
 
@@ -255,7 +255,7 @@ extension ScriptedCluster {
             guard leading.count == 1, let status = status(leading[0]) else { return false }
             return status.commit == status.lastIndex && !status.isConfigurationInFlight
         }
-        if !isSettled && checker.violations.isEmpty { checker.fail("nobody leads, or nothing commits (V1)") }
+        if !isSettled && checker.violations.isEmpty { checker.fail("nobody leads, or nothing commits (C1)") }
         return true
     }
 }

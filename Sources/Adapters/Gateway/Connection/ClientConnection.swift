@@ -400,6 +400,10 @@ extension ClientConnection: SessionSink {
         assumeIsolated { connection in connection.step { machine, _, out in machine.renew(out: &out) } }
     }
 
+    nonisolated func redirect(to origins: [String]) {
+        assumeIsolated { $0.drain(deadlineMilliseconds: 0, reconnectTo: origins.map(\.webSocketURL)) }
+    }
+
     nonisolated func close(code: UInt16, reason: String) {
         assumeIsolated { $0.end(code: code, reason: reason) }
     }

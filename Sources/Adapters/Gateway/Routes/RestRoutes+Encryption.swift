@@ -12,9 +12,18 @@ extension RestRoutes {
         addEncryptionKeys(to: router)
         addKeyNotes(to: router)
         router.post("/v1/users/me/archive") { request, context in
-            let records = try context.object().archiveRecords()
-            let user = try await context.own(request, more: records.count / 4)
-            _ = try await context.cluster.encryption(.write(.archive(user, records)))
+            let body = try context.object()
+            let (writes, isBulk) = try (body.archiveWrites(), body.optionalBool("bulk") == true)
+            let user = try await context.own(request, more: writes.count / 4)
+            let max =
+                EncryptionLimits.archiveRecordsMax + (isBulk ? 0 : EncryptionLimits.archiveRecordsReserved)
+            // Clients archive in the background, which must not end the window for a rollback.
+            let isCurrent = context.cluster.allows(.release6)
+            let change: EncryptionChange =
+                isCurrent
+                ? .writeArchive(user, writes, recordsMax: max) : .archive(user, writes.map(\.record))
+            if isCurrent, isBulk { return try await context.respond(to: .write(change), for: user) }
+            _ = try await context.cluster.encryption(.write(change))
             return Response(status: .noContent)
         }
         router.post("/v1/users/me/archive/lookup") { request, context in

@@ -28,6 +28,7 @@ struct Doctor: AsyncParsableCommand {
         let service = try PackagedService(file: config)
         let host = HostChecks(service: service)
         var findings = [await host.readiness()]
+        findings += await host.cluster()
         if let files = host.files(in: config) { findings.append(files) }
         let outside = await PublicChecks(service, authorityFile: ca)
         findings += outside.findings

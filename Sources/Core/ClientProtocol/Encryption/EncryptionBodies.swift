@@ -59,12 +59,14 @@ extension BodyObject {
         return claims
     }
 
-    package func archiveRecords() throws(Refusal) -> [ArchiveRecord] {
+    package func archiveWrites() throws(Refusal) -> [ArchiveWrite] {
         guard has("records") else { throw missing("records") }
         return try objects("records", max: EncryptionLimits.batchMax).map { (object) throws(Refusal) in
-            try ArchiveRecord(
-                id: object.bytes("id", max: EncryptionLimits.archiveIDBytesMax),
-                data: object.bytes("data", max: EncryptionLimits.archiveRecordBytesMax))
+            try ArchiveWrite(
+                ArchiveRecord(
+                    id: object.bytes("id", max: EncryptionLimits.archiveIDBytesMax),
+                    data: object.bytes("data", max: EncryptionLimits.archiveRecordBytesMax)),
+                replaces: object.optionalBytes("replaces", max: EncryptionLimits.archiveIDBytesMax))
         }
     }
 

@@ -163,6 +163,26 @@ package struct ArchiveRecord: Hashable, Sendable {
     }
 }
 
+/// Adds a record, or replaces the one with its ID if that is still the one that the client has seen.
+package struct ArchiveWrite: Hashable, Sendable {
+    package var record: ArchiveRecord
+    /// The beginning of the data to replace.
+    package var replaces: [UInt8]?
+
+    package init(_ record: ArchiveRecord, replaces: [UInt8]? = nil) {
+        self.record = record
+        self.replaces = replaces
+    }
+}
+
+extension ArchiveWrite: BinaryCodable {
+    package func write(into writer: inout ByteWriter) { writer.write(record, replaces) }
+
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        try self.init(reader.read(), replaces: reader.read())
+    }
+}
+
 extension ArchiveRecord: BinaryCodable {
     package func write(into writer: inout ByteWriter) {
         writer.write(id, data)

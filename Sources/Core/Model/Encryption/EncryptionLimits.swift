@@ -20,7 +20,11 @@ package enum EncryptionLimits {
     package static let batchMax = 200
     package static let archiveIDBytesMax = 64
     package static let archiveRecordBytesMax = 2_048
-    package static let archiveRecordsMax = 500_000
+    /// Below `Feature.release6`.
+    package static let earlierArchiveRecordsMax = 500_000
+    package static let archiveRecordsMax = 2_000_000
+    /// Message keys leave this much room for the account's own records.
+    package static let archiveRecordsReserved = 10_000
     package static let noteBytesMax = 32_768
     /// The notes that wait for one user, and those among them from one sender.
     package static let notesMax = 1_024

@@ -31,6 +31,8 @@ package enum EncryptionChange: Hashable, Sendable {
     case claim(UserID, [DeviceID], by: UserID?)
     /// Adds the records whose IDs are new.
     case archive(UserID, [ArchiveRecord])
+    /// Its result has the records that stay in the place of those that were to be written.
+    case writeArchive(UserID, [ArchiveWrite], recordsMax: Int)
     /// Removes those of the records that exist.
     case deleteFromArchive(UserID, ids: [[UInt8]])
     case leaveNote(UserID, KeyNote)
@@ -43,6 +45,7 @@ extension EncryptionRequest {
         switch self {
         case .write(.commit(let commit)): commit.isByDefault ? .release4 : .release3
         case .write(.publish(_, _, let upload)): upload.isLasting ? .release4 : .release3
+        case .write(.writeArchive): .release6
         case .write(.deleteFromArchive), .write(.leaveNote), .write(.deleteNotes), .read(.ranges),
             .read(.notes):
             .release4
@@ -125,6 +128,7 @@ extension EncryptionChange: BinaryCodable {
         case .claim(let user, let devices, let person): writer.write(tag: 3, user, devices, person)
         case .archive(let user, let records): writer.write(tag: 4, user, records)
         case .deleteFromArchive(let user, let ids): writer.write(tag: 7, user, ids)
+        case .writeArchive(let user, let writes, let max): writer.write(tag: 8, user, writes, max)
         case .leaveNote(let user, let note): writer.write(tag: 20, user, note)
         case .deleteNotes(let user, let ids): writer.write(tag: 21, user, ids)
         }
@@ -148,6 +152,7 @@ extension EncryptionChange: BinaryCodable {
             upload.isLasting = true
             self = .publish(user, device, upload)
         case 7: self = try .deleteFromArchive(reader.read(), ids: reader.read())
+        case 8: self = try .writeArchive(reader.read(), reader.read(), recordsMax: reader.read())
         case 20: self = try .leaveNote(reader.read(), reader.read())
         case 21: self = try .deleteNotes(reader.read(), ids: reader.read())
         case let tag: throw .unknown(field: "encryption change", value: UInt64(tag))

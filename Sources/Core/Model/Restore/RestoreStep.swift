@@ -56,6 +56,9 @@ package enum RestoreStep: Hashable, Sendable {
     case inbox([InboxUpdate])
     /// The partition begins its ordinary work.
     case finish
+    /// After the loss of a quorum, the partition goes through the stages again, with the rows that it has. This happens
+    /// once for each recovery. From `Feature.release6` on.
+    case beginRecovery(id: UInt64)
 
     package var stage: RestoreStage {
         switch self {
@@ -63,6 +66,7 @@ package enum RestoreStep: Hashable, Sendable {
         case .convert(let stage, _, _): stage
         case .inbox: .members
         case .finish: .finished
+        case .beginRecovery: .users
         }
     }
 
@@ -74,10 +78,17 @@ package struct RestoreProgress: Hashable, Sendable {
     /// `nil` when the stage is complete in this partition.
     package var next: RestoreCursor?
     package var updates: [InboxUpdate]
+    /// The result of `RestoreStep.beginRecovery`, which has nothing else.
+    package var number: RestoreNumber?
 
     package init(next: RestoreCursor? = nil, updates: [InboxUpdate] = []) {
         self.next = next
         self.updates = updates
+    }
+
+    package init(number: RestoreNumber) {
+        self.init()
+        self.number = number
     }
 }
 
@@ -88,6 +99,7 @@ extension RestoreStep: BinaryCodable {
         case .convert(let stage, let cursor, let settings): writer.write(tag: 2, stage, cursor, settings)
         case .inbox(let updates): writer.write(tag: 3, updates.map(RestoredUpdate.init))
         case .finish: writer.write(tag: 4)
+        case .beginRecovery(let id): writer.write(tag: 5, id)
         }
     }
 
@@ -97,6 +109,7 @@ extension RestoreStep: BinaryCodable {
         case 2: self = try .convert(reader.read(), from: reader.read(), reader.read())
         case 3: self = try .inbox(reader.read([RestoredUpdate].self).map(\.update))
         case 4: self = .finish
+        case 5: self = try .beginRecovery(id: reader.read())
         case let tag: throw .unknown(field: "restore step", value: UInt64(tag))
         }
     }

@@ -163,7 +163,12 @@ extension OperationResult: BinaryCodable {
         case .call(let call, let at): writer.write(tag: 200, call, at)
         case .media(let answer): writer.write(tag: 230, answer)
         case .incomplete: writer.write(tag: 240)
-        case .restored(let progress): writer.write(tag: 241, progress)
+        case .restored(let progress):
+            if let number = progress.number {
+                writer.write(tag: 242, number)
+            } else {
+                writer.write(tag: 241, progress)
+            }
         }
     }
 
@@ -206,6 +211,7 @@ extension OperationResult: BinaryCodable {
         case 230: self = try .media(reader.read())
         case 240: self = .incomplete
         case 241: self = try .restored(reader.read())
+        case 242: self = try .restored(RestoreProgress(number: reader.read()))
         case let tag: throw .unknown(field: "operation result", value: UInt64(tag))
         }
     }

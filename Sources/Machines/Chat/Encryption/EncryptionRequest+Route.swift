@@ -13,7 +13,8 @@ extension EncryptionRequest {
         case .read(.conversation(let message, _)): .of(message, count: count)
         case .read(.keys(let user)), .read(.archive(let user, _)), .write(.setAccountKey(let user, _, _)),
             .write(.publish(let user, _, _)), .write(.claim(let user, _, _)), .write(.archive(let user, _)),
-            .write(.deleteFromArchive(let user, _)), .read(.notes(let user, _)),
+            .write(.writeArchive(let user, _, _)), .write(.deleteFromArchive(let user, _)),
+            .read(.notes(let user, _)),
             .write(.leaveNote(let user, _)), .write(.deleteNotes(let user, _)):
             .of(user, count: count)
         }

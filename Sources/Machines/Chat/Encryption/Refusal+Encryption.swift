@@ -28,6 +28,10 @@ extension Refusal {
     static let otherAccountKey = Refusal(
         .duplicateMismatch, "the account has another key; name it in replaces to replace it")
     static let tooManyNotes = Refusal(.storageFull, "too many notes wait for this user")
-    static let archiveFull = Refusal(
-        .storageFull, "the archive has its maximum of \(EncryptionLimits.archiveRecordsMax) records")
+
+    static func archiveFull(_ max: Int) -> Refusal {
+        Refusal(
+            .storageFull, "the archive has its maximum of \(max) records",
+            details: [RefusalDetail("max", .number(Int64(max)))])
+    }
 }

@@ -35,6 +35,8 @@ extension StateTransaction {
         case .claim(let user, let devices, _):
             return EncryptionOutcome(result: .success(.packages(devices.compactMap { claim($0, of: user) })))
         case .archive(let user, let records): return EncryptionOutcome(result: archive(records, of: user))
+        case .writeArchive(let user, let writes, let max):
+            return EncryptionOutcome(result: writeArchive(writes, of: user, recordsMax: max))
         case .deleteFromArchive(let user, let ids):
             return EncryptionOutcome(result: deleteFromArchive(ids, of: user))
         case .leaveNote(let user, let note): return leave(note, for: user, at: at)

@@ -2,7 +2,7 @@ import Codec
 import Model
 import Vocabulary
 
-/// A user's account key, key packages and archive. The server checks no signature: clients do not trust it anyway.
+/// A user's account key and key packages. The server checks no signature: clients do not trust it anyway.
 extension StateTransaction {
     mutating func setAccountKey(_ key: AccountKey, of user: UserID, replacing replaced: [UInt8]?)
         -> Result<EncryptionResult, Refusal>
@@ -44,34 +44,6 @@ extension StateTransaction {
         guard let first = packages.first else { return lastResort(device, of: user) }
         set(Tables.encryption(.keyPackages, user, device), Array(packages.dropFirst()).encoded())
         return ClaimedPackage(device: device, message: first)
-    }
-
-    mutating func archive(_ records: [ArchiveRecord], of user: UserID) -> Result<EncryptionResult, Refusal> {
-        if let refusal = absence(of: user) { return .failure(refusal) }
-        var count: Int = record(Tables.encryption(.archiveSizes, user)) ?? 0
-        guard count + records.count <= EncryptionLimits.archiveRecordsMax else {
-            return .failure(.archiveFull)
-        }
-        let prefix = Tables.encryption(.archive, user)
-        for record in records where value(of: prefix + record.id) == nil {
-            set(prefix + record.id, record.data)
-            count += 1
-        }
-        set(Tables.encryption(.archiveSizes, user), count.encoded())
-        return .success(.records([]))
-    }
-
-    mutating func deleteFromArchive(_ ids: [[UInt8]], of user: UserID) -> Result<EncryptionResult, Refusal> {
-        if let refusal = absence(of: user) { return .failure(refusal) }
-        let before: Int = record(Tables.encryption(.archiveSizes, user)) ?? 0
-        var count = before
-        let prefix = Tables.encryption(.archive, user)
-        for id in ids where value(of: prefix + id) != nil {
-            remove(prefix + id)
-            count -= 1
-        }
-        if count != before { set(Tables.encryption(.archiveSizes, user), count.encoded()) }
-        return .success(.records([]))
     }
 
     /// Removes only rows that exist, because the state's digest counts every removal, and older releases make none.

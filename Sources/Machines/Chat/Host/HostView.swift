@@ -7,6 +7,12 @@ package protocol RouteView {
     func leader(of group: RaftGroupID) -> NodeID?
     /// False if there is no connection to the node.
     func isReachable(_ node: NodeID) -> Bool
+    /// False while this node sends its clients to other nodes.
+    var servesClients: Bool { get }
+}
+
+extension RouteView {
+    package var servesClients: Bool { true }
 }
 
 /// The state that is passed to `NodeHost` for one call.

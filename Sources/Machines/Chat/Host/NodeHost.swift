@@ -52,7 +52,7 @@ package struct NodeHost: Sendable {
     private let index: UInt64
     private let bootEpoch: UInt64
     let renewalMilliseconds: UInt64
-    private var router: OperationRouter
+    var router: OperationRouter
     private var lastRequest: UInt64 = 0
     private var steps: [UInt64: Step] = [:]
     /// The questions to this node's own replica.

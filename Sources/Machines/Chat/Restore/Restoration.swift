@@ -12,6 +12,12 @@ import Vocabulary
 package struct Restoration: Sendable {
     package static let stages = RestoreStage.allCases.filter { $0.range != nil }
 
+    /// After the loss of a quorum, files stay where they are, and the indexes are rebuilt anyway. An inbox row counts as
+    /// lost only if its conversation's partition could have confirmed it.
+    package static func stagesOfRecovery(hasAllPartitions: Bool) -> [RestoreStage] {
+        stages.filter { $0 != .files && $0 != .indexes && (hasAllPartitions || $0 != .inboxes) }
+    }
+
     private static let rowsPerStep = 256
     private static let updatesPerStep = 1_024
     /// Conversations forget an erased user within this time.

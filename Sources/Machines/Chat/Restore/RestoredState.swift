@@ -5,6 +5,8 @@ import Vocabulary
 extension Tables {
     static let restore: [UInt8] = [Table.restore.rawValue]
     static let restoreStage: [UInt8] = [Table.restoreStage.rawValue]
+    /// The ID of the latest recovery from the loss of a quorum.
+    static let recovery = restoreStage + [1]
 }
 
 extension StateView {

@@ -12,6 +12,7 @@ package struct RestoreOutcome: Hashable, Sendable {
 /// A restore through the partition's log.
 extension StateTransaction {
     mutating func apply(_ step: RestoreStep) -> RestoreOutcome {
+        if case .beginRecovery(let id) = step { return beginRecovery(id) }
         let reached = restoreStage
         if let reached, reached > step.stage { return RestoreOutcome(stage: reached) }
         if reached != step.stage { set(Tables.restoreStage, step.stage.encoded()) }
@@ -21,9 +22,18 @@ extension StateTransaction {
         case .convert(let stage, let cursor, let settings):
             outcome.progress = Restoration(settings).step(stage, from: cursor, in: &self)
         case .inbox(let updates): Restoration.take(updates, in: &self)
-        case .finish: break
+        case .finish, .beginRecovery: break
         }
         return outcome
+    }
+
+    private mutating func beginRecovery(_ id: UInt64) -> RestoreOutcome {
+        if value(of: Tables.recovery) != id.encoded() {
+            set(Tables.recovery, id.encoded())
+            set(Tables.restore, min(RestoreNumber(restoreNumber.raw + 1), .greatest).encoded())
+            set(Tables.restoreStage, RestoreStage.users.encoded())
+        }
+        return RestoreOutcome(progress: RestoreProgress(number: restoreNumber), stage: restoreStage ?? .users)
     }
 
     /// If partitions are merged, several of them may have a row with the same key.

@@ -35,6 +35,7 @@ extension Operation {
             case .receipt, .disappearing, .typing, .clear: .base
             }
         case .media(_, .write(.begin(let file))): file.isInBucket ? .release5 : .release2
+        case .restore(_, .beginRecovery): .release6
         case .media(_, .write(.advance)), .media(_, .write(.discard)), .media(_, .write(.cleaned)),
             .media(_, .read(.stored)), .media(_, .read(.cleanups)), .index, .restore:
             .release5

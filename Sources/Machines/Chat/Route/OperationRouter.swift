@@ -53,6 +53,9 @@ package struct OperationRouter: Sendable {
     private static let backoffMilliseconds: UInt64 = 200
     private static let setbacksMax: UInt64 = 3
     package static let overloadMilliseconds: UInt64 = 2_000
+    /// On a node that sends its clients away, reads and handshakes wait only this long for a leader, so that a client
+    /// that has just arrived soon tries the next node (rule V4).
+    private static let strandedMilliseconds: UInt64 = 500
 
     private let holdMilliseconds: UInt64
     private var pending: [UInt64: Pending] = [:]
@@ -175,6 +178,11 @@ package struct OperationRouter: Sendable {
             queues[group]?.recovered()
             redirect(group, now: now, view: view, out: &out)
         }
+    }
+
+    /// The node's connection to this one broke. The next tick sends the operations of these groups again.
+    mutating func responsesLost(of groups: [RaftGroupID], from node: NodeID) {
+        for group in groups where queues[group]?.target == node { queues[group]?.target = nil }
     }
 
     /// There is a new connection to a node.
@@ -311,8 +319,12 @@ package struct OperationRouter: Sendable {
     package mutating func tick(now: Tick, view: some RouteView, out: inout [NodeOrder]) {
         if !refusedSends.isEmpty { carryOut(refusedSends.tick(now: now), now: now, view: view, out: &out) }
         for group in queues.keys.sorted() {
+            let isStranded = isHeld(group) && !view.servesClients
             for id in queues[group]?.ids ?? [] {
-                guard let entry = pending[id], entry.since + holdMilliseconds <= now else { continue }
+                guard let entry = pending[id] else { continue }
+                let hold =
+                    isStranded && entry.operation.failsFast ? Self.strandedMilliseconds : holdMilliseconds
+                guard entry.since + hold <= now else { continue }
                 if queues[group]?.isOverloaded == true {
                     refuseForOverload(id, now: now, out: &out)
                 } else {
@@ -361,6 +373,10 @@ package struct OperationRouter: Sendable {
 }
 
 extension Operation {
+    fileprivate var failsFast: Bool {
+        if case .user(_, .write(.ensure)) = self { true } else { !changesState }
+    }
+
     /// False if the second attempt could be refused although the first one succeeded.
     fileprivate var isRepeatable: Bool {
         guard case .conversation(_, .write(.group(let request))) = self else { return true }

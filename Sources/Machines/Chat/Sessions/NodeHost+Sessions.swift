@@ -158,11 +158,14 @@ extension NodeHost {
         view.withLeases { $0.change(sessions: changes.0, watches: changes.1) }
     }
 
-    /// A node has responded to a renewal. Every event loop must be told.
+    /// A node has responded to a renewal, or has dropped this node's sessions. Every event loop must be told.
     package mutating func receive(_ frame: LeaseFrame, from node: NodeID, view: some HostView) {
         switch frame {
         case .renewal: break
         case .restate: view.withLeases { $0.restate(to: node) }
+        case .dropped(let groups):
+            for group in groups { registerAgain(with: group) }
+            router.responsesLost(of: groups, from: node)
         case .differs(let ofSessions, let ofWatches):
             sessions.toRefresh.add(ofSessions.filter(sessions.has))
             sessions.toWatch.add(ofWatches.filter(watches.has))

@@ -7,8 +7,9 @@ extension ClusterMetadata: BinaryCodable {
         writer.write(tag: Self.version, formation, epoch, featureLevel, nextReplica, nextNumber)
         writer.write(members.values.sorted { $0.node < $1.node }, Array(partitions), losses)
         // Added later: a state without these fields keeps its old bytes.
-        if isRestoring || builtIndexes > 0 {
+        if isRestoring || builtIndexes > 0 || leaderPolicy != LeaderPolicy() {
             writer.write(accountKey ?? [], isRestoring, builtIndexes)
+            if leaderPolicy != LeaderPolicy() { writer.write(leaderPolicy) }
         } else if let accountKey {
             writer.write(accountKey)
         }
@@ -30,6 +31,7 @@ extension ClusterMetadata: BinaryCodable {
         if accountKey == [] { accountKey = nil }
         isRestoring = try reader.read()
         builtIndexes = try reader.read()
+        if !reader.isAtEnd { leaderPolicy = try reader.read() }
     }
 
     private static let version: UInt8 = 1

@@ -31,6 +31,7 @@ package struct ClusterMetadata: Hashable, Sendable {
     package internal(set) var isRestoring = false
     /// The last generation of the cluster-wide indexes that is complete; zero for none.
     var builtIndexes: UInt64 = 0
+    package internal(set) var leaderPolicy = LeaderPolicy()
 
     package init() {}
 
@@ -79,6 +80,12 @@ package struct ClusterMetadata: Hashable, Sendable {
             return nil
         case .setRestoring(let isRestoring):
             self.isRestoring = isRestoring
+            return nil
+        case .preferZone(let zone):
+            leaderPolicy.preferredZone = zone
+            return nil
+        case .setHealing(let isHealing):
+            leaderPolicy.isHealing = isHealing
             return nil
         case .indexesBuilt(let generation):
             builtIndexes = max(builtIndexes, generation)

@@ -234,21 +234,31 @@ package struct Coordinator: Sendable {
     ///
     /// - Parameters:
     ///   - leaders: element p is the leader of partition p as this node knows it.
-    ///   - unfit: members that should lead nothing because their clocks are wrong.
+    ///   - unfit: members that should lead nothing, because they are set aside or their clocks are wrong.
+    ///   - favoured: members that lead every partition that they hold.
     ///   - limit: by default, a node that comes back has its share after twenty or thirty calls.
     package func leaderTransfers(
         state: ClusterMetadata, leaders: [NodeID?], liveness: [NodeID: Liveness], unfit: Set<NodeID> = [],
-        limit: Int? = nil
+        favoured: Set<NodeID> = [], limit: Int? = nil
     ) -> [Transfer] {
         let limit = limit ?? max(8, state.partitions.count / 64)
         let eligible = Set(
             state.members.values
                 .filter { $0.state == .up && liveness[$0.node]?.isAlive == true }.map(\.node)
         ).subtracting(unfit)
-        let isMisplaced = leaders.contains { leader in leader.map { !eligible.contains($0) } ?? false }
-        guard isMisplaced || LeaderPlacement.isUneven(leaders: leaders, eligible: eligible) else { return [] }
+        let favoured = favoured.intersection(eligible)
+        let candidates = state.partitions.map(\.nodes).map { nodes in
+            nodes.contains(where: favoured.contains) ? nodes.filter(favoured.contains) : nodes
+        }
+        let isMisplaced = zip(leaders, candidates).contains { leader, candidates in
+            leader.map { !eligible.contains($0) || !favoured.isEmpty && !candidates.contains($0) } ?? false
+        }
+        let isUneven = [favoured, eligible.subtracting(favoured)].contains {
+            LeaderPlacement.isUneven(leaders: leaders, eligible: $0)
+        }
+        guard isMisplaced || isUneven else { return [] }
         let preferred = LeaderPlacement.preferred(
-            replicas: state.partitions.map(\.nodes), current: leaders, eligible: eligible,
+            replicas: candidates, current: leaders, eligible: eligible,
             stepsMax: limit + state.partitions.count { $0.move != nil })
         var transfers: [Transfer] = []
         for (index, pair) in zip(leaders, preferred).enumerated() where transfers.count < limit {

@@ -22,6 +22,8 @@ extension MetadataCommand: BinaryCodable {
         case .keepAccountKey(let key): writer.write(tag: 160, key)
         case .setRestoring(let isRestoring): writer.write(tag: 170, isRestoring)
         case .indexesBuilt(let generation): writer.write(tag: 171, generation)
+        case .preferZone(let zone): writer.write(tag: 180, zone)
+        case .setHealing(let isHealing): writer.write(tag: 181, isHealing)
         }
     }
 
@@ -42,6 +44,8 @@ extension MetadataCommand: BinaryCodable {
         case 160: self = try .keepAccountKey(reader.read())
         case 170: self = try .setRestoring(reader.read())
         case 171: self = try .indexesBuilt(generation: reader.read())
+        case 180: self = try .preferZone(reader.read())
+        case 181: self = try .setHealing(reader.read())
         case let tag: throw .unknown(field: "metadata command", value: UInt64(tag))
         }
     }

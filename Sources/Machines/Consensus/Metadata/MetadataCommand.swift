@@ -34,6 +34,9 @@ package enum MetadataCommand: Hashable, Sendable {
     case setRestoring(Bool)
     /// All partitions have built this generation of the cluster-wide indexes. From `Feature.release5` on.
     case indexesBuilt(generation: UInt64)
+    /// These change the `LeaderPolicy`. From `Feature.release6` on.
+    case preferZone(String?)
+    case setHealing(Bool)
 }
 
 /// What `init` decides for the life of a cluster.

@@ -26,7 +26,7 @@ package struct MultiRaft: Sendable {
         get { effects.isDiskLow }
         set { effects.isDiskLow = newValue }
     }
-    var lowDisks: Set<NodeID> = []
+    package var lowDisks: Set<NodeID> = []
     var peers: [NodeID: PeerRounds] = [:]
     var lastBeat: Tick?
     /// The last beat left out the nodes for which it had no news.
@@ -256,6 +256,12 @@ package struct MultiRaft: Sendable {
         return update(slot) { group, effects in
             group.transferLeadership(to: node, now: now, &effects)
         }
+    }
+
+    /// Gives leadership to the voter on `node` without waiting for its acknowledgements, which may come too late for a
+    /// transfer. If it does not take over, the group elects a leader as usual.
+    package mutating func abdicate(group: RaftGroupID, to node: NodeID) {
+        change(group) { group, effects in group.abdicate(to: node, now: effects.now, &effects) }
     }
 
     /// Asks for the index that a linearizable read must wait for (rule Q1). False: not the leader. Otherwise

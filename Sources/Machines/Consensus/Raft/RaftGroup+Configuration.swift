@@ -102,6 +102,15 @@ extension RaftGroup {
         return true
     }
 
+    mutating func abdicate(to node: NodeID, now: Tick, _ effects: inout RaftEffects) {
+        guard role == .leader, let heir = configuration.voters.first(where: { $0.node == node }) else {
+            return
+        }
+        sendAppends(&effects)
+        send(.timeoutNow, to: heir, after: hardStateSequence, &effects)
+        becomeFollower(term: term, leader: nil, now: now, &effects)
+    }
+
     /// Once the heir has the whole log it may campaign.
     mutating func orderTransferIfReady(_ effects: inout RaftEffects) {
         guard role == .leader, let transfer, !transfer.isOrdered,

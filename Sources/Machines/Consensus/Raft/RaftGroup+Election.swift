@@ -65,6 +65,7 @@ extension RaftGroup {
         refused = []
         timerStart = now
         drawTimeout(&effects)
+        shortenTimeout(roundTrip: effects.roundTrip)
         needsFlush = true
         askForVotes(.preVote(last: log.last), at: term.next, &effects)
     }
@@ -109,9 +110,13 @@ extension RaftGroup {
             }
         } else if !configuration.hasQuorum({ !refused.contains($0) }) {
             becomeFollower(term: term, leader: nil, now: now, &effects)
-            // A split vote is tried again sooner: PreVote keeps it from disturbing anybody.
-            electionTimeout = electionTimeout / 4
+            shortenTimeout(roundTrip: effects.roundTrip)
         }
+    }
+
+    /// A replica without a leader retries soon, because a quorum can return at any moment and a pre-vote disturbs nobody.
+    mutating func shortenTimeout(roundTrip: UInt64) {
+        electionTimeout = max(electionTimeout / 4, settings.suspicionTurn(roundTrip: roundTrip))
     }
 
     private mutating func becomeLeader(now: Tick, _ effects: inout RaftEffects) {
@@ -143,9 +148,7 @@ extension RaftGroup {
         let isFree = message.term > term || vote == message.from || (vote == .none && leader == nil)
         let isGranted = isFree && mayLead(last)
         // Of two voters that ask each other at once, one withdraws, or they would split the vote.
-        if isGranted, role == .preCandidate, settings.isWideArea(roundTrip: effects.roundTrip),
-            last != log.last || message.from > replica
-        {
+        if isGranted, role == .preCandidate, last != log.last || message.from > replica {
             becomeFollower(term: term, leader: nil, now: now, &effects)
         }
         send(

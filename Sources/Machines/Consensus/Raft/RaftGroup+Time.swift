@@ -52,8 +52,12 @@ extension RaftGroup {
 
     private mutating func tickLeader(now: Tick, walAge: UInt64, _ effects: inout RaftEffects) {
         // Rule L4: a leader that cannot write is none, whatever its heartbeats say.
-        if walAge > settings.electionMaxMilliseconds || hasLostQuorum(now: now) {
+        if walAge > settings.electionMaxMilliseconds {
             return becomeFollower(term: term, leader: nil, now: now, &effects)
+        }
+        if hasLostQuorum(now: now) {
+            becomeFollower(term: term, leader: nil, now: now, &effects)
+            return shortenTimeout(roundTrip: effects.roundTrip)
         }
         if let transfer, now >= transfer.deadline { self.transfer = nil }
         if backlogStart != nil { releaseBacklog(&effects) }

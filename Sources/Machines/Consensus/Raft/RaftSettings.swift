@@ -50,9 +50,4 @@ package struct RaftSettings: Hashable, Sendable {
 
     /// The heir needs half a round trip to hear of the transfer, and one to win its election.
     func transferTime(roundTrip: UInt64) -> UInt64 { max(transferMilliseconds, 2 * roundTrip + 200) }
-
-    /// Whether elections take so long that two voters often campaign at once.
-    func isWideArea(roundTrip: UInt64) -> Bool {
-        suspicionTurn(roundTrip: roundTrip) > suspicionTurnMilliseconds
-    }
 }

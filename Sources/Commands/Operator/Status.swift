@@ -1,0 +1,124 @@
+import ArgumentParser
+import CommandKit
+import MartletClient
+import NodeConfig
+
+struct Status: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Show the cluster's members, faults and partition health.")
+
+    static let advice = "See the runbook 'A link or a node is half broken'."
+
+    @OptionGroup var options: AdminOptions
+
+    @Flag(help: "Read the committed cluster metadata instead of the node's local view.")
+    var committed = false
+
+    @Flag(help: "Exit with 69 while some messages cannot be delivered.")
+    var check = false
+
+    struct Cluster: Decodable {
+        struct Member: Decodable {
+            var name: String
+            var number: Int
+            var state: String
+            var gossip: String
+            var client: String
+            var admin: String
+            var leaders: Int
+            var replicas: Int
+            var version: String
+            var zone: String?
+        }
+        struct Move: Decodable {
+            var partition: Int
+            var stage: String
+        }
+        struct Fault: Decodable {
+            var summary: String
+        }
+
+        struct Survives: Decodable {
+            var summary: String
+        }
+        var name: String
+        var epoch: UInt64
+        var replicationFactor: Int
+        var partitionCount: Int
+        var underReplicated: Int
+        var unavailable: Int
+        var members: [Member]
+        var moves: [Move]
+        /// Missing in responses of older releases.
+        var survives: Survives?
+        var replicasWanted: Int?
+        var restore: String?
+        var outage: Bool?
+        var faults: [Fault]?
+        var healing: Bool?
+        var preferredZone: String?
+
+        /// Why some messages cannot be delivered.
+        var outageReason: String? {
+            if unavailable > 0 { return "\(unavailable) of \(partitionCount) partitions are unavailable" }
+            return outage == true ? "messages wait because some nodes cannot reach each other" : nil
+        }
+
+        enum CodingKeys: String, CodingKey {
+            case name
+            case epoch
+            case replicationFactor = "replication_factor"
+            case partitionCount = "partition_count"
+            case underReplicated = "under_replicated"
+            case unavailable
+            case members
+            case moves
+            case survives
+            case replicasWanted = "replicas_wanted"
+            case restore
+            case outage
+            case faults
+            case healing
+            case preferredZone = "preferred_zone"
+        }
+    }
+
+    func run() async throws {
+        let text = try await options.get("/cluster" + (committed ? "?consistency=committed" : ""))
+        if options.json, !check { return print(text) }
+        let cluster = try options.decode(Cluster.self, from: text)
+        if options.json { print(text) } else { show(cluster) }
+        if check, let reason = cluster.outageReason ?? cluster.restore {
+            _ = StandardStream.flushPrinted()
+            throw CommandFailure(.unavailable, reason)
+        }
+    }
+
+    private func show(_ cluster: Cluster) {
+        let replicas = cluster.replicasWanted ?? cluster.replicationFactor
+        let copies = replicas == 1 ? "1 replica" : "\(replicas) replicas"
+        print(
+            "cluster \(cluster.name), epoch \(cluster.epoch): \(cluster.partitionCount) partitions, "
+                + "\(copies) each; \(cluster.underReplicated) under-replicated, "
+                + "\(cluster.unavailable) unavailable, \(cluster.moves.count) moving")
+        if let restore = cluster.restore { print("NOT READY: \(restore)") }
+        if let survives = cluster.survives { print(survives.summary) }
+        if let zone = cluster.preferredZone { print("leaders prefer the zone \(zone.printable)") }
+        if cluster.healing == false { print("automatic healing is off; 'martlet healing on' turns it on") }
+        if let reason = cluster.outageReason { print("OUTAGE: \(reason)") }
+        for fault in cluster.faults ?? [] { print("FAULT: \(fault.summary.printable)") }
+        if cluster.faults?.isEmpty == false { print(Self.advice) }
+        print()
+        var table = TextTable([
+            "#", "name", "state", "gossip", "leaders", "replicas", "client", "admin", "zone", "version",
+        ])
+        for member in cluster.members {
+            table.add([
+                String(member.number), member.name, member.state, member.gossip, String(member.leaders),
+                String(member.replicas), member.client.isEmpty ? "-" : member.client, member.admin,
+                member.zone ?? "-", member.version,
+            ])
+        }
+        print(table.text)
+    }
+}

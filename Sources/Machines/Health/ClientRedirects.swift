@@ -1,0 +1,54 @@
+import Vocabulary
+
+/// Decides when a node that should not serve tells a device to connect elsewhere (rule V4).
+///
+/// The node never closes or refuses the connection, because the device may have nowhere else to go. One that keeps coming
+/// back is told after growing pauses.
+package struct ClientRedirects: Sendable {
+    package struct Device: Hashable, Sendable {
+        var user: UserID
+        var device: DeviceID
+
+        package init(_ user: UserID, _ device: DeviceID) {
+            self.user = user
+            self.device = device
+        }
+    }
+
+    /// The first pauses are short, because a load balancer may return a device by chance.
+    private static let pauses: [UInt64] = [500, 500, 1_000, 2_000, 8_000, 30_000, 60_000]
+    private static let forgetMilliseconds: UInt64 = 120_000
+    /// All clients are told within this many rounds, so that their handshakes do not reach the other nodes at once.
+    private static let rounds = 8
+
+    private var told: [Device: (count: Int, next: Tick)] = [:]
+    private var perRound = 200
+    private var wasFaulty = false
+
+    package init() {}
+
+    /// Call this before every round. The pauses start over when the node serves again, and with each new fault: a device
+    /// that has stayed during a probation had service, and now has none.
+    package mutating func follow(_ status: HealthStatus) {
+        let isFaulty =
+            status.isCutOff || status.setAside[status.node].map { $0.healthyMilliseconds == nil } == true
+        if status.servesClients || isFaulty && !wasFaulty { self = ClientRedirects() }
+        wasFaulty = isFaulty
+    }
+
+    /// The sessions to tell in this round.
+    package mutating func due<Session>(of sessions: [Session], now: Tick, device: (Session) -> Device)
+        -> [Session]
+    {
+        perRound = max(perRound, sessions.count / Self.rounds)
+        told = told.filter { now.since($0.value.next) < Self.forgetMilliseconds }
+        let waiting = sessions.filter { told[device($0)].map { $0.next <= now } ?? true }
+        let due = (waiting.filter { told[device($0)] == nil } + waiting.filter { told[device($0)] != nil })
+            .prefix(perRound)
+        for device in Set(due.map(device)) {
+            let count = told[device]?.count ?? 0
+            told[device] = (min(count + 1, Self.pauses.count - 1), now + Self.pauses[count])
+        }
+        return Array(due)
+    }
+}

@@ -1,0 +1,38 @@
+import Vocabulary
+
+/// Something that is wrong with a node, or with its links to some peers.
+package struct Fault: Hashable, Sendable {
+    /// The names are public, in `GET /cluster` and in metrics. The most serious come first.
+    package enum Kind: String, CaseIterable, Sendable {
+        /// The node itself finds that it reaches neither the coordinator nor a majority.
+        case cutOff = "cut_off"
+        /// No report of the node reaches the coordinator.
+        case unreachable
+        case tcp
+        case unstableLink = "unstable_link"
+        case fullDisk = "full_disk"
+        case lowDisk = "low_disk"
+        case stalls
+        case slowDisk = "slow_disk"
+        case slowLink = "slow_link"
+        case udp, dns, clock
+        /// The node has recovered, but is still set aside.
+        case probation
+
+        /// Whether messages cannot be relied on to cross the link.
+        var breaksLink: Bool { self == .tcp || self == .unstableLink }
+    }
+
+    package var kind: Kind
+    package var node: NodeID
+    package var peers: [NodeID]
+    /// The delay, for the kinds of slowness.
+    package var milliseconds: UInt32
+
+    package init(_ kind: Kind, _ node: NodeID, peers: [NodeID] = [], milliseconds: UInt32 = 0) {
+        self.kind = kind
+        self.node = node
+        self.peers = peers
+        self.milliseconds = milliseconds
+    }
+}

@@ -1,0 +1,95 @@
+import Consensus
+import Vocabulary
+
+/// What a node knows about the cluster's health: the coordinator's verdict, or without one its own measurements.
+package struct HealthStatus: Sendable {
+    /// Leaderships are handed to the first of these that is available.
+    package enum Fitness: Comparable, Sendable { case fit, spared, disconnected }
+
+    let node: NodeID
+    package private(set) var faults: [Fault] = []
+    package private(set) var setAside: [NodeID: SetAside] = [:]
+    /// This node reaches neither the coordinator nor a majority of the members that store data.
+    package private(set) var isCutOff = false
+    /// Whether this node should keep its clients (rule V4).
+    package private(set) var servesClients = true
+    /// Members that nobody reaches or, without a verdict, that this node does not reach.
+    package private(set) var unreachable: Set<NodeID> = []
+    /// Two nodes that lead and serve cannot reach each other, so some messages wait.
+    package private(set) var isSplit = false
+    private var unavailable: Int?
+
+    package init(node: NodeID) { self.node = node }
+
+    init(_ own: HealthReport, _ verdict: Verdict?, isCurrent: Bool, in state: ClusterMetadata) {
+        node = own.node
+        let broken = own.links.filter { $0.kind == .tcp && $0.isConfirmed }.map(\.peer)
+        let lost = broken.count { state.members[$0]?.isGateway == false }
+        isCutOff = !isCurrent && lost > 0 && 2 * lost >= state.present.count { !$0.isGateway }
+        if let verdict, !isCutOff {
+            let isAboutEarlierProcess = verdict.setAside.contains {
+                $0.node == own.node && $0.bootEpoch != own.bootEpoch
+            }
+            faults = verdict.faults.filter { !isAboutEarlierProcess || $0.node != own.node }
+            for entry in verdict.setAside where !isAboutEarlierProcess || entry.node != node {
+                setAside[entry.node] = entry
+            }
+            unreachable = nodes(with: .unreachable)
+            (unavailable, isSplit) = (Int(verdict.unavailable), verdict.isSplit)
+        } else if own.hasComplaint {
+            faults =
+                (isCutOff ? [Fault(.cutOff, node)] : []) + Diagnosis([node: own], in: state).faults(in: state)
+            unreachable = Set(broken)
+        }
+        let leavesClients = isCutOff && state.leaderPolicy.isHealing && NodeHealth.isSupported(by: state)
+        servesClients =
+            !leavesClients && setAside[node]?.servesClients != false || Mutant.plants(.clientsKept)
+    }
+
+    private func nodes(with kinds: Fault.Kind...) -> Set<NodeID> {
+        Set(faults.filter { kinds.contains($0.kind) }.map(\.node))
+    }
+
+    /// Nodes whose replicas cannot be counted on: the unreachable ones, and one end of every broken link.
+    package var disconnected: Set<NodeID> {
+        var nodes = unreachable.union(setAside.values.filter(\.isDisconnected).map(\.node))
+        for fault in faults where fault.kind.breaksLink && !nodes.isSuperset(of: fault.peers) {
+            nodes.insert(fault.node)
+        }
+        return nodes
+    }
+
+    package var lowDisks: Set<NodeID> { nodes(with: .lowDisk, .fullDisk) }
+
+    /// Nodes that should get no leaderships.
+    package var unfit: Set<NodeID> { lowDisks.union(setAside.keys) }
+
+    package func fitness(of member: NodeID) -> Fitness {
+        setAside[member].map { $0.isDisconnected ? .disconnected : .spared } ?? .fit
+    }
+
+    /// The number of partitions that cannot commit. Without a verdict, these are the ones that this node cannot use.
+    package func unavailablePartitions(in state: ClusterMetadata, leader: (PartitionID) -> NodeID?) -> Int {
+        if let unavailable { return unavailable }
+        if unreachable.isEmpty { return 0 }
+        let leaderless = (0..<UInt32(state.partitionCount)).map { PartitionID($0) }
+            .filter { leader($0).map(unreachable.contains) ?? true }
+        return Set(leaderless + state.unavailable(alive: Set(state.members.keys).subtracting(unreachable)))
+            .count
+    }
+
+    /// Those of `members` that could serve this node's clients. A node that is cut off cannot know, and names all.
+    package func alternatives(among members: [NodeID], in state: ClusterMetadata) -> [NodeID] {
+        members.filter { member in
+            member != node && state.members[member]?.state == .up
+                && (isCutOff || setAside[member]?.servesClients != false && !unreachable.contains(member))
+        }
+    }
+
+    /// The alternatives that clients are sent to: those in the preferred zone, if it has any.
+    package func destinations(among members: [NodeID], in state: ClusterMetadata) -> [NodeID] {
+        let all = alternatives(among: members, in: state)
+        let preferred = all.filter(state.isInPreferredZone)
+        return preferred.isEmpty || isCutOff ? all : preferred
+    }
+}

@@ -1,0 +1,166 @@
+import Consensus
+import Vocabulary
+
+/// One node's part in finding and healing lasting faults (docs/adr/0027-health-verdicts.md). Its shards share it.
+///
+/// Nothing is sent while all is well. A node with a complaint reports to the coordinator, which then sends verdicts, and
+/// every node that gets a verdict reports as well. A node that does not hear the coordinator reports to some peers, which
+/// forward the report and respond with the verdict.
+package struct NodeHealth: Sendable {
+    package typealias Outgoing = [(frame: HealthFrame, to: [NodeID])]
+
+    package static let roundMilliseconds: UInt64 = 300
+    /// Reports and verdicts count as current for this long.
+    private static let freshMilliseconds: UInt64 = 1_500
+    /// A verdict stays in force for longer than it takes to replace the coordinator.
+    private static let validMilliseconds: UInt64 = 6_000
+    /// A node that is healthy for this long after its probation has no record.
+    private static let recordMilliseconds: UInt64 = 600_000
+    /// With up to this many peers, all of them relay a report. Otherwise two do, in turn.
+    private static let smallCluster = 8
+    private static let pingsMax = 4
+
+    private let node: NodeID
+    private let bootEpoch: UInt32
+    package var meters = HealthMeters()
+    package private(set) var status: HealthStatus
+    private var coordinator: NodeID?
+    private var allowsRollback = true
+    private var latest: (verdict: Verdict, at: Tick)?
+    private var heardCoordinator: Tick?
+    /// Every node keeps these, because it may become the coordinator.
+    private var records: [NodeID: (entry: SetAside, at: Tick)] = [:]
+
+    // On the coordinator.
+    private var reports: [NodeID: (report: HealthReport, at: Tick, since: Tick)] = [:]
+    private var leaderless: [PartitionID: Tick] = [:]
+    private var roundsAsCoordinator = 0
+
+    package init(node: NodeID, bootEpoch: UInt32) {
+        self.node = node
+        self.bootEpoch = bootEpoch
+        status = HealthStatus(node: node)
+    }
+
+    /// Whether every member understands health frames. They are not stored, so the feature level need not have risen.
+    package static func isSupported(by state: ClusterMetadata) -> Bool {
+        Feature.release6.isEnabled(at: state.featureMax) && !Mutant.plants(.noHealing)
+    }
+
+    private func verdict(within milliseconds: UInt64, _ now: Tick) -> Verdict? {
+        latest.flatMap { now.since($0.at) < milliseconds ? $0.verdict : nil }
+    }
+
+    /// A peer that has just started may have been rolled back, and would close the connection on a health frame. It needs
+    /// that connection to tell group 0 about its release.
+    private func understands(_ peer: NodeID) -> Bool {
+        peer != node && !(allowsRollback && meters.links[peer]?.isNew == true)
+    }
+
+    /// Whether another verdict is due.
+    private func isUnsettled(_ now: Tick) -> Bool {
+        verdict(within: 2 * Self.validMilliseconds, now)?.isEmpty == false
+            || reports.values.contains(where: \.report.hasComplaint)
+    }
+
+    /// Call this every `roundMilliseconds`.
+    ///
+    /// - Parameter led: the partitions that this node leads.
+    package mutating func round(
+        _ state: ClusterMetadata, links: [NodeID: LinkStatus], coordinator: NodeID?, now: Tick,
+        led: () -> [PartitionID]
+    ) -> Outgoing {
+        self.coordinator = coordinator
+        allowsRollback = !Feature.release6.isEnabled(at: state.featureLevel)
+        roundsAsCoordinator = coordinator == node ? roundsAsCoordinator + 1 : 0
+        reports = reports.filter { now.since($0.value.at) < Self.freshMilliseconds }
+        var report = meters.report(of: node, bootEpoch: bootEpoch, links, in: state, now: now)
+        let isCurrent = verdict(within: Self.freshMilliseconds, now) != nil
+        status = HealthStatus(
+            report, verdict(within: Self.validMilliseconds, now), isCurrent: isCurrent, in: state)
+        guard report.hasComplaint || isCurrent || isUnsettled(now), Self.isSupported(by: state) else {
+            return []
+        }
+
+        report.led = led()
+        // When many nodes are down, the coordinator's own complaints about them are enough.
+        if isCurrent, coordinator != node, report.links.count > Self.smallCluster {
+            report.links.removeAll { [status] in status.unreachable.contains($0.peer) }
+        }
+        // Each node begins with its successors, which spreads the work.
+        let up = meters.links.filter { $0.value.state.isUp && understands($0.key) }.keys.sorted()
+        let peers = up.filter { $0 > node } + up.filter { $0 < node }
+        let untimed = peers.prefix(Self.pingsMax).filter {
+            now.since(meters.links[$0]?.lastHeartbeat ?? .zero) > 1_000
+        }
+        var recipients = Set([coordinator].compactMap(\.self))
+        if coordinator == node {
+            keep(report, now: now)
+        } else if heardCoordinator.map({ now.since($0) > 2 * Self.roundMilliseconds }) ?? true {
+            let turn = 2 * Int(now.raw / Self.roundMilliseconds)
+            recipients.formUnion(
+                peers.count <= Self.smallCluster ? peers : [turn, turn + 1].map { peers[$0 % peers.count] })
+        }
+        return [(.report(report), recipients.filter(understands).sorted()), (.ping(sent: now), untimed)]
+    }
+
+    package mutating func receive(_ frame: HealthFrame, from peer: NodeID, now: Tick) -> Outgoing {
+        switch frame {
+        case .ping(let sent): return [(.pong(sent: sent), [peer])]
+        case .pong(let sent): meters.links[peer]?.roundTrips.add(now.since(sent), now: now)
+        case .verdict(let verdict):
+            if peer == verdict.coordinator, meters.links[peer]?.state.isUp == true { heardCoordinator = now }
+            adopt(verdict, now: now)
+        case .report(let report) where coordinator == node: keep(report, now: now)
+        case .report(let report) where report.node == peer:
+            let forward: Outgoing = coordinator.map { [(frame, [$0])] } ?? []
+            return forward
+                + (verdict(within: Self.freshMilliseconds, now).map { [(.verdict($0), [peer])] } ?? [])
+        case .report: break
+        }
+        return []
+    }
+
+    private mutating func adopt(_ verdict: Verdict, now: Tick) {
+        if let known = latest?.verdict, (known.term, known.number) >= (verdict.term, verdict.number) {
+            return
+        }
+        latest = (verdict, now)
+        records = records.filter { now.since($0.value.at) < Self.recordMilliseconds }
+        for entry in verdict.setAside { records[entry.node] = (entry, now) }
+    }
+
+    // MARK: The coordinator
+
+    private mutating func keep(_ report: HealthReport, now: Tick) {
+        reports[report.node] = (report, now, reports[report.node]?.since ?? now)
+    }
+
+    /// A probation can be interrupted, for lack of room or of a coordinator. If the node is then back in service for more
+    /// than a moment, only a new fault sets it aside again.
+    private static func aged(_ entry: SetAside, by milliseconds: UInt64) -> SetAside {
+        entry.healthy(forAnother: milliseconds < validMilliseconds ? milliseconds : UInt64(UInt32.max))
+    }
+
+    /// What the coordinator has to decide after a round; `nil` while all is well.
+    package func triage(_ state: ClusterMetadata, term: Term, now: Tick) -> Triage? {
+        let previous = verdict(within: 2 * Self.validMilliseconds, now)
+        // A new coordinator first waits for the reports.
+        guard roundsAsCoordinator > 2, isUnsettled(now), Self.isSupported(by: state) else { return nil }
+        return Triage(
+            state: state, verdict: Verdict(coordinator: node, term: term, number: now.raw),
+            reports: reports.mapValues(\.report).filter { state.members[$0.key] != nil },
+            reportingSince: reports.mapValues(\.since),
+            bootEpochs: meters.links.mapValues(\.state.bootEpoch), previous: previous?.setAside ?? [],
+            records: records.mapValues { Self.aged($0.entry, by: now.since($0.at)) },
+            leaderless: verdict(within: Self.freshMilliseconds, now)?.term == term ? leaderless : [:],
+            now: now)
+    }
+
+    package mutating func decided(_ result: Triage.Result) -> Outgoing {
+        leaderless = result.leaderless
+        adopt(result.verdict, now: result.at)
+        let peers = Set(meters.links.keys).union(reports.keys).filter(understands)
+        return [(.verdict(result.verdict), peers.sorted())]
+    }
+}

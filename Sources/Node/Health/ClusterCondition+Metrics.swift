@@ -1,0 +1,28 @@
+import Admin
+import Consensus
+import Health
+import NIOConcurrencyHelpers
+import Vocabulary
+
+extension ClusterCondition {
+    func metrics(of running: RunningNode) -> HealthMetrics {
+        let links = running.ports.links(to: running.gossip.members)
+        let meters = running.ports.health.withLockedValue { $0.meters }
+        var metrics = HealthMetrics()
+        metrics.isOutage = isOutage
+        metrics.isSetAside = health.setAside[running.node] != nil
+        for kind in Fault.Kind.allCases {
+            metrics.faults[kind.rawValue] = faults.count { $0.fault.kind == kind }
+        }
+        // A rebuilt node has the name of the member that it replaces, and a higher number.
+        for peer in running.state.metadata.present.sorted(by: { $0.number < $1.number })
+        where peer.node != running.node {
+            let link = links[peer.node] ?? LinkStatus()
+            metrics.links[peer.name] = (
+                link.isUp, !link.isUDPFailing, !link.isDNSFailing, meters.roundTrip(to: peer.node),
+                link.connections
+            )
+        }
+        return metrics
+    }
+}

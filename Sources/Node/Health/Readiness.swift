@@ -1,0 +1,60 @@
+import Consensus
+import Health
+import NIOConcurrencyHelpers
+import Vocabulary
+
+/// Whether clients should use this node. A fault counts only if they may be better off on another node (rule V5).
+final class Readiness: Sendable {
+    /// How long a node that has started waits to hear of every leader. A partition may have none for much longer.
+    private static let startMilliseconds: UInt64 = 15_000
+
+    private let ports: NodePorts
+    private let disk: DiskWatch
+    private let origins: ClientOrigins
+    private let clock: NodeClock
+    /// When that wait ends; `nil` until the cluster is formed.
+    private let startEnd = NIOLockedValueBox<Tick?>(nil)
+
+    init(ports: NodePorts, disk: DiskWatch, origins: ClientOrigins, clock: NodeClock) {
+        self.ports = ports
+        self.disk = disk
+        self.origins = origins
+        self.clock = clock
+    }
+
+    /// Empty when ready.
+    ///
+    /// - Parameter restoring: the progress of a restore that this node runs.
+    func reasons(restoring: String? = nil) -> [String] {
+        var reasons: [String] = []
+        let (metadata, service, health) = (ports.state.metadata, ports.state.service, ports.healthStatus)
+        guard metadata.formation != nil else { return ["joining the cluster"] }
+        if metadata.members[ports.node]?.state == .joining { reasons.append("joining the cluster") }
+        if let progress = metadata.formationProgress { reasons.append(restoring ?? progress) }
+        if ports.state.isRecovering { reasons.append(restoring ?? RecoveryDriver.status) }
+        let others = Set(origins.alternatives)
+        if let reason = disk.reason, !others.isSubset(of: health.lowDisks) { reasons.append(reason) }
+        if service != .serving { reasons.append("\(service)") }
+        if health.isCutOff {
+            reasons.append("this node cannot reach a majority of the nodes")
+        } else if !health.servesClients, !others.isEmpty {
+            reasons.append("this node is set aside; 'martlet status' names the fault")
+        }
+        let leaderless = awaitedLeaders()
+        if leaderless > 0 { reasons.append("\(leaderless) partitions held here have no leader yet") }
+        return reasons
+    }
+
+    /// Always zero once the start is over. Call this regularly, so that its end does not depend on who asks.
+    @discardableResult
+    func awaitedLeaders() -> Int {
+        let now = clock.tick()
+        if let end = startEnd.withLockedValue({ $0 }), now >= end { return 0 }
+        let (isFormed, leaders) = (ports.state.isFormed, ports.leaders.all())
+        let count = ports.state.metadata.replicas(on: ports.node).count { leaders[$0.group] == nil }
+        if isFormed, !leaders.isEmpty {
+            startEnd.withLockedValue { $0 = count == 0 ? now : $0 ?? now + Self.startMilliseconds }
+        }
+        return count
+    }
+}

@@ -1,0 +1,26 @@
+import Vocabulary
+
+/// Only the liveness phase, on a healthy cluster. In every eighth seed, all nodes must then return to service.
+enum LastingFaults {
+    static func run(seed: UInt64, nodes: Int?, isTraced: Bool = false) -> SimulationResult {
+        var random = SeededGenerator(seed: seed)
+        var plan = FaultPlan()
+        plan.featureMax = FeatureLevel.supported
+        plan.hasLivenessPhase = true
+        plan.awaitsProbation = seed.isMultiple(of: 8)
+        plan.nodes = nodes ?? [3, 3, 4, 5, 5, 7, 7].randomElement(using: &random) ?? 3
+        plan.hosts = plan.nodes
+        // With five replicas, any two nodes can be faulty.
+        plan.replicationFactor = random.chance(percent: 50) ? 3 : 5
+        plan.partitions = 8
+        plan.clients = 0
+        plan.chat = ChatPlan(&random)
+        plan.drawZones(seed: seed)
+        let simulation = Simulation(
+            plan: plan, random: random, seed: seed, milliseconds: 5_000, isTraced: isTraced)
+        simulation.hasStandstill = false
+        simulation.run()
+        let result = simulation.result(seed: seed)
+        return result.violations.isEmpty || isTraced ? result : run(seed: seed, nodes: nodes, isTraced: true)
+    }
+}
