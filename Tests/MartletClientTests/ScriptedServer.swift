@@ -39,7 +39,9 @@ final class ScriptedServer: Sendable {
         endpoint = Endpoint(host: "127.0.0.1", port: port)
     }
 
-    static func start(_ script: @escaping Script) async throws -> ScriptedServer {
+    /// - Parameter describesItself: whether `GET /v1/server` gets a response. Other plain requests never do.
+    static func start(describesItself: Bool = true, _ script: @escaping Script) async throws -> ScriptedServer
+    {
         let received = NIOLockedValueBox<[String]>([])
         let requested = NIOLockedValueBox<[String]>([])
         let connections = NIOLockedValueBox(0)
@@ -53,7 +55,11 @@ final class ScriptedServer: Sendable {
                         count += 1
                         return count
                     }
-                    try channel.pipeline.syncOperations.addHandler(
+                    let pipeline = channel.pipeline.syncOperations
+                    if let plain = try? pipeline.handler(type: DescriptionHandler.self) {
+                        pipeline.removeHandler(plain, promise: nil)
+                    }
+                    try pipeline.addHandler(
                         ScriptHandler(number: number, script: script, received: received))
                 }
             })
@@ -62,6 +68,9 @@ final class ScriptedServer: Sendable {
                 channel.eventLoop.makeCompletedFuture {
                     try channel.pipeline.syncOperations.configureHTTPServerPipeline(
                         withServerUpgrade: (upgraders: [upgrader], completionHandler: { _ in }))
+                    if describesItself {
+                        try channel.pipeline.syncOperations.addHandler(DescriptionHandler())
+                    }
                 }
             }
             .bind(host: "127.0.0.1", port: 0).get()
@@ -70,6 +79,18 @@ final class ScriptedServer: Sendable {
     }
 
     func stop() async throws { try await channel.close() }
+}
+
+private final class DescriptionHandler: ChannelInboundHandler, RemovableChannelHandler {
+    typealias InboundIn = HTTPServerRequestPart
+    typealias OutboundOut = HTTPServerResponsePart
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        guard case .head(let request) = unwrapInboundIn(data), request.uri == "/v1/server" else { return }
+        let head = HTTPResponseHead(version: .http1_1, status: .ok, headers: ["Connection": "close"])
+        context.write(wrapOutboundOut(.head(head)), promise: nil)
+        context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
+    }
 }
 
 private final class ScriptHandler: ChannelInboundHandler {

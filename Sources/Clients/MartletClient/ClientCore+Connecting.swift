@@ -126,10 +126,9 @@ extension ClientCore {
         leaveConnection()
         superseded.take()?.close()
         if let dialled { context.nodes.failed(dialled) }
-        defer { isLeaving = false }
         publish(.connecting)
         give(.disconnected(reason: reason, isFinal: false))
-        let milliseconds = delay ?? (isLeaving ? 0 : nil) ?? backoff.delayAfterFailure(using: &random)
+        let milliseconds = delay ?? backoff.delayAfterFailure(using: &random)
         _ = loop.scheduleTask(in: .milliseconds(Int64(milliseconds))) { self.dial() }
         scheduleWake()
     }
@@ -140,6 +139,7 @@ extension ClientCore {
         renewalTimer?.cancel()
         pings.take()?.cancel()
         sends.disconnected()
+        nodeWatch.observe(oldest: nil, now: .now())
         failRequests()
         if departing == nil { receipts.disconnected() }
         phase = .waiting

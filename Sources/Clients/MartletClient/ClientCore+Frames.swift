@@ -14,6 +14,7 @@ extension ClientCore: RawConnectionDelegate {
             guard let number = ref.flatMap({ UInt64($0) }), sends.received(sent: number) == .settled else {
                 return
             }
+            nodeWatch.sent(number)
             restores.sent(messageID: sent.messageID)
             settle(number, .success(sent))
         case .error(let ref, _, let refusal): received(refusal, ref: ref)
@@ -22,12 +23,7 @@ extension ClientCore: RawConnectionDelegate {
             if receipts.answered(ref: ref) { receiptRefusals = 0 }
         case .call(let ref, let json): _ = respond(to: ref, with: .success(json))
         case .pong: break
-        case .draining(let addresses):
-            var others = addresses.compactMap { Endpoint($0) }
-            for index in others.indices { others[index].authorityFile = dialled?.authorityFile }
-            backoff.prefer(others)
-            isLeaving = true
-            connection.close()
+        case .draining(let addresses): drain(connection, to: addresses)
         }
     }
 
@@ -76,7 +72,7 @@ extension ClientCore: RawConnectionDelegate {
     }
 
     /// Ends of connections that were already given up mean nothing.
-    private func isCurrent(_ connection: RawConnection) -> Bool {
+    func isCurrent(_ connection: RawConnection) -> Bool {
         switch phase {
         case .connecting(let current), .live(let current): current === connection
         case .waiting, .authorizing, .closed: false
@@ -136,6 +132,7 @@ extension ClientCore: RawConnectionDelegate {
         }
         let pause = refusal.pause(afterRefusals: sends.refusals(before: number), using: &random)
         let retryAt = NIODeadline.now().uptimeNanoseconds + pause * 1_000_000
+        nodeWatch.refused(refusal, retryAt: .uptimeNanoseconds(retryAt))
         guard sends.received(refusal, for: number, retryAt: retryAt) == .settled else { return }
         settle(number, .failure(ClientError(.refused, refusal)))
     }

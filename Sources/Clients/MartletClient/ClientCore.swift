@@ -61,8 +61,7 @@ final class ClientCore {
     var firstWelcome: Waiter<Void>?
     var isSuspended = false
     var isDialDelayed = false
-    /// The node asked this client to go elsewhere: no wait before the next attempt.
-    var isLeaving = false
+    var nodeWatch: NodeWatch
     var lastHeard = NIODeadline.now()
     var pings: RepeatedTask?
     /// The endpoint of the current or the last attempt.
@@ -105,6 +104,7 @@ final class ClientCore {
         self.events = events
         cursor = options.cursor ?? context.storedCursor
         restores = RestoreWatch(storedNumber: context.storedRestoreNumber)
+        nodeWatch = NodeWatch(patience: options.nodePatience)
         backoff = Backoff(
             endpoints: context.nodes.all, firstMilliseconds: options.backoffFirst.milliseconds,
             longestMilliseconds: options.backoffLongest.milliseconds)
@@ -189,6 +189,7 @@ final class ClientCore {
                 receiptsDue = nil
                 for frame in receipts.due() { connection.send(frame) }
             }
+            watchSends(on: connection, now: now)
             connection.flush()
         }
         scheduleWake()
@@ -197,6 +198,7 @@ final class ClientCore {
     func scheduleWake() {
         var next = sends.nextWake.map { NIODeadline.uptimeNanoseconds($0) }
         if let due = receiptsDue, !restores.holdsReceipts, case .live = phase { next = min(next ?? due, due) }
+        if let due = nodeWatch.deadline, case .live = phase { next = min(next ?? due, due) }
         guard let next else { return }
         if let wake, wake.at <= next { return }
         wake?.task.cancel()

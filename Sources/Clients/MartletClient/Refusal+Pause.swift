@@ -1,5 +1,6 @@
 extension Refusal {
     var isOverload: Bool { code == "overloaded" }
+    var isSameOnEveryNode: Bool { isOverload || code == "rate_limited" || code == "storage_full" }
 
     /// Milliseconds to wait before a retry: the time that the server asks for, plus a random part that doubles with
     /// each earlier refusal. It stays well below the ten seconds for which the server keeps a refused send's place.

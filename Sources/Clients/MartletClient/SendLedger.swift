@@ -53,6 +53,7 @@ package struct SendLedger: Sendable {
 
     package var isEmpty: Bool { entries.isEmpty }
     package var count: Int { entries.count }
+    var oldest: Ref? { order.first }
 
     /// Adds a send behind all others; `ref` was never used before, `deadline` is when the caller stops waiting.
     /// With `extra`, the caller waits for as long as the cluster is overloaded, and this long for each response.

@@ -6,12 +6,14 @@ import NIOHTTP1
 struct APIRequest: Sendable {
     typealias Query = KeyValuePairs<String, (any CustomStringConvertible & Sendable)?>
 
+    static let usualTimeout = TimeAmount.seconds(12)
+
     var method: HTTPMethod
     var path: String
     var headers = HTTPHeaders()
     var body: ByteBuffer?
     /// How long one attempt may take until the head of its response.
-    var timeout = TimeAmount.seconds(12)
+    var timeout = APIRequest.usualTimeout
     /// Whether it may be repeated after an attempt whose outcome is unknown.
     var isIdempotent = true
 

@@ -1,3 +1,4 @@
+import AsyncHTTPClient
 import NIOCore
 import NIOHTTP1
 
@@ -9,15 +10,18 @@ final class APITransport: Sendable {
     let nodes: NodeList
     private let retryFor: TimeAmount
     private let overloadRetryFor: TimeAmount
+    /// How long a node may take to respond before the client looks for another.
+    private let patience: Duration
     /// Longer than a long poll.
     private let pool = HTTPPool(silence: .seconds(40))
 
     init(
         _ endpoints: [Endpoint], retryFor: TimeAmount = .seconds(20),
-        overloadRetryFor: TimeAmount = .minutes(5)
+        overloadRetryFor: TimeAmount = .minutes(5), patience: Duration = .seconds(4)
     ) throws {
         guard !endpoints.isEmpty else { throw ClientError(.invalid, "at least one endpoint is required") }
         nodes = NodeList(endpoints)
+        self.patience = patience
         self.retryFor = retryFor
         self.overloadRetryFor = overloadRetryFor
     }
@@ -37,7 +41,9 @@ final class APITransport: Sendable {
             var failure: ClientError
             do {
                 token = try await source?(rejected)
-                return try await attempt(request, at: nodes.current, token: token)
+                // Only the first attempt is watched, because a request may be slow on every node.
+                let isWatched = deadline == nil && request.timeout == APIRequest.usualTimeout
+                return try await attempt(request, at: nodes.current, token: token, isWatched: isWatched)
             } catch let error as ClientError {
                 failure = error
             }
@@ -67,17 +73,48 @@ final class APITransport: Sendable {
         }
     }
 
-    private func attempt(_ request: APIRequest, at node: Endpoint, token: String?) async throws
-        -> RESTConnection.Answer
-    {
+    /// Returns the head of the response. If a watched request is late and another node responds, later requests go there,
+    /// and a read fails at once. A write keeps waiting: if it were abandoned, it could take effect after the next one.
+    private func start(
+        _ request: APIRequest, at node: Endpoint, token: String?, isWatched: Bool
+    ) async throws -> HTTPClientResponse {
+        try Task.checkCancellation()
+        let call = Task {
+            try await pool.start(
+                request.method, request.path, at: node, token: token, headers: request.headers,
+                body: request.body, deadline: .now() + request.timeout)
+        }
+        let watch = Task {
+            if isWatched, await leaveAfterPatience(node), request.method == .GET { call.cancel() }
+        }
+        let result = await withTaskCancellationHandler {
+            await call.result
+        } onCancel: {
+            call.cancel()
+        }
+        watch.cancel()
+        if call.isCancelled, !Task.isCancelled { throw node.failure(cause: .responseTimeout) }
+        return try result.get()
+    }
+
+    /// Returns false if no other node responds, or if the task is cancelled first.
+    private func leaveAfterPatience(_ node: Endpoint) async -> Bool {
+        guard (try? await Task.sleep(for: patience)) != nil,
+            let other = await pool.firstReachable(of: nodes.all.filter { $0 != node })
+        else { return false }
+        nodes.failed(node)
+        nodes.use(other)
+        return true
+    }
+
+    private func attempt(
+        _ request: APIRequest, at node: Endpoint, token: String?, isWatched: Bool
+    ) async throws -> RESTConnection.Answer {
         let open: ClientError.Code =
             request.method == .GET || request.method == .HEAD ? .unavailable : .outcomeUnknown
         let answer: RESTConnection.Answer
         do {
-            let response = try await pool.start(
-                request.method, request.path, at: node, token: token, headers: request.headers,
-                body: request.body,
-                deadline: .now() + request.timeout)
+            let response = try await start(request, at: node, token: token, isWatched: isWatched)
             answer = try await pool.collect(response, from: node)
         } catch let failure as ConnectionFailure {
             nodes.failed(node)
@@ -90,7 +127,7 @@ final class APITransport: Sendable {
         let status = answer.status
         if status < 300 || status == 303 { return answer }
         let isNodeFailure = status == 408 || status >= 500 && status != 507
-        if isNodeFailure { nodes.failed(node) }
+        if isNodeFailure, answer.refusal?.isSameOnEveryNode != true { nodes.failed(node) }
         let code: ClientError.Code =
             switch status {
             case 401: .unauthenticated
