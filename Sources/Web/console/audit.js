@@ -45,6 +45,10 @@ const ACTIONS = {
   "node.leave": "Removed a node",
   "node.decommission": "Decommissioned a node",
   "node.replace": "Replaced a node",
+  "leaders.prefer": "Preferred a zone for leaders",
+  "leaders.spread": "Cleared the preferred zone",
+  "healing.on": "Turned automatic healing on",
+  "healing.off": "Turned automatic healing off",
   "partition.transfer": "Moved a partition’s leader",
 };
 

@@ -2,8 +2,10 @@
 
 import { get } from "./api.js";
 import { charts } from "./charts.js";
-import { el, filledTable, section, svg } from "./dom.js";
+import { el, filledTable, nodes, section, svg } from "./dom.js";
+import { faultsView } from "./faults.js";
 import { age, duration, rate, size } from "./format.js";
+import { linksView } from "./links.js";
 import { membersTable } from "./members.js";
 
 const CHART_INTERVAL_MS = 5_000;
@@ -16,16 +18,37 @@ const COLORS = ["#3b6fd4", "#a66410", "#1d8078", "#b0488f", "#4a8038", "#7a5bd0"
 const color = (member) => member ? COLORS[(member.number - 1) % COLORS.length] : "#8a94a3";
 
 /** The tone and text of the cluster's worst condition. @param {Json} cluster */
-export function health({ members, unavailable, under_replicated, moves }) {
+export function health({ members, unavailable, under_replicated, moves, outage, faults = [] }) {
   const away = /** @type {Json[]} */ (members).filter((member) => member.state !== "left" && member.gossip !== "alive");
-  if (unavailable) return ["bad", unavailable + " partitions have no quorum"];
+  if (faults.some((/** @type {Json} */ fault) => fault.kind === "cut_off")) {
+    return ["bad", "This node reaches no quorum"];
+  }
+  if (unavailable) return ["bad", `${outage ? "Outage: " : ""}${unavailable} partitions have no quorum`];
+  if (outage) return ["bad", "Outage: some messages cannot be delivered"];
   if (away.length) {
     const names = away.map((member) => member.name).join(", ");
     return ["wait", `${names} ${away.length > 1 ? "are" : "is"} not responding; all partitions are available`];
   }
+  if (faults.length) {
+    return ["wait", `${faults.length} ${faults.length > 1 ? "faults" : "fault"}; all partitions are available`];
+  }
   if (under_replicated) return ["wait", under_replicated + " partitions are under-replicated"];
   return ["good", moves.length ? "Healthy, moving partitions" : "Healthy"];
 }
+
+/** The operator's choices that differ from the defaults. @param {Json} cluster */
+const policyNotes = ({ healing, preferred_zone }) =>
+  nodes([
+    healing === false &&
+    el(
+      "p",
+      { className: "wait" },
+      "Automatic healing is off, so faulty nodes are not set aside. To turn it on, run ",
+      el("code", {}, "martlet healing on"),
+      ".",
+    ),
+    preferred_zone && el("p", {}, `Leaders prefer zone ${preferred_zone}.`),
+  ]);
 
 /** @param {Json} node */
 function figures({ rates, latencies, connections, disk_bytes, backup_age_s }) {
@@ -59,11 +82,12 @@ function swatch(member, text, title = "") {
 
 /** The live view of the cluster. `update` takes `GET /cluster`. */
 export function clusterView() {
-  const members = membersTable();
+  const members = membersTable(), faults = faultsView(), links = linksView();
   const numbers = el("div", { id: "figures" }), history = el("div", { id: "charts" });
   const survives = el("p", { id: "survives" }), moves = el("div", {}), details = el("div", {});
   const grid = el("div", { id: "grid" }), legend = el("div", { id: "legend" });
   const ringView = svg("svg", { id: "ring", viewBox: "-110 -110 220 220", role: "img", "aria-label": "The hash ring" });
+  const policy = el("div", { id: "policy" });
   const moving = section("Partition moves", moves);
   moving.hidden = true;
   let chartsDrawnAt = -Infinity;
@@ -77,6 +101,9 @@ export function clusterView() {
     numbers.replaceChildren(...figures(node));
     survives.textContent = cluster.survives?.summary ?? "";
     members.update(cluster);
+    faults.update(cluster);
+    links.update(cluster);
+    policy.replaceChildren(...policyNotes(cluster));
     moving.hidden = !cluster.moves.length;
     const moveRows = cluster.moves.map((/** @type {Json} */ move) => [
       move.partition,
@@ -105,8 +132,10 @@ export function clusterView() {
   }
 
   const elements = [
+    faults.element,
     section("", numbers),
-    section("Nodes", survives, el("div", { className: "scroll" }, members.element)),
+    section("Nodes", survives, policy, el("div", { className: "scroll" }, members.element)),
+    links.element,
     moving,
     section("The last hour on this node", history),
     el("div", { className: "pair" }, section("Partitions by leader", grid, legend), section("Ring", ringView)),

@@ -2,13 +2,17 @@
 
 import { path, request } from "./api.js";
 import { confirmButton } from "./dialogs.js";
-import { actions, el, nodes, note, table } from "./dom.js";
+import { actions, el, nodes, note, table, tag } from "./dom.js";
 
 /** @type {Record<string, string>} */
 const TONES = { alive: "good", up: "good", dead: "bad", left: "bad" };
 
 /** @param {string} state */
 const toned = (state) => el("span", { className: TONES[state] ?? "wait" }, state);
+
+/** @param {{ serves_clients: boolean }} status */
+const setAside = ({ serves_clients }) =>
+  el("div", {}, tag("set aside", "wait"), note(serves_clients ? "still serves clients" : "sends clients away"));
 
 /** The table of nodes. Buttons are replaced only when a node's state changes, so that updates do not swallow clicks. */
 export function membersTable() {
@@ -25,11 +29,11 @@ export function membersTable() {
       const cells = [
         [
           el("b", {}, member.name),
-          member.zone && note("zone " + member.zone),
+          member.zone && note("zone " + member.zone, member.zone === cluster.preferred_zone && " (preferred)"),
           member.node_id === cluster.answered_by && note("this node"),
           member.advice && el("small", { className: "wait advice" }, member.advice),
         ],
-        [toned(member.state)],
+        [toned(member.state), member.set_aside && setAside(member.set_aside)],
         [toned(member.gossip)],
         [member.leaders],
         [member.replicas],
