@@ -30,9 +30,9 @@ x-node: &node
   secrets: [gossip.key, auth.secret, admin.token]
   ulimits:
     nofile: 65536
-  # Healthy once the node has joined the cluster.
+  # Healthy once the node has joined the cluster, unless it sees an outage.
   healthcheck:
-    test: [CMD, martlet, status, --token-file, /run/secrets/admin.token]
+    test: [CMD, martlet, status, --check, --token-file, /run/secrets/admin.token]
     interval: 5s
     start_period: 60s
 

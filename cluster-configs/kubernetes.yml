@@ -52,14 +52,17 @@ spec:
   replicas: 3
   # The first pod cannot become ready until the others have started.
   podManagementPolicy: Parallel
+  # In a rolling update, lets a node take its leaders back before the next one stops. Some versions of Kubernetes ignore
+  # this with `Parallel` (https://github.com/kubernetes/kubernetes/issues/119234), and wait only for readiness.
+  minReadySeconds: 30
   selector:
     matchLabels: {app: martlet}
   template:
     metadata:
       labels: {app: martlet}
     spec:
-      # A node drains for up to a minute.
-      terminationGracePeriodSeconds: 75
+      # A node drains for up to a minute, after the delay of preStop.
+      terminationGracePeriodSeconds: 85
       automountServiceAccountToken: false
       # These would add variables such as MARTLET_PORT.
       enableServiceLinks: false
@@ -118,6 +121,10 @@ spec:
             - {name: peer, containerPort: 8411}
             - {name: gossip, containerPort: 8411, protocol: UDP}
             - {name: admin, containerPort: 8412}
+          # A stopping node refuses new clients, so the ingress needs time to stop sending them first.
+          lifecycle:
+            preStop:
+              exec: {command: [sleep, "10"]}
           startupProbe:
             httpGet: {path: /healthz, port: admin}
             periodSeconds: 5

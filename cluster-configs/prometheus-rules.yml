@@ -10,12 +10,72 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is unreachable. Another failure may make some conversations unavailable."
 
+      # To a node that is cut off, everything is unavailable. Its view counts only if all nodes are cut off.
       - alert: MartletChatsStopped
-        expr: max(martlet_partitions_unavailable) > 0
+        expr: (max(martlet_partitions_unavailable unless on (instance) martlet_faults{kind="cut_off"} > 0) or max(martlet_partitions_unavailable)) > 0
         for: 30s
         labels: {severity: page}
         annotations:
           summary: "{{ $value }} partitions have no quorum, so their conversations are unavailable."
+
+      # The outages that MartletChatsStopped does not cover.
+      - alert: MartletOutage
+        expr: max(martlet_outage * (martlet_partitions_unavailable == bool 0)) > 0
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: "Some messages cannot be delivered, although every partition has a quorum. Run martlet status."
+
+      # As urgent as MartletNodeDown.
+      - alert: MartletNodeCutOff
+        expr: martlet_faults{kind="cut_off"} > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} runs, but reaches no majority. Another failure may make some conversations unavailable."
+
+      - alert: MartletNodeSetAside
+        expr: martlet_node_set_aside > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} is set aside and leads no partitions. martlet status says why."
+
+      - alert: MartletLinkDown
+        expr: martlet_peer_link_up < 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "TCP does not work between {{ $labels.instance }} and {{ $labels.peer }}."
+
+      - alert: MartletLinkFlaps
+        expr: increase(martlet_peer_connections_total[15m]) > 10
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} keeps reconnecting to {{ $labels.peer }}."
+
+      - alert: MartletPeerUDPBlocked
+        expr: martlet_peer_udp_up + (1 - martlet_peer_link_up) < 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} reaches {{ $labels.peer }} over TCP, but not over UDP."
+
+      - alert: MartletPeerDNSFails
+        expr: martlet_peer_dns_up < 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot resolve the address of {{ $labels.peer }}."
+
+      # The faults that the alerts above do not cover.
+      - alert: MartletFault
+        expr: max by (kind) (martlet_faults{kind!~"cut_off|tcp|udp|dns|unreachable|probation"}) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The cluster has a fault of the kind {{ $labels.kind }}. martlet status names the node."
 
       - alert: MartletTooFewCopies
         expr: max(martlet_partitions_below_replication_factor) > 0

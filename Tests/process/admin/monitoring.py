@@ -127,7 +127,7 @@ async def test():
 
                 async def fires(name):
                     return (await prometheus.alerts())[name]["state"] == "firing"
-                for name in ("MartletNodeDown", "MartletNoSpareNode", "MartletZoneLossNotSurvived"):
+                for name in ("MartletNodeDown", "MartletNoSpareNode", "MartletZoneLossNotSurvived", "MartletLinkDown"):
                     await poll(f"a dead node raises {name}", 30, lambda name=name: fires(name))
                 check(True, "a dead node raises the alarm")
         finally:
@@ -136,4 +136,5 @@ async def test():
             load.wait()
 
 
-main(test, 300)
+if __name__ == "__main__":
+    main(test, 300)

@@ -30,7 +30,7 @@ NUMBERS = """--nodes --expect-nodes --seconds partition --ttl --uses --hours --l
 ADDRESSES = "--admin --url --endpoints --roam-to".split()
 TEXTS = """--set --conversation --user --group node --to user --device --scope --cursor code query --sort --reason
     device --heir name --username group --owner users state hook --types bot report action --except --token --as
-    --with --prefix --column --encoding subcommands""".split()
+    --with --prefix --column --encoding zone subcommands""".split()
 
 GROUP = "00000000-0000-8000-8000-000000000001"
 # What a command needs to get to work, and to be done soon.

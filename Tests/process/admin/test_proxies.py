@@ -5,6 +5,7 @@ import http.client
 import io
 import json
 import os
+import signal
 import ssl
 from urllib.parse import quote, urljoin, urlsplit
 
@@ -71,6 +72,20 @@ async def test_forwarded_addresses_with_ports(module_cluster):
     for form in ("192.0.2.7:{}", "[2001:db8::7]:{}, 127.0.0.1:1"):
         assert await asyncio.to_thread(look, node, None, "127.0.0.1", map(form.format, range(1, 600))) == 429
     assert await asyncio.to_thread(look, node, None, "127.0.0.1", ["192.0.2.8:1"]) == 404
+
+
+async def test_haproxy_closes_the_connections_of_a_frozen_node(cluster, tmp_path):
+    proxies = Proxies(tmp_path)
+    async with proxies.run("haproxy", cluster) as base:
+        url, pid = f"ws{base[4:]}/v1/ws?device=a&access_token={cluster.token('ann')}", cluster.pid(1)
+        tls = ssl.create_default_context(cafile=proxies.certificate)
+        async with connect(url, ssl=tls, ping_interval=None) as socket:
+            await socket.recv()
+            os.kill(pid, signal.SIGSTOP)
+            try:
+                await asyncio.wait_for(socket.wait_closed(), 20)
+            finally:
+                os.kill(pid, signal.SIGCONT)
 
 
 async def test_tus_behind_a_proxy_that_only_strips_the_prefix(module_cluster, tmp_path):

@@ -158,6 +158,11 @@ def test_each_table_of_figures_has_one_place_in_the_manual():
         assert all(f"\n| {name} \\1 |\n" in rewritten for name in BLOCK.findall(page))
 
 
+def test_writing_one_table_of_figures_keeps_the_others():
+    page = "<!-- figures: load -->\nkept\n<!-- /figures -->\n<!-- figures: faults -->\n{}\n<!-- /figures -->"
+    assert filled(page.format("old"), {"faults": "new"}) == page.format("\nnew\n")
+
+
 def test_figures_have_two_significant_digits():
     assert [figure(value) for value in (13_129, 51.6, 9.96, 1.729, 0.0456)] == ["13,000", "52", "10", "1.7", "0.046"]
     assert [size(count) for count in (196, 13_762, 8.58e12, 4e15)] == ["200 bytes", "14 KB", "8.6 TB", "4,000 TB"]

@@ -1,0 +1,48 @@
+"""Which of the shipped alerts fire for a fault, according to promtool. monitoring.py checks the metrics' names."""
+
+import json
+import pathlib
+import subprocess
+
+import pytest
+
+from monitoring import EXAMPLES, installed
+
+Metrics = dict[str, int | str]
+LINK, UDP, DNS = (f'peer_{kind}_up,peer="other"' for kind in ("link", "udp", "dns"))
+HEALTHY: Metrics = {"partitions_unavailable": 0, "outage": 0, 'faults,kind="cut_off"': 0, LINK: 1, UDP: 1, DNS: 1}
+NO_QUORUM: Metrics = {"partitions_unavailable": 8, "outage": 1}
+CUT_OFF: Metrics = NO_QUORUM | {'faults,kind="cut_off"': 1, LINK: 0, UDP: 0}
+# Each node's departures from HEALTHY, and the alerts. A text is a series in promtool's notation.
+CASES: dict[str, tuple[list[Metrics], str]] = {
+    "healthy": ([{}, {}, {}], ""),
+    "one node is cut off": ([CUT_OFF, {}, {}], "NodeCutOff LinkDown"),
+    "all are cut off": ([CUT_OFF] * 3, "ChatsStopped NodeCutOff LinkDown"),
+    "some partitions have no quorum": ([NO_QUORUM, {}, {}], "ChatsStopped"),
+    "a cut link, healed": ([{LINK: 0, "node_set_aside": 1}, {}, {}], "LinkDown NodeSetAside"),
+    "a cut link, not healed": ([{LINK: 0, "outage": 1}, {}, {}], "LinkDown Outage"),
+    "UDP and DNS": ([{UDP: 0}, {DNS: 0}, {}], "PeerUDPBlocked PeerDNSFails"),
+    "flapping": ([{'peer_connections_total,peer="other"': "0+5x10"}, {}, {}], "LinkFlaps"),
+    "stalls": ([{'faults,kind="stalls"': 1}] * 3, "Fault"),
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("case", CASES)
+def test_alerts(case: str, tmp_path: pathlib.Path) -> None:
+    nodes, alerts = CASES[case]
+    series = []
+    for number, changes in enumerate(nodes):
+        for metric, value in (HEALTHY | changes).items():
+            name, _, labels = metric.partition(",")
+            values = value if isinstance(value, str) else f"{value}+0x10"
+            series.append({"series": f'martlet_{name}{{instance="{number}",{labels}}}', "values": values})
+    query = {
+        "expr": 'group by (alertname) (ALERTS{alertstate="firing"})',
+        "eval_time": "10m",
+        "exp_samples": [{"labels": f'{{alertname="Martlet{name}"}}', "value": 1} for name in alerts.split()],
+    }
+    test = {"interval": "1m", "input_series": series, "promql_expr_test": [query]}
+    file = tmp_path / "test.yml"
+    file.write_text(json.dumps({"rule_files": [str(EXAMPLES / "prometheus-rules.yml")], "tests": [test]}))
+    subprocess.run([installed().with_name("promtool"), "test", "rules", file], check=True)
