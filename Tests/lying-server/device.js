@@ -38,6 +38,10 @@ export class Device {
   timers = new Map();
   /** Replacements for methods of `crypto.subtle`. Each gets the real method first. */
   subtle;
+  /** How far its date is ahead of the other devices'. */
+  dateError = 0;
+  /** Called for each read and write of the key store, which fails if this returns true. */
+  storageFails;
   #world;
   #store;
   #opened = 0;
@@ -103,9 +107,30 @@ export class Device {
     this.#world.fail(4, `${this.name} has an uncaught error, which ends a program in Node: ${error?.stack ?? error}`);
   }
 
+  get #keyStore() {
+    return `${this.#store}.keys-${encodeURIComponent(this.user_id)}`;
+  }
+
+  /** Closes the client, and returns a function that closes it again and puts its stores back. */
+  backUp() {
+    this.close();
+    const copies = [this.#store, this.#keyStore].map((path) => [path, fs.readFileSync(path)]);
+    return () => {
+      this.close();
+      for (const [path, bytes] of copies) fs.writeFileSync(path, bytes);
+    };
+  }
+
+  /** Closes the client, and takes the keys of all messages out of its store. */
+  loseBodyKeys() {
+    this.close();
+    const names = [...this.vault().keys()].filter((name) => /^(block keys|block upload|key|unarchived) /.test(name));
+    fs.appendFileSync(this.#keyStore, "\n" + JSON.stringify(names.map((name) => [name, null])));
+  }
+
   /** The records in the device's key store. */
   vault() {
-    const path = `${this.#store}.keys-${encodeURIComponent(this.user_id)}`, records = new Map();
+    const path = this.#keyStore, records = new Map();
     const lines = fs.existsSync(path) ? fs.readFileSync(path, "utf8").split("\n").filter(Boolean) : [];
     for (const [name, value] of lines.flatMap((line) => JSON.parse(line, revive))) {
       if (value === null || value === undefined) records.delete(name);

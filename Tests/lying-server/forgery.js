@@ -34,9 +34,25 @@ export class Forger {
     return { message, body, hash: await bodyID(body) };
   }
 
-  /** The user's archive record for a body. */
-  async archived(hash) {
-    return (await this.#call("POST", "/v1/users/me/archive/lookup", { ids: [hash] })).records[0];
+  /** The user's archive record with this ID. */
+  async record(id) {
+    return (await this.#call("POST", "/v1/users/me/archive/lookup", { ids: [id] })).records[0];
+  }
+
+  /** The archive record that has a body's key, optionally from one sender, after the device has uploaded all its keys. */
+  async archived(hash, sender) {
+    const { mls, blockID, openBlock, openRecord } = this.#tools, device = this.#device;
+    await device.chat.encryption.recoveryCode();
+    const { secret } = device.vault().get("identity");
+    const archiveKey = await mls.expandWithLabel(secret, "martlet archive", new TextEncoder().encode(device.user_id));
+    const blocks = await Promise.all(Array.from({ length: 20 }, (_, at) => blockID(archiveKey, this.#room.id, at)));
+    const { records } = await this.#call("POST", "/v1/users/me/archive/lookup", { ids: [hash, ...blocks] });
+    for (const record of records) {
+      const keys = record.id === hash
+        ? [{ id: hash, ...await openRecord([archiveKey], hash, record.data) }]
+        : await openBlock(archiveKey, record, blocks.indexOf(record.id));
+      if (keys.some((key) => key.id === hash && (!sender || key.sender === sender.user_id))) return record;
+    }
   }
 
   /** The device's real MLS state. */

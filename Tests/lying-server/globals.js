@@ -53,7 +53,16 @@ export function replaceGlobals() {
   const realNow = performance.now.bind(performance), realError = console.error;
   performance.now = () => context.getStore()?.clock.now ?? realNow();
   const realDate = Date.now;
-  Date.now = () => realDate() + (context.getStore()?.clock.skipped ?? 0);
+  Date.now = () => {
+    const { clock, device } = context.getStore() ?? {};
+    return realDate() + (clock?.skipped ?? 0) + (device?.dateError ?? 0);
+  };
+  // Outside browsers, the key store copies whatever it reads or writes.
+  const realClone = structuredClone;
+  globalThis.structuredClone = (value) => {
+    if (context.getStore()?.device?.storageFails?.()) throw new Error("the storage is gone");
+    return realClone(value);
+  };
   console.error = (...values) => context.getStore()?.device || realError(...values);
 
   const operations = "decrypt deriveBits deriveKey digest encrypt exportKey generateKey importKey sign verify";

@@ -66,6 +66,11 @@ export const listingAs = (user_id, entry) => (site, { users }) => {
   for (const user of site === DIRECTORY ? users : []) if (user.user_id === user_id) Object.assign(user, entry);
 };
 
+/** For `alter`: the standby finds no welcome. */
+export function withoutStandby(site, statement) {
+  if (site.endsWith("/proofs")) statement.entries = [];
+}
+
 /** For `alter`. */
 export function hideTimer(_, statement) {
   if ("disappearing_ms" in statement) statement.disappearing_ms = 0;

@@ -22,7 +22,8 @@ const max = ({ range, ...known } = {}) => ({
   firstIn: epoch(2),
   ...known,
 });
-const MESSAGE = { seq: 1_100, sealedIn: epoch(6), isSealedHere: true };
+const MESSAGE = { seq: 1_100, sealedIn: epoch(6), isSealedHere: true, isWitnessed: true, isNamed: true };
+const DELIVERED = { range: { delivered_seq: 1_100 } };
 const ANN = { admittedIn: epoch(1), inUse: { key: "ann" } };
 
 table("missed message", {
@@ -33,15 +34,21 @@ table("missed message", {
   "its epoch is unknown": [{ sealedIn: undefined }, {}, "keep"],
   "its sender knew that Max was waiting": [{ sealedIn: epoch(3), waiting: ["max"] }, {}, "give"],
   "somebody else was waiting": [{ sealedIn: epoch(3), waiting: ["eve"] }, {}, "keep"],
-  "Max does not claim to have missed it": [{}, { range: { delivered_seq: 1_100 } }, "keep"],
+  "Max has lost its key": [{}, DELIVERED, "give"],
+  "he had received it with earlier keys": [{}, { ...DELIVERED, ...newKeySince(epoch(7)) }, "keep"],
+  "a later device cannot tell": [{ isSealedHere: false }, { ...DELIVERED, firstIn: epoch(7) }, "leave"],
+  "nor whether he still waits": [{ isSealedHere: false, waiting: ["max"] }, DELIVERED, "again"],
   "the key has changed since": [{}, newKeySince(epoch(7)), "ask"],
   "the key has changed in a later generation": [{}, newKeySince(epoch(1, 2)), "ask"],
   "the key has changed while Max was waiting": [{ waiting: ["max"] }, newKeySince(epoch(7)), "ask"],
   "it was meant for the changed key": [{}, newKeySince(epoch(6)), "give"],
   "it is from before this device's time": [{}, { firstIn: epoch(7) }, "ask"],
-  "this device has it only from the archive": [{ isSealedHere: false }, {}, "ask"],
-  "which says that Max was waiting": [{ isSealedHere: false, waiting: ["max"] }, {}, "give"],
-  "but his key has changed": [{ isSealedHere: false, waiting: ["max"] }, newKeySince(epoch(1)), "ask"],
+  "another device has sent it": [{ isSealedHere: false }, {}, "again"],
+  "this device has it only from the archive": [{ isSealedHere: false, isWitnessed: false }, {}, "ask"],
+  "and Max has asked for others": [{ isSealedHere: false, isNamed: false }, {}, "keep"],
+  "the archive says that Max was waiting": [{ isSealedHere: false, waiting: ["max"] }, {}, "give"],
+  "but his key has changed": [{ isSealedHere: false, waiting: ["max"] }, newKeySince(epoch(7)), "ask"],
+  "before the message": [{ isSealedHere: false, waiting: ["max"] }, newKeySince(epoch(1)), "ask"],
   "a direct conversation needs no admission": [{ sealedIn: epoch(3) }, { admittedIn: undefined }, "give"],
   "there, an unknown epoch needs agreement": [{ sealedIn: undefined }, { admittedIn: undefined }, "ask"],
 }, (message, known, verdict) => assert.equal(pure(verdictOnMissed)({ ...MESSAGE, ...message }, max(known)), verdict));

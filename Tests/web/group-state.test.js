@@ -62,6 +62,7 @@ table("invites", {
   "revoking spares the others": [[OPEN, ann({ links: [link("two")] }), REVOKE], ALL, "two"],
   "it cannot be opened again": [[OPEN, REVOKE, OPEN, ann({ known_links: [link("one")] }), entered(2, [LEAF])], ALL, ""],
   "a removal ends all links": [[OPEN, ann(REMOVE), joins("max", "one")], WITHOUT_CAT, ""],
+  "but no later ones, whatever its time": [[ann({ ...REMOVE, at: 2 ** 53 - 1 }), OPEN], WITHOUT_CAT, "one"],
   "also in later generations": [[OPEN, ann(REMOVE), entered(2, [LEAF]), joins("max", "one")], WITHOUT_CAT, ""],
   "also those in leaves": [[entered(1, [LEAF]), ann(REMOVE), joins("max", "one")], WITHOUT_CAT, ""],
   "also if only the server reports it": [[OPEN, departed("cat", true), joins("max", "one")], WITHOUT_CAT, ""],

@@ -2,7 +2,13 @@
 
 import assert from "node:assert/strict";
 import { MEMBERS_MAX } from "../../Sources/Web/sdk/e2ee/core/group-state.js";
-import { admissionOf, chosenSetting, decisionsDue, remaining } from "../../Sources/Web/sdk/e2ee/core/intents.js";
+import {
+  admissionOf,
+  chosenSetting,
+  decisionsDue,
+  remaining,
+  timeAfter,
+} from "../../Sources/Web/sdk/e2ee/core/intents.js";
 import { commit, DAY, departed, entered, held, joins, keyOf, link, stateAfter } from "./group-events.js";
 import { numbered, pure, table } from "./table.js";
 
@@ -136,4 +142,17 @@ Deno.test("next commit: a member's invented users leave it small, and room for a
   for (const [name, list] of Object.entries(decisions)) assert.ok(!(list.length > 512), name);
   const { members } = stateAfter([own(decisions)], state);
   assert.ok([...listed].every((user) => members.has(user)));
+});
+
+Deno.test("time: commits without decisions do not advance it", () => {
+  assert.equal(stateAfter([ann({ at: DAY, timer: 0 }), ann({}), ann({})]).at, DAY);
+});
+
+Deno.test("time: a slow clock's decisions also count on an earlier release, which has counted such commits", () => {
+  let [signer, earlier] = [DAY, DAY + 50].map((at) => ({ ...stateAfter([]), at }));
+  for (const decisions of [REMOVE, { admit: ["cat"] }]) {
+    const event = ann({ ...decisions, at: timeAfter(signer, 0) });
+    [signer, earlier] = [signer, earlier].map((state) => stateAfter([event], state));
+  }
+  assert.deepEqual([signer.members.has("cat"), earlier.members.has("cat")], [true, true]);
 });

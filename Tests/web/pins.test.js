@@ -49,7 +49,11 @@ table("pin", {
   "it keeps a held key": [[...HELD, CONTRADICTED], "held for B"],
   "it does not stop an unverified contact": [[met("A"), CONTRADICTED], "A"],
   "a verification follows the account": [[elsewhere(verified("A")), listed("B")], "held for B"],
-  "so does an acceptance": [[...HELD, elsewhere(accepted("B"))], "B"],
+  "so does an acceptance": [
+    [...HELD, elsewhere({ verification: { ...accepted("B").verification, earlier: ["A"] } })],
+    "B",
+  ],
+  "unless its device never saw the verified key": [[...HELD, elsewhere(accepted("B"))], "held for B"],
   "an earlier decision is not replayed": [[...HELD, accepted("B"), elsewhere(verified("A"))], "B"],
   "nor is the same one": [[...HELD, elsewhere(verified("A"))], "held for B"],
   "nor across a change": [[accepted("A"), listed("B"), elsewhere(verified("A", 10))], "B unconfirmed"],

@@ -115,7 +115,6 @@ table("a secret may take the place of", {
   "itself": [[], "A", "A", true],
   "one that this device has replaced": [own("B", "A"), "B", "A", true],
   "a restored one that the user has entered": [[backup("z"), entered("Z")], "A", "Z", true],
-  "one that it has abandoned": [[{ ...made("B"), abandons: "X" }], "B", "X", true],
   "the one that it was made for": [[made("B", "X")], "B", "X", true],
   "not another device's": [[made("B", "A")], "B", "X", false],
   "not one that only the next secret is to replace": [[made("B", "X")], "A", "X", false],

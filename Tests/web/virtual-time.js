@@ -1,12 +1,25 @@
-/** Runs a test in virtual time. @param {string} name @param {(pass: (ms: number) => Promise<void>) => Promise<void>} body */
+import { Random, seeds } from "./random.js";
+
+/** Runs a test in virtual time, with seeded jitter. @param {string} name @param {(pass: (ms: number) => Promise<void>) => Promise<void>} body */
 export function test(name, body) {
+  for (const seed of seeds(2)) testWith(new Random(seed), `${name} (seed ${seed})`, body);
+}
+
+function testWith(jitter, name, body) {
   Deno.test(name, async () => {
-    const real = { setTimeout, fetch };
+    const real = { setTimeout, clearTimeout, fetch, WebSocket }, { timeout } = AbortSignal, { random } = Math;
+    Math.random = () => jitter.below(2 ** 30) / 2 ** 30;
     /** @type {{ at: number, fire: () => void }[]} */
     const timers = [];
     let time = 0;
     performance.now = () => time;
-    globalThis.setTimeout = (fire, ms) => timers.push({ at: time + ms, fire });
+    globalThis.setTimeout = (fire, ms) => timers[timers.push({ at: time + ms, fire }) - 1];
+    globalThis.clearTimeout = (timer) => timers.includes(timer) && timers.splice(timers.indexOf(timer), 1);
+    AbortSignal.timeout = (ms) => {
+      const controller = new AbortController();
+      setTimeout(() => controller.abort(), ms);
+      return controller.signal;
+    };
     try {
       await body(async (ms) => {
         for (const end = time + ms;;) {
@@ -19,6 +32,8 @@ export function test(name, body) {
       });
     } finally {
       Object.assign(globalThis, real);
+      AbortSignal.timeout = timeout;
+      Math.random = random;
       delete performance.now;
     }
   });

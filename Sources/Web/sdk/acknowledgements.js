@@ -96,6 +96,7 @@ export class Acknowledgements {
       if (sentAt) continue;
       watermark.sentAt = now();
       const up_to_seq = Math.min(fields.up_to_seq, this.#limit(fields.conversation_id));
+      if (!up_to_seq) continue;
       const frame = { type: "status", ...fields, up_to_seq };
       // The server does not batch a frame that has a `ref`. "Read" implies "delivered".
       if (frame.status === "read") this.#transport.write({ ...frame, ref });

@@ -1067,13 +1067,24 @@ export namespace API {
   };
 
   export type ArchiveRequest = {
+    /** For message keys. Leaves room for 10,000 other records, and asks for the response with status 200. */
+    bulk?: boolean;
     records: {
       /** At most 64 bytes. */
       id: Bytes;
       /** At most 2,048 bytes. */
       data: Bytes;
+      /** Replaces an existing record whose data begins with these bytes, at most 64. */
+      replaces?: Bytes;
     }[];
   };
+
+  export type ArchiveResponse = {
+    records: {
+      id: Bytes;
+      data: Bytes;
+    }[];
+  } | void;
 
   export type LookUpArchiveQuery = {
     /** The user for whom a backend acts. */
@@ -2057,13 +2068,14 @@ export namespace API {
       response: ClaimKeyPackagesResponse;
     };
     /**
-     * Adds opaque records to the caller's archive, which holds 500,000. A record with an existing ID is
-     * ignored.
+     * Adds opaque records to the caller's archive, which holds 2,010,000. A record with an existing ID is
+     * ignored, unless it has `replaces`. Until an upgrade is complete, the limit is 500,000, and `bulk`
+     * and `replaces` have no effect.
      */
     "POST /v1/users/me/archive": {
       query: ArchiveQuery;
       request: ArchiveRequest;
-      response: void;
+      response: ArchiveResponse;
     };
     /** Returns those of the records that the caller's archive has. */
     "POST /v1/users/me/archive/lookup": {
@@ -2941,7 +2953,7 @@ export namespace API {
     cursor: string;
   };
 
-  /** This node is shutting down; connect to another. */
+  /** This node is shutting down or has a fault; connect to another. */
   export type DrainingFrame = {
     type: "draining";
     deadline_ms: number;

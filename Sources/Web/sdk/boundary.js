@@ -104,8 +104,8 @@ function placeOf(claimed) {
 export const isEnvelope = (emoji) => /^{"generation":/.test(emoji);
 
 /**
- * Whether a member has shared the key of a reaction or an annotation together with that of its message. Since it joined,
- * this device has had every key from its author, so a message's sender cannot speak for others.
+ * Whether a member has shared the key of a reaction or an annotation together with that of its message. After this
+ * device has joined, a key counts only from its author, so a message's sender cannot speak for others.
  * @type {(sharedBy: string | undefined, message: Json, joinedSeq?: number) => boolean}
  */
 const isSharedWith = (sharedBy, { shared_by, sender_id, seq }, joinedSeq = Infinity) =>
@@ -224,8 +224,9 @@ function objection(
   const isAnother = contradicts(record, { conversation_id, sender: sender_id, fingerprint, client_message_id }) ||
     !fingerprint && isBeforeTarget(opened, record?.sealedIn);
   if (!isAnother && isEdited(payload, record) && (record?.revisedIn ?? cluster) === cluster) return "replayed";
-  // Since it joined, this device has had every key from MLS. A revoked device could have written the archive's.
-  return isAnother || opened?.isFromRetiredArchive && seq > joinedSeq ? "invalid" : undefined;
+  if (isAnother) return "invalid";
+  // A revoked device could have written such a key, so it counts only for the history before this device.
+  return opened?.isFromRetiredArchive && seq > joinedSeq ? "not_for_device" : undefined;
 }
 
 /** @param {Json} claimed @param {string} unreadable */

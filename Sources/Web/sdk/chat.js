@@ -105,6 +105,7 @@ export class Chat {
     host.upload = uploader.upload.bind(uploader);
     host.locate = (/** @type {string} */ id) => storedLink(parts, id);
     host.acknowledge = (/** @type {string} */ id) => acknowledgements.release(id);
+    host.serverTime = () => transport.serverTime();
     host.cluster = () => restores.clusterID;
     host.emit = (/** @type {Json} */ event) => emitter.emit("encryption", event);
     const encryption = new Encryption({ self: this, options, request, encrypted, places, nodes, host });
@@ -163,6 +164,10 @@ export class Chat {
       if (isResumed && options.name && chat.state === "signed_out") return Chat.connect(options);
       throw error;
     }
+  }
+
+  get clock_offset_ms() {
+    return Date.now() - this.#transport.serverTime();
   }
 
   // Lifecycle

@@ -127,7 +127,13 @@ export const JOIN_REQUEST = object({ user_id, requested_at: number });
 
 /** The frames that the client acts on, without `type`. @type {Map<string, Schema>} */
 const FRAMES = new Map(Object.entries({
-  welcome: object({ user_id }, { device_id: name, nodes: list(text), cluster_id: name }),
+  welcome: object({ user_id }, {
+    device_id: name,
+    nodes: list(text),
+    cluster_id: name,
+    server_time: lenient(count),
+    clock_offset_ms: lenient(number),
+  }),
   cursor: object({ cursor: text }),
   sync_done: object({ cursor: text }),
   draining: object({}, { reconnect_to: list(text) }),

@@ -5,8 +5,17 @@ export const isBrowser = typeof document !== "undefined";
 /** How often the client checks its connection. */
 export const TICK_MS = 1_000;
 
+/** A node that fails a send or request for this long is left. An election, or an overload's refusal, takes less. */
+export const FAILING_MS = 4_000;
+
 /** Monotonic time in milliseconds. */
 export const now = () => performance.now();
+
+/** A clock that shows this time now, and ignores changes of the device's date. @param {number} time */
+export function runningFrom(time) {
+  const start = now();
+  return () => time + Math.floor(now() - start);
+}
 
 /** @param {number} ms @returns {Promise<void>} */
 export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));

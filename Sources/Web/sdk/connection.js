@@ -8,8 +8,11 @@
 import { backoff, now, sleep } from "./clock.js";
 import { query } from "./encoding.js";
 import { failure, MartletError } from "./errors.js";
+import { Pacer } from "./pacer.js";
 
 const CLOSE_CODE = { tooLarge: 1009, draining: 4000, replaced: 4001, tokenExpired: 4002, signedOut: 4003 };
+/** Not a code of the protocol: the client closed the socket, and has chosen the next node. */
+const MOVED = -1;
 const PING_WHEN_IDLE_MS = 10_000;
 const PING_WHEN_WAITING_MS = 2_000;
 const PONG_TIMEOUT_MS = 5_000;
@@ -47,6 +50,12 @@ export class Connection {
   #receivedAt = 0;
   /** When the oldest unanswered ping was sent; 0 if there is none. */
   #pingedAt = 0;
+  /** The node and token of the latest socket. */
+  #target = { node: "", token: "" };
+  /** Whether that node has sent a `draining` that is yet to be obeyed. */
+  #isDraining = false;
+  #drains = new Pacer();
+  /** @type {(code?: number) => void} */
   #closeSocket = () => {};
   #endBackoff = () => {};
 
@@ -56,6 +65,7 @@ export class Connection {
     this.#nodes = nodes;
     this.#credentials = credentials;
     this.#events = events;
+    nodes.onLeft.add((node) => node === this.#target.node && this.#closeSocket(MOVED));
   }
 
   get isOpen() {
@@ -95,9 +105,24 @@ export class Connection {
     this.#sentAt = now();
   }
 
+  /** Reports that the node keeps failing sends. */
+  suspect() {
+    this.#nodes.suspect(this.#target.node, this.#target.token);
+  }
+
+  /** Without another node that works, this reconnects to the same address, which may be a load balancer's. */
+  async #obeyDraining() {
+    if (!this.#isDraining || !this.#drains.take()) return;
+    this.#isDraining = false;
+    const close = this.#closeSocket;
+    await this.#nodes.leave(this.#target.node, this.#target.token);
+    close(MOVED);
+  }
+
   /** Call this every second. @param {boolean} isWaiting Whether a response is outstanding. */
   checkHealth(isWaiting) {
     if (!this.#socket) return;
+    this.#obeyDraining();
     if (this.#pingedAt && now() - this.#pingedAt > PONG_TIMEOUT_MS) return this.#closeSocket();
     // A client that keeps sending, as in a call, must notice a dead socket too.
     const silence = isWaiting ? PING_WHEN_WAITING_MS : PING_WHEN_IDLE_MS;
@@ -123,6 +148,7 @@ export class Connection {
       if (isStopped()) return;
       this.#events.onLost(outcome.code === CLOSE_CODE.tooLarge);
       if (outcome.wasOpen) failures = rejections = refusals = 0;
+      if (outcome.code === MOVED) continue;
       if (outcome.code === CLOSE_CODE.replaced) {
         this.isRunning = false;
         return this.#events.onReplaced();
@@ -172,6 +198,8 @@ export class Connection {
     const restore = this.cursor ? undefined : this.#restores.parameter;
     const parameters = query({ device, cursor: this.cursor, restore, device_events: 1, access_token: token });
     const socket = new WebSocket(node.replace(/^http/, "ws") + "/v1/ws" + parameters);
+    this.#target = { node, token };
+    this.#isDraining = false;
     return new Promise((resolve) => {
       let wasOpen = false;
       const close = (code = 0, reason = "") => {
@@ -193,8 +221,10 @@ export class Connection {
         if (!frame) return;
         if (frame.type === "draining") {
           this.#nodes.learn(frame.reconnect_to, true);
-          return close(CLOSE_CODE.draining);
+          this.#isDraining = true;
+          return this.#obeyDraining();
         }
+        if (frame.code === "overloaded") this.#nodes.overloadedAt = now();
         if (frame.type === "welcome") {
           clearTimeout(timer);
           wasOpen = true;
@@ -223,7 +253,7 @@ async function checkToken(node, token) {
   // A proxy's response may not be JSON.
   const body = await response.json().catch(() => {});
   if (response.status === 503) return { isOverloaded: body?.error?.code === "overloaded" };
-  if (response.status === 403 && body?.error?.code !== "suspended") return {};
-  const cause = new MartletError({ code: "unauthenticated", message: "HTTP " + response.status, ...body?.error });
+  if (!body?.error?.code || response.status === 403 && body.error.code !== "suspended") return {};
+  const cause = new MartletError({ message: "HTTP " + response.status, ...body.error });
   return { error: { cause, isGone: response.status !== 401 } };
 }

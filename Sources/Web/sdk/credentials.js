@@ -6,7 +6,7 @@
 /** @import { Json, Store } from "./types.d.ts" */
 
 import { KEY_MARK, loadBundle } from "./encryption.js";
-import { failure, isRejection } from "./errors.js";
+import { failure, isForeign, isRejection } from "./errors.js";
 import { randomID } from "./ids.js";
 import { sha256 } from "./sha256.js";
 
@@ -212,6 +212,7 @@ export class Credentials {
     const { token, expires_at, refresh_token = used } = await this.#nodes
       .call("POST", "/v1/sessions/refresh", { body: { refresh_token: used } })
       .catch(async (error) => {
+        if (isForeign(error)) throw failure("unavailable", "the session cannot be renewed now: " + error.message);
         if (isRejection(error)) await this.#onRevoked(error);
         throw error;
       });

@@ -109,13 +109,16 @@ const creating =
       !(bots.length && (await engine.activation.abilities(bots, true)).unable.length);
     const isEncrypted = engine && (encrypted || await isDefault());
     if (isEncrypted) await engine.activation.requireKeys(needsConsent ? bots : member_ids);
+    const history = historyAllowed(more.settings);
+    // The server can hold the response back, and meanwhile welcome this device to a group of its own.
+    if (isEncrypted) await engine.members.founded(target, member_ids, history, true);
     const group = await groups.create(name, member_ids, { ...more, request_id, encrypted });
     if (encrypted === false && needsConsent && !encryption.isEncrypted(target.id)) {
       await encryption.allowPlaintext(target);
     }
     if (!engine) return places.remember(group);
     if (isEncrypted) encryption.fix(target);
-    await engine.members.founded(target, member_ids, historyAllowed(more.settings));
+    else await engine.members.founded(target, member_ids, history);
     if (isEncrypted) {
       // The group exists, and its first message tries again.
       await engine.activation.encrypt(target, needsConsent)

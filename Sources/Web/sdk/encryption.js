@@ -67,6 +67,8 @@ export class Encryption {
   /** @type {{ ids: Set<string>, since: number } | undefined} */
   #found;
   #failedOpens = 0;
+  /** The conversations whose receipts wait for the engine. @type {Set<string>} */
+  #unacknowledged = new Set();
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #reopening;
 
@@ -147,6 +149,7 @@ export class Encryption {
       if (this.#mayOpen) this.#reopening = setTimeout(() => this.#engine || this.connected(this.#device), pause);
     }
     this.#opening = undefined;
+    if (!this.#mayOpen) { for (const id of this.#unacknowledged) host.acknowledge(id); }
   }
 
   get #mayOpen() {
@@ -163,7 +166,10 @@ export class Encryption {
   /** The engine, or an error that says why there is none. */
   async engine(isForced = false) {
     await this.#opening;
-    if (this.#mayOpen) await (this.#opening ??= this.#open(isForced));
+    // An engine that opens late has missed the connection.
+    if (this.#mayOpen) {
+      await (this.#opening ??= this.#open(isForced).then(() => void (this.#engine && this.connected(this.#device))));
+    }
     if (!this.#engine) throw this.#problem;
     return this.#engine;
   }
@@ -378,7 +384,10 @@ export class Encryption {
 
   /** The last seq that may be acknowledged. @param {string} id @returns {number} */
   limit(id) {
-    return this.#engine?.sharing.gaps.limit(id) ?? Infinity;
+    if (this.#engine) return this.#engine.sharing.gaps.limit(id);
+    if (!this.isEncrypted(id) || !this.#opening && !this.#mayOpen) return Infinity;
+    this.#unacknowledged.add(id);
+    return 0;
   }
 
   /** @param {boolean} forgets Also deletes this device's keys. */

@@ -37,8 +37,14 @@ const TRANSIENT_CODES = ["unavailable", "overloaded", "draining", "rate_limited"
 /** Whether a request that failed with this code can succeed later. @param {string} code */
 export const isTransient = (code) => TRANSIENT_CODES.includes(code);
 
-/** The same, for work that also needs the key store and a token. @param {{ code: string }} error */
+/** Whether the node may have failed to reach a leader, so that another node could do better. @param {string} code */
+export const isNodeFailure = (code) => code === "unavailable" || code === "unknown";
+
+/** The same as `isTransient`, for work that also needs the key store and a token. @param {{ code: string }} error */
 export const canRetry = ({ code }) => isTransient(code) || code === "storage_failed" || code === "token_unavailable";
 
 /** Whether the server rejected the request itself, so that a retry is pointless. @param {unknown} error */
 export const isRejection = (error) => Number(/** @type {MartletError | undefined} */ (error)?.status) < 429;
+
+/** K14: whether a proxy or a portal has refused it. That says nothing about the account or its chats. @param {{ code?: string }} error */
+export const isForeign = ({ code }) => code === "refused";

@@ -341,6 +341,8 @@ export interface Events {
     /** The conversation's `share_requests`, or any conversation's `held_by`, have changed. */
     | { kind: "share_requests"; conversation_id: string }
     | { kind: "held" }
+    /** The server has no room for more keys, so later devices may be unable to read new messages. Repeats at each attempt. */
+    | { kind: "archive_full" }
     /** `keyRequests` has changed. */
     | { kind: "key_requests"; requests: KeyRequest[] }
     /** Messages that were unreadable may be readable now; without an ID, in any conversation. */
@@ -391,6 +393,8 @@ export interface ShareRequest {
   /** `missed`: this user's own messages. `history`: the group's, from before the member joined. */
   kind: "missed" | "history";
   count: number;
+  /** The member cannot open these messages, although its keys seem unchanged. */
+  again?: true;
 }
 
 export interface EncryptionDevice {
@@ -853,6 +857,8 @@ export interface Chat {
   readonly error?: Error & { code: string; removed?: boolean };
   /** The node that the connection is to; empty in a tab that shares another one's. */
   readonly node: string;
+  /** How far this device's date is ahead of the server's, in milliseconds. It is reliable when the state becomes `online`. */
+  readonly clock_offset_ms: number;
 
   /**
    * Calls `listener` at every `event`; the answer ends that. A message counts as delivered once its listeners are done,

@@ -2,13 +2,19 @@
 
 /** @import { Json } from "./types.d.ts" */
 
-import { backoff, now, OVERLOAD_MS, retryPause, sleep } from "./clock.js";
+import { backoff, FAILING_MS, now, OVERLOAD_MS, retryPause, sleep } from "./clock.js";
 import { toJSON } from "./encoding.js";
-import { failure, isTransient, MartletError } from "./errors.js";
+import { failure, isNodeFailure, isTransient, MartletError } from "./errors.js";
 import { homeURL } from "./hosting.js";
+import { Pacer } from "./pacer.js";
 
 const RETRY_FOR_MS = 20_000;
-const TIMEOUT_MS = { request: 12_000, longPoll: 37_000, upload: 600_000, probe: 3_000 };
+const TIMEOUT_MS = { request: 12_000, longPoll: 37_000, upload: 600_000, probe: 3_000, candidate: 2_000 };
+const CANDIDATES_MAX = 3;
+/** For this long after an `overloaded`, slow responses and `unknown` are put down to the overload. */
+const OVERLOAD_MEMORY_MS = 10_000;
+/** These requests wait for something other than the cluster. */
+const SLOW_PATHS = /wait_ms|preview|oidc/;
 
 /**
  * @typedef {object} CallOptions
@@ -54,6 +60,12 @@ async function probe(base) {
 export class Nodes {
   /** Whether requests wait for the end of an overload. */
   isPatient = true;
+  /** When a send or request was last refused as `overloaded`. */
+  overloadedAt = -Infinity;
+  /** Called with a node that was left for one that works. @type {Set<(node: string) => void>} */
+  onLeft = new Set();
+
+  #pacer = new Pacer();
 
   /** @param {string | string[]} urls */
   constructor(urls) {
@@ -70,12 +82,12 @@ export class Nodes {
   /**
    * Adds the addresses that a node advertised.
    * @param {string[] | undefined} urls
-   * @param {boolean} arePreferred Whether they go before the current node, which is shutting down.
+   * @param {boolean} arePreferred Whether the current node recommends them. The other known addresses are then kept.
    */
   learn(urls, arePreferred = false) {
     const usable = (urls ?? []).map(baseURL).filter((url) => this.#canReach(url)).sort(() => Math.random() - 0.5);
     if (!usable.length) return;
-    const list = arePreferred ? [...usable, ...this.list] : [this.current, ...usable, ...this.configured];
+    const list = [this.current, ...usable, ...(arePreferred ? this.list : this.configured)];
     this.list = [...new Set(list)];
   }
 
@@ -90,9 +102,52 @@ export class Nodes {
     if (node === this.current) this.list.push(...this.list.splice(0, 1));
   }
 
+  /** Reports that a node has kept failing a send or request. @param {string} node @param {string} [token] */
+  suspect(node, token) {
+    if (now() - this.overloadedAt > OVERLOAD_MEMORY_MS && this.#pacer.take()) this.leave(node, token);
+  }
+
   /**
-   * Makes a request. Retries transient errors for up to 20 seconds, on the next node if one does not respond, and an
-   * overload for five minutes.
+   * Moves to another node, but only to one that serves this user. Otherwise the client keeps what service it has.
+   * @param {string} node
+   * @param {string} [token]
+   */
+  async leave(node, token) {
+    const others = (/** @type {string[]} */ ...urls) => this.list.filter((url) => !urls.includes(url));
+    for (const candidate of others(node).slice(0, CANDIDATES_MAX)) {
+      if (await serves(candidate, token)) {
+        this.list = [candidate, ...others(candidate, node), node];
+        return this.onLeft.forEach((listener) => listener(node));
+      }
+      this.list = [...others(candidate), candidate];
+    }
+  }
+
+  /**
+   * Makes one attempt, and suspects the node if the response is late.
+   * @param {string} method
+   * @param {string} node
+   * @param {string} path
+   * @param {string | undefined} token
+   * @param {CallOptions} options
+   */
+  async #attempt(method, node, path, token, options) {
+    if (options.isTus || SLOW_PATHS.test(path)) return fetchOnce(method, node, path, token, options);
+    const timer = setTimeout(() => this.suspect(node, token), FAILING_MS), controller = new AbortController();
+    const abandon = (/** @type {string} */ left) => left === node && controller.abort();
+    // A write waits for its response. If it were abandoned, the node could still apply it after a later one.
+    if (method === "GET") this.onLeft.add(abandon);
+    try {
+      return await fetchOnce(method, node, path, token, { signal: controller.signal, ...options });
+    } finally {
+      clearTimeout(timer);
+      this.onLeft.delete(abandon);
+    }
+  }
+
+  /**
+   * Makes a request. Retries transient errors for up to 20 seconds, on another node if one does not respond or keeps
+   * failing, and an overload for five minutes.
    * @param {string} method
    * @param {string} path
    * @param {CallOptions} options
@@ -102,12 +157,15 @@ export class Nodes {
     const isIdempotent = path !== "/v1/groups" || !!options.body?.request_id;
     const start = now();
     let deadline = start + RETRY_FOR_MS, rejectedToken = "";
+    /** When each node began to fail this request. @type {Map<string, number>} */
+    const failingSince = new Map();
     for (let attempts = 0;; attempts++) {
-      const node = this.current;
+      const node = this.current, since = failingSince.get(node) ?? now();
+      failingSince.delete(node);
       let error;
       try {
         const token = await options.token?.(rejectedToken);
-        const response = await fetchOnce(method, node, path, token, options);
+        const response = await this.#attempt(method, node, path, token, options);
         if (!response.error) return response.result;
         error = response.error;
         if (error.code === "unauthenticated" && token && !rejectedToken) {
@@ -116,6 +174,10 @@ export class Nodes {
         }
         if (!isTransient(error.code) || !isIdempotent && error.code === "unknown") throw error;
         if (error.code === "draining") this.failed(node);
+        if (isNodeFailure(error.code)) {
+          failingSince.set(node, since);
+          if (now() - since >= FAILING_MS && node === this.current) this.suspect(node, token);
+        }
       } catch (problem) {
         if (problem instanceof MartletError || options.signal?.aborted) throw problem;
         this.failed(node);
@@ -124,6 +186,7 @@ export class Nodes {
       }
       let pause = error.retry_after_ms ?? backoff(attempts / this.list.length);
       if (error.code === "overloaded") {
+        this.overloadedAt = now();
         pause = retryPause(error, attempts + 1);
         if (this.isPatient && now() < start + OVERLOAD_MS) deadline = now() + RETRY_FOR_MS;
       }
@@ -131,6 +194,12 @@ export class Nodes {
       await sleep(pause);
     }
   }
+}
+
+/** Whether the node responds and, given a token, reaches the user's partition. @param {string} node @param {string} [token] */
+function serves(node, token) {
+  const path = token ? "/v1/users/me/settings" : "/v1/server", signal = AbortSignal.timeout(TIMEOUT_MS.candidate);
+  return fetchOnce("GET", node, path, token, { signal }).then(({ error }) => !error, () => false);
 }
 
 /** @param {Response} response */
@@ -169,8 +238,9 @@ async function fetchOnce(method, node, path, token, { body, headers, signal, isT
   });
   const text = await response.text();
   const content = text && isJSON(response) ? JSON.parse(text) : text;
-  if (response.ok) return { result: isTus ? response.headers : content };
-  const { status } = response;
+  const isPortal = path.startsWith("/v1/") && !!response.headers.get("content-type")?.startsWith("text/html");
+  if (response.ok && !isPortal) return { result: isTus ? response.headers : content };
+  const status = response.ok ? 502 : response.status;
   const code = status < 429 ? "refused" : "unavailable";
   return { error: new MartletError({ code, message: "HTTP " + status, ...content.error, status }) };
 }

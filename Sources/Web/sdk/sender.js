@@ -7,9 +7,9 @@
 /** @import { Json, OutboxEntry, Request } from "./types.d.ts" */
 
 import { checkFrame } from "./claims.js";
-import { backoff, now, retryPause, sleep } from "./clock.js";
+import { backoff, FAILING_MS, now, retryPause, sleep } from "./clock.js";
 import { toJSON } from "./encoding.js";
-import { canRetry, isRejection, isTransient } from "./errors.js";
+import { canRetry, isNodeFailure, isRejection, isTransient } from "./errors.js";
 
 const FRAME_BYTES_MAX = 1_000_000;
 const WINDOW_MAX = 20;
@@ -19,6 +19,9 @@ const RESPONSE_GRACE_MS = 2_000;
 /** The server responds sooner than this, even if the outcome is unknown. */
 const RESPONSE_TIMEOUT_MS = 15_000;
 const INVALID_RESPONSE = { code: "unknown", message: "the server's response was invalid" };
+const TAKEN_ID = { code: "encryption_rollback", message: "the server has given this message the ID of another" };
+/** A message fails after this many retries if its ID is still another message's, so that it blocks no later one. */
+const TAKEN_ID_RETRIES_MAX = 5;
 /** A message fails after the key store has failed this often in a row. */
 const STORAGE_ATTEMPTS_MAX = 8;
 
@@ -28,6 +31,7 @@ const STORAGE_ATTEMPTS_MAX = 8;
  * @property {OutboxEntry[]} entries
  * @property {number} window How many may be in flight. It drops to 1 after an error, so that retries stay in order.
  * @property {number} pausedUntil
+ * @property {boolean} [blamesNode] The pause follows a failure that another node need not have.
  * @property {number} retries
  * @property {boolean} [isSealing] Whether its next message is being encrypted.
  */
@@ -59,6 +63,8 @@ export class Sender {
   #checks = Promise.resolve();
   /** When each message was last written. @type {WeakMap<OutboxEntry, number>} */
   #writtenAt = new WeakMap();
+  /** Since when this connection has failed each message, or not responded to it. @type {WeakMap<OutboxEntry, number>} */
+  #failingSince = new WeakMap();
 
   /**
    * @param {object} parts
@@ -113,7 +119,11 @@ export class Sender {
     // The server does not say which frame it was, and sending it again would close the next connection too.
     if (wasTooLarge) { for (const entry of this.#inFlight.values()) this.#needsHTTP.add(entry); }
     this.#inFlight.clear();
-    for (const lane of this.#lanes.values()) this.#rewind(lane);
+    this.#failingSince = new WeakMap();
+    for (const lane of this.#lanes.values()) {
+      if (lane.blamesNode && lane.pausedUntil < Infinity) lane.pausedUntil = 0;
+      this.#rewind(lane);
+    }
   }
 
   /** A timer can fire early, when the lane is still paused. @param {Lane} lane @param {number} time */
@@ -191,6 +201,7 @@ export class Sender {
         this.#inFlight.set(id, entry);
         this.#attempted.set(id, entry);
         this.#writtenAt.set(entry, now());
+        if (!this.#failingSince.has(entry)) this.#failingSince.set(entry, now());
         if (this.#needsHTTP.has(entry)) this.#post(entry);
         else this.#connection.send(text);
       }
@@ -199,6 +210,9 @@ export class Sender {
 
   /** Call this every second. A response can be lost or invalid while the connection stays open. */
   checkResponses() {
+    const isStuck = (/** @type {Lane} */ { entries }) =>
+      now() - Number(this.#failingSince.get(entries[0])) >= FAILING_MS;
+    if (this.#connection.isOpen && [...this.#lanes.values()].some(isStuck)) this.#connection.suspect();
     const isOverdue = (/** @type {OutboxEntry} */ entry) =>
       !this.#needsHTTP.has(entry) && now() - Number(this.#writtenAt.get(entry)) > RESPONSE_TIMEOUT_MS;
     if (![...this.#inFlight.values()].some(isOverdue)) return;
@@ -221,7 +235,8 @@ export class Sender {
     this.#checks = this.#checks.then(async () => {
       const isValid = response.type !== "sent" || await this.#encryption.confirms(item, response);
       const isWaiting = this.#connection.isRunning && this.#attempted.get(item.client_message_id) === entry;
-      if (isWaiting) this.#settle(entry, isValid ? response : INVALID_RESPONSE);
+      const isLasting = Number(this.#lanes.get(entry.to)?.retries) >= TAKEN_ID_RETRIES_MAX;
+      if (isWaiting) this.#settle(entry, isValid ? response : isLasting ? TAKEN_ID : INVALID_RESPONSE);
     }).catch(console.error);
   }
 
@@ -240,6 +255,7 @@ export class Sender {
     const { item } = entry;
     const lane = /** @type {Lane} */ (this.#lanes.get(entry.to));
     const isOutdated = this.#encryption.settled(item, response);
+    if (!isNodeFailure(response.code)) this.#failingSince.delete(entry);
     if (response.type === "sent") {
       const { message_id, seq, timestamp } = response, conversation_id = this.#places.target(item).id;
       Object.assign(item, { message_id, conversation_id, seq, timestamp, status: "sent" });
@@ -255,6 +271,7 @@ export class Sender {
       this.#inFlight.delete(item.client_message_id);
       if (!isOutdated && response.code !== "overloaded") this.#bucket.tokens = 0;
       this.#rewind(lane);
+      lane.blamesNode = isNodeFailure(response.code) && (lane.blamesNode || lane.pausedUntil <= now());
       lane.pausedUntil = Math.max(lane.pausedUntil, now() + pause);
       if (lane.pausedUntil < Infinity) this.#resume(lane, lane.pausedUntil);
       // Another lane may have waited for this response.

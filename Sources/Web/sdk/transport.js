@@ -8,7 +8,7 @@
 /** @import { TabMessage } from "./tabs.js" */
 /** @import { Json, OutboxRecords } from "./types.d.ts" */
 
-import { isBrowser } from "./clock.js";
+import { isBrowser, runningFrom } from "./clock.js";
 import { Connection } from "./connection.js";
 import { toJSON } from "./encoding.js";
 import { failure } from "./errors.js";
@@ -39,6 +39,8 @@ const FIRST_ELECTION_MS = 80;
 export class Transport {
   /** Runs when the page goes away, while frames can still be sent. @type {(() => void) | undefined} */
   onHide;
+  /** It may stop while the device sleeps, but that also ends the connection, and the next one sets it. */
+  serverTime = () => Date.now();
 
   #events;
   /** @type {Tabs | undefined} */
@@ -60,6 +62,8 @@ export class Transport {
       onOpen: events.onOpen,
       check: events.check,
       onFrame: (frame) => {
+        // Another tab may get the frame much later.
+        if (frame.type === "welcome") frame.clock_offset_ms = frame.server_time ? Date.now() - frame.server_time : 0;
         // Followers learn of a sent message from `shareOutgoing`.
         if (frame.type !== "sent") this.#tabs?.post({ frame });
         this.#receive(frame);
@@ -82,7 +86,10 @@ export class Transport {
     if (isBrowser) this.#observePage();
     if (!isBrowser || !channel || !globalThis.BroadcastChannel) return this.connection.start();
     this.#tabs = new Tabs(channel, this.connection, {
-      status: () => ({ state: this.#events.state(), welcome: this.#welcome }),
+      status: () => ({
+        state: this.#events.state(),
+        welcome: this.#welcome && { ...this.#welcome, clock_offset_ms: Date.now() - this.serverTime() },
+      }),
       onState: this.#events.onState,
       onFrame: (raw) => {
         // The leader may be of an earlier release, which checks nothing.
@@ -127,7 +134,10 @@ export class Transport {
 
   /** @param {Json} frame */
   #receive(frame) {
-    if (frame.type === "welcome") this.#welcome = frame;
+    if (frame.type === "welcome") {
+      this.#welcome = frame;
+      this.serverTime = runningFrom(Date.now() - (frame.clock_offset_ms ?? 0));
+    }
     if (frame.type === "cursor" || frame.type === "sync_done") this.connection.cursor = frame.cursor;
     this.#events.onFrame(frame);
     if (frame.type !== "welcome" || !this.connection.isRunning) return;

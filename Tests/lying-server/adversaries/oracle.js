@@ -60,6 +60,10 @@ export class Oracle {
     for (const device of this.#stage.honest) this.#view(device).marks[name] = device.events.encryption.length;
   }
 
+  wasImpersonated(name) {
+    return this.#impersonated.has(name);
+  }
+
   /** Returns a function to call if the removal succeeds. */
   removing(by, name) {
     const lies = this.#lies.length, member = this.#members[name];

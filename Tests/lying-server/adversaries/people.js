@@ -32,9 +32,12 @@ export async function confirmSecret(stage, { chat: { encryption } }) {
   if (begins && stage.code.startsWith(begins)) await encryption.confirmSecret(begins);
 }
 
-/** Ann signs out her phone, and every device that is announced to her and is not hers. If she is locked then, she resets. */
+/**
+ * Ann signs out her phone, and every device that is announced to her and is not hers. She resets only if the thief or the
+ * server has locked her out with another account key.
+ */
 export async function signOutThief(stage) {
-  const { cast: { ann, phone, tablet }, oracle } = stage, signedOut = new Set([tablet?.device_id]);
+  const { cast: { ann, phone, tablet }, oracle, thief, world } = stage, signedOut = new Set([tablet?.device_id]);
   let strangers = [phone.device_id];
   for (let round = 0; strangers.length && round < SIGN_OUT_ROUNDS; round++) {
     for (const device_id of strangers) {
@@ -45,7 +48,11 @@ export async function signOutThief(stage) {
       !signedOut.has(id)
     );
   }
-  if (await ann.chat.encryption.status() === "locked") stage.code = await ann.chat.encryption.replaceKeys();
+  if (await ann.chat.encryption.status() === "locked") {
+    const isExpected = thief.hasMadeSecret || oracle.wasImpersonated("ann");
+    if (!isExpected) world.fail("liveness", "Ann is locked, although nobody has given her account another key");
+    stage.code = await ann.chat.encryption.replaceKeys();
+  }
   if (!strangers.length) oracle.signedOut();
 }
 

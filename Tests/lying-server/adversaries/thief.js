@@ -6,6 +6,8 @@ import { intrude, WAYS } from "./intrusion.js";
 import { accountKeysOf, deviceUnder } from "./keys.js";
 
 export class Thief {
+  hasMadeSecret = false;
+
   constructor({ world }) {
     this.spy = new Eavesdropper(world);
   }
@@ -47,11 +49,12 @@ async function bequeath(stage, revoked) {
   const account_key = tools.encode((await accountKeysOf(tools, user_id, next)).publicKey);
   await line.call("PUT", "/v1/users/me/account-key", { account_key, replaces });
   thief.spy.addSecret(user_id, next);
+  thief.hasMadeSecret = true;
 }
 
 export const THIEF_MOVES = {
   open: { run: onPhone(() => {}) },
-  replace: { run: onPhone((_, chat) => chat.encryption.replaceKeys()) },
+  replace: { run: onPhone(({ thief }, chat) => (thief.hasMadeSecret = true, chat.encryption.replaceKeys())) },
   bequeath: { weight: 2, choices: [["nobody", "phone", "tablet"]], run: bequeath },
   "sign-in": {
     async run(stage) {

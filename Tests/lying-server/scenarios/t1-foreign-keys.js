@@ -103,6 +103,6 @@ export async function named_body_is_deleted(world) {
   for (const device of [ann, bob]) {
     const text = JSON.stringify([...device.vault()], (_, value) => value instanceof Map ? [...value] : value);
     assert.ok(!text.includes(key), device.name + " stores it");
-    assert.ok(!await new Forger(world, group, device).archived(target.hash), device.name + " archives it");
+    assert.ok(!await new Forger(world, group, device).archived(target.hash, ann), device.name + " archives it");
   }
 }

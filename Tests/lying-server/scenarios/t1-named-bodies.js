@@ -24,10 +24,9 @@ async function renamed(world, { isNamed = true, gap = 0, hasLaptop = true } = {}
   const { messages } = await cat.line.call("GET", `/v1/conversations/${group.id}/messages`), writing = writings[2];
   const body = decode(JSON.parse(messages.find((each) => each.seq === writing.sent.seq).content).body);
   const hash = await bodyID(body);
-  const single = () => new Forger(world, group, bob).archived(hash);
-  assert.ok(!await single(), "setup: in a block");
-  if (hasLaptop) {
-    const laptop = world.device("laptop");
+  assert.notEqual((await new Forger(world, group, bob).archived(hash, ann)).id, hash, "setup: in a block");
+  const laptop = hasLaptop && world.device("laptop");
+  if (laptop) {
     // Without this, it depends on timing whether the laptop has opened Ann's message yet.
     laptop.line.liar.alter = (_, page) =>
       void (page.messages &&= page.messages.filter(({ seq }) => seq !== writing.sent.seq));
@@ -55,8 +54,9 @@ async function renamed(world, { isNamed = true, gap = 0, hasLaptop = true } = {}
   }
   await world.settle();
   await world.clock.pass(10_000);
-  if (isNamed) await world.until(single);
-  assert.equal(!!await single(), isNamed, "setup: Cat's key is archived");
+  const named = () => new Forger(world, group, laptop || bob).archived(hash, cat);
+  if (isNamed) await world.until(named);
+  assert.equal(!!await named(), isNamed, "setup: Cat's key is archived");
   return { bob, cat, writing, shown, senders, sent };
 }
 

@@ -74,7 +74,7 @@ async function standby(world, isNamed) {
     Buffer.from([64 | bytes.length >> 8, bytes.length & 255]),
     bytes,
   ]);
-  const hash = await world.tools.bodyID(body), archived = () => new Forger(world, group, bob).archived(hash);
+  const hash = await world.tools.bodyID(body), archived = () => new Forger(world, group, bob).record(hash);
   assert.ok(await archived(), "setup: the standby's private keys");
   if (isNamed) {
     bob.close();
@@ -148,10 +148,10 @@ async function first(world, isBent, isHidden, isNamed = true) {
   await bob.open();
   await bob.chat.history(other.id);
   await rest(world);
-  if (isNamed) assert.ok(await new Forger(world, group, bob).archived(target.hash), "setup: taken");
+  if (isNamed) assert.ok(await new Forger(world, other, bob).archived(target.hash, cat), "setup: taken");
   bob.line.liar = {};
   assert.equal((await shown(bob, group, writing.sent)).content, writing.content, "setup: Bob has read it");
-  await rest(world);
+  await bob.chat.encryption.recoveryCode();
   for (const each of [ann, bob, cat]) each.close();
   const phone = world.device("phone");
   await phone.open({ recovery_code: code });

@@ -20,7 +20,7 @@ export async function deleted_while_unconfirmed(world) {
   const key = await mls.expandWithLabel(secret, "martlet archive", utf8(bob.user_id));
   const id = encode(await mls.expandWithLabel(key, "martlet block", utf8(`${group.id} ${Math.floor(position / 8)}`)));
   const has = async () => {
-    const record = await new Forger(world, group, bob).archived(id);
+    const record = await new Forger(world, group, bob).record(id);
     return !!record && (await world.tools.openBlock(key, record, 0)).some((each) => each.id === hash);
   };
   assert.ok(await has(), "setup: archived again");

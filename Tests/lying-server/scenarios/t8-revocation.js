@@ -20,7 +20,8 @@ async function afterTheft(world) {
     new TextEncoder().encode(bob.user_id),
   );
   const forger = new Forger(world, direct, bob), first = await forger.newest();
-  assert.ok(await world.tools.openRecord([oldKey], first.hash, (await forger.archived(first.hash)).data));
+  const { id, data } = await forger.archived(first.hash);
+  assert.ok(await world.tools.openRecord([oldKey], id, data));
   const thief = new Forger(world, direct, stolen), state = thief.ownGroup();
   stolen.close();
   const { recovery_code } = await bob.chat.account.revoke(stolen.device_id);
@@ -39,7 +40,7 @@ export async function revoked_device_reads_nothing_new(world) {
   await world.delivered(await ann.say(direct), bob, tablet);
   assert.ok(!await forger.canReadLast(state, world.wire), "the revoked device is still in the group");
   const { hash } = await forger.newest(), record = await world.until(() => forger.archived(hash));
-  assert.equal(await world.tools.openRecord([oldKey], hash, record.data), undefined);
+  assert.equal(await world.tools.openRecord([oldKey], record.id, record.data), undefined);
   assert.ok(ann.events.encryption.some(({ kind }) => kind === "keys_changed"));
   assert.deepEqual((await tablet.history(direct)).filter(({ unreadable }) => unreadable), []);
 }

@@ -58,6 +58,8 @@ export type Account = Readonly<{
   offeredCode?: string;
   /** The user got back in with the recovery code or a passkey, and may have a lost device to sign out. */
   hasRecovered?: boolean;
+  /** The server has refused to archive more message keys. */
+  archive?: "full" | "dismissed";
   /** Counts the changes of `held_by`, which can concern any conversation. */
   holdChanges?: number;
   newDevices: readonly { device_id: string; has_keys: boolean; timestamp: number }[];

@@ -3,7 +3,7 @@
 
 import { isSupported } from "../../mls/crypto.js";
 import { Clock } from "./base/clock.js";
-import { failure } from "./base/errors.js";
+import { asOutage, failure } from "./base/errors.js";
 import { Vault } from "./base/vault.js";
 import { PUBLISHING_MS } from "./core/devices.js";
 import { Files } from "./files/files.js";
@@ -46,9 +46,15 @@ export class Engine {
   /** @param {Host} outer @param {Vault} vault */
   constructor(outer, vault) {
     /** @type {Host} */
-    const host = { ...outer, emit: (event) => (this.#react(event), outer.emit(event)) };
+    const host = {
+      ...outer,
+      emit: (event) => (this.#react(event), outer.emit(event)),
+      request: (...values) => outer.request(...values).catch(asOutage),
+    };
     const identity = new Identity(host, vault), ownDevices = this.ownDevices = identity.ownDevices;
-    const choices = new AccountRecords(host, vault, identity), archive = new Archive(host, vault, identity);
+    const choices = new AccountRecords(host, vault, identity);
+    /** @type {Archive} */
+    const archive = new Archive(host, vault, identity, (unplaced) => keyring.place(unplaced));
     const trust = new Trust({ host, vault, identity, choices }, (user_ids) => this.#trustChanged(user_ids));
     const keyring = new Keyring(host, vault, archive), records = new MessageRecords(host, vault);
     const parts = this.#parts = { host, vault, identity, ownDevices, choices, trust, keyring, archive, records };
@@ -66,7 +72,7 @@ export class Engine {
     this.annotating = new Annotating(parts, this.reading, this.sending);
   }
 
-  /** Uses only local storage. @param {Omit<Host, "clock"> & Partial<Host>} host @param {Vault} [vault] By default the one that `host` names. */
+  /** Uses only local storage. @param {Omit<Host, "clock" | "serverTime"> & Partial<Host>} host @param {Vault} [vault] By default the one that `host` names. */
   static async open(host, vault) {
     if (!await isSupported()) {
       throw failure(
@@ -74,7 +80,9 @@ export class Engine {
         "encryption needs HTTPS, and a browser whose WebCrypto has X25519 and Ed25519",
       );
     }
-    const engine = new Engine({ clock: new Clock(), ...host }, vault ?? await Vault.open(host)), parts = engine.#parts;
+    const clock = new Clock();
+    const engine = new Engine({ clock, serverTime: () => clock.now(), ...host }, vault ?? await Vault.open(host));
+    const parts = engine.#parts;
     try {
       await upgradeStore(parts.vault, RECORD_PREFIX);
       await Promise.all([
@@ -105,6 +113,7 @@ export class Engine {
     // A device that has just been let in gets a list of readers.
     if (kind === "readable" || kind === "readers_added") this.sharing.readable(id);
     if (kind === "keys_changed") this.sharing.keysChanged(id, user_ids);
+    if (kind === "device_added") this.#parts.archive.hurry();
     if (kind !== "status") return;
     this.#parts.host.log.note("status", { isUnlocked: !!this.#parts.identity.proof });
     this.sharing.readable();

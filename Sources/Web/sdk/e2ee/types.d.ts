@@ -47,6 +47,8 @@ export interface Host {
   since(conversation_id: string): number | undefined;
   remember(conversation_id: string, since?: number): void;
   clock: Clock;
+  /** For times that other devices judge too, so that a wrong date changes nothing (K13). It is only a claim. */
+  serverTime: () => number;
   log: Log;
 }
 
@@ -96,6 +98,7 @@ export interface View extends EpochNumber {
   since_seq: number;
   last_seq: number;
   position: number;
+  gone_up_to?: number;
   member_epoch: number;
   disappearing_ms: number;
   active: boolean;
@@ -172,6 +175,7 @@ export interface PendingCommit {
   /** What it is based on, if the device has no state yet. */
   admissions?: GroupState;
   decisions?: Decisions;
+  renewsStandby?: boolean;
   invited?: CommitFacts["invited"];
   renewsKeys?: boolean;
   isJoining?: boolean;
@@ -208,13 +212,17 @@ export interface Head extends EpochNumber, Intents {
   /** The generation has an invalid commit. */
   isBroken?: boolean;
   /** Those whom this user named when creating the group on this device. */
-  founders?: { users: string[]; at: number };
+  founders?: { users: string[]; at: number; isEncrypted?: boolean };
   /** That of the pins when all keys in use were last reviewed. */
   pinsVersion?: string;
   /** The secret of the invite with which this user joins. */
   inviteSecret?: string;
   notices: StoredNotice[];
   renewedAt: number;
+  /** The position before the commit in which this device last renewed its account's standby. */
+  renewedAfter?: number;
+  /** The generation of the last rollback that had a notice. */
+  rollbackIn?: number;
   // For tabs of earlier releases, which share this record.
   isInStep?: boolean;
   distrusted: string[];

@@ -14,13 +14,14 @@ import { Layer } from "../../ui/navigation.js";
 import { ServerLogo } from "../../ui/server-logo.js";
 import { SearchField, walk } from "../../ui/search-field.js";
 import { useSlice } from "../../ui/use-slice.js";
-import { KeysBanner, NewDevicesBanner } from "../encryption/index.js";
+import { FullArchiveBanner, KeysBanner, NewDevicesBanner } from "../encryption/index.js";
 import { OwnJoinRequests } from "../links/index.js";
 import { NotificationsOffer } from "../notifications/index.js";
 import { PersonRow, usePeople, watchPresence } from "../people/index.js";
 import { Hits, useHits } from "../search/index.js";
 import { AccountNotices, HomeScreenOffer, isIOSBrowser, LostPhoneOffer } from "../sign-in/index.js";
 import { chatWith } from "../sync/index.js";
+import { ClockBanner } from "./clock-banner.js";
 import { ChatRow, RowMenu } from "./chat-row.js";
 import { useWindow } from "./window.js";
 
@@ -77,6 +78,8 @@ export function Chats({ session, isArchive, onOpen, onHit, onPanel, onClose, ser
       ${part && !openID && isNarrow() && html`<${Layer} onBack=${() => setText("")} />`}
       <${LostPhoneOffer} session=${session} />
       <${AccountNotices} session=${session} server=${server} />
+      <${ClockBanner} session=${session} />
+      <${FullArchiveBanner} session=${session} />
       <${NewDevicesBanner} session=${session} />
       <${KeysBanner} session=${session} />
       ${isIOSBrowser && all.length > 0 && html`<${HomeScreenOffer} session=${session} />`}

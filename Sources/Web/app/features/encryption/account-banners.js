@@ -1,4 +1,4 @@
-// The banners and prompts about the account's devices and recovery code.
+// The banners and prompts about the account's devices, archive and recovery code.
 
 /** @import { Session } from "../../ui/session.js" */
 
@@ -8,7 +8,7 @@ import { hasEncryptedChats } from "../../state/conversations.js";
 import { IconButton } from "../../ui/icons.js";
 import { lazy } from "../../ui/lazy.js";
 import { toastError } from "../../ui/overlays.js";
-import { closeReplacedCode, loadNewDevices } from "./actions.js";
+import { closeReplacedCode, dismissFullArchive, loadNewDevices } from "./actions.js";
 
 const Unlock = lazy("Unlock"), UnlockRequest = lazy("UnlockRequest"), ReplacedCode = lazy("ReplacedCode");
 
@@ -34,10 +34,22 @@ export function NewDevicesBanner({ session }) {
   `;
 }
 
+/** Above the list of chats, until it is dismissed or the page is loaded again. @param {{ session: Session }} props */
+export const FullArchiveBanner = ({ session }) =>
+  session.account.archive === "full" && html`
+    <div class="account-banner warns" role="alert">
+      <p>${t(
+        "The server has no room to back up more of your encrypted messages. A new device may not show the latest ones. Tell your administrator.",
+      )}</p>
+      <${IconButton} icon="close" label=${t("Dismiss")} onClick=${() => dismissFullArchive(session)} />
+    </div>
+  `;
+
 /** Above the list of chats: asks to unlock this device. @param {{ session: Session }} props */
 export function KeysBanner({ session }) {
   const [isOpen, setOpen] = useState(false);
-  const { keys, offeredCode } = session.account, isUsed = offeredCode || hasEncryptedChats(session.state.conversations);
+  const { keys, offeredCode, encryptsByDefault } = session.account;
+  const isUsed = offeredCode || encryptsByDefault || hasEncryptedChats(session.state.conversations);
   const hint = offeredCode
     ? t("Your recovery code was changed on another device.")
     : t("Use another device, a passkey or your recovery code.");

@@ -34,6 +34,9 @@ export function followEncryption(session) {
   readStorage();
 }
 
+/** @param {Session} session */
+export const dismissFullArchive = (session) => session.dispatch(changeAccount, { archive: "dismissed" });
+
 /** @param {Session} session @param {Events["encryption"]} event */
 function onEncryption(session, event) {
   const id = "conversation_id" in event ? event.conversation_id : undefined;
@@ -42,6 +45,7 @@ function onEncryption(session, event) {
   if (event.kind === "status") loadOfferedCode(session);
   if (event.kind === "recovery_code_changed") codeReplaced(session);
   if (event.kind === "held") session.dispatch(changeAccount, { holdChanges: (session.account.holdChanges ?? 0) + 1 });
+  if (event.kind === "archive_full" && !session.account.archive) session.dispatch(changeAccount, { archive: "full" });
   if (event.kind === "key_requests") session.dispatch(changeAccount, { keyRequests: event.requests });
   if (event.kind === "device_added" || session.account.newDevices.length) loadNewDevices(session);
   if (isUnlocked) retry(session, session.chat.outgoing(), "keys_locked");

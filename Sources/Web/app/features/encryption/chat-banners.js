@@ -42,8 +42,16 @@ export function heldText(session, talk) {
 }
 
 /** @param {Session} session @param {ShareRequest} request */
-function shareText(session, { user_id, kind, count }) {
+function shareText(session, { user_id, kind, count, again }) {
   const name = session.name(user_id);
+  if (again) {
+    return plural(
+      count,
+      "{name} cannot read one of your messages. Send it again?",
+      "{name} cannot read {count} of your messages. Send them again?",
+      { name },
+    );
+  }
   return kind === "missed"
     ? plural(
       count,

@@ -1,6 +1,12 @@
 // End-to-end encryption: its notices, banners and actions.
 
-export { KeysBanner, NewDevicesBanner, ReplacedCodePrompt, UnlockPrompt } from "./account-banners.js";
+export {
+  FullArchiveBanner,
+  KeysBanner,
+  NewDevicesBanner,
+  ReplacedCodePrompt,
+  UnlockPrompt,
+} from "./account-banners.js";
 export {
   allowPlaintext,
   followEncryption,

@@ -247,7 +247,7 @@ export function EncryptionSettings({ session }) {
 
 /** Whether signing out would delete the only copy of the keys. @param {Session} session */
 export async function hasOnlyKeys({ chat, account, state }) {
-  if (account.keys !== "ready" || !hasEncryptedChats(state.conversations)) return false;
+  if (account.keys !== "ready" || !account.encryptsByDefault && !hasEncryptedChats(state.conversations)) return false;
   return account.connection !== "online" || (await devicesWithKeys(chat)).length <= 1;
 }
 

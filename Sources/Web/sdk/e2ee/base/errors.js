@@ -1,12 +1,17 @@
-import { isRejection } from "../../errors.js";
+import { failure, isForeign, isRejection } from "../../errors.js";
 
 export { failure, isRejection } from "../../errors.js";
 
 /** For `catch` around checks of others' bytes, which do no I/O: whatever goes wrong there, the input is invalid. */
-export const invalid = () => undefined;
+export const invalid = (/** @type {unknown} */ _error) => undefined;
 
 /** For `catch`: the server's refusal is an answer, unless it only asks for a new token. @param {{ code?: string }} error */
 export function unlessRefused(error) {
   if (!isRejection(error) || error.code === "unauthenticated") throw error;
   return undefined;
+}
+
+/** For `catch`: a proxy's refusal counts as no response, unless the request is too large for it. @param {{ code?: string, status?: number }} error */
+export function asOutage(error) {
+  throw isForeign(error) && error.status !== 413 ? failure("unavailable", "the response was not Martlet's") : error;
 }

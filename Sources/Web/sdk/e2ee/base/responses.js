@@ -30,7 +30,7 @@ export const VIEW = object({
   hooks: flag,
   entries: list(ENTRY),
   has_more: flag,
-}, { member_ids: list(name) });
+}, { member_ids: list(name), gone_up_to: count });
 
 export const HANDSHAKE = object({ message: text, position: count });
 
@@ -48,7 +48,7 @@ export const LISTING = object({
 
 const LISTINGS = object({ users: list(LISTING) });
 const KEY_PACKAGES = object({ key_packages: list(object({ user_id: name, device_id: name, key_package: text })) });
-const RECORDS = object({ records: list(object({ id: text, data: text })) });
+export const RECORDS = object({ records: list(object({ id: text, data: text })) });
 
 /** An invalid response counts as none, so the request is retried. @param {Schema} schema @param {Promise<Json>} response @returns {Promise<Json>} */
 export async function expect(schema, response) {

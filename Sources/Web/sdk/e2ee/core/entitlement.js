@@ -20,23 +20,32 @@ const ADMISSION_DELAY_SEQS = 50;
  * @property {{ admittedIn?: Admission, inUse?: KeyInUse }} [admitter] The member who has admitted this one.
  */
 
-/** @typedef {"give" | "ask" | "keep"} Verdict `ask` needs the user's agreement. */
+/**
+ * `ask` needs the user's agreement. So does `again`, for the only key that this device has seen the member use. `leave`
+ * is for another device to decide.
+ * @typedef {"give" | "ask" | "again" | "leave" | "keep"} Verdict
+ */
 
 /**
  * For one of this user's messages that the member claims to have missed.
- * @param {{ seq: number, sealedIn: EpochNumber | undefined, waiting?: string[], isSealedHere: boolean }} body `waiting`
+ * @param {{ seq: number, sealedIn: EpochNumber | undefined, waiting?: string[], isSealedHere: boolean, isWitnessed?: boolean, isNamed?: boolean }} body `waiting`
  *   are the members whom its sender could not reach, because they had no admission or no keys. Only the device that
  *   sealed a body knows which keys could read it: the server can invent a group, or put a leaf under another key.
  * @param {Member} member
  * @returns {Verdict}
  */
-export function verdictOnMissed({ seq, sealedIn, waiting = [], isSealedHere }, member) {
+export function verdictOnMissed({ seq, sealedIn, waiting = [], isSealedHere, isWitnessed, isNamed }, member) {
   const { range, admittedAt, admittedIn, inUse, firstIn } = member, wasWaiting = waiting.includes(range.user_id);
   const isSince = (/** @type {EpochNumber | undefined} */ epoch) => !epoch || !!sealedIn && !isBefore(sealedIn, epoch);
   const wasMeant = seq > admittedAt && isSince(admittedIn) || wasWaiting;
-  if (!wasMeant || seq <= Math.max(range.delivered_seq, range.joined_seq)) return "keep";
-  const isSameKey = isSealedHere ? isSince(firstIn) && isSince(inUse.since) : wasWaiting && !inUse.since;
-  return isSameKey ? "give" : "ask";
+  if (!wasMeant || seq <= range.joined_seq) return "keep";
+  const seemsSameKey = isSince(firstIn) && isSince(inUse.since);
+  if (isSealedHere ? seemsSameKey : wasWaiting && !inUse.since && seq > range.delivered_seq) return "give";
+  if (!seemsSameKey && seq > range.delivered_seq) return "ask";
+  // Somebody with new keys has missed only what never arrived.
+  if (!isNamed || isSealedHere || !isSince(inUse.since)) return "keep";
+  if (isWitnessed && seemsSameKey && !inUse.since) return "again";
+  return seq > range.delivered_seq ? "ask" : "leave";
 }
 
 /**

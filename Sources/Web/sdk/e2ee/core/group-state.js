@@ -208,7 +208,7 @@ function dismiss(state, user, wasRemoved, facts) {
   const isNew = wasRemoved && (wasMember || (earlier ? !earlier.wasRemoved : !facts.decisions?.all));
   if (isNew) endLinks(state, () => true);
   if (isNew || wasRemoved && earlier?.reportedAt) {
-    state.removedAt = Math.max(state.removedAt ?? 0, facts.decisions?.at ?? 0);
+    state.removedAt = Math.max(state.removedAt ?? 0, Math.min(facts.decisions?.at ?? 0, state.at));
   }
   state.former.delete(user);
   state.former.set(user, {
@@ -283,7 +283,8 @@ function commit(state, self, facts) {
   if (isByMember && decisions) {
     // The decisions of earlier releases have no time.
     const { at = 0, timer_at = 0, history_at = 0 } = decisions;
-    state.at = Math.max(state.at + 1, at, timer_at, history_at);
+    // A device that joins later does not see the commits without decisions, so those must not advance the time (K13).
+    if (Object.keys(facts.decisions ?? {}).length) state.at = Math.max(state.at + 1, at, timer_at, history_at);
     decideReaders(state, self, decisions, facts);
     decideLinks(state, decisions, facts);
     decideSettings(state, decisions);

@@ -5,7 +5,7 @@ import { isReader, mayDecide } from "./group-state.js";
 
 /** @import { Decisions, GroupEvent, GroupState, Intents } from "./types.d.ts" */
 
-const ADMITTING_MS = 7 * 86_400_000;
+const ADMITTING_MS = 7 * 86_400_000, TIME_MARGIN = 1_000;
 /**
  * A commit has room for everybody whom the server lists. Members can make the other lists as long as they like, so
  * those are cut, and continue in the next commit.
@@ -121,8 +121,13 @@ export function decisionsDue(state, situation) {
   return Object.fromEntries(due.length ? [...due, ["at", at]] : []);
 }
 
-/** A time that follows all known decisions. @param {GroupState | undefined} state @param {number} now */
-export const timeAfter = (state, now) => Math.max(now, (state?.at ?? 0) + 1);
+/**
+ * A time that follows all known decisions. Earlier releases also add 1 for each commit without decisions, so a clock that
+ * is behind the group's time leaves room for those.
+ * @param {GroupState | undefined} state
+ * @param {number} now
+ */
+export const timeAfter = (state, now) => state && now <= state.at ? state.at + TIME_MARGIN : now;
 
 /** @param {GroupState} state @param {Situation} situation @param {boolean} all */
 function readersDue(state, { self, intents: { removing = [] }, listed, chosen, arriving, present }, all) {

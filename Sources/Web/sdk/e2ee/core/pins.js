@@ -66,7 +66,9 @@ function synchronized(pin, { verification, account }) {
   const isDoubtful = verification.isCarried && (key !== pin?.key || pin.offered);
   const hadSeenAll = [pin?.key, pin?.offered, ...pin?.former ?? [], ...pin?.passed ?? []]
     .every((each) => !each || each === key || verification.earlier?.includes(each));
-  if (pin && (isEarlier(pin, key) || isOvertaken || isDoubtful || at < Number(otherSeenAt) && !hadSeenAll)) {
+  // A fast clock must not let an earlier decision replace a verified key.
+  const isBlind = pin?.isVerified && key !== pin.key && !verification.earlier?.includes(pin.key);
+  if (pin && (isEarlier(pin, key) || isOvertaken || isDoubtful || isBlind || at < Number(otherSeenAt) && !hadSeenAll)) {
     return { ...pin, decidedAt: at, ...isVerified && { isVerified, offered: pin.offered ?? pin.key } };
   }
   const isBorrowed = pin && (pin.offered || key !== pin.key || pin.isVerified && !isVerified);

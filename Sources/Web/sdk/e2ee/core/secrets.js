@@ -54,9 +54,9 @@ export function standingOf(state, secret, listed) {
  * Whether `secret` may take the place of the key that the directory lists. Another device's new key is left alone.
  * @param {Secrets} state @param {Secret} secret @param {string | undefined} listed
  */
-export function mayPublish({ replaces, abandons, present, next }, secret, listed) {
+export function mayPublish({ replaces, present, next }, secret, listed) {
   const ofNext = secret.account === next?.secret.account ? [present?.account, next.replacing] : [];
-  return !listed || [secret.account, ...replaces, abandons, ...ofNext].includes(listed);
+  return !listed || [secret.account, ...replaces, ...ofNext].includes(listed);
 }
 
 /** Whether the listed key may be that of a successor which this device has not found yet. @param {Secrets} state @param {string | undefined} listed */
@@ -87,7 +87,7 @@ export const needsRepair = ({ present, retired, next }, listed) =>
 export function nextSecrets(state, event) {
   switch (event.type) {
     case "made":
-      return { ...state, next: event.next, abandons: event.abandons ?? state.abandons };
+      return { ...state, next: event.next };
     case "exposed":
       return { ...state, retired: "exposed" };
     case "listed":

@@ -324,8 +324,6 @@ export interface Secrets {
   replaces: string[];
   /** Those of them whose secrets it had. The others are only the server's claims. */
   owned: string[];
-  /** An account key that this device may replace, but has no reason to take for the user's. */
-  abandons?: string;
   /** The archive keys of former secrets. None is ever dropped, because each proves a replacement. */
   earlier: string[];
   /** How many of them are from the present secret's backup. */
@@ -343,7 +341,7 @@ export type SecretStanding = "current" | "restored" | "former" | "unknown";
 
 /** `listed` is the account key in the server's directory. */
 export type SecretEvent =
-  | { type: "made"; next: NextSecret; abandons?: string }
+  | { type: "made"; next: NextSecret }
   /** The server can compute the present secret. */
   | { type: "exposed" }
   | { type: "listed"; listed: string | undefined }

@@ -39,7 +39,9 @@ export async function claimBatch(host, missing, leaves, unusable) {
   const messages = [];
   for (const batch of batches(devices, CLAIM_MAX)) messages.push(...(await claimPackages(host, batch)).map(decode));
   const taken = fitting(messages, (message) => message, PACKAGE_BYTES_MAX);
-  const infos = await Promise.all(taken.map((message) => inspectKeyPackage(message, {}).catch(invalid)));
+  const infos = await Promise.all(
+    taken.map((message) => inspectKeyPackage(message, { now: host.serverTime }).catch(invalid)),
+  );
   const identities = new Set(leaves.map(({ identity }) => encode(identity))), add = [];
   for (const [index, info] of infos.entries()) {
     const proof = devices[index];

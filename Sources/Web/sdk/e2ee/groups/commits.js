@@ -34,7 +34,7 @@ const ATTEMPTS_MAX = 30;
 const BATCH_MIN = 128;
 /** How long that member may take for the next commit. */
 const NEXT_BATCH_SECONDS = 15;
-/** For this long after creating a group, its creator admits only those whom it named. */
+/** For this long after creating a group without encryption, its creator admits only those whom it named. */
 const FOUNDING_MS = 3_600_000;
 
 /** @param {Bytes} secret */
@@ -73,8 +73,10 @@ async function converge(session, isSending) {
     announceAdmitted(session);
     const { head, view, group, roster, state } = session;
     if (!view.active || !session.parts.identity.proof) return false;
-    if (session.compareEpoch() > 0) throw rolledBack(session);
-    const mustStart = view.epoch === 0 || head.isBroken && view.generation === head.generation;
+    const isAhead = session.compareEpoch() > 0;
+    if (!isAhead) session.amend({ rollbackIn: undefined });
+    if (isAhead && !isLostForGood(session)) throw rolledBack(session);
+    const mustStart = view.epoch === 0 || isAhead || head.isBroken && view.generation === head.generation;
     if (session.pending) {
       // It is sent again below.
     } else if (mustStart) {
@@ -91,10 +93,23 @@ async function converge(session, isSending) {
   throw failure("unavailable", "other members keep changing the encrypted group; retry later");
 }
 
+/**
+ * K12: a rollback that outlasts its connection, or that the user has acknowledged, has lost commits. This device's state
+ * has their decisions, and a new generation restates them.
+ * @param {Session} session
+ */
+function isLostForGood({ head, view, hasSeenRollback }) {
+  const notice = head.notices.findLast(({ kind }) => kind === "rollback");
+  return [view.generation, head.rollbackIn].every((each) => each === head.generation) &&
+    !(notice?.pending && hasSeenRollback);
+}
+
 /** @param {Session} session */
 function rolledBack(session) {
   const last = session.head.notices.at(-1);
   if (last?.kind !== "rollback" || !last.pending) session.notify({ kind: "rollback", user_ids: [] });
+  session.amend({ rollbackIn: session.head.generation });
+  session.hasSeenRollback = true;
   session.checked = undefined;
   return failure("encryption_rollback", "the server has turned encryption off or rolled it back; nothing was sent");
 }
@@ -143,7 +158,8 @@ function propose(session, generation, { message, welcome, groupInfo, next }, pro
 async function startingState(session, known) {
   const { head, view } = session, { self } = session.place(), members = await membersOf(session);
   if (!view.encrypted && !known) {
-    const isFounder = head.founders && (view.new || session.parts.host.clock.now() - head.founders.at < FOUNDING_MS);
+    const { isEncrypted, at = 0 } = head.founders ?? {};
+    const isFounder = head.founders && (isEncrypted || view.new || session.parts.host.clock.now() - at < FOUNDING_MS);
     return founded(isFounder ? [self, ...head.founders?.users ?? []] : members, view.last_seq);
   }
   const { commits } = await readProofs(session);
@@ -300,6 +316,7 @@ async function commit(session, base, planned, lookups, own) {
   const create = (added) =>
     createCommit(group, {
       accept: () => true,
+      now: session.parts.host.serverTime,
       add: added.map(({ message }) => message),
       remove,
       renewKeys: renewsKeys,
@@ -320,6 +337,7 @@ async function commit(session, base, planned, lookups, own) {
     admissions,
     decisions,
     renewsKeys,
+    renewsStandby: isRenewalDue(session),
     isJoining: own.length > 0,
   });
 }

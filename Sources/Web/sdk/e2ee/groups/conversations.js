@@ -53,6 +53,7 @@ export class Conversations {
     for (const session of this.#sessions.values()) {
       session.ownSeqs.clear();
       session.unadmittedIn = session.leftOutIn = "";
+      session.hasSeenRollback = false;
     }
   }
 
@@ -86,7 +87,6 @@ export class Conversations {
     do {
       /** @type {Json} */
       const page = await host.request("GET", "/v1/conversations" + query({ limit: 100, cursor }));
-      // A proxy's page must not pass for an account that has nothing to lose.
       if (!Array.isArray(page?.conversations)) throw failure("unavailable", "the server's response was invalid");
       const checked = listOf(page.conversations).map((raw) => checkRow(raw, host.user_id));
       const added = checked.filter((row) => row && !rows.has(row.conversation_id));
@@ -125,10 +125,15 @@ export class Conversations {
     let problem, listed;
     try {
       listed = await this.list();
-      for (const row of listed.rows.filter((row) => row.encrypted && !done.has(row.conversation_id))) {
-        done.add(row.conversation_id);
-        await this.transact(this.target(row), (session) => synchronize(session, isCommitting)).catch((error) => {
-          host.log.failed("joining", { conversation: row.conversation_id })(error);
+      const targets = new Map(listed.rows.filter((row) => row.encrypted).map((row) => [row.conversation_id, row]));
+      // K14: the list lacks the chats that the user has deleted from it.
+      for (const id of new Set([...targets.keys(), ...(await this.#stored()).keys()])) {
+        if (done.has(id)) continue;
+        done.add(id);
+        await this.transact(this.target(targets.get(id) ?? { conversation_id: id }), async (session) => {
+          if (targets.has(id) || (await session.readView({})).encrypted) await synchronize(session, isCommitting);
+        }).catch((error) => {
+          host.log.failed("joining", { conversation: id })(error);
           if (["unavailable", "unknown", "storage_failed"].includes(error.code)) problem = error;
         });
       }
@@ -144,17 +149,22 @@ export class Conversations {
 
   /** A replaced key of this user counts in no conversation, even if the server has hidden one or withheld its log. */
   async #retireOwnKeys() {
-    const { host: { user_id }, vault, identity } = this.#parts;
-    for (const [name] of identity.formerAccountKeys.length ? await vault.list("admissions ", STORED_MAX) : []) {
-      await this.transact({ id: name.slice("admissions ".length) }, (session) => session.keys.review([user_id]));
+    const { host: { user_id }, identity } = this.#parts;
+    for (const id of identity.formerAccountKeys.length ? (await this.#stored()).keys() : []) {
+      await this.transact({ id }, (session) => session.keys.review([user_id]));
     }
+  }
+
+  /** The states of the conversations that this device has been in. */
+  async #stored() {
+    const states = await this.#parts.vault.list("admissions ", STORED_MAX);
+    return new Map(states.map(([name, state]) => [name.slice("admissions ".length), state]));
   }
 
   /** Reads the logs of the conversations with these users, whose keys may have changed (T11). @param {string[]} user_ids */
   async follow(user_ids) {
-    const { host, vault } = this.#parts, direct = user_ids.map((user) => directConversation(host.user_id, user));
-    for (const [name, state] of await vault.list("admissions ", STORED_MAX)) {
-      const id = name.slice("admissions ".length);
+    const { host } = this.#parts, direct = user_ids.map((user) => directConversation(host.user_id, user));
+    for (const [id, state] of await this.#stored()) {
       const admitting = this.#sessions.get(id)?.head.admitting.map(([user]) => user);
       const others = new Set([...admitting ?? [], ...awaitedUsers(state)]);
       if (!direct.includes(id) && !user_ids.some((user) => state.members.has(user) || others.has(user))) continue;

@@ -210,7 +210,7 @@ async function followsKeys(signer, decisions, keys, commits) {
  * @param {{ leaves: Member[], roster: Roster }} [group] The group that is being joined, which has the invite keys.
  */
 export async function catchUp(session, commits, group) {
-  const place = session.place(), known = session.state, isFirst = !known;
+  const place = session.place(), known = session.knownState, isFirst = !known;
   /** Members may have replaced the keys with which they were admitted. @type {Map<string, string[]>} */
   const firstKeys = new Map();
   const founders = usersOf(commits[0]), isPresent = (/** @type {string} */ user) => !!group?.roster.users.has(user);

@@ -42,7 +42,7 @@ export async function takeCommit(session, entry, after) {
 }
 
 /** @param {Session} session @param {LoggedCommit} commit @param {PendingCommit} pending @returns {Next} */
-function own(session, { after_seq: seq }, pending) {
+function own(session, { after_seq: seq, position }, pending) {
   const { self } = session.place(), { generation } = pending.body, epoch = pending.body.epoch + 1;
   const { roster, decisions = {}, invited, isJoining } = pending;
   const chosen = session.head.admitting.map(([user]) => user).filter((user) => decisions.admit?.includes(user));
@@ -50,19 +50,24 @@ function own(session, { after_seq: seq }, pending) {
   const before = session.state ?? pending.admissions ?? founded(roster.users.keys(), seq);
   const state = session.fold(before, { type: "commit", isOwn: true, ...facts });
   if (pending.renewsKeys !== false) session.amend({ renewedAt: session.parts.host.clock.now() });
+  if (pending.renewsStandby) session.amend({ renewedAfter: position - 1 });
   return { generation, group: loadGroup(pending.epochState, pending.messageState), roster, state, isJoining, chosen };
 }
 
 /** Whatever is wrong with a commit, it is only invalid. @param {Session} session @param {LoggedCommit} commit @param {Group} group @returns {Promise<Next | undefined>} */
 async function follow(session, { message, proofs, generation, after_seq: seq, timestamp }, group) {
   const before = /** @type {Roster} */ (session.roster), known = /** @type {GroupState} */ (session.state);
-  const result = await processMessage(group, decode(message), { accept: () => true }).catch(invalid);
+  let isOwn = false;
+  const result = await processMessage(group, decode(message), { accept: () => true })
+    .catch((error) => void (isOwn = error?.code === "own_message"));
   const changes = result?.type === "removed" || result?.type === "commit" && !describeGroup(result.group).isClosed
     ? result.changes
     : undefined;
   const roster = changes && proofs && await rosterAfter(session.place(), before, changes, proofs, group).catch(invalid);
   const { isValid, decisions } = changes && proofs ? await boundDecisions(changes.authenticatedData, proofs) : {};
   if (!result || !changes || !proofs || !roster || !isValid) {
+    // A store from a backup cannot follow the commits that this device has made since, so it joins again.
+    if (isOwn) return void session.replace({ group: undefined, pending: undefined });
     if (!session.head.isBroken) session.notify({ kind: "commit_rejected", user_ids: [], seq, timestamp });
     return void session.amend({ isBroken: true });
   }
@@ -156,8 +161,9 @@ function announceReaders(session, { after_seq: seq, timestamp }, { roster, state
   const refused = users.filter((user) =>
     !state.members.has(user) && !state.awaited?.state.members.has(user) && !previous.roster?.users.has(user)
   );
-  // A first list of readers is no change, and the user knows whom they have admitted themselves.
-  const isNews = !!previous.roster && added.some((user) => !chosen.includes(user));
+  // The user knows whom they have admitted themselves. A first list of readers is a change only for the group's creator.
+  const { founders } = session.head, expected = previous.roster ? [] : founders?.isEncrypted ? founders.users : added;
+  const isNews = added.some((user) => !chosen.includes(user) && !expected.includes(user));
   if (added.length) session.notify({ kind: "readers_added", user_ids: added, seq, timestamp }, isNews);
   if (refused.length) session.notify({ kind: "readers_refused", user_ids: refused, seq, timestamp });
 }

@@ -13,11 +13,12 @@ import { readProofs, welcomesDevice } from "./joining.js";
 import { isStandby } from "../identity/standby.js";
 
 /** @import { Session } from "./session.js" */
-/** @import { BodyKey, DeviceProof, Json, PendingCommit, View } from "../types.d.ts" */
+/** @import { BodyKey, Bytes, DeviceProof, Group, Json, PendingCommit, View } from "../types.d.ts" */
 
 const digest = matching(/^[\w-]{43}$/);
 /** What an MLS application message carries. An edit or a reaction names its `target`. */
 const KEY_MESSAGE = object({ hash: digest, key: digest }, { expires_in_ms: lenient(count), target: name });
+const NO_COMMITS = { accept: () => false };
 
 /** Reads to the end of the log, and updates `session.view`. @param {Session} session */
 export async function readLog(session, withMembers = false) {
@@ -28,7 +29,7 @@ export async function readLog(session, withMembers = false) {
   const isBehind = (group || pending) && session.parts.identity.proof && session.compareEpoch() < 0;
   // An earlier response may have left out an entry, or damaged it.
   if (view.active && (isBehind || end > view.position)) {
-    session.amend({ position: epochStart });
+    session.amend({ position: Math.min(epochStart, view.position) });
     await readFrom(session, withMembers, end);
   }
   if (session.pending && !canSucceed(session.pending.body, session.view)) session.replace({ pending: undefined });
@@ -45,23 +46,17 @@ async function readFrom(session, withMembers, readUpTo) {
       session.amend({ since: Math.min(session.head.since ?? Infinity, view.since_seq) });
       host.remember(id, session.head.since);
     }
-    const keys = [];
-    try {
-      for (const entry of view.entries) {
-        if (entry.kind === "commit") {
-          session.commitSeq = entry.after_seq;
-          await takeCommit(session, entry, after).finally(() => session.commitSeq = undefined);
-        } else {
-          const key = await takeKey(session, entry);
-          if (key) keys.push(key);
-          if (key || entry.position > readUpTo) await keyring.index(session, entry.after_seq + 1, key);
-        }
-        session.amend({ position: entry.position, afterSeq: entry.after_seq });
+    for (const entry of view.entries) {
+      if (entry.kind === "commit") {
+        session.commitSeq = entry.after_seq;
+        await takeCommit(session, entry, after).finally(() => session.commitSeq = undefined);
+      } else {
+        const key = await takeKey(session, entry);
+        if (key || entry.position > readUpTo) await keyring.index(session, entry.after_seq + 1, key);
       }
-    } finally {
-      // MLS has already erased what it needs to derive these again.
-      await keyring.add(session, keys);
+      session.amend({ position: entry.position, afterSeq: entry.after_seq });
     }
+    await session.releaseKeys();
     await session.checkpoint();
     if (!view.has_more || Number(session.head.position) <= after) return;
   }
@@ -89,7 +84,7 @@ export async function takeFromEnvelope(session, envelope, body) {
   const key = envelope.epoch === session.head.epoch && await takeKey(session, envelope);
   if (!key) return false;
   // Only the blocks have been searched for it.
-  await session.parts.keyring.add(session, [key], nameOf(key) === body && !key.expiresAt);
+  await session.releaseKeys(nameOf(key) === body && !key.expiresAt);
   return nameOf(key) === body;
 }
 
@@ -104,10 +99,24 @@ async function firstPosition(session) {
   return first ? Math.max(0, first.position - 1) : position;
 }
 
-/** Own and invalid messages have no key, nor have proposals. @param {Session} session @param {Json} entry @returns {Promise<BodyKey | undefined>} */
+/**
+ * K11: a store may be an old copy. Its ratchet then opens what this device has sent since, as if from another member, and
+ * so moves past the keys that were used. Otherwise the keys of own messages are gone, and the result is undefined.
+ * @param {Group} group
+ * @param {Bytes} message
+ */
+async function processOwn(group, message) {
+  const { epochState } = group, asOther = { ...group, epochState: { ...epochState, leafIndex: -1 } };
+  const result = await processMessage(asOther, message, NO_COMMITS).catch(invalid);
+  return result?.type === "application" ? { ...result, group: { ...result.group, epochState } } : undefined;
+}
+
+/** Invalid messages have no key, nor have proposals. @param {Session} session @param {Json} entry @returns {Promise<BodyKey | undefined>} */
 export async function takeKey(session, { position, message }) {
   const { group, roster, head: { generation, epoch } } = session;
-  const result = group && await processMessage(group, decode(message), { accept: () => false }).catch(invalid);
+  const bytes = decode(message);
+  const result = group && await processMessage(group, bytes, NO_COMMITS)
+    .catch((error) => error?.code === "own_message" ? processOwn(group, bytes) : invalid(error));
   if (result?.type === "proposal" && result.sender.type === "member") session.replace({ group: result.group });
   if (result?.type !== "application") return;
   const device = roster?.devices.get(encode(result.sender.signatureKey));
@@ -119,11 +128,12 @@ export async function takeKey(session, { position, message }) {
   const { doubt, account = sender?.account_key } = sender && id && !isForStandby
     ? await doubtAbout(session, sender)
     : {};
-  session.replace({ group: result.group });
-  if (!sender || !id) return;
   const expiresAt = expires_in_ms ? session.parts.host.clock.now() + expires_in_ms : undefined;
   const origin = (doubt || isForStandby) && { doubt, account };
-  return { id, key, sender: sender.user_id, generation, epoch, position, expiresAt, target, ...origin };
+  const taken = sender && id &&
+    { id, key, sender: sender.user_id, generation, epoch, position, expiresAt, target, ...origin };
+  session.advanceRatchet(result.group, taken);
+  return taken;
 }
 
 /** Checks a sender when its message arrives. @param {Session} session @param {DeviceProof} sender @returns {Promise<Pick<BodyKey, "doubt" | "account">>} */

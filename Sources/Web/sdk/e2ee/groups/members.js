@@ -30,11 +30,19 @@ export class Members {
     this.#activation = activation;
   }
 
-  /** Records what this user chose when creating a group. @param {Target} target @param {string[]} users @param {number | undefined} history */
-  founded(target, users, history) {
+  /**
+   * Records what this user chose when creating a group.
+   * @param {Target} target
+   * @param {string[]} users
+   * @param {number | undefined} history
+   * @param {boolean} [isEncrypted]
+   */
+  founded(target, users, history, isEncrypted) {
     return this.#conversations.transact(target, (session) => {
-      if (!session.head.founders && !session.state) {
-        session.amend({ founders: { users, at: this.#parts.host.clock.now() }, history });
+      const { founders } = session.head;
+      // An encrypted group is recorded before its request, which may fail and be repeated with other members.
+      if (!session.state && (!founders || founders.isEncrypted || isEncrypted)) {
+        session.amend({ founders: { users, at: this.#parts.host.clock.now(), isEncrypted }, history });
       }
       return session.save();
     });

@@ -55,6 +55,7 @@ export async function membersOf(session) {
   const { id, self, peer } = session.place();
   if (peer) return [...new Set([self, peer])];
   const members = session.view.member_ids ?? (await session.readView({ members: 1 })).member_ids ?? [];
+  if (!members.length && !session.view.last_seq) throw failure("not_found", "there is no such conversation");
   if (!members.includes(self)) throw failure("unavailable", "the server's member list is incomplete");
   return isDirectID(id) ? members.filter((user) => user === self || isPeerOf(id, self, user)) : members;
 }
@@ -65,8 +66,9 @@ export function withinLimit(byUser) {
   return byUser.flatMap((devices) => devices.every(isStandby) ? devices : devices.filter((each) => !isStandby(each)));
 }
 
-/** Whether this device's leaf keys are due to be replaced. @param {Session} session */
-export const isRenewalDue = ({ head, parts }) => parts.host.clock.now() - head.renewedAt > WEEK_MS;
+/** Whether this device's leaf keys and its standby are due to be replaced. Retention may have removed the standby's welcome. @param {Session} session */
+export const isRenewalDue = ({ head, view, parts }) =>
+  parts.host.clock.now() - head.renewedAt > WEEK_MS || Number(view?.gone_up_to) > (head.renewedAfter ?? 0);
 
 /** The devices that the group must have. All are certified by a key in use. @type {(session: Session, roster: Roster, admitted: string[], lookups: Lookups) => Promise<Map<string, DeviceProof>>} */
 async function wantedDevices(session, roster, admitted, lookups) {

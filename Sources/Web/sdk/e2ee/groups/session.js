@@ -10,7 +10,7 @@ import { encode } from "../base/encoding.js";
 import { expect, VIEW } from "../base/responses.js";
 import { isSameDevice } from "../base/signatures.js";
 import { compareEpochs } from "../core/epochs.js";
-import { reduce, withPeer } from "../core/group-state.js";
+import { founded, reduce, withPeer } from "../core/group-state.js";
 import { admissionOf, chosenSetting, remaining } from "../core/intents.js";
 import { shown, withNotice } from "../core/notices.js";
 import { PINS_VERSION } from "../identity/trust.js";
@@ -18,7 +18,7 @@ import { keysOfRoster, stateWithRoster, storedState, upgradedHead, upgradedState
 import { ReaderKeys } from "./reader-keys.js";
 
 /** @import { GroupEvent, GroupState, KeyInUse, StoredNotice } from "../core/types.d.ts" */
-/** @import { Checked, Group, Head, Json, Parts, PendingCommit, Roster, View } from "../types.d.ts" */
+/** @import { BodyKey, Checked, Group, Head, Json, Parts, PendingCommit, Roster, View } from "../types.d.ts" */
 
 /**
  * The part that changes only with commits, and is stored under a tag.
@@ -56,6 +56,8 @@ export class Session {
   unadmittedIn = "";
   /** The same, for an admitted user whom the group lacked. */
   leftOutIn = "";
+  /** Whether a rollback was first noticed during this connection. */
+  hasSeenRollback = false;
   /** Members without admission whose commit a send has waited for already. @type {Set<string>} */
   waitedFor = new Set();
   /** The contacts whose held keys have last stopped a commit, which may have had no stored state. @type {string[]} */
@@ -78,6 +80,8 @@ export class Session {
   #pinsVersion;
   /** Further values for the next save. @type {Map<string, Json>} */
   #changes = new Map();
+  /** The body keys that the ratchet has yielded, and that are not among `#changes` yet. @type {BodyKey[]} */
+  #yielded = [];
   /** @type {StoredNotice[]} */
   #unannounced = [];
   #isChanged = false;
@@ -114,6 +118,12 @@ export class Session {
   /** That of the pins when the transaction began. */
   get pinsVersion() {
     return this.#pinsVersion;
+  }
+
+  /** T3: the creator of an encrypted group knows its first readers, whatever log the server shows. */
+  get knownState() {
+    const { founders } = this.#head;
+    return this.state ?? (founders?.isEncrypted ? founded([this.parts.host.user_id, ...founders.users], 0) : undefined);
   }
 
   /** The timer that this user or another member has set. */
@@ -186,6 +196,7 @@ export class Session {
   /** Nothing that was encrypted from this state may be sent before this has succeeded. */
   async save(isDurable = true) {
     if (this.kind) throw new Error("two writers would corrupt a ratchet");
+    await this.releaseKeys();
     const { group, roster, state, pending, inUse } = this.#epoch, { host, vault, archive } = this.parts;
     const changes = this.#changes;
     let stored = this.#stored;
@@ -244,6 +255,7 @@ export class Session {
     this.#head = { ...head, peer: head.peer ?? this.peer };
     this.#pinsVersion = pinsVersion;
     this.#changes = new Map();
+    this.#yielded = [];
     this.#unannounced = [];
     this.#isChanged = false;
     this.keys.forget();
@@ -268,6 +280,22 @@ export class Session {
   replace(fields) {
     this.#willChange();
     this.#epoch = { ...this.#epoch, ...fields };
+  }
+
+  /**
+   * K11: MLS erases what it needs to derive a key again, so the new ratchet is never saved without that key.
+   * @param {Group} group
+   * @param {BodyKey | undefined} key
+   */
+  advanceRatchet(group, key) {
+    this.replace({ group });
+    if (key && !this.kind) this.#yielded.push(key);
+  }
+
+  /** Lets the keyring find the ratchet's keys before they are saved. @param {boolean} [areNew] None can be stored already. */
+  async releaseKeys(areNew) {
+    if (this.#yielded.length) await this.parts.keyring.add(this, this.#yielded, areNew);
+    this.#yielded = [];
   }
 
   /** The values that are stored with the next save. */

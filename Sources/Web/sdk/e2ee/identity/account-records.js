@@ -15,7 +15,7 @@ import { lookUpRecords } from "../base/responses.js";
 /** @typedef {{ choice: Choice, account?: string }} Stored The archive of the secret `account` has it. */
 
 /** A time that is further ahead counts as none, so that a thief cannot outrank all later choices. */
-const CLOCK_SKEW_MAX_MS = 86_400_000;
+export const CLOCK_SKEW_MAX_MS = 3 * 86_400_000;
 export const RECORD_PREFIX = "record ";
 const BATCH_MAX = 200, STORED_MAX = 100_000;
 const CHOICE = object({ at: number }, {
@@ -76,8 +76,10 @@ export class AccountRecords {
     if (!entries.length) return;
     await this.#vault.lock("records", async () => {
       const stored = await this.stored(entries.map(([name]) => name));
-      const due = entries.filter(([, { choice }], at) =>
-        choice.at > (stored[at]?.at ?? -1) || isUploaded && choice.at === stored[at]?.at
+      const due = entries.filter(([, { choice, account }], at) =>
+        choice.at > (stored[at]?.at ?? -1) || isUploaded && choice.at === stored[at]?.at ||
+        // This device's date was wrong then.
+        !account && Number(stored[at]?.at) > this.#host.clock.now() + CLOCK_SKEW_MAX_MS
       );
       if (due.length) await this.#vault.write(due.map(([name, entry]) => [RECORD_PREFIX + name, entry]), true);
     });

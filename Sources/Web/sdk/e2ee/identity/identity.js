@@ -149,9 +149,9 @@ export class Identity {
     });
   }
 
-  /** @param {Omit<NextSecret, "secret">} next @param {string} [abandons] */
-  async #makeSecret(next = {}, abandons) {
-    await this.#apply({ type: "made", next: { ...next, secret: await this.#randomSecret() }, abandons });
+  /** @param {Omit<NextSecret, "secret">} next */
+  async #makeSecret(next = {}) {
+    await this.#apply({ type: "made", next: { ...next, secret: await this.#randomSecret() } });
   }
 
   #randomSecret() {
@@ -199,15 +199,6 @@ export class Identity {
     const revoked = (await this.ownDevices.all()).filter(({ isRevoked }) => isRevoked).map(({ key = "" }) => key);
     const succession = isUnasked || revoked.length ? { parcels: [], revoked, isReset: true } : undefined;
     await this.#makeSecret({ succession, replacing: listing.account_key });
-  }
-
-  /** Gives a device that never had the secret a new one. */
-  startOver() {
-    return this.#change(async () => {
-      const listing = await this.listing();
-      await this.#makeSecret({}, listing.account_key);
-      await this.#publish(listing);
-    });
   }
 
   /**
@@ -379,12 +370,12 @@ export class Identity {
 
   /** A server has standbys if it keeps the keys of this device. @param {Listing} listing @param {Secret} secret */
   async #publishStandby(listing, secret) {
-    const { user_id, device_id, clock } = this.#host;
+    const { user_id, device_id } = this.#host;
     if (!listing.devices.find((device) => device.device_id === device_id)?.lasting) return;
     const accountKeys = await accountKeysOf(user_id, secret.bytes), archiveKey = decode(secret.archive);
     const state = { listing, accountKeys, archiveKey, publishedAt: this.#saved.standbyAt };
     if (await publishStandby(this.#host, state, (parcel) => this.#leave(parcel))) {
-      await this.#save({ standbyAt: clock.now() });
+      await this.#save({ standbyAt: this.#host.serverTime() });
     }
   }
 

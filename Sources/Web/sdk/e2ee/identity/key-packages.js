@@ -3,13 +3,12 @@
 import { createKeyPackage } from "../../../mls/key-package.js";
 import { encode } from "../base/encoding.js";
 import { expect, LISTING } from "../base/responses.js";
+import { LIFETIME_MS, needsRenewal, packageOptions } from "./lifetimes.js";
 
 /** @import { Identity } from "./identity.js" */
 /** @import { DeviceProof, Host, Json, Listing } from "../types.d.ts" */
 /** @import { Vault } from "../base/vault.js" */
 
-const DAY_MS = 86_400_000;
-const LIFETIME_MS = 365 * DAY_MS, RENEW_AFTER_MS = 30 * DAY_MS;
 const STOCK = 10;
 
 /** @typedef {{ message: string, at: number }} LastResort */
@@ -24,20 +23,20 @@ const pathOf = ({ device_id }) => `/v1/users/me/devices/${encodeURIComponent(dev
  * @param {(lastResort: LastResort | undefined, changes: [string, Json][]) => Promise<void>} save
  */
 export async function publishDevice({ host, vault, identity }, { listing, proof, lastResort }, save) {
-  const { device_id } = host, now = host.clock.now(), lasting = !vault.isTemporary;
+  const { device_id } = host, lasting = !vault.isTemporary;
   const listed = listing.devices.find((device) => device.device_id === device_id);
   const isListed = listed?.signature_key === identity.key && listed.certificate === proof?.certificate;
-  const isOld = !(now - (lastResort?.at ?? 0) < RENEW_AFTER_MS);
+  const isOld = needsRenewal(host, lastResort?.at);
   const stock = isListed && !isOld ? Math.min(listed.key_packages ?? 0, STOCK) : 0;
   if (isListed && (!proof || stock >= STOCK / 2 && (listed.lasting || !lasting))) return listing;
 
   /** @param {boolean} isLastResort */
-  const create = (isLastResort) =>
-    createKeyPackage(identity.device, { lastResort: isLastResort, lifetimeSeconds: LIFETIME_MS / 1_000 });
+  const create = (isLastResort) => createKeyPackage(identity.device, packageOptions(host, isLastResort));
   const oneTime = await Promise.all(Array.from({ length: proof ? STOCK - stock : 0 }, () => create(false)));
   const renewed = proof && isOld ? [await create(true)] : [];
-  if (renewed.length) lastResort = { message: encode(renewed[0].message), at: now };
-  const expired = (await vault.list("package ")).filter(([, own]) => own.expiresAt + LIFETIME_MS < now);
+  if (renewed.length) lastResort = { message: encode(renewed[0].message), at: host.serverTime() };
+  const end = Math.min(host.clock.now(), host.serverTime()) - LIFETIME_MS;
+  const expired = (await vault.list("package ")).filter(([, own]) => own.expiresAt < end);
   /** @type {[string, Json][]} */
   const changes = [...oneTime, ...renewed].map((own) => ["package " + encode(own.reference), own]);
   for (const [key] of expired) changes.push([key, undefined]);

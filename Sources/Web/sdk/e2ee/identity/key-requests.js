@@ -46,6 +46,8 @@ async function stretch(code, user_id, { device_id, key, expires_at }) {
  */
 
 export class KeyRequests {
+  /** When each device's request was first seen, by record. @type {Map<string, { key: string, at: number }>} */
+  #seen = new Map();
   #parts;
   #transfer;
   /** The public keys of the requests that this device has answered. @type {Set<string>} */
@@ -63,7 +65,8 @@ export class KeyRequests {
   async ask(show, { signal } = {}) {
     const { host, identity } = this.#parts, { device_id } = host;
     const { keys, key } = await createLinkKeys(), code = requestCode(random(8));
-    const expires_at = host.clock.now() + REQUEST_LIFETIME_MS, id = await idOf(device_id);
+    const expires_at = host.serverTime() + REQUEST_LIFETIME_MS, id = await idOf(device_id);
+    const deadline = host.clock.now() + REQUEST_LIFETIME_MS;
     const { tagKey, context } = await stretch(code, host.user_id, { device_id, key, expires_at });
     const data = encode(jsonBytes({ key, expires_at, tag: encode(await mac(tagKey, utf8(LABEL))) }));
     const stored = async () => (await lookUpRecords(host, [id]))[0]?.data;
@@ -75,7 +78,7 @@ export class KeyRequests {
       await announceDevice(this.#parts);
       signal?.throwIfAborted();
       show(code);
-      while (host.clock.now() < expires_at) {
+      while (host.clock.now() < deadline) {
         await host.clock.sleep(POLL_MS);
         signal?.throwIfAborted();
         await identity.load();
@@ -107,7 +110,11 @@ export class KeyRequests {
     const records = byRecord.size ? await lookUpRecords(host, [...byRecord.keys()]) : [];
     return records.flatMap(({ id, data }) => {
       const request = conformJSON(REQUEST, new TextDecoder().decode(decode(data)));
-      const isOpen = request?.expires_at > host.clock.now() && !this.#answered.has(request.key);
+      if (!request) return [];
+      // The server's time must not keep a request open.
+      if (this.#seen.get(id)?.key !== request.key) this.#seen.set(id, { key: request.key, at: host.clock.now() });
+      const isOpen = request.expires_at > host.serverTime() && !this.#answered.has(request.key) &&
+        host.clock.now() - Number(this.#seen.get(id)?.at) < REQUEST_LIFETIME_MS;
       return isOpen ? [{ ...request, device_id: byRecord.get(id) }] : [];
     });
   }

@@ -1,6 +1,6 @@
 // What users do with their keys: set up, recover, link, replace and verify.
 
-import { failure, isRejection, unlessRefused } from "../base/errors.js";
+import { failure, isRejection } from "../base/errors.js";
 import { outlastingStorage } from "../base/storage-retry.js";
 import { hasID, mayHaveSecret } from "../core/devices.js";
 import { shownKey } from "../core/pins.js";
@@ -9,7 +9,6 @@ import { accountsOf, lookUp } from "./directory.js";
 import { KeyRequests } from "./key-requests.js";
 import { collect, createLinkKeys, POLL_MS, REQUEST_LIFETIME_MS, sealForLink } from "./linking.js";
 import { Recovery } from "./recovery.js";
-import { isStandby } from "./standby.js";
 
 /** @import { Preference } from "../../martlet-types.d.ts" */
 /** @import { Conversations } from "../groups/conversations.js" */
@@ -56,25 +55,11 @@ export class Keys {
     }
     // A user who needs a reset link has no device to get the keys from. The old recovery code still opens the history.
     if (!identity.proof && host.wasReset) await identity.replace();
-    if (!identity.proof && await this.#hasNothingToLose()) await identity.startOver().catch(unlessRefused);
     if (identity.proof) host.linkKeys = undefined;
     host.wasReset = false;
     await this.recovery.repair().catch(host.log.failed("checking the passkeys"));
     await this.recovery.refresh();
     if (!identity.hasJoinedAll) await this.#joinAll();
-  }
-
-  /** Whether the account has neither an encrypted conversation nor a device with its keys. */
-  async #hasNothingToLose() {
-    const { host, vault, identity } = this.#parts;
-    // The rest is the server's claim, which must not make a device give up keys that it has.
-    if (vault.isTemporary || identity.accountKey) return false;
-    const { devices } = await identity.listing();
-    const others = devices.filter((device) => device.device_id !== host.device_id && !isStandby(device));
-    // A device that has just made the account's keys publishes its certificate next, and the standby last.
-    if (others.some(({ certificate }) => certificate) || others.length && !devices.some(isStandby)) return false;
-    const { rows, isPartial } = await this.#conversations.list();
-    return !isPartial && !rows.some(({ encrypted }) => encrypted);
   }
 
   /** The next connection retries. @param {boolean} [isCommitting] */

@@ -43,7 +43,7 @@ export async function secretsIn(user_id, stored, before) {
   /** @param {Bytes} bytes */
   const described = async (bytes) =>
     known.find((each) => each && equal(each.bytes, bytes)) ?? await describe(user_id, bytes);
-  const { secret, nextSecret, replacing, succession, offered, retired, abandons, inherited } = stored;
+  const { secret, nextSecret, replacing, succession, offered, retired, inherited } = stored;
   const { replaces, owned, earlier, skipped, entered, learned } = { ...NO_SECRETS, ...stored };
   return {
     present: secret && await described(secret),
@@ -51,7 +51,6 @@ export async function secretsIn(user_id, stored, before) {
     offered: offered &&
       await Promise.all(offered.map(async (each) => ({ ...each, secret: await described(each.secret) }))),
     retired,
-    abandons,
     inherited,
     replaces,
     owned,

@@ -7,6 +7,7 @@ import { createKeyPackage } from "../../../mls/key-package.js";
 import { expandWithLabel } from "../../../mls/labeled.js";
 import { batches, decode, encode } from "../base/encoding.js";
 import { openRecord, sealRecord } from "../base/ciphers.js";
+import { needsRenewal, packageOptions } from "./lifetimes.js";
 import { unpackBackup } from "./parcels.js";
 import { lookUpRecords } from "../base/responses.js";
 import { certify, deviceOf, isCertified } from "../base/signatures.js";
@@ -15,8 +16,6 @@ import { certify, deviceOf, isCertified } from "../base/signatures.js";
 /** @import { Bytes, Host, KeyPair, Listing, Parcel } from "../types.d.ts" */
 
 export const STANDBY_ID = "martlet-standby";
-const DAY_MS = 86_400_000;
-const LIFETIME_MS = 365 * DAY_MS, RENEW_AFTER_MS = 30 * DAY_MS;
 const LOOKUP_MAX = 200;
 
 /** @param {{ device_id: string }} device */
@@ -33,12 +32,12 @@ export async function standbyDevice(archiveKey) {
  * @param {{ listing: Listing, accountKeys: KeyPair, archiveKey: Bytes, publishedAt?: number }} state
  * @param {(parcel: Parcel) => Promise<void>} leave Stores a record for the user's other devices.
  */
-export async function publishStandby(host, { listing, accountKeys, archiveKey, publishedAt = 0 }, leave) {
+export async function publishStandby(host, { listing, accountKeys, archiveKey, publishedAt }, leave) {
   const { user_id } = host, device = await standbyDevice(archiveKey), signature_key = encode(device.identity);
   const listed = listing.devices.find(isStandby), account_key = encode(accountKeys.publicKey);
   const isListed = listed?.signature_key === signature_key && await isCertified({ ...listed, user_id, account_key });
-  if (isListed && Math.abs(host.clock.now() - publishedAt) < RENEW_AFTER_MS) return false;
-  const own = await createKeyPackage(device, { lastResort: true, lifetimeSeconds: LIFETIME_MS / 1_000 });
+  if (isListed && !needsRenewal(host, publishedAt)) return false;
+  const own = await createKeyPackage(device, packageOptions(host, true));
   const id = encode(own.reference), secrets = [own.message, own.initPrivateKey, own.leafPrivateKey].map(encode);
   // The private keys are stored before anyone can use the package.
   await leave({ id, data: await sealRecord(archiveKey, "standby " + id, secrets) });

@@ -34,7 +34,8 @@ export async function bequeath(host, { old, next }, heirs, revoked) {
   const packages = await claimPackages(host, heirs.map(({ device_id }) => ({ user_id: host.user_id, device_id })));
   const plaintext = concat(next, ...revoked.map(({ key }) => decode(key))), parcels = [];
   for (const [index, { key = "" }] of heirs.entries()) {
-    const message = decode(packages[index]), info = await inspectKeyPackage(message, {}).catch(invalid);
+    const message = decode(packages[index]),
+      info = await inspectKeyPackage(message, { now: host.serverTime }).catch(invalid);
     if (!info || encode(info.signatureKey) !== key) continue;
     const { id, context } = await namesFor(old, key);
     const sealed = await encryptWithLabel(decodeKeyPackage(message).initKey, LABEL, context, plaintext).catch(invalid);

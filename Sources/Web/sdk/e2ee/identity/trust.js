@@ -5,6 +5,7 @@ import { random } from "../../../mls/crypto.js";
 import { encode } from "../base/encoding.js";
 import { namedBy, nextPin, pinUnder, retiredKeys, verificationOf, withStatement } from "../core/pins.js";
 import { storedPin, upgradedPin } from "../legacy/records.js";
+import { CLOCK_SKEW_MAX_MS } from "./account-records.js";
 
 /** @import { Vault } from "../base/vault.js" */
 /** @import { Pin, PinEvent, Statement, Verification } from "../core/types.d.ts" */
@@ -135,7 +136,9 @@ export class Trust {
   /** The user has verified this key, or has accepted it without that. @param {string} user_id @param {string} key @param {boolean} isVerified */
   async decide(user_id, key, isVerified) {
     const { host, choices } = this.#parts, [pin] = await this.pins([user_id]);
-    const verification = verificationOf(pin, { key, isVerified }, host.clock.now());
+    // A decision from a time with a wrong date must not postdate this one.
+    const now = host.clock.now(), isPostdated = Number(pin?.decidedAt) > now + CLOCK_SKEW_MAX_MS;
+    const verification = verificationOf(pin && isPostdated ? { ...pin, decidedAt: 0 } : pin, { key, isVerified }, now);
     await choices.put("verification " + user_id, verification);
     await this.#apply([user_id], () => [{ type: "decided", verification }]);
     await choices.upload();

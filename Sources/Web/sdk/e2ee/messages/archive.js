@@ -1,25 +1,32 @@
-// Keeps body keys on the server for the user's future devices, encrypted with the archive key. Keys that arrive together
-// go into blocks. The server keeps the first record with an ID, so a key that comes later is a record of its own, named
-// by its body's hash if that is still free.
+// Keeps body keys on the server for the user's future devices, encrypted with the archive key. They go into blocks, which
+// are uploaded when they are complete, or after ten minutes. The standby covers a device that is lost meanwhile.
+// A key that no block can take is a record of its own, named by its body's hash if that is still free.
 
 import { utf8 } from "../../../mls/bytes.js";
 import { expandWithLabel } from "../../../mls/labeled.js";
+import { conform } from "../../schema.js";
 import { openRecord, sealRecord } from "../base/ciphers.js";
 import { batches, encode } from "../base/encoding.js";
-import { lookUpRecords } from "../base/responses.js";
+import { lookUpRecords, RECORDS } from "../base/responses.js";
 import { countsIn, nameOf } from "../core/body-names.js";
-import { blockID, blockOf, openBlock, sealBlock } from "./key-blocks.js";
+import { BLOCK_SIZE, blockID, blockOf, openBlock, sealBlock } from "./key-blocks.js";
 
 /** @import { Vault } from "../base/vault.js" */
 /** @import { Identity } from "../identity/identity.js" */
 /** @import { BodyKey, Bytes, Host, Parcel } from "../types.d.ts" */
 /** @import { Named } from "./keyring.js" */
 
-const BATCH_MAX = 200, STORED_BLOCKS_PER_UPLOAD = 40, KEYS_PER_BLOCK_MIN = 3;
-const DELAY_MS = 30, INTERVAL_MS = 300, RETRY_MS = 5_000;
+/** @typedef {{ archiveKey: Bytes, number: number }} Block */
+/** @typedef {BodyKey & { sent?: { after: number, tag: string } }} Unplaced `sent` finds an own key's entry in the log. */
+
+const BATCH_MAX = 200, ATTEMPTS_MAX = 3;
+const SOON_MS = 300, RETRY_MS = 5_000, WAIT_MS = 600_000;
+/** A record begins with its random nonce, which has this many characters. */
+const NONCE_LENGTH = 16;
 const KEYS = "block keys ", UPLOAD = "block upload ", SINGLE = "unarchived ";
 /** The account key under whose secret this device's keys were archived. */
 const ARCHIVED_UNDER = "archived under";
+const WAITING_SINCE = "archive waits since";
 
 /** The record of a key whose hash names another record already. No member can compute this ID. @param {Bytes} archiveKey @param {Named} body */
 const spareID = async (archiveKey, body) =>
@@ -33,14 +40,19 @@ export class Archive {
   #host;
   #vault;
   #identity;
+  #place;
+  /** The keys that were queued since the last upload. */
+  #queued = 0;
   #isScheduled = false;
-  #uploadedAt = 0;
+  #isWaiting = false;
+  #promptUntil = 0;
 
-  /** @param {Host} host @param {Vault} vault @param {Identity} identity */
-  constructor(host, vault, identity) {
+  /** @param {Host} host @param {Vault} vault @param {Identity} identity @param {(keys: Unplaced[]) => Promise<void>} place Moves own keys into their blocks. */
+  constructor(host, vault, identity, place) {
     this.#host = host;
     this.#vault = vault;
     this.#identity = identity;
+    this.#place = place;
   }
 
   /** @param {string[]} ids */
@@ -50,11 +62,42 @@ export class Archive {
     return records;
   }
 
-  /** @param {Parcel[]} records */
+  /** Resolves to the other records that the archive has kept in their places. @param {(Parcel & { replaces?: string })[]} records */
   async #post(records) {
+    /** @type {Parcel[]} */
+    const kept = [];
     for (const batch of batches(records, BATCH_MAX)) {
-      await this.#host.request("POST", "/v1/users/me/archive", { records: batch });
+      const response = await this.#host.request("POST", "/v1/users/me/archive", { records: batch, bulk: true });
+      // Until a cluster's upgrade is complete, it neither names nor replaces them.
+      kept.push(...conform(RECORDS, response)?.records ?? await this.#lookUp(batch.map(({ id }) => id)));
     }
+    return kept.filter((each) => records.some(({ id, data }) => id === each.id && data !== each.data));
+  }
+
+  /**
+   * Changes blocks, which the user's other devices change too. Resolves to the new content of those that it could not
+   * write; that is undefined if it is too large.
+   * @param {Map<string, Block>} blocks
+   * @param {(keys: BodyKey[], id: string) => BodyKey[]} revise Either adds keys or removes some.
+   */
+  async #revise(blocks, revise) {
+    /** @type {Map<string, string | undefined>} */
+    const failed = new Map();
+    let present = await this.#lookUp([...blocks.keys()]), due = [...blocks];
+    for (let attempts = 1; due.length; attempts++) {
+      const writes = [];
+      for (const [id, { archiveKey, number }] of due) {
+        const record = present.find((each) => each.id === id);
+        const before = record ? await openBlock(archiveKey, record, number) : [], after = revise(before, id);
+        if (after.length === before.length) continue;
+        const data = await sealBlock(archiveKey, id, after);
+        if (!data || attempts > ATTEMPTS_MAX) failed.set(id, data);
+        else writes.push({ id, data, replaces: record?.data.slice(0, NONCE_LENGTH) });
+      }
+      present = await this.#post(writes);
+      due = due.filter(([id]) => present.some((each) => each.id === id));
+    }
+    return failed;
   }
 
   /** The blocks that may have these bodies' keys, by ID. @param {Bytes[]} archiveKeys @param {string} conversation @param {Named[]} bodies */
@@ -105,39 +148,67 @@ export class Archive {
 
   /** Call it with the changes that were written. @param {Map<string, unknown>} changes */
   stored(changes) {
-    if ([...changes.keys()].some((name) => name.startsWith(UPLOAD) || name.startsWith(SINGLE))) this.schedule();
+    const { length } = [...changes.keys()].filter((name) => name.startsWith(UPLOAD) || name.startsWith(SINGLE));
+    this.#queued += length;
+    if (length) this.schedule();
   }
 
-  /** Uploads soon, in batches. */
-  schedule(delay = Math.max(DELAY_MS, this.#uploadedAt + INTERVAL_MS - this.#host.clock.now())) {
-    const { clock, log } = this.#host;
-    if (this.#isScheduled) return;
-    this.#isScheduled = true;
-    clock.after(Math.min(delay, RETRY_MS), () => {
-      this.#isScheduled = false;
-      this.#uploadedAt = clock.now();
-      this.upload().catch((error) => log.failed("archiving")(error) ?? this.schedule(RETRY_MS));
+  /** A new device should not have to wait, also not for the keys that this one is about to get. */
+  hurry() {
+    this.#promptUntil = this.#host.clock.now() + WAIT_MS;
+    this.#uploadAfter(0, true, true);
+  }
+
+  /** Uploads complete blocks soon, and the rest within ten minutes, even if the program is restarted meanwhile. */
+  async schedule() {
+    const { clock, log } = this.#host, isPrompt = !this.#identity.hasStandby || clock.now() < this.#promptUntil;
+    if (isPrompt || this.#queued >= BLOCK_SIZE) this.#uploadAfter(SOON_MS, isPrompt);
+    if (isPrompt || this.#isWaiting) return;
+    this.#isWaiting = true;
+    const now = clock.now(), failed = log.failed("timing the archive");
+    const [since = now] = await this.#vault.get([WAITING_SINCE]).catch(failed) ?? [];
+    if (since === now) await this.#vault.write([[WAITING_SINCE, now]]).catch(failed);
+    clock.after(WAIT_MS - Math.abs(now - since), async () => {
+      await this.#vault.write([[WAITING_SINCE, undefined]]).catch(failed);
+      this.#isWaiting = false;
+      this.#uploadAfter(SOON_MS, true, true);
     });
   }
 
-  /** Uploads the keys that are not in the archive yet. A full archive is no error. */
-  upload() {
-    return this.#vault.lock("archive", async () => {
+  /** @param {number} delay @param {boolean} isAll @param {boolean} [isExtra] Also if another upload is scheduled. */
+  #uploadAfter(delay, isAll, isExtra) {
+    const { clock, log } = this.#host;
+    if (this.#isScheduled && !isExtra) return;
+    this.#isScheduled = true;
+    clock.after(delay, () => {
+      this.#isScheduled = false;
+      this.upload(isAll).catch((error) => log.failed("archiving")(error) ?? this.#uploadAfter(RETRY_MS, true));
+    });
+  }
+
+  /** Uploads the keys that are not in the archive yet. A full archive is announced. @param {boolean} isAll Otherwise only complete blocks. */
+  upload(isAll = true) {
+    const vault = this.#vault;
+    return vault.lock("archive", async () => {
+      this.#queued = 0;
       await this.#renewIfDue();
-      while (this.#identity.proof) {
-        const [archiveKey] = this.#identity.archiveKeys();
-        const singles = await this.#vault.list(SINGLE, BATCH_MAX),
-          blocks = await this.#vault.list(UPLOAD, STORED_BLOCKS_PER_UPLOAD);
-        if (!singles.length && !blocks.length) return;
-        const rest = [...singles.map(([, key]) => key), ...await this.#uploadBlocks(archiveKey, blocks)];
-        await this.#uploadSingles(archiveKey, rest);
-        const fields = blocks.flatMap(([name, keys]) => [...keys.keys()].map((id) => `${name}\t${id}`));
-        await this.#vault.write([...singles.map(([name]) => name), ...fields].map((name) => [name, undefined]));
-        if (singles.length < BATCH_MAX && blocks.length < STORED_BLOCKS_PER_UPLOAD) return;
+      for (let isOver = false; this.#identity.proof && !isOver;) {
+        const [archiveKey] = this.#identity.archiveKeys(), unplaced = await vault.list(SINGLE, BATCH_MAX);
+        await this.#place(unplaced.map(([, key]) => key));
+        const singles = (isAll ? await vault.list(SINGLE, BATCH_MAX) : [])
+          .filter(([name]) => unplaced.some(([each]) => each === name));
+        const stored = await vault.list(UPLOAD, BATCH_MAX), queued = queuedBlocks(stored, isAll);
+        const rest = await this.#uploadBlocks(archiveKey, queued.map((block) => block.map(([, key]) => key)));
+        await this.#uploadSingles(archiveKey, [...singles.map(([, { sent: _, ...key }]) => key), ...rest]);
+        const done = [...singles, ...queued.flat()];
+        if (done.length) await vault.write(done.map(([name]) => [name, undefined]));
+        isOver = !isAll || unplaced.length < BATCH_MAX && stored.length < BATCH_MAX;
       }
-    }).catch((error) =>
-      error.code === "storage_full" ? this.#host.log.failed("archiving")(error) : Promise.reject(error)
-    );
+    }).catch((error) => {
+      if (error.code !== "storage_full") throw error;
+      this.#host.log.failed("archiving")(error);
+      this.#host.emit({ kind: "archive_full" });
+    });
   }
 
   /** Any member can name any hash, so another key may have that record. @param {Bytes} archiveKey @param {BodyKey[]} keys */
@@ -146,55 +217,36 @@ export class Archive {
       id,
       data: await sealRecord(archiveKey, id, key),
     });
-    await this.#post(await Promise.all(keys.map(({ id, ...key }) => sealed(id, key))));
-    const archived = new Set();
-    for (const record of await this.#lookUp(keys.map(({ id }) => id))) {
-      for (const key of (await openEither(record, undefined, [archiveKey])).keys) archived.add(nameOf(key));
+    const taken = new Map();
+    for (const record of await this.#post(await Promise.all(keys.map(({ id, ...key }) => sealed(id, key))))) {
+      taken.set(record.id, (await openEither(record, undefined, [archiveKey])).keys[0]?.sender);
     }
-    const displaced = keys.filter((key) => !archived.has(nameOf(key)));
+    const displaced = keys.filter(({ id, sender }) => taken.has(id) && taken.get(id) !== sender);
     await this.#post(await Promise.all(displaced.map(async (key) => sealed(await spareID(archiveKey, key), key))));
   }
 
-  /** Returns the keys that the archive's blocks lack afterwards. @param {Bytes} archiveKey @param {[string, Map<string, BodyKey & { isRenewed?: boolean }>][]} stored */
-  async #uploadBlocks(archiveKey, stored) {
-    /** @type {Map<string, { number: number, keys: BodyKey[] }>} */
+  /** Returns the keys that the archive's blocks lack afterwards. @param {Bytes} archiveKey @param {BodyKey[][]} queued */
+  async #uploadBlocks(archiveKey, queued) {
+    /** @type {Map<string, Block & { keys: BodyKey[] }>} */
     const blocks = new Map();
-    const rest = [];
-    for (const [name, fields] of stored) {
-      for (const [number, queued] of Map.groupBy(fields.values(), blockOf)) {
-        const keys = queued.map(({ isRenewed: _, ...key }) => key);
-        if (keys.length < KEYS_PER_BLOCK_MIN && !queued.some(({ isRenewed }) => isRenewed)) rest.push(...keys);
-        else blocks.set(await blockID(archiveKey, name.split(" ")[2], number), { number, keys });
-      }
+    for (const keys of queued) {
+      const number = blockOf(keys[0]);
+      blocks.set(await blockID(archiveKey, String(keys[0].conversation), number), { archiveKey, number, keys });
     }
-    await this.#post(
-      await Promise.all(
-        [...blocks].map(async ([id, { keys }]) => ({ id, data: await sealBlock(archiveKey, id, keys) })),
-      ),
+    const keysFor = (/** @type {string} */ id) => blocks.get(id)?.keys ?? [];
+    const failed = await this.#revise(
+      blocks,
+      (known, id) => [...known, ...keysFor(id).filter((key) => !known.some((each) => nameOf(each) === nameOf(key)))],
     );
-    // Another device may have been first, with other keys.
-    const records = new Map((await this.#lookUp([...blocks.keys()])).map((record) => [record.id, record]));
-    for (const [id, { number, keys }] of blocks) {
-      const record = records.get(id), archived = record ? await openBlock(archiveKey, record, number) : [];
-      rest.push(
-        ...keys.filter((key) => !archived.some((each) => nameOf(each) === nameOf(key) && each.key === key.key)),
-      );
-    }
-    return rest;
+    return [...failed.keys()].flatMap(keysFor);
   }
 
   /** A new secret vouches for the keys that this device has, so that later devices show the same history (K9). */
   async #renewIfDue() {
     const account = this.#identity.proof?.account_key, [before] = await this.#vault.get([ARCHIVED_UNDER]);
     if (!account || account === before) return;
-    for (const part of batches(before ? await this.#vault.list(KEYS, 2 ** 31 - 1) : [], STORED_BLOCKS_PER_UPLOAD)) {
-      await this.#vault.write(
-        part.flatMap(([name, keys]) =>
-          [...keys].map((
-            [id, key],
-          ) => /** @type {[string, object]} */ ([`${name.replace(KEYS, UPLOAD)}\t${id}`, { ...key, isRenewed: true }]))
-        ),
-      );
+    for (const part of batches(before ? await this.#vault.list(KEYS, 2 ** 31 - 1) : [], BATCH_MAX)) {
+      await this.#vault.write(part.flatMap(([name, keys]) => fieldsOf(name.replace(KEYS, UPLOAD), keys)));
     }
     await this.#vault.write([[ARCHIVED_UNDER, account]]);
   }
@@ -225,14 +277,12 @@ export class Archive {
     const singles = [...bodies.map(({ id }) => id), ...await spareIDs(archiveKeys, bodies)], ids = [];
     const isUnwanted = (/** @type {BodyKey} */ key) =>
       bodies.some(({ id, sender = key.sender }) => id === key.id && sender === key.sender);
-    for (const record of await this.#lookUp([...blocks.keys(), ...singles])) {
-      const block = blocks.get(record.id), { keys } = await openEither(record, block, archiveKeys);
-      const kept = keys.filter((key) => !isUnwanted(key));
+    for (const record of await this.#lookUp(singles)) {
       // A member can name the ID of any record, so one that does not open is spared.
-      if (!block && keys.length && !kept.length && singles.includes(record.id)) ids.push(record.id);
-      if (!block || kept.length === keys.length) continue;
-      const data = kept.length ? await sealBlock(block.archiveKey, record.id, kept) : undefined;
-      await this.#vault.write([["rewrite " + record.id, { id: record.id, data }]], true);
+      if ((await openEither(record, undefined, archiveKeys)).keys.some(isUnwanted)) ids.push(record.id);
+    }
+    for (const [id, data] of await this.#revise(blocks, (keys) => keys.filter((key) => !isUnwanted(key)))) {
+      await this.#vault.write([["rewrite " + id, { id, data }]], true);
     }
     await this.#rewrite();
     for (const batch of batches(ids, BATCH_MAX)) {
@@ -240,7 +290,7 @@ export class Archive {
     }
   }
 
-  /** A block's new content is stored first, because replacing it takes two requests. */
+  /** For a server that does not replace records. A block's new content is stored first, because this takes two requests. */
   async #rewrite() {
     for (let due; (due = await this.#vault.list("rewrite ", BATCH_MAX)).length;) {
       await this.#host.request("POST", "/v1/users/me/archive/delete", { ids: due.map(([, { id }]) => id) });
@@ -250,12 +300,31 @@ export class Archive {
   }
 }
 
+/** @param {string} name @param {Map<string, BodyKey>} block @returns {[string, BodyKey][]} */
+const fieldsOf = (name, block) => [...block].map(([field, key]) => [`${name}\t${field}`, key]);
+
+/**
+ * The queue's entries, by the archive's block. A block is complete once the log has reached its end.
+ * @param {[string, Map<string, BodyKey>][]} stored
+ * @param {boolean} isAll
+ */
+function queuedBlocks(stored, isAll) {
+  return [...Map.groupBy(stored, ([name]) => name.split(" ")[2])].flatMap(([conversation, blocks]) => {
+    const entries = blocks.flatMap(([name, block]) => fieldsOf(name, block))
+      .map(([name, key]) => /** @type {[string, BodyKey]} */ ([name, { ...key, conversation }]));
+    const open = blockOf({ position: Math.max(...entries.map(([, { position = 0 }]) => position)) + 1 });
+    return [
+      ...Map.groupBy(entries.filter(([, key]) => isAll || blockOf(key) < open), ([, key]) => blockOf(key)).values(),
+    ];
+  });
+}
+
 const RETIRED = /** @type {const} */ ({ doubt: "retired_key", isFromRetiredArchive: true });
 
 /**
  * The keys in a record, and the archive key that opens it.
  * @param {Parcel} record
- * @param {{ archiveKey: Bytes, number: number } | undefined} block Undefined for the record of one key.
+ * @param {Block | undefined} block Undefined for the record of one key.
  * @param {Bytes[]} archiveKeys
  * @returns {Promise<{ archiveKey?: Bytes, keys: BodyKey[] }>}
  */

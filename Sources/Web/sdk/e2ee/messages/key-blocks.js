@@ -7,7 +7,7 @@ import { decode, encode, listOf } from "../base/encoding.js";
 
 /** @import { BodyKey, Bytes } from "../types.d.ts" */
 
-const BLOCK_SIZE = 8;
+export const BLOCK_SIZE = 8;
 /** A row is a position within the block, a body's hash and its key. */
 const ROW_BYTES = 65;
 /** With this much JSON, a record stays within the server's 2,048 bytes. */
@@ -20,7 +20,7 @@ export const blockOf = ({ position = 0 }) => Math.floor(position / BLOCK_SIZE);
 export const blockID = async (archiveKey, conversation, block) =>
   encode(await expandWithLabel(archiveKey, "martlet block", utf8(`${conversation} ${block}`)));
 
-/** Keys with equal fields share them. Leaves out the keys that do not fit. @param {Bytes} archiveKey @param {string} id @param {BodyKey[]} keys */
+/** Keys with equal fields share them. Undefined if they do not fit. @param {Bytes} archiveKey @param {string} id @param {BodyKey[]} keys */
 export function sealBlock(archiveKey, id, keys) {
   const groups = [
     ...Map.groupBy(
@@ -33,8 +33,7 @@ export function sealBlock(archiveKey, id, keys) {
     JSON.parse(fields),
     encode(concat(...keys.flatMap(({ id, key, position = 0 }) => [[position % BLOCK_SIZE], decode(id), decode(key)]))),
   ]);
-  while (utf8(JSON.stringify(json)).length > JSON_BYTES_MAX) json.pop();
-  return sealRecord(archiveKey, id, json);
+  return utf8(JSON.stringify(json)).length > JSON_BYTES_MAX ? undefined : sealRecord(archiveKey, id, json);
 }
 
 /** @param {Bytes} archiveKey @param {{ id: string, data: string }} record @param {number} block @returns {Promise<BodyKey[]>} */

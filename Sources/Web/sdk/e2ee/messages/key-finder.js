@@ -1,26 +1,32 @@
-// Finds the keys of message bodies: on this device, then in the encryption log, then in the archive, and
-// last through the account's standby.
+// K10: finds the keys of message bodies on this device, then in the encryption log, then in the archive, and last through
+// the account's standby. sharing/sharing.js asks the members for the rest.
 
+import { describeMessage } from "../../../mls/messages.js";
+import { isOver } from "../../boundary.js";
 import { synchronize } from "../groups/commits.js";
-import { unlessRefused } from "../base/errors.js";
+import { decode } from "../base/encoding.js";
+import { invalid, unlessRefused } from "../base/errors.js";
 import { nameOf } from "../core/body-names.js";
+import { isBefore } from "../core/epochs.js";
 import { readLog, takeFromEnvelope, takeLive } from "../groups/log-reader.js";
 import { LogTails } from "./log-tail.js";
 import { StandbyReader } from "./standby-reader.js";
 
 /** @import { Session } from "../groups/session.js" */
-/** @import { Named } from "./keyring.js" */
 /** @import { BodyKey, Json, Parts } from "../types.d.ts" */
 
-/** Another device of the user may archive a missing key a moment later. */
-const RETRIES_MS = [1_000, 3_000, 10_000, 60_000];
-const AWAITED_MAX = 200;
+/** Whether an envelope is malformed, so that nobody has a key for it. Only a message's repeats its MLS message. @param {Json} envelope */
+export function isJunk({ message, body }) {
+  try {
+    return !decode(body).length || !!message && describeMessage(decode(message)).type !== "application";
+  } catch (error) {
+    return !invalid(error);
+  }
+}
 
 export class KeyFinder {
   #parts;
   standby = new StandbyReader();
-  /** @type {Map<string, Map<string, Named>>} */
-  #awaited = new Map();
   tails = new LogTails();
 
   /** @param {Parts} parts */
@@ -31,11 +37,12 @@ export class KeyFinder {
   /**
    * Resolves to the keys by `nameOf`.
    * @param {Session} session
-   * @param {{ id: string, sender: string, position?: number, envelope: Json }[]} wanted
+   * @param {{ id: string, sender: string, position?: number, envelope: Json, message_id: string }[]} wanted
    * @param {number[]} [liveSeqs] Those of the first ones, if they have just arrived.
    */
   async find(session, wanted, liveSeqs) {
-    const { host, keyring } = this.#parts, { id } = session, keys = await keyring.find(id, wanted, !!liveSeqs);
+    const { host, keyring, records } = this.#parts, { id } = session;
+    const keys = await keyring.find(id, wanted, !!liveSeqs);
     const missing = () => wanted.filter((body) => !keys.has(nameOf(body)));
     /** @param {Map<string, BodyKey>} found */
     const take = (found) => found.forEach((key, name) => keys.set(name, key));
@@ -53,6 +60,7 @@ export class KeyFinder {
         take(await keyring.find(id, missing()));
         if (missing().length) {
           await readLog(session).catch(unlessRefused);
+          await session.releaseKeys();
           take(await keyring.find(id, missing()));
           // The log may have left an entry out.
           for (const body of missing()) await takeFromEnvelope(session, body.envelope, nameOf(body));
@@ -67,25 +75,19 @@ export class KeyFinder {
         );
       }).then(resolve, reject)
     );
-    if (missing().length) take(await keyring.fetch(id, missing()));
-    if (missing().length) await session.transact(() => this.standby.find(session, missing())).then(take, unlessRefused);
-    if (missing().length) this.#await(id, missing());
+    await records.load({ ids: missing().map(({ message_id }) => message_id) });
+    /** The key of a deleted message must not come back. @param {(typeof wanted)[0]} body */
+    const isSought = ({ envelope, message_id }) =>
+      !isJunk(envelope) && !isOver(records.get(message_id), host.clock.now());
+    if (missing().some(isSought)) take(await keyring.fetch(id, missing().filter(isSought)));
+    // A retired archive does not vouch for a message that came after this device had joined.
+    const { joinedIn } = session.head;
+    const lost = wanted.filter((body) => {
+      const key = keys.get(nameOf(body));
+      return isSought(body) && (!key || key.isFromRetiredArchive && joinedIn && !isBefore(body.envelope, joinedIn));
+    });
+    if (!lost.length) return keys;
+    await session.transact(() => this.standby.find(session, lost.filter(isSought))).then(take, unlessRefused);
     return keys;
-  }
-
-  /** Announces when missing keys have reached the archive. @param {string} conversation_id @param {Named[]} bodies */
-  #await(conversation_id, bodies) {
-    const { host, keyring } = this.#parts, earlier = this.#awaited.get(conversation_id), awaited = earlier ?? new Map();
-    for (const body of bodies) if (awaited.size < AWAITED_MAX) awaited.set(nameOf(body), body);
-    if (earlier) return;
-    /** @param {number} attempt */
-    const look = async (attempt) => {
-      const found = await keyring.fetch(conversation_id, [...awaited.values()]).catch(host.log.failed("awaiting keys"));
-      if (found?.size) host.emit({ kind: "readable", conversation_id });
-      if (found?.size || attempt === RETRIES_MS.length) this.#awaited.delete(conversation_id);
-      else host.clock.after(RETRIES_MS[attempt], () => look(attempt + 1));
-    };
-    this.#awaited.set(conversation_id, awaited);
-    host.clock.after(RETRIES_MS[0], () => look(1));
   }
 }

@@ -1,6 +1,9 @@
 // The keys of message bodies. MLS erases its own keys, so these keep the server's history readable. They are stored in
 // blocks by their position in the log, and deleted with their messages.
 
+import { query, segment } from "../../encoding.js";
+import { unlessRefused } from "../base/errors.js";
+import { expect, VIEW } from "../base/responses.js";
 import { expiring, inBlock, sortable } from "../base/vault.js";
 import { countsIn, nameOf } from "../core/body-names.js";
 import { SEALED } from "../files/files.js";
@@ -9,7 +12,7 @@ import { SEALED } from "../files/files.js";
 /** @import { Vault } from "../base/vault.js" */
 /** @import { Session } from "../groups/session.js" */
 /** @import { BodyKey, Host, Json } from "../types.d.ts" */
-/** @import { Archive } from "./archive.js" */
+/** @import { Archive, Unplaced } from "./archive.js" */
 
 /** @typedef {{ id: string, sender?: string, position?: number }} Named A body, and what is claimed about it. */
 
@@ -24,6 +27,9 @@ const blockName = (kind, conversation, body) =>
 
 /** @param {string} conversation @param {number} seq */
 const indexName = (conversation, seq) => inBlock(`bodies ${conversation} ${Math.floor(seq / BLOCK_SIZE)}`, seq);
+
+/** @param {Named} body */
+const unarchivedName = (body) => "unarchived " + nameOf(body);
 
 /** The records that can have a key which is in no block. Earlier releases know only the second. @param {Named} body */
 const singleNames = (body) => ["key " + nameOf(body), "key " + body.id];
@@ -118,18 +124,41 @@ export class Keyring {
   /**
    * Adds keys to a transaction. A sender's first key for a body stays.
    * @param {Session} session
-   * @param {BodyKey[]} keys
+   * @param {Unplaced[]} keys
    */
   async add({ id, changes }, keys, areNew = false) {
     const names = keys.map((key) => storedName(id, key)),
       stored = areNew || !keys.length ? [] : await this.#vault.get(names);
-    for (const [at, key] of keys.map((key) => ({ ...key, conversation: id })).entries()) {
+    for (const [at, { sent, ...key }] of keys.map((key) => ({ ...key, conversation: id })).entries()) {
       if (stored[at] || changes.has(names[at])) continue;
       this.#remember(names[at], key);
       for (const [name, value] of expiring(names[at], key, key.expiresAt)) changes.set(name, value);
-      if (!key.expiresAt) {
-        changes.set(hasPosition(key) ? blockName("upload", id, key) : "unarchived " + nameOf(key), key);
-      }
+      if (key.expiresAt) continue;
+      if (hasPosition(key)) changes.set(blockName("upload", id, key), key);
+      else changes.set(unarchivedName(key), { ...key, sent });
+    }
+  }
+
+  /** The server gives a message its position, so own keys move into their blocks later. @param {Unplaced[]} unplaced */
+  async place(unplaced) {
+    for (const [id = "", keys] of Map.groupBy(unplaced.filter(({ sent }) => sent), (key) => key.conversation)) {
+      const after = Math.min(...keys.map(({ sent }) => Number(sent?.after)));
+      const request = this.#host.request("GET", `/v1/conversations/${segment(id)}/encryption${query({ after })}`);
+      /** @type {import("../types.d.ts").LogEntry[]} */
+      const entries = (await expect(VIEW, request).catch(unlessRefused))?.entries ?? [];
+      await this.#vault.lock("keyring", async () => {
+        /** @type {Map<string, Json>} */
+        const changes = new Map();
+        // A key that was deleted meanwhile must not come back.
+        for (const { sent, ...key } of (await this.#vault.get(keys.map(unarchivedName))).filter(Boolean)) {
+          key.position = entries.find(({ message }) => message?.endsWith(sent.tag))?.position;
+          if (!hasPosition(key)) continue;
+          this.#cache.delete("key " + key.id);
+          changes.set("key " + key.id, key).set(unarchivedName(key), undefined);
+          changes.set(blockName("keys", id, key), key).set(blockName("upload", id, key), key);
+        }
+        if (changes.size) await this.#vault.write(changes);
+      });
     }
   }
 
@@ -158,6 +187,15 @@ export class Keyring {
    * @param {{ message_id: string, seq: number, record?: MessageRecord }[]} messages
    */
   async delete(id, messages) {
+    // Another device may have archived an own key in its block already.
+    const isDeleted = (/** @type {BodyKey} */ key) =>
+      messages.some(({ message_id, record }) => key.target === message_id || record?.bodies.includes(key.id));
+    await this.place((await this.#vault.list("unarchived ")).map(([, key]) => key).filter(isDeleted));
+    return this.#vault.lock("keyring", () => this.#delete(id, messages));
+  }
+
+  /** @param {string} id @param {Parameters<Keyring["delete"]>[1]} messages */
+  async #delete(id, messages) {
     // Earlier releases index each seq in a record of its own.
     const names = messages.flatMap((
       { message_id, seq },
@@ -178,7 +216,7 @@ export class Keyring {
     for (const file of await this.#vault.get(files)) if (file) changes.set(SEALED + file.media_id, file.hash);
     for (const body of named) {
       // Earlier releases name a key by its hash alone, and index it without its sender.
-      const [single] = await this.#read(["key " + body.id]), sender = body.sender ?? single?.sender;
+      const [single] = await this.#vault.get(["key " + body.id]), sender = body.sender ?? single?.sender;
       const earlier = single && single.sender === sender ? ["key " + body.id, "unarchived " + body.id] : [];
       const placed = { ...body, sender, position: body.position ?? (earlier.length ? single?.position : undefined) };
       const names = [...["key ", "unarchived "].map((kind) => kind + nameOf(placed)), ...earlier];

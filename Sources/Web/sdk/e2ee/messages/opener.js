@@ -21,7 +21,7 @@ import { bodyID, openBody, openRecord } from "../base/ciphers.js";
 import { decode, parse } from "../base/encoding.js";
 import { nameOf } from "../core/body-names.js";
 import { isBefore } from "../core/epochs.js";
-import { KeyFinder } from "./key-finder.js";
+import { isJunk, KeyFinder } from "./key-finder.js";
 import { REACTION } from "./message-records.js";
 
 /** @import { Opened, Payload } from "../../types.d.ts" */
@@ -99,10 +99,12 @@ export class Opener {
     const sealed = claimed.filter((message) => message.message_type === "encrypted" && !message.deleted);
     const reactions = claimed.filter((message) => !message.deleted).flatMap((message) =>
       (message.reactions ?? []).filter((/** @type {Json} */ { emoji }) => isEnvelope(emoji))
-        .map((/** @type {Json} */ { emoji, user_ids }) => ({ message, text: emoji, sender: user_ids[0] }))
+        .map((/** @type {Json} */ { emoji, user_ids }) => (
+          { message, text: emoji, sender: user_ids[0] }
+        ))
     );
     const all = await this.#open(session, [
-      ...sealed.map(({ content, sender_id }) => ({ text: content, sender: sender_id })),
+      ...sealed.map((message) => ({ message, text: message.content, sender: message.sender_id })),
       ...reactions,
     ], isLive && sealed.length ? sealed.map(({ seq }) => seq) : undefined);
     const bodies = new Map(sealed.map((message, index) => [message, all[index]]));
@@ -222,7 +224,7 @@ export class Opener {
   async #openAnnotations(session, items) {
     const { identity, records } = this.#parts;
     const shared = items.filter(({ claimed }) => claimed.encrypted && claimed.value && !isPrivate(claimed.kind));
-    const sealed = shared.map(({ claimed }) => ({ text: claimed.value, sender: claimed.user_id }));
+    const sealed = shared.map(({ message, claimed }) => ({ message, text: claimed.value, sender: claimed.user_id }));
     const bodies = new Map((shared.length ? await this.#open(session, sealed) : []).map((b, at) => [shared[at], b]));
     const keys = items.some(({ claimed }) => isPrivate(claimed.kind)) ? identity.archiveKeys() : [];
     const all = await Promise.all(items.map(async (item) => {
@@ -287,7 +289,9 @@ export class Opener {
   async openUpdate(session, claimed, readTarget) {
     const { host, records } = this.#parts, { change, message_id, user_id } = claimed;
     const text = change === "edited" ? claimed.content : claimed.emoji;
-    const [opened] = hasContent(claimed) ? await this.#open(session, [{ text, sender: user_id }]) : [];
+    const [opened] = hasContent(claimed)
+      ? await this.#open(session, [{ message: claimed, text, sender: user_id }])
+      : [];
     // The edits of earlier releases have no revision, so they are ordered like reactions.
     const slot = { message_id, user_id, kind: change === "edited" ? " edit" : REACTION };
     await records.load({ ids: [message_id], slots: [slot] });
@@ -302,7 +306,7 @@ export class Opener {
     return update;
   }
 
-  /** @param {Session} session @param {{ text: string, sender: string }[]} items @param {number[]} [liveSeqs] @returns {Promise<(Opened | undefined)[]>} */
+  /** @param {Session} session @param {{ message: Json, text: string, sender: string }[]} items @param {number[]} [liveSeqs] @returns {Promise<(Opened | undefined)[]>} */
   async #open(session, items, liveSeqs) {
     const envelopes = items.map(({ text }) => parse(text)), bodies = envelopes.map(({ body }) => decode(body));
     const ids = await Promise.all(bodies.map(bodyID));
@@ -311,6 +315,7 @@ export class Opener {
       sender: items[index].sender,
       position: envelopes[index].position,
       envelope: envelopes[index],
+      message_id: items[index].message.message_id,
     }))
       .filter((_, at) => bodies[at].length);
     const keys = await this.#finder.find(session, wanted, liveSeqs?.filter((_, at) => bodies[at].length));
@@ -321,7 +326,8 @@ export class Opener {
     return Promise.all(items.map(async ({ sender }, index) => {
       const key = keys.get(nameOf({ id: ids[index], sender }));
       if (!key) {
-        return await isOfAnother(session, bodies[index], others.filter(({ id }) => id === ids[index])) ? {} : undefined;
+        const named = others.filter(({ id }) => id === ids[index]);
+        return isJunk(envelopes[index]) || await isOfAnother(session, bodies[index], named) ? {} : undefined;
       }
       const { id, generation, isFromRetiredArchive, sharedBy, position = envelopes[index].position } = key;
       const body = await openBody(bodies[index], key.key, [session.id, sender]);

@@ -18,6 +18,8 @@ const CHECKED_FOR_MS = 60_000, LARGE_GROUP_CHECKED_FOR_MS = 600_000;
 /** How long to wait for the commit of a member who has just added somebody. */
 const ADMISSION_WAITS_MS = [100, 200, 400, 800];
 const WAITING_MAX = 128;
+/** An MLS message ends with its authentication tag. */
+const TAG_LENGTH = 20;
 
 /** A member's addition and its commit are two requests. A message between them would be unreadable for the newcomer. @param {Session} session */
 async function prepareForNewcomers(session) {
@@ -74,16 +76,11 @@ export const seal = (session, payload, { peer, usesTimer, endsAt = Infinity }) =
     host.remember(session.id);
     const { generation, epoch } = head, expiresAt = lifetime && host.clock.now() + lifetime;
     const bodyKey = { id, key, sender: host.user_id, generation, epoch, expiresAt, target, isOwn: true };
-    await keyring.add(session, [bodyKey], true);
+    const message = encode(sealed.message), sent = { after: head.position ?? 0, tag: message.slice(-TAG_LENGTH) };
+    await keyring.add(session, [{ ...bodyKey, sent }], true);
     if (target && !expiresAt) await keyring.index(session, 0, bodyKey);
     await session.save();
     const { member_epoch, recipient_devices } = checked;
-    const content = JSON.stringify({
-      generation,
-      epoch,
-      member_epoch,
-      message: encode(sealed.message),
-      body: encode(body),
-    });
+    const content = JSON.stringify({ generation, epoch, member_epoch, message, body: encode(body) });
     return { fields: { content, expires_in_ms, recipient_devices }, key: bodyKey };
   });

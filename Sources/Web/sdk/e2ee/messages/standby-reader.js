@@ -1,14 +1,14 @@
-// Gets the keys of messages from before this device joined a group, by reading the log as the account's standby. That
-// state exists only in memory, and never sends anything.
+// Gets the keys that this device lacks, by reading the log as the account's standby. That state exists only in memory, and
+// never sends anything.
 //
 // Anybody can welcome the standby to an invented group. So it only proves which device sent a key, and this device's own
 // pins and list of readers decide what that is worth.
 
 import { isDirectID } from "../../ids.js";
 import { nameOf } from "../core/body-names.js";
-import { isBefore } from "../core/epochs.js";
 import { isReader } from "../core/group-state.js";
 import { encode } from "../base/encoding.js";
+import { expiring } from "../base/vault.js";
 import { takeCommit } from "../groups/epochs.js";
 import { readProofs } from "../groups/joining.js";
 import { takeKey } from "../groups/log-reader.js";
@@ -23,6 +23,8 @@ import { findStandbyPackages, isStandby, standbyDevice } from "../identity/stand
 const CONVERSATIONS_MAX = 8, REPLAYS_MAX = 8;
 /** A replay holds the keys before the one that it was asked for too, because history is read backwards. */
 const KEYS_MAX = 20_000;
+/** A key that the standby lacks too can cost a replay of the whole log, so it is not sought at every connection. */
+const RETRY_MS = 86_400_000;
 
 /** Moves an entry to the end, and drops the oldest beyond `max`. @type {<K, V>(map: Map<K, V>, key: K, value: V, max: number) => V} */
 function keep(map, key, value, max) {
@@ -92,13 +94,13 @@ export class StandbyReader {
   async find(session, wanted) {
     /** @type {Map<string, BodyKey>} */
     const found = new Map();
-    // Since it joined, this device has had every key itself.
-    const end = session.view && session.isInEpoch() ? session.head.joinedIn ?? { generation: 0, epoch: 0 } : undefined;
-    const earlier = wanted.filter(({ envelope }) => envelope.position > 0 && (!end || isBefore(envelope, end)));
-    const welcomes = session.view && earlier.length ? await welcomesIn(session) : [];
-    for (const body of earlier) {
+    const { host, vault } = session.parts, placed = wanted.filter(({ envelope }) => envelope.position > 0);
+    const welcomes = session.view && placed.length ? await welcomesIn(session) : [];
+    const lacks = await vault.get(placed.map((body) => "standby lacks " + nameOf(body)));
+    for (const [at, body] of placed.entries()) {
       const name = nameOf(body), { position } = body.envelope;
       const before = welcomes.filter((welcome) => welcome.position < position);
+      if (!before.length || lacks[at] === before.length) continue;
       // A member can fake a welcome, so the last resort is to follow the log from its first one.
       const first = before.filter(({ key }, at) => before.findIndex((each) => each.key === key) === at);
       for (const welcome of new Set([...before.slice(-1), ...first])) {
@@ -106,6 +108,8 @@ export class StandbyReader {
         if (key) found.set(name, await judged(session, key));
         if (key) break;
       }
+      const lack = found.has(name) ? [] : expiring("standby lacks " + name, before.length, host.clock.now() + RETRY_MS);
+      for (const change of lack) session.changes.set(...change);
     }
     // Only the keys that were asked for are stored, because the others may be those of deleted messages.
     await session.parts.keyring.add(session, [...found.values()].filter((key) => !key.expiresAt && !key.doubt));

@@ -1,9 +1,11 @@
 // The messages that were sent to this user, but that no device of theirs could read. Their senders are asked for the
 // keys, and until those arrive, no receipt goes past them.
 
+import { isDirectID } from "../../ids.js";
 import { synchronize } from "../groups/commits.js";
 import { listOf } from "../base/encoding.js";
-import { leaveNote, rangeOf } from "./notes.js";
+import { isReader } from "../core/group-state.js";
+import { ASKED_MAX, leaveNote, rangeOf } from "./notes.js";
 import { pagesBetween } from "./pages.js";
 
 /** @import { Opener } from "../messages/opener.js" */
@@ -26,6 +28,26 @@ export const isMissing = ({ unreadable, sender_id }, self) =>
 /** The seq after which messages are awaited. Another client of the user may acknowledge what this one has asked for. @param {Range} range @param {Gap | undefined} gap */
 const floorOf = ({ delivered_seq, joined_seq }, gap) =>
   Math.max(joined_seq, gap?.askedAt ? Math.min(gap.first - 1, delivered_seq) : delivered_seq);
+
+/**
+ * Asks for messages that a receipt has passed already, because an earlier release or another client has sent it.
+ * @param {Session} session
+ * @param {Json[]} missing
+ */
+export function askAgain({ id, parts: { host, vault, identity } }, missing) {
+  const name = "asked " + id, account = identity.accountKey, now = host.serverTime();
+  return vault.lock(name, async () => {
+    const [stored] = await vault.get([name]);
+    const isRecent = stored?.account === account && Math.abs(now - stored.at) < ASK_AGAIN_MS;
+    const asked = isRecent ? stored : { account, at: now, seqs: [] };
+    const due = missing.filter(({ seq }) => !asked.seqs.includes(seq)).slice(0, ASKED_MAX - asked.seqs.length);
+    for (const [sender, messages] of Map.groupBy(due, ({ sender_id }) => sender_id)) {
+      const seqs = messages.map(({ seq }) => seq);
+      await leaveNote(host, id, [sender], { type: "missed", seqs });
+      await vault.write([[name, Object.assign(asked, { seqs: [...asked.seqs, ...seqs] })]]);
+    }
+  });
+}
 
 export class Gaps {
   #parts;
@@ -55,7 +77,7 @@ export class Gaps {
   /** The last seq that may be acknowledged. @param {string} id */
   limit(id) {
     const gap = this.#gaps.get(id);
-    return !gap || this.#parts.host.clock.now() - (gap.askedAt ?? Infinity) > HELD_MS ? Infinity : gap.first - 1;
+    return !gap || Math.abs(this.#parts.host.serverTime() - (gap.askedAt ?? NaN)) > HELD_MS ? Infinity : gap.first - 1;
   }
 
   /** Marks those of the missing messages that nobody has received. Resolves to whether any is news. @param {string} id @param {Json[]} missing @param {Range} range */
@@ -107,12 +129,13 @@ export class Gaps {
     const due = [...lastOf].filter(([sender, seq]) => {
       const request = gap.asked.get(sender);
       return request?.account !== account || request.seq < seq ||
-        Math.abs(host.clock.now() - request.at) > ASK_AGAIN_MS;
+        Math.abs(host.serverTime() - request.at) > ASK_AGAIN_MS;
     });
-    const reached = await leaveNote(host, id, due.map(([sender]) => sender), { type: "missed" });
+    const seqs = missing.length > ASKED_MAX ? undefined : missing.map(({ seq }) => seq);
+    const reached = await leaveNote(host, id, due.map(([sender]) => sender), { type: "missed", seqs });
     const asked = new Map([...gap.asked].filter(([sender]) => lastOf.has(sender)));
     for (const [sender, seq] of due) {
-      if (reached.includes(sender)) asked.set(sender, { account, seq, at: host.clock.now() });
+      if (reached.includes(sender)) asked.set(sender, { account, seq, at: host.serverTime() });
     }
     // Whoever has changed the gap meanwhile checks it again.
     const current = this.#gaps.get(id);
@@ -120,25 +143,24 @@ export class Gaps {
       if (current) current.asked = asked;
       return false;
     }
-    const first = missing[0]?.seq, { askedAt = host.clock.now() } = gap;
+    const first = missing[0]?.seq, { askedAt = host.serverTime() } = gap;
     this.#settled.set(id, first ? first - 1 : gap.last);
     await this.#set(id, first && { ...gap, first, asked, askedAt });
     return !(first <= gap.first) || lastOf.size < gap.asked.size;
   }
 
-  /** Somebody who has left can neither be asked nor see a receipt. @param {Session} session @param {number} first @param {number} last */
+  /** Somebody who has left can neither be asked nor see a receipt, and only a reader's keys count. @param {Session} session @param {number} first @param {number} last */
   async #missing(session, first, last) {
     const { host } = this.#parts, missing = [];
-    // Since it joined, this device has had the key of every valid message.
-    last = await session.transact(async () => {
-      const isJoined = await synchronize(session, false);
-      return isJoined ? Math.min(last, session.head.joinedSeq ?? last) : last;
-    });
+    const state = await session.transact(async () => await synchronize(session, false) ? session.state : undefined);
     for await (const page of first > last ? [] : pagesBetween(host, session.id, first, last)) {
       const messages = await this.#opener.openMessages(session, page, false);
       missing.push(...messages.filter((message) => isMissing(message, host.user_id)));
     }
     const members = missing.length ? listOf((await session.readView({ members: 1 })).member_ids) : [];
-    return missing.filter(({ sender_id }) => members.includes(sender_id));
+    return missing.filter(({ sender_id, seq }) =>
+      members.includes(sender_id) &&
+      (!state || isDirectID(session.id) || seq <= Number(session.head.joinedSeq) || isReader(state, sender_id))
+    );
   }
 }

@@ -23,6 +23,7 @@ import { KEYS_MAX, shareSealer } from "./shares.js";
 
 /** A member may ask for keys while they are on their way. */
 const REPEAT_AFTER_MS = 60_000;
+const NAMED_PAGES_MAX = 100;
 
 /** @typedef {NonNullable<Awaited<ReturnType<Giver["recipient"]>>>} Recipient */
 
@@ -68,22 +69,27 @@ export class Giver {
     return { ...known, history, range, seal };
   }
 
-  /** Shares this user's messages that the member has never received. @param {Session} session @param {Recipient} recipient @param {Set<string>} agreed */
-  missed(session, recipient, agreed) {
+  /**
+   * Shares this user's messages that the member has never received, or has named.
+   * @param {Session} session @param {Recipient} recipient @param {Set<string>} agreed @param {Set<number>} named
+   */
+  async missed(session, recipient, agreed, named) {
     const { range, last } = recipient, first = Math.max(range.delivered_seq, range.joined_seq) + 1;
-    return this.#share(
-      session,
-      recipient,
-      first > last ? undefined : [first, last],
-      agreed,
-      ({ seq }, { key, waiting }) => {
-        if (key?.sender !== this.#parts.host.user_id) return "keep";
-        return verdictOnMissed(
-          { seq, sealedIn: epochOf(key), waiting, isSealedHere: !!key.isOwn && !key.isArchived },
-          recipient,
-        );
-      },
-    );
+    /** @type {(message: Json, opened: Opened) => Verdict} */
+    const verdictOn = ({ seq }, { key, waiting }) => {
+      if (key?.sender !== this.#parts.host.user_id || seq < first && !named.has(seq)) return "keep";
+      const body = { seq, sealedIn: epochOf(key), waiting, isSealedHere: !!key.isOwn && !key.isArchived };
+      return verdictOnMissed(
+        { ...body, isWitnessed: isWitnessed(key), isNamed: !named.size || named.has(seq) },
+        recipient,
+      );
+    };
+    const passed = [...named].filter((seq) => seq < first).sort((a, b) => a - b), withheld = [];
+    const pages = [...Map.groupBy(passed, (seq) => Math.floor(seq / KEYS_MAX)).values()].slice(-NAMED_PAGES_MAX);
+    for (const [from, to] of [[first, last], ...pages.map((seqs) => [seqs[0], Math.max(...seqs)])]) {
+      if (from <= to) withheld.push(...await this.#share(session, recipient, [from, to], agreed, verdictOn));
+    }
+    return withheld;
   }
 
   /** Shares the messages from before the member joined. @param {Session} session @param {Recipient} recipient @param {Set<string>} agreed */
@@ -146,19 +152,23 @@ export class Giver {
    * @param {Set<string>} agreed The bodies that the user has agreed to share with this key.
    * @param {(message: Json, opened: Opened) => Verdict} verdictOn
    * @param {() => Promise<void>} [announce] Called before keys leave the device.
-   * @returns {Promise<Withheld[]>} The bodies that need agreement.
+   * @returns {Promise<Withheld[]>} The bodies that need agreement, or another device.
    */
   async #share(session, recipient, seqs, agreed, verdictOn, announce) {
-    const { host } = this.#parts, shared = this.#recentlyShared(session, recipient), withheld = [];
+    const { host } = this.#parts, shared = this.#recentlyShared(session, recipient);
+    /** @type {Withheld[]} */
+    const withheld = [];
     for await (const page of seqs ? pagesBetween(host, session.id, ...seqs) : []) {
       const found = [];
       for (const message of await this.#opener.openMessages(session, page, false)) {
+        const isOwnUnread = message.unreadable && message.sender_id === host.user_id;
+        if (isOwnUnread) withheld.push({ id: message.message_id, isMessage: true, verdict: "leave" });
         for (const [at, opened] of this.#opener.bodiesOf(message).entries()) {
           const key = sharedKey(opened, host.user_id),
             verdict = key && !shared.has(key.id) && verdictOn(message, opened);
           if (!key || !verdict || verdict === "keep") continue;
-          if (verdict === "give" || agreed.has(key.id)) found.push({ seq: message.seq, key });
-          else withheld.push({ id: key.id, isMessage: at === 0 });
+          if (verdict === "give" || verdict !== "leave" && agreed.has(key.id)) found.push({ seq: message.seq, key });
+          else withheld.push({ id: key.id, isMessage: at === 0, verdict });
         }
       }
       for (const batch of batches(found, KEYS_MAX)) {

@@ -16,6 +16,9 @@ const BATCH_MAX = 200, ID_BYTES = 16;
 /** Twice what an honest server holds. */
 const NOTES_MAX = 2_048;
 
+/** The messages that a device names in its requests, in one conversation and day. */
+export const ASKED_MAX = 500;
+
 const RANGE = { user_id: name, first_seq: count, joined_seq: count };
 const NOTES = object({
   notes: list(
@@ -24,7 +27,7 @@ const NOTES = object({
   has_more: flag,
 });
 const CONTENTS = [
-  object({ type: oneOf(["missed", "released"]) }),
+  object({ type: oneOf(["missed", "released"]) }, { seqs: list(count, ASKED_MAX) }),
   object({ type: oneOf(["held"]), key: name }),
   object({ type: oneOf(["history"]), before: count }),
   object({ type: oneOf(["keys"]), signer: DEVICE, reference: name, kem: name, ciphertext: text, signature: name }),

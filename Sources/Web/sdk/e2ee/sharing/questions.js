@@ -37,8 +37,9 @@ export class Questions {
         count = open.filter(({ isMessage }) => isMessage).length;
       const bodies = count ? open.map(({ id }) => id) : [];
       if (String(bodies) !== String(before?.open ?? [])) {
-        const { agreed = [], declined = [] } = before ?? {};
-        await this.#set({ topic, account, id: encode(random(12)), open: bodies, count, agreed, declined });
+        const { agreed = [], declined = [] } = before ?? {},
+          again = open.every(({ verdict }) => verdict === "again") || undefined;
+        await this.#set({ topic, account, id: encode(random(12)), open: bodies, count, again, agreed, declined });
       }
       return count > 0;
     });
@@ -58,7 +59,7 @@ export class Questions {
   /** @param {string} conversation_id @returns {Promise<ShareRequest[]>} */
   async open(conversation_id) {
     return (await this.#all(conversation_id)).filter(({ open }) => open.length)
-      .map(({ id, topic: { user_id, kind }, count }) => ({ id, user_id, kind, count }));
+      .map(({ id, topic: { user_id, kind }, count, again }) => ({ id, user_id, kind, count, ...again && { again } }));
   }
 
   /** @param {string} conversation_id @param {string} id @param {boolean} isAgreed */

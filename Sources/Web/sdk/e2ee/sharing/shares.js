@@ -33,7 +33,7 @@ const contextOf = (id, signer, recipient) => [id, signer.user_id, signer.signatu
  */
 export async function shareSealer({ host, identity }, id, standby) {
   const message = decode((await claimPackages(host, [standby]))[0]);
-  const info = await inspectKeyPackage(message, {}).catch(invalid);
+  const info = await inspectKeyPackage(message, { now: host.serverTime }).catch(invalid);
   if (!info || encode(info.signatureKey) !== standby.signature_key) return undefined;
   const { initKey } = decodeKeyPackage(message), reference = encode(info.reference);
   return async (share) => {

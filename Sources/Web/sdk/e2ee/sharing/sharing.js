@@ -1,8 +1,8 @@
 // Passes message keys between members, for those who could not get them from MLS. It works through the notes that wait
 // for this user, and retries in the background. docs/encryption-protocol.md has the rules.
 
-import { isRejection } from "../base/errors.js";
-import { Gaps, isMissing } from "./gaps.js";
+import { unlessRefused } from "../base/errors.js";
+import { askAgain, Gaps, isMissing } from "./gaps.js";
 import { Giver } from "./giver.js";
 import { askForHistory, forgetHistoryRequest } from "./newcomer.js";
 import { deleteNotes, listNotes, rangeOf } from "./notes.js";
@@ -23,6 +23,8 @@ import { judgeSharer, takeShare } from "./taker.js";
 const GATHER_MS = 100;
 const RETRY_MS_MIN = 1_000, RETRY_MS_MAX = 600_000;
 const NOTE_LIFETIME_MS = 30 * 86_400_000;
+/** How long a request waits for another of this user's devices. */
+const LEFT_MS = 7 * 86_400_000;
 /** How long adding a member waits for the history to be shared. */
 const WELCOME_MS = 5_000;
 const PAGE_MAX = 100;
@@ -43,11 +45,12 @@ export class Sharing {
   #ranges = new Map();
   /** The conversations whose gaps are to be checked. @type {Set<string>} */
   #changed = new Set();
+  #hasNewNote = false;
   /** Whether requests wait here. */
   #isAsked = false;
   /** Shares that stay for the user's other devices, and until when. @type {Map<string, number>} */
   #kept = new Map();
-  /** The requests whose questions are open, so that they need not be read again. @type {Set<string>} */
+  /** The requests that wait for the user or for another device, so that they need not be read again. @type {Set<string>} */
   #waiting = new Set();
   #cancelRun = () => {};
   #isRunning = false;
@@ -76,7 +79,7 @@ export class Sharing {
   /** Takes note of a frame of any conversation. @param {Json} frame */
   async observe(frame) {
     const { type, conversation_id: id } = frame;
-    // Another device of the user may take the keys, and archive them.
+    this.#hasNewNote ||= type === "key_note";
     // A note that arrives before `sync_done` may not be announced by `key_note`.
     if (type === "key_note" || type === "sync_done") this.wake(this.gaps.ids);
     if (type === "group" || type === "restored") this.#ranges.delete(id);
@@ -115,11 +118,11 @@ export class Sharing {
     const range = this.#ranges.get(id);
     if (!range) return;
     if (await this.gaps.notice(id, missing, range)) this.wake([id]);
+    if (!identity.proof) return;
+    const passed = missing.filter(({ seq, awaited }) => seq > range.joined_seq && !awaited);
+    if (passed.length) askAgain(session, passed).catch(this.#failed("asking for keys"));
     const earlier = missing.filter(({ seq }) => seq >= range.first_seq && seq < range.joined_seq);
-    if (
-      earlier.length && identity.proof &&
-      await askForHistory(session, earlier, range).catch(this.#failed("asking for history"))
-    ) {
+    if (earlier.length && await askForHistory(session, earlier, range).catch(this.#failed("asking for history"))) {
       for (const message of earlier) message.awaited = "history";
     }
   }
@@ -176,16 +179,21 @@ export class Sharing {
   async #work() {
     const { host, vault, identity } = this.#parts;
     await this.#conversations.ready();
-    const notes = await listNotes(host).catch((error) => isRejection(error) ? [] : Promise.reject(error));
+    const hasNewNote = this.#hasNewNote;
+    this.#hasNewNote = false;
+    const notes = await listNotes(host).catch(unlessRefused) ?? [];
     /** @param {(string | undefined)[]} types */
     const ofType = (...types) => notes.filter(({ content }) => types.includes(content?.type));
     const requests = ofType("missed", "history", undefined),
       shares = ofType("keys").filter((note) => !this.#isKept(note));
     this.#isAsked = requests.length > 0;
+    for (const id of this.#waiting) if (!requests.some((note) => note.id === id)) this.#waiting.delete(id);
     if (!identity.proof) return true;
     await this.holds.take(ofType("held", "released"));
     await this.holds.tell();
     await this.questions.keepOnly(requests.map(topicOf));
+    // Another device of the user may have taken the keys. It has then archived them.
+    for (const id of hasNewNote ? this.#ranges.keys() : []) host.emit({ kind: "readable", conversation_id: id });
     let isDone = !shares.length || await vault.lock("taking", () => this.#take(shares));
     for (const id of [...this.#changed]) {
       this.#changed.delete(id);
@@ -219,9 +227,10 @@ export class Sharing {
     for (const group of Map.groupBy(notes, nameOf).values()) {
       const isFinished = await handle(this.#conversations.session(group[0].conversation_id), group)
         .catch((error) => this.#failed("handling notes")(error) ?? error.code === "not_member");
-      const finished = group.filter(({ timestamp }) => isFinished || host.clock.now() - timestamp > NOTE_LIFETIME_MS);
+      const finished = group.filter(({ timestamp }) => isFinished || host.serverTime() - timestamp > NOTE_LIFETIME_MS);
       await deleteNotes(host, finished.filter((note) => !this.#isKept(note)));
-      isDone &&= group.every((note) => finished.includes(note) || this.#waiting.has(note.id));
+      // Nothing announces that another device has answered a question.
+      isDone &&= finished.length === group.length;
     }
     return isDone;
   }
@@ -274,12 +283,14 @@ export class Sharing {
       const recipient = await this.#giver.recipient(session, note);
       if (!recipient) return false;
       const account = recipient.inUse.key, agreed = new Set((await this.questions.get(topic, account))?.agreed);
-      const withheld = topic.kind === "missed" ? await this.#giver.missed(session, recipient, agreed) : [];
+      const named = new Set(group.flatMap(({ content }) => content?.type === "missed" && content.seqs || []));
+      const withheld = topic.kind === "missed" ? await this.#giver.missed(session, recipient, agreed, named) : [];
       const limits = new Set(group.flatMap(({ content }) => content?.type === "history" ? content.before : []));
       for (const before of limits) withheld.push(...await this.#giver.history(session, recipient, agreed, before));
-      const isOpen = await this.questions.ask(topic, account, [
-        ...new Map(withheld.map((body) => [body.id, body])).values(),
-      ]);
+      const asked = new Map(withheld.filter(({ verdict }) => verdict !== "leave").map((body) => [body.id, body]));
+      const isLeft = topic.kind === "missed" && withheld.some(({ verdict }) => verdict === "leave") &&
+        group.every(({ timestamp }) => this.#parts.host.serverTime() - timestamp < LEFT_MS);
+      const isOpen = await this.questions.ask(topic, account, [...asked.values()]) || isLeft;
       for (const { id } of isOpen ? group : []) this.#waiting.add(id);
       return !isOpen;
     });

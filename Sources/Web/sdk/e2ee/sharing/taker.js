@@ -1,7 +1,7 @@
 // Takes the keys that another member has shared. They count only from an admitted member, and only the sharer's word
 // for its own messages proves who wrote one.
 
-import { isEnvelope } from "../../boundary.js";
+import { isEnvelope, isOver } from "../../boundary.js";
 import { isDirectID, isPeerOf } from "../../ids.js";
 import { bodyID, openBody } from "../base/ciphers.js";
 import { nameOf } from "../core/body-names.js";
@@ -57,9 +57,9 @@ const envelopesOf = ({ message_type, content, sender_id, reactions = [], annotat
  * @param {{ signer: DeviceProof, doubt?: BodyKey["doubt"] }} sharer
  */
 export async function takeShare(session, { from, to, keys }, { signer, doubt }) {
-  const { host, keyring } = session.parts, offered = new Map(keys.map((key) => [key.id, key]));
+  const { host, keyring, records } = session.parts, offered = new Map(keys.map((key) => [key.id, key]));
   if (from > to) return;
-  /** @type {{ seq: number, key: BodyKey }[]} */
+  /** @type {{ seq: number, message_id: string, key: BodyKey }[]} */
   const taken = [];
   let pages = 0;
   for await (const page of pagesBetween(host, session.id, from, to)) {
@@ -75,7 +75,11 @@ export async function takeShare(session, { from, to, keys }, { signer, doubt }) 
         const timer = payload.expires_in_ms > 0 && host.clock.now() + payload.expires_in_ms;
         const expiresAt = timer ? Math.min(timer, expires_at ?? 0) || 1 : undefined;
         const place = { generation: Number(generation) || 0, position: Number(position) || undefined };
-        taken.push({ seq: message.seq, key: { id, key, sender, expiresAt, ...place, ...origin } });
+        taken.push({
+          seq: message.seq,
+          message_id: message.message_id,
+          key: { id, key, sender, expiresAt, ...place, ...origin },
+        });
       }
     }
     if (++pages === PAGES_MAX) break;
@@ -83,9 +87,12 @@ export async function takeShare(session, { from, to, keys }, { signer, doubt }) 
   // The user's other devices may have had a key from its author.
   await keyring.fetch(session.id, taken.map(({ key }) => key).filter(({ sharedBy }) => sharedBy));
   await session.transact(async () => {
-    // Since it joined, this device has had every key from its author.
+    // After this device has joined, a key counts only from its author.
     const { joinedSeq = Infinity } = session.head;
-    const allowed = taken.filter(({ seq, key }) => !key.sharedBy || seq <= joinedSeq).map(({ key }) => key);
+    await records.load({ ids: taken.map(({ message_id }) => message_id) });
+    const allowed = taken.filter(({ seq, message_id, key }) =>
+      (!key.sharedBy || seq <= joinedSeq) && !isOver(records.get(message_id), host.clock.now())
+    ).map(({ key }) => key);
     const known = await keyring.find(session.id, allowed), added = allowed.filter((key) => !known.has(nameOf(key)));
     await keyring.add(session, added);
     await session.save().catch((error) => {

@@ -1,5 +1,6 @@
 // Types of the key sharing.
 
+import type { Verdict } from "../core/entitlement.js";
 import type { DeviceProof } from "../types.d.ts";
 
 /** Where a member's messages begin, and how far it has received them, according to the server. */
@@ -25,7 +26,7 @@ export interface Note extends Range {
   id: string;
   conversation_id: string;
   timestamp: number;
-  content?: { type: "missed" } | { type: "released" } | { type: "held"; key: string } | {
+  content?: { type: "missed" | "released"; seqs?: number[] } | { type: "held"; key: string } | {
     type: "history";
     before: number;
   } | SealedShare;
@@ -59,6 +60,7 @@ export interface Topic {
 export interface Withheld {
   id: string;
   isMessage: boolean;
+  verdict: Verdict;
 }
 
 /** The lists have the hashes of bodies. `count` is the number of messages in `open`. */
@@ -67,6 +69,7 @@ export interface Question {
   topic: Topic;
   account: string;
   count: number;
+  again?: true;
   open: string[];
   agreed: string[];
   declined: string[];
