@@ -2,8 +2,8 @@
 
 import { Failure } from "./failure.js";
 import { importProblem } from "./imported.js";
-import { devices, isInUse, isWorking, messagesIn, ownerOf } from "./model.js";
-import { expectedView, mustCount, mustShowStar } from "./promises.js";
+import { devices, groups, isAdmitted, isInUse, isWorking, messagesIn, ownerOf, workingDevices } from "./model.js";
+import { expectedView, isListed, mayHideStar, mayNotCount } from "./promises.js";
 import { hasVerified, mayDoubt, mayEverHold, mustKnowVerified } from "./trust.js";
 
 /** A history has at most this many messages, including those of the system. */
@@ -15,13 +15,22 @@ const nameOf = (life, { message_id, seq }) =>
 
 const isOfMember = ({ message_type }) => message_type !== "system";
 
+/** Whether there is an exemption. Only one that is still needed at the end counts as used. */
+function isExcused(life, exemption, ...instance) {
+  if (exemption && life.isAtEnd) life.exemptions.use(exemption, ...instance);
+  return !!exemption;
+}
+
 /** The votes and the star that a readable message still lacks. Throws if it shows one that was not given. */
-function missingAnnotations({ model, users }, device, message, { poll, starred }) {
+function missingAnnotations(life, device, message, { poll, starred }) {
+  const { model, users } = life;
   const { id, chat, votes, stars } = message, where = `${device.id} in ${chat}`;
   if (ownerOf(model, device.id).isReleased) return [];
   if (starred && !stars?.[device.owner]) throw new Failure("star", `${where} shows a star on ${id}`);
   if (!poll !== !votes) throw new Failure("poll", `${where} is wrong about whether ${id} is a poll`);
-  const missing = !starred && mustShowStar(model, message, device) ? [`the star on ${id}`] : [];
+  const lacksStar = !starred && stars?.[device.owner] &&
+    !isExcused(life, mayHideStar(model, message, device), device.id, id);
+  const missing = lacksStar ? [`the star on ${id}`] : [];
   // A former member's results may be of any time.
   if (!poll || !model.chats[chat].members[device.owner]) return missing;
   const uncounted = [];
@@ -35,12 +44,15 @@ function missingAnnotations({ model, users }, device, message, { poll, starred }
     uncounted.push(name);
   }
   if (poll.unreadable < uncounted.length) throw new Failure("vote", `${where} hides votes of ${uncounted} in ${id}`);
-  const due = uncounted.filter((name) => mustCount(model, message, name, votes[name], device));
+  const due = uncounted.filter((name) =>
+    !isExcused(life, mayNotCount(model, message, name, votes[name], device), device.id, id, name)
+  );
   return [...missing, ...due.map((name) => `${name}'s vote in ${id}`)];
 }
 
 /** The reactions that a readable message still lacks. Throws if it shows one that was not given. */
-function missingReactions({ model, users }, device, message, { reactions = [] }) {
+function missingReactions(life, device, message, { reactions = [] }) {
+  const { model, users } = life;
   // A former member's may be of any time.
   if (!model.chats[message.chat].members[device.owner]) return [];
   return Object.keys(model.people).filter((name) => {
@@ -48,14 +60,16 @@ function missingReactions({ model, users }, device, message, { reactions = [] })
     if (shown && shown.emoji !== given?.emoji) {
       throw new Failure("reaction", `${device.id} shows ${shown.emoji} as ${name}'s reaction to ${message.id}`);
     }
-    return !shown && given?.emoji && mustCount(model, message, name, given, device);
+    return !shown && given?.emoji &&
+      !isExcused(life, mayNotCount(model, message, name, given, device), device.id, message.id, name);
   }).map((name) => `${name}'s reaction to ${message.id}`);
 }
 
 /** The doubt that ends when the reader accepts the author's keys. Throws if a message has one without a reason. */
-function passingDoubts({ model }, device, message, { unverified, before_key_change }) {
+function passingDoubts(life, device, message, { unverified, before_key_change }) {
+  const { model } = life;
   if (!unverified || before_key_change || ownerOf(model, device.id).isReleased) return [];
-  if (!mayDoubt(model, device, message, unverified)) {
+  if (!isExcused(life, mayDoubt(model, device, message, unverified), device.id, message.id)) {
     throw new Failure("doubt", `${device.id} in ${message.chat} marks ${message.id} as ${unverified}`);
   }
   const isPassing = unverified === "keys_changed" && !mayDoubt(model, device, message, "lasting");
@@ -65,15 +79,19 @@ function passingDoubts({ model }, device, message, { unverified, before_key_chan
 /** What is still wrong with a history. Throws what waiting cannot put right. */
 function compare(life, device, chat, history) {
   const { model } = life, expected = expectedView(model, device, chat), where = `${device.id} in ${chat}`;
-  const shown = history.filter(isOfMember), names = shown.map((message) => nameOf(life, message));
+  // A device that has seen a deletion does not forget it after a restore (T15).
+  const isShown = (message) => !message.deleted || model.messages[nameOf(life, message)]?.wasDeleted;
+  const shown = history.filter(isOfMember).filter(isShown), names = shown.map((message) => nameOf(life, message));
   if (String(names) !== String(expected.map(({ id }) => id))) {
     throw new Failure("order", `${where} lists [${names}] instead of [${expected.map(({ id }) => id)}]`);
   }
   const missing = [];
-  for (const [at, { id, text, readable }] of expected.entries()) {
-    const { unreadable, content, encrypted } = shown[at];
+  for (const [at, { id, text, readable, exemption }] of expected.entries()) {
+    const { unreadable, content, encrypted, deleted } = shown[at];
+    if (deleted) continue;
     if (unreadable) {
       if (readable === "must") missing.push(`${id} (${unreadable}; ${model.messages[id].copies[device.owner].key})`);
+      if (readable === "may" && isWorking(device)) isExcused(life, exemption, device.id, id);
       continue;
     }
     if (readable === "never") throw new Failure("leak", `${where} reads ${id} without admission`);
@@ -109,6 +127,10 @@ export async function waitForView(life, id, chat) {
 export function checkArrival(life, device, { seq, content, unreadable }, lastSeq = 0) {
   const id = /\bm\d+/.exec(content)?.[0], message = life.model.messages[id];
   if (seq <= lastSeq) life.fail("repeat", `${device.id} gets seq ${seq} (${id}) after seq ${lastSeq}`);
+  // Receipts pass these, because no key would help.
+  if (["invalid", "unsupported"].includes(unreadable)) {
+    life.fail("arrival", `${device.id} gets seq ${seq} as ${unreadable}`);
+  }
   if (unreadable || !message) return;
   // The step in progress may be admitting this person.
   life.afterStep(() => {
@@ -124,16 +146,20 @@ export async function checkTicks(life, device, history) {
   const { model } = life;
   // The released client does not take its ticks back after a restore, when their seqs are used again.
   const keepsOldTicks = ownerOf(model, device).isReleased && model.wasRestored;
-  for (const own of history.filter((message) => message.mine && isOfMember(message))) {
+  for (const own of history.filter((message) => message.mine && isOfMember(message) && !message.deleted)) {
     const { id, chat, step, copies } = model.messages[nameOf(life, own)];
     const check = (name, status, source) => {
-      const { mayBeDelivered, wasLookedAt, mayBeSkipped } = copies[name] ?? {};
-      const mayBeRead = wasLookedAt && (mayBeSkipped || life.seen.has(`${name} ${id}`));
-      if (status === "sent" || (status === "read" ? mayBeRead : mayBeDelivered)) return;
+      const { mayBeDelivered, wasLookedAt, mayBeSkipped, isCleared } = copies[name] ?? {};
+      // The person has dismissed it, and receipts are cumulative.
+      if (isCleared) return;
+      const mayBeRead = () =>
+        wasLookedAt && (life.seen.has(`${name} ${id}`) || isExcused(life, mayBeSkipped, name, id));
+      if (status === "sent" || (status === "read" ? mayBeRead() : mayBeDelivered)) return;
+      if (source === "tick" && keepsOldTicks) return isExcused(life, "releasedTick", name, id);
       throw new Failure("tick", `${device}'s ${source} of ${id} says "${status}", which is not true of ${name}`);
     };
     for (const [name, { since }] of Object.entries(model.chats[chat].members)) {
-      if (copies[name]?.isAddressed && since < step && !keepsOldTicks) check(name, own.status, "tick");
+      if (copies[name]?.isAddressed && since < step) check(name, own.status, "tick");
     }
     if (!model.chats[chat].members[model.devices[device].owner]) continue;
     const { members } = await life.devices[device].use((client) => client.info(own));
@@ -146,7 +172,8 @@ export async function checkTicks(life, device, history) {
 /** A device gets an event for each message that was sent to its user during its session. */
 function missedEvents(life, { id, owner, signedInAt }) {
   const missed = Object.values(life.model.messages).filter(({ id: message, step, copies }) =>
-    copies[owner]?.isAddressed && step > signedInAt && !life.devices[id].announced.has(life.sent[message].message_id)
+    copies[owner]?.isAddressed && !copies[owner].isCleared && step > signedInAt &&
+    !life.devices[id].announced.has(life.sent[message].message_id)
   );
   return missed.length > 0 && `${id} has had no event for ${missed.map((message) => message.id)}`;
 }
@@ -176,10 +203,30 @@ async function checkVerifications(life, device) {
   for (const contact of Object.keys(model.people).filter((each) => hasVerified(model, name, each))) {
     const { verified, changed } = await life.devices[device.id]
       .use((client) => client.encryption.safetyNumber(life.users[contact]));
-    if (!verified && !changed && mustKnowVerified(model, name, contact)) {
+    if (verified || changed) continue;
+    if (!isExcused(life, !mustKnowVerified(model, name, contact) && "verification", device.id, contact)) {
       throw new Failure("verification", `${device.id} does not know that ${name} has verified ${contact}`);
     }
   }
+}
+
+/** Devices agree on who reads a chat, except on members of whom the model is unsure. */
+async function checkReaders(life, chat) {
+  const { model } = life, { members } = model.chats[chat];
+  const isCertain = (name) => members[name]?.admission !== "unsure" && !members[name]?.mayBeDistrusted;
+  const looking = workingDevices(model)
+    .filter(({ id, owner }) =>
+      !ownerOf(model, id).isReleased && isAdmitted(model.chats[chat], owner) && isCertain(owner)
+    );
+  await life.until("readers", async () => {
+    await life.questions.answer(chat);
+    const views = new Map();
+    for (const { id } of looking) {
+      const { readers } = await life.devices[id].use((client) => client.encryption.conversation(life.place(id, chat)));
+      views.set(id, String(readers.map((user_id) => life.nameOf(user_id)).filter(isCertain).sort()));
+    }
+    return new Set(views.values()).size > 1 && `the readers of ${chat} are ${JSON.stringify([...views])}`;
+  });
 }
 
 /** Checks every chat on every device that is in use. */
@@ -188,7 +235,7 @@ export async function checkEverything(life) {
   await Promise.all(
     devices(model).filter(isInUse).map(async (device) => {
       for (const chat in model.chats) {
-        if (!messagesIn(model, chat).some(({ copies }) => copies[device.owner])) continue;
+        if (!messagesIn(model, chat).some((message) => isListed(message, device.owner))) continue;
         await checkTicks(life, device.id, await waitForView(life, device.id, chat));
         await checkBanners(life, device, chat);
       }
@@ -196,4 +243,5 @@ export async function checkEverything(life) {
       await life.until("event", () => missedEvents(life, device));
     }),
   );
+  for (const { id } of life.isAtEnd ? groups(model) : []) await checkReaders(life, id);
 }

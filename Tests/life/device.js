@@ -11,6 +11,8 @@ const ATTEMPTS_MAX = 8;
 
 export class Device {
   disk = new Disk();
+  /** How far its date is ahead, and the status with which a proxy answers its requests. */
+  accidents = { dateError: 0, proxyStatus: 0 };
   /** The server's name for it. */
   device_id;
   /** The `message_id`s that have had a `message` event. */
@@ -23,6 +25,8 @@ export class Device {
   #store;
   #run;
   #client;
+  /** A backup of its files, by path. */
+  #copy;
 
   constructor(life, id, owner) {
     Object.assign(this, { id, owner });
@@ -49,6 +53,7 @@ export class Device {
       const run = this.#run = new Run({
         address: life.addressOf(this.owner),
         disk: this.disk,
+        accidents: this.accidents,
         authenticator: () => life.authenticators[this.owner],
         onCrash: (error) => life.fail("crash", `${this.id} has an uncaught error: ${error?.stack ?? error}`),
         onRequest: (...request) => life.trace?.request(this.id, ...request),
@@ -147,7 +152,7 @@ export class Device {
 
   /** Waits for a state, unless the app is not running or has no network. */
   async #reach(states) {
-    if (!this.#client || !this.#run.isConnected) return;
+    if (!this.#client || !this.#run.isConnected || this.accidents.proxyStatus) return;
     await this.#life.until("state", () => {
       const { state, error } = this.#client;
       return !states.includes(state) && `${this.id} is ${state} instead of ${states}. ${error?.message ?? ""}`;
@@ -172,12 +177,24 @@ export class Device {
     this.stop();
   }
 
+  #files(isKeysOnly) {
+    return fs.readdirSync(this.#life.folder)
+      .filter((file) => file.startsWith(this.id + ".keys") || !isKeysOnly && file === this.id)
+      .map((file) => `${this.#life.folder}/${file}`);
+  }
+
   wipe(isKeysOnly) {
     this.stop();
-    for (const file of fs.readdirSync(this.#life.folder)) {
-      const isWiped = file.startsWith(this.id + ".keys") || !isKeysOnly && file === this.id;
-      if (isWiped) fs.rmSync(`${this.#life.folder}/${file}`);
-    }
+    for (const file of this.#files(isKeysOnly)) fs.rmSync(file);
+  }
+
+  copyStore() {
+    this.#copy = this.#files().filter((file) => !file.endsWith(".lock")).map((file) => [file, fs.readFileSync(file)]);
+  }
+
+  revertStore() {
+    this.stop();
+    for (const [file, content] of this.#copy) fs.writeFileSync(file, content);
   }
 
   /** Whether the last record whose key begins so has a value. */

@@ -8,6 +8,7 @@
 //   mayMeetKill                  optional: a node may be killed while it is in progress
 //   isOperation                  optional: it waits for the cluster or for other lives
 
+import * as accidents from "./events/accidents.js";
 import * as accounts from "./events/accounts.js";
 import * as annotations from "./events/annotations.js";
 import * as calls from "./events/calls.js";
@@ -19,6 +20,7 @@ import * as imports from "./events/imports.js";
 import * as messages from "./events/messages.js";
 import * as outbox from "./events/outbox.js";
 import * as phones from "./events/phones.js";
+import * as removals from "./events/removals.js";
 
 export const EVENTS = {
   ...messages,
@@ -32,4 +34,6 @@ export const EVENTS = {
   ...contacts,
   ...cluster,
   ...outbox,
+  ...accidents,
+  ...removals,
 };

@@ -7,6 +7,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { checkEverything } from "./checks.js";
 import { Device } from "./device.js";
 import { EVENTS } from "./events.js";
+import { Exemptions } from "./exemptions.js";
 import { Failure } from "./failure.js";
 import { hasKeys, newDeviceID, newModel, people } from "./model.js";
 import { Questions } from "./questions.js";
@@ -29,6 +30,9 @@ export class Life {
   invites = {};
   authenticators = {};
   questions = new Questions(this);
+  exemptions = new Exemptions();
+  /** Everybody is online with keys, so nothing is merely late. */
+  isAtEnd = false;
   /** "NAME MESSAGE" for each message that a person has been shown. */
   seen = new Set();
   /** The steps that have begun. */
@@ -68,6 +72,9 @@ export class Life {
     await this.#inTime(checkEverything(this));
     for (let step; (step = closingStep(this.model));) await this.#take(step, true);
     await this.#inTime(checkEverything(this));
+    // Exemptions are counted in a second look, after all that was promised has arrived.
+    this.isAtEnd = true;
+    await this.#inTime(checkEverything(this));
   }
 
   async #signUp(person) {
@@ -101,6 +108,7 @@ export class Life {
         const reason = error.code ? `${error.code}: ${error.message}` : error.stack;
         throw new Failure(`${step.event} ${error.code}`, `"${format([step])}" failed with ${reason}`);
       }
+      this.exemptions.use("refusal", step.number);
     }
     for (const check of this.#afterStep.splice(0)) check();
   }

@@ -34,20 +34,20 @@ const load = (folder) => import(pathToFileURL(folder + "/martlet.js"));
 const sdks = { current: await load(job.current), released: await load(job.released) };
 const operator = new Operator(call, urls);
 
-/** Calls `onEnd` with each story, the steps that were played, and the failure if there was one. */
+/** Calls `onEnd` with each story, the steps that were played, the failure if there was one, and the exemptions. */
 const playAll = (stories, patience, onEnd) =>
   operator.playAll(stories, concurrency, async (story) => {
     const life = new Life({ urls, sdks, operator, patience, trace: job.trace ? new Trace() : undefined });
     const failure = await life.play(story);
     if (failure && life.trace) process.stderr.write([...life.trace.lines, failure.text, ""].join("\n"));
-    onEnd(story, life.played, failure);
+    onEnd(story, life.played, failure, life.exemptions);
   });
 
 const seeds = new Map([...job.seeds.map((seed) => [invent(seed), seed]), ...job.stories.map((text) => [parse(text)])]);
 const failed = [];
-await playAll([...seeds.keys()], 1_000 * job.patience, (story, played, failure) => {
+await playAll([...seeds.keys()], 1_000 * job.patience, (story, played, failure, exemptions) => {
   const seed = seeds.get(story);
-  print({ result: { seed, story: format(played), failure } });
+  print({ result: { seed, story: format(played), failure, exemptions } });
   if (failure) failed.push({ seed, story: played, failure });
 });
 

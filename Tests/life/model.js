@@ -13,6 +13,8 @@ export function newModel() {
   const model = { step: 0, people: {}, devices: {}, chats: {}, messages: {}, backup: undefined, wasRestored: false };
   // The step in which a person last verified a contact, by pair. Devices remember that after a restore.
   model.verified = {};
+  // The messages that were deleted or have expired.
+  model.gone = {};
   for (const name of NAMES) {
     // `secret` is the step in which the device `maker` made the account's secret. `reset` is the last step that did so
     // without the earlier secret.
@@ -48,7 +50,9 @@ export const hasKeys = ({ secret }) => secret !== undefined;
 
 export const isSignedIn = ({ state }) => ["online", "offline", "closed"].includes(state);
 export const isAtHand = (device) => isSignedIn(device) || device.state === "expired";
-export const isInUse = ({ state, isDiskFull }) => state === "online" && !isDiskFull;
+/** The device still receives, but the person does nothing with it. */
+export const isHindered = ({ isDiskFull, isBehindProxy }) => isDiskFull || isBehindProxy;
+export const isInUse = (device) => device.state === "online" && !isHindered(device);
 export const isWorking = (device) => isInUse(device) && device.isUnlocked;
 export const workingDevices = (model) => devices(model).filter(isWorking);
 
@@ -57,14 +61,15 @@ export const isAdmitted = (chat, name) => chat.members[name]?.admission === "yes
 /** Whether a device is sure to know of a member's admission. It must have been there to see an unsigned one. */
 export function knowsOf(chat, device, name) {
   const { unsignedAt } = chat.members[name];
-  return name === device.owner || !(unsignedAt <= Math.max(device.unlockedAt, chat.members[device.owner].since));
+  return name === device.owner ||
+    !(unsignedAt <= Math.max(device.unlockedAt, chat.members[device.owner].since, chat.trimmedAt ?? 0));
 }
 
 /** Call this after each step. A device that does not know of a member takes that member out of the MLS group. */
 export function noteLateDevices(model) {
   for (const device of devices(model)) {
     device.unlockedAt = device.isUnlocked ? device.unlockedAt ?? model.step : undefined;
-    if (isWorking(device)) device.secret = ownerOf(model, device.id).secret;
+    if (isWorking(device)) Object.assign(device, { secret: ownerOf(model, device.id).secret, lacksPackage: false });
     if (!device.isUnlocked || ownerOf(model, device.id).isReleased) continue;
     for (const chat of groups(model).filter(({ members }) => members[device.owner])) {
       for (const [name, member] of Object.entries(chat.members)) {
@@ -76,9 +81,9 @@ export function noteLateDevices(model) {
 
 export const directID = (one, other) => [one, other].sort().join("+");
 
-/** Without one, a new device that lacks the secret makes another by itself. */
-export const hasEncryptedChat = (model, name) =>
-  Object.values(model.chats).some((chat) => chat.isEncrypted && chat.members[name]);
+/** Without an encrypted chat, a new device of the released client makes another secret by itself. */
+export const staysLocked = (model, name) =>
+  !model.people[name].isReleased || Object.values(model.chats).some((chat) => chat.isEncrypted && chat.members[name]);
 
 /** The released client has no standby, so only its devices can be encrypted for. */
 export const hasLeaf = (model, name) =>

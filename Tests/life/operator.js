@@ -1,5 +1,8 @@
 // Runs lives side by side on one cluster, and does to the cluster what they ask for.
 
+/** The operations that lives share, with their methods in life.py. The earlier one goes first. */
+const SHARED = { backUp: "back_up", restore: "restore", fallBehind: "fall_behind", loseMajority: "lose_majority" };
+
 export class Operator {
   #call;
   #urls;
@@ -62,20 +65,22 @@ export class Operator {
 
   async #holdMeeting() {
     if (!this.#meeting.length || this.#meeting.length < this.#livesRunning) return;
-    const operation = this.#meeting.some((each) => each.operation === "backUp") ? "backUp" : "restore";
+    const operation = Object.keys(SHARED).find((name) => this.#meeting.some((each) => each.operation === name));
     const present = this.#meeting.filter((each) => each.operation === operation);
     this.#meeting = this.#meeting.filter((each) => !present.includes(each));
     await this.#outage;
-    await this.#call(operation === "backUp" ? "back_up" : "restore");
+    await this.#call(SHARED[operation]);
     for (const { resolve } of present) resolve();
   }
 
   /** Calls `play` for each story, `count` at a time. Those with a backup go in batches, which begin together. */
   async playAll(stories, count, play) {
-    const hasBackup = (story) => story.some(({ event }) => event === "backUp");
-    const batched = stories.filter(hasBackup), others = stories.filter((story) => !hasBackup(story));
-    while (batched.length) {
-      const batch = batched.splice(0, count);
+    const { backUp = [], fallBehind = [], none: others = [] } = Object.groupBy(
+      stories,
+      (story) => story.find(({ event }) => event in SHARED)?.event ?? "none",
+    );
+    while (backUp.length || fallBehind.length) {
+      const batch = (backUp.length ? backUp : fallBehind).splice(0, count);
       this.#livesRunning = batch.length;
       await Promise.all(batch.map(async (story) => {
         await play(story);

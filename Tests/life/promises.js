@@ -4,7 +4,7 @@
 //   plain   the chat is not encrypted
 //   held    the account has the key
 //   owed    the account gets the key once `giver` is online
-//   lost    the person may read it, but nothing promises that
+//   lost    the person may read it, but nothing promises that; `exemption` says why
 //   denied  the person must not read it
 
 import { devicesOf, hasKeys, isAdmitted, isSignedIn, isWorking, knowsOf, messagesIn, ownerOf } from "./model.js";
@@ -12,15 +12,19 @@ import { hasMissedKeysOf } from "./trust.js";
 
 const copiesOf = (model, name) => Object.values(model.messages).filter(({ copies }) => copies[name]);
 
+const lost = (exemption) => ({ key: "lost", exemption });
+
 /** How a member gets the key of what is written now. */
 function keyFor(model, chat, name, sender) {
   const author = sender.owner;
   const { admission, mayBeDistrusted } = chat.members[name];
   if (!chat.isEncrypted) return { key: "plain" };
-  if (admission !== "yes") return { key: admission === "no" ? "denied" : "lost" };
-  if (mayBeDistrusted && name !== author && model.people[author].isReleased) return { key: "lost" };
-  if (!model.people[author].isReleased && !knowsOf(chat, sender, name)) return { key: "lost" };
+  if (admission !== "yes") return admission === "no" ? { key: "denied" } : lost("unsure");
+  if (mayBeDistrusted && name !== author && model.people[author].isReleased) return lost("unsigned");
+  if (!model.people[author].isReleased && !knowsOf(chat, sender, name)) return lost("unsigned");
   if (!hasKeys(model.people[name])) return { key: "owed", giver: author };
+  // A standby whose welcome retention has removed is renewed when its user writes.
+  if (chat.trimmedAt && name !== author) return { key: "owed", giver: author };
   const holders = devicesOf(model, name).filter((device) => device.isUnlocked && isSignedIn(device));
   return { key: "held", holders: holders.map(({ id }) => id), isArchived: false };
 }
@@ -64,26 +68,31 @@ export function originOf(model, message, device) {
   return { step: model.step, readers, secrets: [ownerOf(model, device.id).secret] };
 }
 
-/** Whether a device that must read a message must also count a person's vote or reaction. */
-export function mustCount(model, message, author, { step, readers, secrets }, device) {
+/** The exemption by which a device that must read a message may fail to count a person's vote or reaction. */
+export function mayNotCount(model, message, author, { step, readers, secrets }, device) {
   const { isEncrypted, members } = model.chats[message.chat], reader = ownerOf(model, device.id);
-  if (!isEncrypted) return true;
+  if (!isEncrypted) return undefined;
   // The released client has no standby, and its later devices get only what an earlier one has archived.
-  if (reader.isReleased && (!(device.unlockedAt < step) || !isWorking(device))) return false;
-  // What came under a key that a device has never met is in doubt there, and the archive passes that on.
-  if (devicesOf(model, reader.name).some((each) => hasMissedKeysOf(model, each, { author, secrets }))) return false;
+  if (reader.isReleased && (!(device.unlockedAt < step) || !isWorking(device))) return "voteReleased";
+  if (!readers.includes(reader.name) || !(members[reader.name]?.since < step)) return "voteNotReader";
   // Nobody can vouch for keys whose secret is lost, nor for an admission under them.
-  if ([author, members[author]?.admittedBy].some((name) => model.people[name]?.reset > step)) return false;
-  const isRolledBack = [author, reader.name].some((name) => model.people[name].wasRolledBack);
-  return readers.includes(reader.name) && members[reader.name]?.since < step && reader.reset < step && !isRolledBack;
+  const concerned = [author, members[author]?.admittedBy, reader.name];
+  if (concerned.some((name) => model.people[name]?.reset > step)) return "voteReset";
+  if ([author, reader.name].some((name) => model.people[name].wasRolledBack)) return "voteRolledBack";
+  // What came under a key that a device has never met is in doubt there, and the archive passes that on.
+  const hasMissed = (each) => hasMissedKeysOf(model, each, { author, secrets });
+  // A later device may have it only from the standby, where neither a retired key nor a former member vouches for it.
+  const isRetired = !members[author] || !secrets.includes(model.people[author].secret);
+  if (isRetired && device.unlockedAt > step) return "voteMissedKeys";
+  return devicesOf(model, reader.name).some(hasMissed) ? "voteMissedKeys" : undefined;
 }
 
-/** Whether a device that must read a message must also show its user's star. Only a reset loses the key. */
-export function mustShowStar(model, message, { owner }) {
-  const step = message.stars?.[owner];
-  if (!step || !model.chats[message.chat].isEncrypted) return !!step;
-  if (message.staleStars?.includes(step)) return false;
-  return model.wasRestored ? model.people[owner].secret < step : model.people[owner].reset < step;
+/** The exemption by which a device that must read a message may fail to show its user's star. */
+export function mayHideStar(model, message, { owner }) {
+  const step = message.stars[owner], { secret, reset } = model.people[owner];
+  if (!model.chats[message.chat].isEncrypted) return undefined;
+  if (reset > step) return "starReset";
+  return message.staleStars?.includes(step) || model.wasRestored && secret > step ? "starRestored" : undefined;
 }
 
 /** A newcomer asks for the history once an hour, so a member who is still waiting for it, too, gives too little. */
@@ -99,7 +108,7 @@ export function welcome(model, chat, name, giver) {
     // What was sent while the person waited for admission is owed by its sender.
     const from = message.step > since ? message.author : chat.showsHistory && canGive(message, giver) && giver;
     const key = admission === "no" ? "denied" : admission === "yes" && from ? "owed" : "lost";
-    copies[name] = { ...copy, text, key, giver: from };
+    copies[name] = { ...copy, text, key, giver: from, exemption: from ? "unsure" : "noHistory" };
   }
 }
 
@@ -109,14 +118,14 @@ export function forgetKeys(model, name) {
     if (!["held", "owed"].includes(copy.key)) continue;
     const { members } = model.chats[chat], wasMember = (each) => members[each]?.since < step;
     const isMissed = copy.isAddressed && !copy.mayBeOpened && wasMember(name) && members[author];
-    Object.assign(copy, isMissed ? { key: "owed", giver: author } : { key: "lost" });
+    Object.assign(copy, isMissed ? { key: "owed", giver: author } : lost("reset"));
   }
 }
 
 /** A member who goes neither gives nor gets what is still owed, even after a return. */
 export function cancelDebts(model, chat, name) {
   for (const [owner, copy] of messagesIn(model, chat.id).flatMap(({ copies }) => Object.entries(copies))) {
-    if (copy.key === "owed" && [owner, copy.giver].includes(name)) copy.key = "lost";
+    if (copy.key === "owed" && [owner, copy.giver].includes(name)) Object.assign(copy, lost("left"));
   }
 }
 
@@ -145,9 +154,13 @@ export function forgetDevice(model, device) {
   }
 }
 
+/** Whether a person's history has the message. */
+export const isListed = ({ copies }, name) => !!copies[name] && !copies[name].isCleared;
+
 /** Whether a device must come to read the message, if nothing else happens. */
 export function isPromised(model, message, device, asked = []) {
   const name = device.owner, copy = message.copies[name], { isReleased } = model.people[name];
+  if (!isListed(message, name) || message.wasDeleted) return false;
   if (!isWorking(device)) return copy?.key === "plain";
   if (copy?.key === "held" && isReleased) {
     const holders = copy.holders.map((id) => model.devices[id]);
@@ -167,13 +180,22 @@ export function isPromised(model, message, device, asked = []) {
     );
 }
 
+function exemptionOf({ people }, { copies }, name) {
+  return [name, copies[name].giver].some((each) => people[each]?.isReleased) ? "released" : "noGiver";
+}
+
 /** A chat's history on a device, oldest first. `readable` is "must", "may" or "never". */
 export function expectedView(model, device, chat) {
   const name = device.owner;
-  return messagesIn(model, chat).filter(({ copies }) => copies[name]).map((message) => {
-    const { key, text } = message.copies[name];
+  return messagesIn(model, chat).filter((message) => isListed(message, name)).map((message) => {
+    const { key, text, exemption } = message.copies[name];
     const isDue = isPromised(model, message, device);
-    return { id: message.id, text, readable: isDue ? "must" : key === "denied" ? "never" : "may" };
+    return {
+      id: message.id,
+      text,
+      readable: isDue ? "must" : key === "denied" ? "never" : "may",
+      exemption: key === "lost" ? exemption : message.wasDeleted ? "deleted" : exemptionOf(model, message, name),
+    };
   });
 }
 
@@ -185,6 +207,8 @@ export function markRead(model, device, chat) {
     if (readable === "must" && copy.key === "owed") Object.assign(copy, { key: "held", holders: [] });
     copy.wasLookedAt = true;
     // Receipts are cumulative, so they have to pass a message that will never be readable.
-    copy.mayBeSkipped ||= isReleased || ["lost", "denied"].includes(copy.key);
+    copy.mayBeSkipped ||= isReleased
+      ? "releasedTick"
+      : copy.key === "lost" && copy.exemption === "reset" && "skippedTick";
   }
 }

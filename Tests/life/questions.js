@@ -159,6 +159,8 @@ export class Questions {
     const { code, step } = this.#accepted[pairOf(name, contact)] ?? {};
     if (model.people[contact].wasRolledBack) return true;
     if (!hasVerified(model, name, contact)) return false;
+    // The server's time must not decide whether a verification is newer than a change of keys, so the person does.
+    if (model.people[name].hadWrongDate && model.people[contact].hasChangedKeys) return true;
     // Signing a device out keeps only the verifications of keys that had been accepted where that was done.
     if (model.people[name].secret > step && model.devices[id].addedAt < step) return true;
     return code !== life.code(contact) || !remembers(model, name, step) ||
@@ -198,9 +200,11 @@ export class Questions {
     }
     for (const { id: request, user_id, kind } of state.share_requests ?? []) {
       const name = life.nameOf(user_id);
-      // A request for history stays with this member even if another has answered one since.
+      // A request for history stays with this member even if another has answered one since. After retention, a request
+      // may come from one device while another has read the message.
       const unseen = messagesIn(life.model, chat).filter(({ id, copies }) =>
-        !life.seen.has(`${name} ${id}`) || kind === "history" && copies[name]?.giver
+        !life.seen.has(`${name} ${id}`) ||
+        (kind === "history" || life.model.chats[chat].trimmedAt) && copies[name]?.giver
       );
       const topic = [device.owner, chat, name, kind].join(" ");
       if (!this.#agreed.has(topic) && !mayAskToShare(life.model, life.model.devices[id], name, kind, unseen)) {

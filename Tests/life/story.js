@@ -7,7 +7,7 @@ import { passTime } from "./promises.js";
 import { noteKeysMet } from "./trust.js";
 
 const STEPS = 50;
-/** A restore holds up all lives on the cluster, so only one seed in this many has one. */
+/** A restore holds up all lives on the cluster, so only one seed in this many has one. Every other is a recovery. */
 const RESTORE_EVERY = 4;
 
 export const format = (story) =>
@@ -44,7 +44,8 @@ export function invent(seed) {
     Array(Math.round(5 * weight * (event === "send" ? 1 : pick([0.4, 1, 1, 2.5])))).fill(event)
   );
   const backUp = seed % RESTORE_EVERY ? Infinity : 10 + below(15);
-  const earliest = Object.entries({ create: 1, backUp, restore: backUp + 2 + below(12) });
+  const [save, load] = seed % (2 * RESTORE_EVERY) ? ["fallBehind", "loseMajority"] : ["backUp", "restore"];
+  const earliest = Object.entries({ create: 1, [save]: backUp, [load]: backUp + 2 + below(12) });
   while (story.length < STEPS) {
     const number = story.length + 1;
     const isDue = earliest.length > 0 && number >= earliest[0][1] && EVENTS[earliest[0][0]].choices(model).length > 0;
@@ -61,7 +62,7 @@ export function closingStep(model) {
   const number = model.step + 1;
   const lacksDevice = ({ name }) => !devices(model).some((device) => device.owner === name && isAtHand(device));
   const steps = [
-    ...["unsuspend", "freeDisk", "reconnect", "start", "signInAgain", "enterCode"].flatMap((event) =>
+    ...["unsuspend", "freeDisk", "leaveProxy", "reconnect", "start", "signInAgain", "enterCode"].flatMap((event) =>
       EVENTS[event].choices(model).map((words) => ({ number, event, words }))
     ),
     ...people(model).filter(lacksDevice)

@@ -1,4 +1,4 @@
-// Gives each running client its own network, disk, passkeys and WebRTC, although all of them share one process.
+// Gives each running client its own network, disk, date, passkeys and WebRTC, although all of them share one process.
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import fs from "node:fs";
@@ -13,11 +13,16 @@ export const realFetch = fetch;
 export class Disk {
   #successes = 0;
   #failures = 0;
+  #failsReads = false;
   hasFailed = false;
 
-  /** Lets `after` more writes succeed, and the next `count` fail. */
-  fail(after, count) {
-    [this.#successes, this.#failures] = [after, count];
+  /** Lets `after` more writes succeed, and the next `count` fail. With `failsReads`, the key store's reads count too. */
+  fail(after, count, failsReads = false) {
+    [this.#successes, this.#failures, this.#failsReads] = [after, count, failsReads];
+  }
+
+  read() {
+    if (this.#failsReads) this.write();
   }
 
   write() {
@@ -60,11 +65,12 @@ export class Run {
   peerConnections = [];
   isConnected = true;
   hasEnded = false;
+  hasAppended = false;
   #plugIn;
 
   /** The nodes limit sign-ins by `address`. `onCrash` gets the errors that would end a real program. */
-  constructor({ address, disk, authenticator, onCrash, onRequest }) {
-    Object.assign(this, { address, disk, authenticator, onCrash, onRequest });
+  constructor({ address, disk, accidents, authenticator, onCrash, onRequest }) {
+    Object.assign(this, { address, disk, accidents, authenticator, onCrash, onRequest });
   }
 
   /** Calls `work`, and everything that it starts, as this client. */
@@ -97,7 +103,10 @@ export class Run {
   async fetch(url, options = {}) {
     await this.network;
     const headers = { ...options.headers, "x-forwarded-for": this.address };
-    const response = await realFetch(url, { ...options, headers });
+    const { proxyStatus: status } = this.accidents;
+    const response = status
+      ? new Response("<h1>Sign in to this network</h1>", { status, headers: { "content-type": "text/html" } })
+      : await context.exit(() => realFetch(url, { ...options, headers }));
     this.onRequest?.(options.method ?? "GET", url, options.body, response);
     await this.network;
     return response;
@@ -131,9 +140,22 @@ function addPasskeys() {
   navigator.credentials = { create: dialog("create"), get: dialog("get") };
 }
 
+function addAccidents() {
+  const realNow = Date.now, realClone = structuredClone;
+  Date.now = () => realNow() + (context.getStore()?.accidents.dateError ?? 0);
+  // Outside browsers, the key store copies what it reads, and what it has just appended to its file.
+  globalThis.structuredClone = (value, ...rest) => {
+    const run = context.getStore();
+    if (run?.hasAppended) run.hasAppended = false;
+    else run?.disk.read();
+    return realClone(value, ...rest);
+  };
+}
+
 export function replaceGlobals() {
   addWebRTC();
   addPasskeys();
+  addAccidents();
   globalThis.fetch = (url, options) => context.getStore().fetch(url, options);
   globalThis.WebSocket = function (url) {
     return new Socket(context.getStore(), url);
@@ -145,6 +167,7 @@ export function replaceGlobals() {
       const isWrite = run && typeof file === "string" && (name !== "openSync" || ["a", "w"].includes(rest[0]));
       if (isWrite && run.hasEnded) throw new Error("the program has ended");
       if (isWrite) run.disk.write();
+      if (isWrite && rest[0] === "a" && file.includes(".keys")) run.hasAppended = true;
       return context.exit(() => real(file, ...rest));
     };
   }

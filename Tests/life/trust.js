@@ -51,11 +51,15 @@ export function readersBesides(model, id, name) {
 /** Call this after each step. Nothing announces new keys, so a device meets them with a chat's next message. */
 export function noteKeysMet(model) {
   for (const device of workingDevices(model)) {
-    for (const { id } of Object.values(model.chats).filter((chat) => isAdmitted(chat, device.owner))) {
+    for (const { id, members } of Object.values(model.chats).filter((chat) => isAdmitted(chat, device.owner))) {
       const latest = Math.max(device.addedAt, ...messagesIn(model, id).map(({ step }) => step));
+      // A device that was there before an admission learns of it with the next message.
+      const isKnown = (name) => !members[name].admittedBy || latest >= members[name].admittedAt;
       for (const name of readersBesides(model, id, device.owner)) {
         const { secret } = model.people[name];
-        if (secret <= latest) (device.keysMet ??= {})[`${name} ${secret}`] = true;
+        if (secret <= latest && isKnown(name) && isKnown(device.owner)) {
+          (device.keysMet ??= {})[`${name} ${secret}`] = true;
+        }
       }
     }
   }
@@ -79,34 +83,38 @@ export function mayAskToShare(model, device, name, kind, unseen) {
   const person = model.people[name];
   if (person.reset > 0 || person.wasRolledBack) return true;
   return unseen.some(({ chat, step, author, copies: { [name]: copy } }) => {
-    const { members } = model.chats[chat];
+    const { members, trimmedAt } = model.chats[chat];
     if (!copy || !copy.giver && !["lost", "denied"].includes(copy.key)) return false;
     // Before its own time, a device cannot know which keys the member had.
     const isLaterThan = (earlier) => Math.max(device.unlockedAt, members[device.owner]?.since) >= earlier;
-    if (kind === "missed") return author === device.owner && (isLaterThan(step) || person.hasChangedKeys);
+    if (kind === "missed") {
+      return author === device.owner && (isLaterThan(step) || person.hasChangedKeys || !!trimmedAt);
+    }
     // An admission under keys that have been replaced could be a thief's.
     const hasChangedKeys = person.hasChangedKeys || model.people[members[name]?.admittedBy]?.hasChangedKeys;
     // Only the server says that a group of the released client shows its history.
     return !copy.isAddressed &&
-      (!model.chats[chat].isHistorySigned || isLaterThan(members[name]?.since) || !!hasChangedKeys);
+      (!model.chats[chat].isHistorySigned || isLaterThan(members[name]?.since) || !!hasChangedKeys ||
+        members[members[name]?.admittedBy]?.since > step);
   });
 }
 
-/** Whether a device may show this doubt about who wrote a message. A dividing line is not a doubt. */
+/** The exemption by which a device may show this doubt about who wrote a message. A dividing line is not a doubt. */
 export function mayDoubt(model, { owner }, message, doubt) {
   const { author, chat, step, copies } = message, copy = copies[owner], { members } = model.chats[chat];
-  if (copy.key === "lost" || !remembers(model, owner, step)) return true;
+  const { secret, reset } = model.people[author];
+  if (doubt === "shared" && copy.giver) return "doubtShared";
   // Nobody can vouch for keys whose secret is lost.
-  if (model.people[author].reset > step) return true;
+  if (reset > step) return "doubtReset";
   if (doubt === "not_admitted" && model.people[members[author]?.admittedBy]?.reset > members[author]?.since) {
-    return true;
+    return "doubtReset";
   }
   // Somebody who replaces their keys while out of a group cannot name the former ones there.
-  const { secret } = model.people[author];
-  if (step < secret && !(members[author]?.since < secret)) return true;
+  if (step < secret && !(members[author]?.since < secret)) return "doubtAway";
   // The archive passes a device's doubt on.
-  if (devicesOf(model, owner).some((each) => hasMissedKeysOf(model, each, message))) return true;
-  if (doubt === "keys_changed") return mayEverHold(model, owner, author);
-  if (doubt === "shared") return !!copy.giver;
-  return !(members[author]?.since < step && members[owner]?.since < step) || !!members[author].mayBeDistrusted;
+  if (devicesOf(model, owner).some((each) => hasMissedKeysOf(model, each, message))) return "doubtMissedKeys";
+  if (copy.key === "lost" || !remembers(model, owner, step)) return "doubtOwnKeys";
+  if (doubt === "keys_changed") return mayEverHold(model, owner, author) && "doubtHeld";
+  const wereMembers = members[author]?.since < step && members[owner]?.since < step;
+  return doubt !== "shared" && (!wereMembers || members[author].mayBeDistrusted) && "doubtMembership";
 }

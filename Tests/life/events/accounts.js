@@ -5,7 +5,7 @@ import {
   addDevice,
   devices,
   devicesOf,
-  hasEncryptedChat,
+  groups,
   hasKeys,
   isAtHand,
   isInUse,
@@ -14,6 +14,7 @@ import {
   newDeviceID,
   ownerOf,
   people,
+  staysLocked,
   workingDevices,
 } from "../model.js";
 import { archive, forgetKeys } from "../promises.js";
@@ -34,6 +35,16 @@ const getting = (isChosen) => (model) =>
 const newDevice = (life, name) => life.addDevice(newDeviceID(life.model, name), name);
 
 function startOver(model, { id, owner }) {
+  // Nothing tells a new device that a key which was both made and lost since the person's admission was theirs.
+  // A group of the released client has no first list that names the person's key either.
+  const { reset } = model.people[owner];
+  for (const { members, isHistorySigned } of groups(model)) {
+    for (const member of Object.values(members)) {
+      const isUnverifiable = members[owner]?.since < reset && member.admittedAt > reset || !isHistorySigned;
+      if (isUnverifiable && member.admittedBy === owner && member.admission === "yes") member.admission = "unsure";
+    }
+  }
+  model.people[owner].lostSecret = model.people[owner].secret;
   Object.assign(model.people[owner], { secret: model.step, maker: id, reset: model.step, hasChangedKeys: true });
   for (const device of devicesOf(model, owner)) device.isUnlocked = device.id === id;
   forgetKeys(model, owner);
@@ -77,8 +88,14 @@ export const recover = {
 /** A password gives a locked device. */
 export const signIn = {
   weight: 2,
-  choices: getting((person, model) => hasKeys(person) && hasEncryptedChat(model, person.name)),
-  perform: (life, name) => newDevice(life, name).start(life.password(name)),
+  choices: getting((person, model) => hasKeys(person) && staysLocked(model, person.name)),
+  async perform(life, name) {
+    const device = newDevice(life, name);
+    await device.start(life.password(name));
+    if (await device.use((client) => client.encryption.status()) !== "locked") {
+      throw new Failure("keys", `${device.id} has replaced the account's keys by itself`);
+    }
+  },
   apply: (model, name) => void addDevice(model, name, false),
 };
 
@@ -147,7 +164,9 @@ export const revoke = {
     // Only a device that has seen the last replacement knows which of those that have missed it were to get the secret.
     const wasThere = (model.devices[id].unlockedAt ?? model.step) <= person.secret;
     for (const device of devicesOf(model, person.name).filter((each) => each.id !== id && each.isUnlocked)) {
-      if (device.isUnlisted || device.secret !== person.secret && !wasThere) mayMissSecret(device);
+      if (device.isUnlisted || device.lacksPackage || device.secret !== person.secret && !wasThere) {
+        mayMissSecret(device);
+      }
     }
     noteUnmetContacts(model, model.devices[id]);
     Object.assign(person, { secret: model.step, maker: id, hasChangedKeys: true });

@@ -19,8 +19,16 @@ export const backUp = {
   apply: (model) => void (model.backup = structuredClone(model)),
 };
 
+/** Node 1 stops following the others. */
+export const fallBehind = {
+  ...backUp,
+  perform: (life) => life.operator.meet("fallBehind"),
+  apply: (model) => void (model.backup = { ...structuredClone(model), isSurvivor: true }),
+};
+
 /** Receipts that the restore has undone may come again. */
 function restoreMessages(model, backup) {
+  for (const message of Object.values(backup.messages)) message.wasDeleted = model.gone[message.id]?.wasDeleted;
   for (const { id, copies } of Object.values(backup.messages)) {
     for (const [name, copy] of Object.entries(copies)) {
       const { mayBeDelivered, mayBeOpened, wasLookedAt, mayBeSkipped } = model.messages[id].copies[name];
@@ -59,9 +67,14 @@ function publisherOf(model, { name, maker, isReleased }) {
   return !isReleased && !model.backup.people[name].isSuspended && device && isWorking(device) ? device : undefined;
 }
 
+/** Only the device that makes new keys without the secret knows the key that it replaces. */
+const knowsBackedUpKey = ({ backup }, { reset, secret, lostSecret }) =>
+  reset <= backup.step || lostSecret <= backup.step && secret === reset;
+
 /** Otherwise it depends on which of a person's devices comes back first, and the model has no answer. */
 const isSecretCertain = (model, person) =>
-  !hasNewSecret(model, person) || publisherOf(model, person) || !devicesOf(model, person.name).some(isAtHand);
+  !hasNewSecret(model, person) || publisherOf(model, person) && knowsBackedUpKey(model, person) ||
+  !devicesOf(model, person.name).some(isAtHand);
 
 function restoreDevice(model, device) {
   const { step, devices: { [device.id]: earlier }, people: { [device.owner]: owner } } = model.backup;
@@ -90,13 +103,19 @@ function restorePerson(model, person) {
   Object.assign(publisher, { state: "online", isUnlocked: true, isUnlisted: false, signedInAt: model.step });
 }
 
+const goingBack = (isSurvivor) => (model) =>
+  model.backup && !!model.backup.isSurvivor === isSurvivor &&
+    people(model).every((person) => isSecretCertain(model, person))
+    ? [[]]
+    : [];
+
 export const restore = {
   weight: 0,
   isOperation: true,
-  choices: (model) => model.backup && people(model).every((person) => isSecretCertain(model, person)) ? [[]] : [],
+  choices: goingBack(false),
   async perform(life) {
     const { model } = life, { backup } = model;
-    await life.operator.meet("restore");
+    await life.operator.meet(backup.isSurvivor ? "loseMajority" : "restore");
     for (const { id, owner, signedInAt } of devices(model).filter(isSignedIn)) {
       if (signedInAt > backup.step || backup.people[owner].isSuspended) await life.devices[id].signedOut();
       else await life.devices[id].online();
@@ -108,6 +127,7 @@ export const restore = {
     }
   },
   apply(model) {
+    Object.assign(model.messages, model.gone);
     // A device that has seen a star change does not take its earlier state (T15).
     for (const message of Object.values(model.backup.messages)) {
       const later = model.messages[message.id].stars ?? {};
@@ -120,3 +140,6 @@ export const restore = {
     Object.assign(model, { backup: undefined, wasRestored: true });
   },
 };
+
+/** The other two nodes are lost, and the operator recovers the cluster from node 1. */
+export const loseMajority = { ...restore, choices: goingBack(true) };

@@ -19,10 +19,12 @@ const numberOn = (life, id, contact) =>
 export const verify = {
   weight: 3,
   choices: contacts,
-  async perform(life, id, _chat, contact) {
+  async perform(life, id, chat, contact) {
     const { model } = life, [other] = devicesOf(model, contact).filter(isWorking);
     const { number } = await numberOn(life, id, contact);
-    const canCompare = other && !model.people[contact].isReleased;
+    // A member who is out of the MLS group does not learn of new keys there.
+    const canCompare = other && !model.people[contact].isReleased &&
+      !model.chats[chat].members[contact].mayBeDistrusted;
     if (canCompare && number !== (await numberOn(life, other.id, model.devices[id].owner)).number) {
       throw new Failure("safety number", `${id} and ${other.id} show different safety numbers`);
     }

@@ -1,11 +1,11 @@
 // What happens to one device: its network, its disk and its session.
 
-import { devices, hasEncryptedChat, isAtHand, isInUse, isSignedIn, ownerOf } from "../model.js";
+import { devices, isAtHand, isHindered, isInUse, isSignedIn, ownerOf, staysLocked } from "../model.js";
 import { forgetDevice } from "../promises.js";
 
 const those = (isChosen) => (model) => devices(model).filter((each) => isChosen(each, model)).map(({ id }) => [id]);
 const becomes = (state) => (model, id) => void (model.devices[id].state = state);
-const canStart = (device, model) => !device.isDiskFull && !model.people[device.owner].isSuspended;
+const canStart = (device, model) => !isHindered(device) && !model.people[device.owner].isSuspended;
 
 export const goOffline = {
   weight: 4,
@@ -47,7 +47,7 @@ export const lose = {
 export const wipe = {
   weight: 2,
   choices: (model) =>
-    devices(model).filter((device) => isSignedIn(device) && hasEncryptedChat(model, device.owner))
+    devices(model).filter((device) => isSignedIn(device) && staysLocked(model, device.owner))
       .flatMap(({ id }) => [[id, "all"], [id, "keys"]]),
   perform: (life, id, what) => life.devices[id].wipe(what === "keys"),
   apply(model, id, what) {
@@ -102,7 +102,6 @@ export const failWrites = {
   apply: (model, id) => void (model.devices[id].hasDiskFailed = true),
 };
 
-/** The device still receives, but the person does nothing with it. */
 export const fillDisk = {
   weight: 1,
   choices: those(isInUse),

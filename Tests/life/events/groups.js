@@ -3,6 +3,7 @@
 import { Failure } from "../failure.js";
 import { canEncryptFor, groups, hasKeys, isAdmitted, isWorking, ownerOf, people, workingDevices } from "../model.js";
 import { cancelDebts, welcome } from "../promises.js";
+import { mayEverHold } from "../trust.js";
 
 /** Calls `choose` for each working device in each group to which its owner is admitted. */
 const byMembers = (choose) => (model) =>
@@ -18,7 +19,13 @@ const subsets = ([first, ...rest]) => first ? subsets(rest).flatMap((others) => 
 function enter(model, chat, name, admission, giver) {
   const isKeyless = !hasKeys(model.people[name]);
   chat.mayRestart ||= isKeyless;
-  chat.members[name] = { since: model.step, ...chat.members[name], admission, admittedBy: giver };
+  chat.members[name] = {
+    since: model.step,
+    ...chat.members[name],
+    admission,
+    admittedBy: giver,
+    admittedAt: model.step,
+  };
   // The released client does not trust a user who first appears in a new generation.
   chat.members[name].mayBeDistrusted ||= isKeyless || chat.isRestarting;
   // It signs no admissions either, and whom it has admitted signs none that a later device could check.
@@ -38,11 +45,15 @@ function depart(model, chat, name) {
 }
 
 /** An invite's key is in the leaf of the device that made it, which has to put it into each new generation. */
-function admissionBy({ invite, mayRestart }, model) {
+function admissionBy({ invite, mayRestart, isRestarting, members, hadRemoval }, model) {
   const device = model.devices[invite.device], { secret, isReleased } = ownerOf(model, device.id);
   const hasLeaf = device.state !== "removed" && device.isUnlocked && secret === invite.secret;
   const isPublished = hasLeaf && !(device.wipedAt > invite.step) && (!mayRestart || isWorking(device) && !isReleased);
-  return invite.admission === "yes" && !isPublished ? "unsure" : invite.admission;
+  // The released client's link has no time, so a later device cannot tell that it is newer than a removal.
+  const isUndated = isReleased && hadRemoval;
+  return invite.admission === "yes" && (!isPublished || isUndated || isRestarting || members[device.owner]?.unsignedAt)
+    ? "unsure"
+    : invite.admission;
 }
 
 const admit = (life, device, chat, name) =>
@@ -150,8 +161,11 @@ export const join = {
     ),
   async perform(life, id, group, link) {
     const chat = life.model.chats[group], code = life.invites[chat.invite.step], device = life.devices[id];
+    const maker = life.model.devices[chat.invite.device].owner;
+    const mayBeHeld = life.model.people[maker].hasChangedKeys &&
+      Object.keys(chat.members).some((name) => mayEverHold(life.model, name, maker));
     const isPromised = admissionBy(chat, life.model) === "yes", hasEnded = await isListedAsEnded(life, chat);
-    if (isPromised && hasEnded) throw new Failure("link", `the link of ${group} is listed as ended`);
+    if (isPromised && hasEnded && !mayBeHeld) throw new Failure("link", `the link of ${group} is listed as ended`);
     await device.use((client) => client.groups.join(link === "key" ? code : code.split("#")[0]));
     if (link !== "key" || chat.needsApproval || !isPromised && hasEnded !== false) return;
     await life.until("admission", async () => {
@@ -222,6 +236,7 @@ export const remove = {
     const chat = model.chats[id];
     depart(model, chat, name);
     chat.removed.push(name);
+    chat.hadRemoval = true;
     // The released client leaves it to the others to end the invite keys.
     if (chat.invite) chat.invite.admission = ownerOf(model, device).isReleased ? "unsure" : "no";
   },

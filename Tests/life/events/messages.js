@@ -7,13 +7,14 @@ import {
   hasKeys,
   hasLeaf,
   isAdmitted,
+  isHindered,
   isInUse,
   messagesIn,
   ownerOf,
   people,
   workingDevices,
 } from "../model.js";
-import { isPromised, markRead, rewrite, write } from "../promises.js";
+import { isListed, isPromised, markRead, rewrite, write } from "../promises.js";
 
 const peerIn = (chat, name) => chat.includes("+") ? chat.split("+").find((each) => each !== name) : undefined;
 
@@ -31,7 +32,7 @@ function writable(model, { owner }) {
 function refusals(model, device, chat) {
   const { owner } = model.devices[device], peer = peerIn(chat, owner), member = model.chats[chat]?.members[owner];
   // A device that could not check the released client's admission has taken this person out of the group.
-  if (member?.unsignedAt && member.mayBeDistrusted) return ["not_admitted"];
+  if (member?.unsignedAt && (member.mayBeDistrusted || model.chats[chat].isRestarting)) return ["not_admitted"];
   return peer && !canEncryptFor(model, owner, peer) ? ["encryption_unavailable"] : [];
 }
 
@@ -80,7 +81,7 @@ export const sendAndReconnect = {
   weight: 4,
   mayMeetKill: true,
   choices: (model) =>
-    devices(model).filter(({ state, isUnlocked, isDiskFull }) => state === "offline" && isUnlocked && !isDiskFull)
+    devices(model).filter((device) => device.state === "offline" && device.isUnlocked && !isHindered(device))
       .flatMap((device) => writable(model, device).map((id) => [device.id, id]))
       .filter(([device, chat]) => !refusals(model, device, chat).includes("encryption_unavailable")),
   perform: (life, device, chat) =>
@@ -132,7 +133,7 @@ export const read = {
   mayMeetKill: true,
   choices: (model) =>
     devices(model).filter(isInUse).flatMap(({ id, owner }) =>
-      Object.keys(model.chats).filter((chat) => messagesIn(model, chat).some(({ copies }) => copies[owner]))
+      Object.keys(model.chats).filter((chat) => messagesIn(model, chat).some((message) => isListed(message, owner)))
         .map((chat) => [id, chat])
     ),
   async perform(life, device, chat) {

@@ -3,17 +3,25 @@
 import { waitForView } from "../checks.js";
 import { Failure } from "../failure.js";
 import { EMOJI, indexesOf } from "../choices.js";
+import { ownerOf } from "../model.js";
 import { react, vote } from "./annotations.js";
 import { edit } from "./messages.js";
 
-/** `valuesOf` gives the arguments after the message. Only the stories in regressions.txt have these events. */
+/** `valuesOf` gives the arguments after the message. */
 const whileClosed = (event, method, valuesOf) => ({
   ...event,
-  weight: 0,
+  weight: 1,
   mayMeetKill: false,
+  choices: (model) =>
+    event.choices(model).filter(([id, message]) =>
+      // Nobody could answer the question about plaintext.
+      !ownerOf(model, id).isReleased && model.chats[model.messages[message].chat].isEncrypted
+    ),
   async perform(life, id, message, choice) {
     const device = life.devices[id], { conversation_id, message_id } = life.sent[message];
     await waitForView(life, id, life.model.messages[message].chat);
+    await life.questions.open(id, life.model.messages[message].chat);
+    device.disk.fail(0, 0);
     device.disconnect();
     await device.use((client) => {
       client.queue(method, { conversation_id, message_id }, valuesOf(life, message, choice)).catch(() => {});

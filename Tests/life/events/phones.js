@@ -2,17 +2,9 @@
 
 import { Authenticator } from "../authenticator.js";
 import { Failure } from "../failure.js";
-import {
-  addDevice,
-  hasEncryptedChat,
-  isSignedIn,
-  mayMissSecret,
-  newDeviceID,
-  ownerOf,
-  workingDevices,
-} from "../model.js";
-import { enterCode, recover, revoke } from "./accounts.js";
-import { lose } from "./devices.js";
+import { addDevice, isSignedIn, mayMissSecret, newDeviceID, ownerOf, staysLocked, workingDevices } from "../model.js";
+import { enterCode, recover, revoke, signIn } from "./accounts.js";
+import { lose, signOut } from "./devices.js";
 
 /** A passkey has the secret from when it was last used on an unlocked device. */
 const unlocks = ({ passkey, secret }) => !!passkey && passkey.secret === secret;
@@ -44,7 +36,7 @@ export const passkeySignIn = {
   weight: 2,
   choices: (model) =>
     recover.choices(model).filter(([name]) =>
-      unlocks(model.people[name]) || model.people[name].passkey && hasEncryptedChat(model, name)
+      unlocks(model.people[name]) || model.people[name].passkey && staysLocked(model, name)
     ),
   perform: (life, name) => life.addDevice(newDeviceID(life.model, name), name).start({ passkey: true }),
   apply(model, name) {
@@ -82,5 +74,20 @@ export const replacePhone = {
     recover.apply(model, name);
     revoke.apply(model, id, lost);
     if (passkey) renewPasskey.apply(model, id);
+  },
+};
+
+/** The person signs out, and in again with the password. */
+export const signOutAndIn = {
+  weight: 1.5,
+  choices: (model) =>
+    signOut.choices(model).filter(([id]) => signIn.choices(model).some(([name]) => name === model.devices[id].owner)),
+  async perform(life, id) {
+    await signOut.perform(life, id);
+    await signIn.perform(life, life.model.devices[id].owner);
+  },
+  apply(model, id) {
+    signOut.apply(model, id);
+    signIn.apply(model, model.devices[id].owner);
   },
 };

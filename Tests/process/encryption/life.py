@@ -9,18 +9,21 @@ import asyncio
 import json
 import pathlib
 import shlex
+import shutil
 import subprocess
 import sys
 import tarfile
 import tempfile
+import uuid
 
 from account_steps import operator
-from backup import back_up, restore
+from backup import back_up, empty, restore, succeed
 from checks import poll
 from cluster import BINARY, ROOT, Cluster
 from encrypted_clients import urls
 from javascript import bundle, node
 from lying_server import seed_range
+from recover import quiet, whole
 
 HARNESS = ROOT / "Tests" / "life"
 RELEASED = ROOT / "Tests" / "process" / "compatibility" / "fixtures" / "b561689-sdk.tar.xz"
@@ -64,6 +67,31 @@ class Operations:
         await self.cluster.kill(*self.cluster.numbers)
         await restore(self.cluster, self.folder / f"backup{self.backups}")
 
+    def home(self, number):
+        return pathlib.Path(self.cluster.directory, f"node{number}")
+
+    async def fall_behind(self):
+        """Keeps node 1's data as it is now. The node goes on, so that another can still be killed."""
+        await poll("all replicas have everything", 120, lambda: quiet(self.cluster))
+        await self.cluster.kill(1)
+        shutil.rmtree(self.folder / "survivor", ignore_errors=True)
+        shutil.copytree(self.home(1), self.folder / "survivor", ignore=shutil.ignore_patterns("*.log", "*pid"))
+        await self.start(1)
+
+    async def lose_majority(self):
+        """Follows the runbook."""
+        await self.cluster.kill(*self.cluster.numbers)
+        for number in self.cluster.numbers:
+            empty(self.home(number))
+        shutil.copytree(self.folder / "survivor", self.home(1), dirs_exist_ok=True)
+        plan = self.folder / f"plan-{uuid.uuid4()}.json"
+        await succeed("recover", "plan", self.home(1), "--out", plan)
+        await succeed("recover", "apply", "--plan", plan, "--data-dir", self.home(1), "--accept-data-loss")
+        await self.start(1)
+        await self.cluster.start(2, 3)
+        await poll("every partition has three replicas again", 120, lambda: whole(self.cluster), every=0.5)
+        await self.cluster.ready(*self.cluster.numbers)
+
 
 async def run(cluster, on_result=None, **work):
     """Returns the result of each life, and then the shorter stories of those that failed."""
@@ -71,7 +99,7 @@ async def run(cluster, on_result=None, **work):
     with tempfile.TemporaryDirectory(prefix="martlet-life-") as folder:
         with tarfile.open(RELEASED) as archive:
             archive.extractall(folder, filter="data")
-        job = DEFAULTS | work | {"urls": urls(cluster), "current": str(bundle().parent), "released": folder}
+        job = DEFAULTS | {"urls": urls(cluster), "current": str(bundle().parent), "released": folder} | work
         operations = Operations(cluster, pathlib.Path(folder))
         process = await asyncio.create_subprocess_exec(
             *node("--no-warnings", str(HARNESS / "main.js")), stdin=subprocess.PIPE, stdout=subprocess.PIPE, limit=2**26
@@ -112,7 +140,9 @@ def describe(result):
 
 def summary(results):
     lives = [result for result in results if "isShrunk" not in result]
-    return f"{len(lives)} lives, {sum('failure' in result for result in lives)} failed"
+    lines = [f"{sum(life['exemptions'][name] for life in lives):6}  {name}" for name in lives[0]["exemptions"]]
+    failed = sum("failure" in result for result in lives)
+    return "\n".join(["Uses of the model's exemptions:", *lines, f"{len(lives)} lives, {failed} failed"])
 
 
 def show(result):
@@ -126,6 +156,7 @@ async def main():
     parser.add_argument("--concurrency", type=int, help="the number of lives at a time")
     parser.add_argument("--patience", type=int, help="seconds to wait for a client")
     parser.add_argument("--shrink", type=int, help="seconds to spend on shortening the stories that failed")
+    parser.add_argument("--sdk", dest="current", help="the absolute path of a folder with another martlet.js to test")
     parser.add_argument("--trace", action="store_true", help="print the requests and events of each life that fails")
     work = {name: value for name, value in vars(parser.parse_args()).items() if value is not None}
     if not work.keys() & {"seeds", "stories"}:

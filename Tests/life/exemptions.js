@@ -1,0 +1,43 @@
+// Where the model accepts less than "every member reads everything, and the ticks are true". Each life counts its uses.
+
+const DESCRIPTIONS = {
+  unsure: "unreadable: the manual does not promise the admission",
+  unsigned: "unreadable: the released client has not signed, or does not trust, an admission",
+  released: "unreadable: the released client has no standby, and asks nobody",
+  noHistory: "unreadable: from before the admission, and nobody has to share it",
+  reset: "unreadable: it was received under a secret that is lost",
+  left: "unreadable: its reader or its giver has left meanwhile",
+  noGiver: "unreadable: no device of its giver can vouch for it",
+  deleted: "unreadable: a restore has undone its deletion",
+  voteReleased: "vote or reaction: the released client was not there",
+  voteMissedKeys: "vote or reaction: a device has never met its author's key",
+  voteReset: "vote or reaction: a secret is lost",
+  voteNotReader: "vote or reaction: from before the admission, or changed since the backup",
+  voteRolledBack: "vote or reaction: a restore has undone a change of keys",
+  starRestored: "star: it or its key has changed since the backup",
+  starReset: "star: the secret is lost",
+  doubtOwnKeys: "doubt: the reader has lost the secret, or the cluster was restored",
+  doubtReset: "doubt: the author, or whoever admitted the author, has lost the secret",
+  doubtAway: "doubt: the author changed keys outside the group",
+  doubtMissedKeys: "doubt: a device has never met the author's key",
+  doubtHeld: "doubt: the author's new keys are held",
+  doubtShared: "doubt: another member has shared it",
+  doubtMembership: "doubt: the author or the reader was no member all the time",
+  verification: "verification: forgotten with a secret, or by a restore",
+  skippedTick: "tick: a receipt has passed a message that was received under a lost secret",
+  releasedTick: "tick: the released client's receipts, or its ticks after a restore",
+  refusal: "refusal: the released client has no keys, or has not signed an admission",
+};
+
+export class Exemptions {
+  #uses = new Map(Object.keys(DESCRIPTIONS).map((name) => [name, new Set()]));
+
+  /** Each `instance` counts once. */
+  use(name, ...instance) {
+    this.#uses.get(name).add(instance.join(" "));
+  }
+
+  toJSON() {
+    return Object.fromEntries([...this.#uses].map(([name, { size }]) => [DESCRIPTIONS[name], size]));
+  }
+}
