@@ -118,6 +118,7 @@ async def test_chat_resumes_after_a_restore_and_the_backup_has_no_plaintext(star
         await js.run("Promise.all(['bob', 'cat'].map((user) => ann.encrypt(user).then(() => ann.send(user, 'gone'))))")
         for user, text in [("ann", "lost too"), ("bob", "gone"), ("cat", "gone")]:
             await js.received(user, text)
+        await js.run("ann.groups.create('H', ['bob']).then((group) => ann.encrypt(globalThis.h = group.group_id))")
         assert await js.run("ann.search('lost', { conversation: g }).then((hits) => hits.length)") == 2
         await cluster.kill(1)
         file = node_file(cluster, tmp_path / "data", 2, seeds=(2,))
@@ -127,6 +128,7 @@ async def test_chat_resumes_after_a_restore_and_the_backup_has_no_plaintext(star
             await cluster.ready(2)
             await js.run("Promise.all([ann.send(g, 'two'), bob.send('ann', 'direct'), cat.send('ann', 'again')])", 90)
             await js.run("bob.send(g, 'three')")
+            assert await js.run("ann.send({ group_id: h }, 'nowhere').catch((error) => error.code)") == "not_found"
             for user, text in [("bob", "two"), ("ann", "three"), ("ann", "direct"), ("ann", "again")]:
                 await js.received(user, text)
             assert await js.run("ann.got.message.every((message) => message.encrypted)")

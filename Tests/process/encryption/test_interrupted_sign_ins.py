@@ -121,7 +121,8 @@ async def test_a_page_from_a_proxy_does_not_replace_the_accounts_keys(module_clu
         ann, _ = await js.sign_up("ann", "bob")
         await js.run("ann.encrypt(bob.me).then(() => ann.send(bob.me, 'hello')).then(() => ann.signOut())")
         await js.run(f"""(globalThis.pages = 0, globalThis.fetch = async (url, options) =>
-          url.includes('/v1/conversations?') && !pages++ ? {PROXY_RESPONSES["page"]} : realFetch(url, options), 0)""")
+          url.includes('/v1/encryption/devices') && !pages++
+            ? {PROXY_RESPONSES["page"]} : realFetch(url, options), 0)""")
         await js.sign_in("tablet", ann)
         await js.until("pages > 0")
         assert await js.until("tablet.encryption.status().catch(() => false)") == "locked"

@@ -127,14 +127,15 @@ async def test_a_disappearing_message_expires_by_the_time_it_was_sent(js):
     assert (await js.run("texts(phone, bob.me)"))[-1] == "-"
 
 
-async def test_an_account_without_encrypted_history_is_never_locked(js):
+async def test_an_account_without_encrypted_history_gets_new_keys_only_on_request(js):
     ann, _ = await js.sign_up("ann", "bob")
     assert await js.run("ann.encryption.status()") == "ready"
     await js.sign_in("laptop", ann)
     assert await js.run("laptop.encryption.status()") == "locked", "the first device keeps its keys"
     await js.run("Promise.all([laptop.signOut(), ann.signOut()])")
     await js.sign_in("phone", ann)
-    assert await js.run("phone.encryption.status()") == "ready"
+    assert await js.run("phone.encryption.status()") == "locked"
+    await js.run("phone.encryption.replaceKeys()")
     await js.run("phone.encrypt(bob.me).then(() => phone.send(bob.me, 'hello')).then(() => 0)")
     await js.received("bob", "hello")
 
