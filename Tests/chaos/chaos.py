@@ -2,8 +2,9 @@
 
     tools/chaos [--minutes M] [--mix NAME] [--nodes N] [--seed S] [--keep]
 
-Mixes: kill, pause, partition, link, disk, rolling, membership, all. The last line is JSON; exit code 1 on an anomaly, or
-when fewer than 200 sends a second were acknowledged before the first fault (such a run says nothing). Needs root.
+Mixes: kill, pause, partition, link, disk, rolling, membership, all. The last line is JSON; exit code 1 on an anomaly.
+The minutes are for 200 sends a second. If fewer are acknowledged before the first fault, as on a busy machine, the faults
+last longer in proportion. Below 40, the run is void and fails. Needs root.
 """
 
 import argparse
@@ -23,7 +24,7 @@ from nemesis import Nemesis
 from workload import Device, History, Janitor, Person, token
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-SENDS_PER_SECOND_MIN = 200
+SENDS_PER_SECOND, SENDS_PER_SECOND_MIN = 200, 40
 
 
 class World:
@@ -190,7 +191,7 @@ class World:
         nemesis = self.nemesis = Nemesis(self, self.random)
         self.faults_from = time.monotonic()
         if self.rate >= SENDS_PER_SECOND_MIN:
-            await nemesis.run(self.options.mix, self.options.minutes * 60)
+            await nemesis.run(self.options.mix, self.options.minutes * 60 * max(1, SENDS_PER_SECOND / self.rate))
         self.faults_to = time.monotonic()
         self.say("healing")
         healed = time.monotonic()

@@ -14,7 +14,7 @@ HERE = pathlib.Path(__file__).parent
 MODULES = sorted(HERE.glob("*/*.py"))
 browser, root = pytest.mark.browser, pytest.mark.root
 # These run with `main`, but produce files and check nothing.
-GENERATORS = {"pictures", "released_backup", "released_data", "released_page"}
+GENERATORS = {"pictures", "released_backup", "released_bucket", "released_data", "released_page"}
 
 
 def path_of(command):
@@ -92,7 +92,7 @@ def debian_package():
 
 
 @pytest.mark.parametrize("command", SCRIPTS)
-def test_script(command, request):
+def test_script(command, request, capfd):
     name, *arguments = command.split()
     if name in ("guides", "package", "released_package"):
         request.getfixturevalue("debian_package")
@@ -107,7 +107,11 @@ def test_script(command, request):
             script.wait(60)
         finally:
             script.kill()
-    assert status == 0, f"`Tests/process/run {command}` failed; see its output"
+    if status != 0:
+        # The summary of a run shows only the message, so that has the script's last words.
+        output, errors = capfd.readouterr()
+        print(output, errors, sep="\n")
+        pytest.fail(f"`Tests/process/run {command}` failed: …{(output or errors)[-600:]}", pytrace=False)
 
 
 def test_every_script_is_listed():

@@ -2,9 +2,11 @@
 
 import re
 
-PAGES = ("docs/performance.md", "README.md")
+PAGES = ("docs/performance.md", "docs/availability.md", "README.md")
 BLOCK = re.compile(r"^<!-- figures: (\w+) -->\n.*?^<!-- /figures -->$", re.MULTILINE | re.DOTALL)
 
 
 def filled(page: str, blocks: dict[str, str]) -> str:
-    return BLOCK.sub(lambda found: f"<!-- figures: {found[1]} -->\n\n{blocks[found[1]]}\n\n<!-- /figures -->", page)
+    """Blocks that are not given stay as they are."""
+    marked = {name: f"<!-- figures: {name} -->\n\n{text}\n\n<!-- /figures -->" for name, text in blocks.items()}
+    return BLOCK.sub(lambda found: marked.get(found[1], found[0]), page)

@@ -45,6 +45,7 @@ COMMANDS = {
     "history": f"MARTLET_TEST_MISSED=12000 {RUN} test_history_benchmark -m slow -s -k 'not searching'",
     "page": f"MARTLET_TEST_CHATS=500 {RUN} test_web_benchmark -m slow -s",
     "calls": f"{RUN} call_speed",
+    "faults": f"{RUN} test_fault_benchmark -m slow -s -k three_nodes",
 }
 
 

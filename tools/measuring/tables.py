@@ -1,4 +1,4 @@
-"""The generated blocks of docs/performance.md and README.md."""
+"""The generated blocks of the manual and README.md."""
 
 import os
 import re
@@ -190,6 +190,19 @@ def capacity(results: Measurements) -> str:
     )
 
 
+def faults(results: Measurements) -> str:
+    def row(found: Json) -> list[str]:
+        share, times = f"{found['percent_within_a_second']:g}%", found["ms"]
+        return [found["title"], found["clients"], share, latency(times), f"{figure(times['max'])} ms"]
+
+    measured = results.lines("faults", test="fault")
+    if not measured:
+        raise OSError(f"no fault was measured; {results.folder}/faults.txt says why. Delete it to try again")
+    heading = ["Fault", "Clients", "Delivered within 1 s", "Latency, p50 / p99", "Longest wait"]
+    return f"{table(heading, *map(row, measured))}\n\n{machine(results)}"
+
+
 TABLES: dict[str, Callable[[Measurements], str]] = {
-    each.__name__: each for each in (machine, headline, load, comparison, cluster, storage, page, clients, capacity)
+    each.__name__: each
+    for each in (machine, headline, load, comparison, cluster, storage, page, clients, capacity, faults)
 }

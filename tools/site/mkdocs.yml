@@ -19,8 +19,23 @@ nav:
       - docs/protocol.md
       - rest-api.md
       - docs/encryption.md
-      - docs/encryption-protocol.md
       - docs/key-directory.md
+  - Encryption protocol:
+      - Overview: docs/encryption-protocol.md
+      - docs/encryption-protocol/formats.md
+      - docs/encryption-protocol/accounts.md
+      - docs/encryption-protocol/pins.md
+      - docs/encryption-protocol/groups.md
+      - docs/encryption-protocol/decisions.md
+      - docs/encryption-protocol/reducer.md
+      - docs/encryption-protocol/messages.md
+      - docs/encryption-protocol/archive.md
+      - docs/encryption-protocol/sharing.md
+      - docs/encryption-protocol/failures.md
+      - docs/encryption-protocol/calls.md
+      - docs/encryption-protocol/evolution.md
+      - docs/encryption-protocol/rules.md
+      - docs/encryption-protocol/test-vectors.md
   - Operate:
       - docs/quick-start.md
       - docs/configuration.md
@@ -30,6 +45,7 @@ nav:
       - docs/people.md
       - docs/single-sign-on.md
       - docs/security.md
+      - docs/availability.md
       - docs/runbooks.md
       - CHANGELOG.md
   - Understand:

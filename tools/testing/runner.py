@@ -12,6 +12,7 @@ import time
 from pathlib import Path
 from typing import IO, Protocol
 
+LAST_LINES = 40
 REAPER = Path(__file__).with_name("reaper.py")
 # Linux shares the CPU between sessions before it considers nice values, and each node has its own session.
 LOWEST_PRIORITY = "{ echo 19 >/proc/self/autogroup; } 2>/dev/null || true; renice -n 19 $$ >/dev/null\n"
@@ -59,6 +60,8 @@ def clock(seconds: float) -> str:
 class Runner:
     def __init__(self, journal: Journal | None = None) -> None:
         self.results: list[Result] = []
+        # The end of each failed step's output, which the main steps' output would otherwise bury.
+        self.last_output: dict[str, str] = {}
         self._journal = journal
         self._started = time.monotonic()
         self._is_stopped = False
@@ -109,7 +112,10 @@ class Runner:
                 if self._is_stopped:
                     return
                 log.seek(0)
-                self._say(f"{step.name}: output\n{log.read().decode(errors='replace')}")
+                output = log.read().decode(errors="replace")
+                self._say(f"{step.name}: output\n{output}")
+                if not result.passed:
+                    self.last_output[step.name] = "\n".join(output.splitlines()[-LAST_LINES:])
             self._record(result)
 
     def _start(self, script: str, log: IO[bytes] | None = None) -> subprocess.Popen[bytes]:

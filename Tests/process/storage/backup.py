@@ -54,14 +54,18 @@ async def succeed(*arguments, seconds=300):
     return json.loads(result.stdout) if "--json" in arguments else result.stdout
 
 
+def empty(home):
+    """Deletes everything of a stopped node but its configuration."""
+    configuration = (home / "node.yaml").read_text()
+    shutil.rmtree(home)
+    home.mkdir(mode=0o700)
+    (home / "node.yaml").write_text(configuration)
+
+
 async def restore(cluster, backup):
     """Replaces the stopped cluster by one from the backup, at the same addresses."""
     for number in cluster.numbers:
-        home = pathlib.Path(cluster.directory, f"node{number}")
-        configuration = (home / "node.yaml").read_text()
-        shutil.rmtree(home)
-        home.mkdir(mode=0o700)
-        (home / "node.yaml").write_text(configuration)
+        empty(pathlib.Path(cluster.directory, f"node{number}"))
     file = f"{cluster.directory}/node1/node.yaml"
     await succeed("restore", backup, "--config", file, "--expect-nodes", str(cluster.count))
     await cluster.up()

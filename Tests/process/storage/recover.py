@@ -25,6 +25,14 @@ async def quiet(cluster):
     return True
 
 
+async def whole(cluster):
+    view = await cluster.admin(1, "/cluster")
+    states = sorted((m["number"], m["state"]) for m in view["members"])
+    if view["under_replicated"] or view["moves"] or sum(s == "up" for _, s in states) != 3:
+        raise Failed(f"{view['under_replicated']} under-replicated, {len(view['moves'])} moves, {states}")
+    return states
+
+
 async def test():
     async with Cluster(3).running() as cluster:
         people = [f"keeper{n}" for n in range(6)]
@@ -82,13 +90,7 @@ async def test():
 
         say("two empty nodes join")
         await cluster.start(2, 3)
-        async def whole():
-            view = await cluster.admin(1, "/cluster")
-            states = sorted((m["number"], m["state"]) for m in view["members"])
-            if view["under_replicated"] or view["moves"] or sum(s == "up" for _, s in states) != 3:
-                raise Failed(f"{view['under_replicated']} under-replicated, {len(view['moves'])} moves, {states}")
-            return states
-        states = await poll("every partition has three replicas again", 120, whole, every=0.5)
+        states = await poll("every partition has three replicas again", 120, lambda: whole(cluster), every=0.5)
         equal([s for n, s in states if n in (2, 3)], ["left", "left"], "the lost nodes have left for ever")
         await cluster.ready(1, 2, 3)
         total = await verify(cluster, senders)

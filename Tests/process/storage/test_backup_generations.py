@@ -257,9 +257,10 @@ async def test_a_released_backup_is_the_first_generation(start_cluster, tmp_path
 
 
 @pytest.mark.packages("xz-utils")
-async def test_released_generations_restore_and_continue(start_cluster, tmp_path, restore):
-    """The fixture has two generations of caa1f614. Between them, a message was deleted and "changes" was sent."""
-    subprocess.run(["tar", "-xf", FIXTURES / "caa1f614-backup.tar.xz", "-C", tmp_path, "--no-same-owner"], check=True)
+@pytest.mark.parametrize("release", ["caa1f614", "d93cadf7"])
+async def test_released_generations_restore_and_continue(release, start_cluster, tmp_path, restore):
+    """The fixture has two generations. Between them, a message was deleted and "changes" was sent."""
+    subprocess.run(["tar", "-xf", FIXTURES / f"{release}-backup.tar.xz", "-C", tmp_path, "--no-same-owner"], check=True)
     folder, group = tmp_path / "backup", (tmp_path / "group").read_text()
     cluster = await start_cluster(partitions=4, directory=tmp_path / "cluster")
     released = await times(folder)

@@ -12,7 +12,7 @@ from xdist.scheduler import LoadScopeScheduling
 
 REAPER = pathlib.Path(__file__).resolve().parents[3] / "tools" / "testing" / "reaper.py"
 FILES_SHOWN = 20
-REASON_LENGTH = 300
+REASON_LENGTH = 700
 
 
 def unit_of(node_id):
@@ -37,7 +37,7 @@ def pytest_configure(config):
 
 
 def pytest_terminal_summary(terminalreporter, config):
-    if not (path := config.getoption("failures")):
+    if hasattr(config, "workerinput") or not (path := config.getoption("failures")):
         return
     with path.open("a") as file:
         for report in terminalreporter.getreports("failed") + terminalreporter.getreports("error"):
