@@ -1,7 +1,20 @@
 // What happens to the cluster, and so to all lives that share it. story.js places backups and restores itself.
 
-import { devices, devicesOf, groups, isAtHand, isSignedIn, isWorking, mayMissSecret, people } from "../model.js";
-import { forgetKeys } from "../promises.js";
+import { waitForView } from "../checks.js";
+import {
+  devices,
+  devicesOf,
+  groups,
+  isAtHand,
+  isSignedIn,
+  isWorking,
+  mayMissSecret,
+  messagesIn,
+  ownerOf,
+  people,
+  workingDevices,
+} from "../model.js";
+import { forgetKeys, isListed } from "../promises.js";
 
 export const killNode = {
   weight: 0.8,
@@ -11,18 +24,38 @@ export const killNode = {
   apply() {},
 };
 
+/**
+ * The released client uploads a key once, up to 300 ms after its message. The model counts that upload as part of the
+ * earlier step, so it must end before the cluster's state is saved.
+ */
+async function finishArchiving(life) {
+  const { model } = life;
+  for (const { id, owner } of workingDevices(model).filter(({ id }) => ownerOf(model, id).isReleased)) {
+    for (const chat in model.chats) {
+      if (messagesIn(model, chat).some((message) => isListed(message, owner))) await waitForView(life, id, chat);
+    }
+    // This call uploads the pending keys.
+    await life.devices[id].use((client) => client.encryption.recoveryCode());
+  }
+}
+
+const saving = (operation) => async (life) => {
+  await life.operator.withoutKills(() => finishArchiving(life));
+  await life.operator.meet(operation);
+};
+
 export const backUp = {
   weight: 0,
   isOperation: true,
   choices: (model) => model.backup || model.wasRestored ? [] : [[]],
-  perform: (life) => life.operator.meet("backUp"),
+  perform: saving("backUp"),
   apply: (model) => void (model.backup = structuredClone(model)),
 };
 
 /** Node 1 stops following the others. */
 export const fallBehind = {
   ...backUp,
-  perform: (life) => life.operator.meet("fallBehind"),
+  perform: saving("fallBehind"),
   apply: (model) => void (model.backup = { ...structuredClone(model), isSurvivor: true }),
 };
 
