@@ -175,3 +175,17 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "No backup has finished for {{ $value | humanizeDuration }}."
+
+      # A node may find a loss before its first scrape, which increase() would miss.
+      - alert: MartletFilesMissing
+        expr: increase(martlet_media_missing_total[1h]) > 0 or (martlet_media_missing_total > 0 and martlet_uptime_seconds < 3600)
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has found uploaded files whose bytes are missing or damaged."
+
+      - alert: MartletDeletionsStopped
+        expr: martlet_media_deletions_stopped == 1
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot prove that its cluster owns the bucket, so erased files stay there."

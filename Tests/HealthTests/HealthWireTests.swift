@@ -38,4 +38,23 @@ struct HealthWireTests {
         #expect(
             GoldenFile("health", of: "feature level", Int(Feature.release6.level)).differences(samples) == [])
     }
+
+    @Test func theRehearsalAndTheBucketsClaimsFollowThePolicy() throws {
+        var state = HealthRig(3, featureMax: Feature.release6.level).state
+        var samples: [(String, [UInt8])] = []
+        for command in [
+            MetadataCommand.claimBucket(1, after: nil), .markRehearsal, .claimBucket(2, after: 1),
+        ] {
+            _ = state.apply(command)
+            #expect(try MetadataCommand(decoding: command.encoded()) == command)
+            #expect(try ClusterMetadata(decoding: state.encoded()) == state)
+            samples += [("command", command.encoded()), ("state", state.encoded())]
+        }
+        #expect(
+            GoldenFile("copies", of: "feature level", Int(Feature.release6.level)).differences(samples) == [])
+        #expect(state.apply(.claimBucket(2, after: 1)) == .unchanged)
+        #expect(state.apply(.claimBucket(3, after: 1)) == .refused(.stale))
+        for claim in UInt64(3)...100 { _ = state.apply(.claimBucket(claim, after: claim - 1)) }
+        #expect(state.bucketClaims == Array(37...100))
+    }
 }

@@ -124,6 +124,7 @@ struct AdminGuard: RouterMiddleware {
     private func needsSecret(_ request: Request) -> Bool {
         let components = request.uri.path.split(separator: "/")
         if request.method == .post, components == ["invites"] { return false }
+        if components == ["media", "take-over"] { return true }
         return components.first.map(Self.userData.contains) ?? false
     }
 

@@ -1,4 +1,7 @@
+import Foundation
 import Hummingbird
+import NIOCore
+import Vocabulary
 
 /// One step of `martlet media move`, which takes a few seconds unless a file is large.
 package struct MediaMoveStep: Codable, Hashable, Sendable {
@@ -26,6 +29,11 @@ package struct MediaMoveStep: Codable, Hashable, Sendable {
 
 package protocol MediaSource: Sendable {
     func moveFiles(toBucket: Bool, from cursor: String?) async throws(AdminRefusal) -> MediaMoveStep
+    func mediaView() async throws(AdminRefusal) -> MediaView
+    func takeOverBucket(isForced: Bool) async throws(AdminRefusal)
+    func checkFiles(from cursor: String?, isQuick: Bool) async throws(AdminRefusal) -> MediaCheckStep
+    /// Stores a chunk of a file again. Returns false if the file has been deleted.
+    func putBack(_ bytes: [UInt8], into file: MediaID) async throws(AdminRefusal) -> Bool
 }
 
 extension AdminRoutes {
@@ -38,6 +46,28 @@ extension AdminRoutes {
             }
             return AdminAnswer.json(
                 try await media.moveFiles(toBucket: target == "s3", from: query["cursor"].map { String($0) }))
+        }
+        router.get("/media") { _, _ in AdminAnswer.json(try await media.mediaView()) }
+        router.post("/media/take-over") { request, _ in
+            try await media.takeOverBucket(isForced: request.uri.queryParameters["force"] == "true")
+            return AdminAnswer.json(["status": "done"])
+        }
+        router.post("/backup/repair") { request, _ in
+            let query = request.uri.queryParameters
+            return AdminAnswer.json(
+                try await media.checkFiles(
+                    from: query["cursor"].map { String($0) }, isQuick: query["quick"] == "true"))
+        }
+        router.post("/backup/repair/:id") { request, context in
+            let body = try await request.body.collect(upTo: 2 * MediaChunk.sizeMax)
+            guard let file = MediaID(try context.parameters.require("id")),
+                let bytes = try? JSONDecoder().decode(
+                    [String: Data].self, from: Data(body.readableBytesView))["bytes"]
+            else {
+                throw AdminRefusal.invalid("expected a media ID, and a JSON object with 'bytes' in Base64")
+            }
+            let isStored = try await media.putBack(Array(bytes), into: file)
+            return AdminAnswer.json(["status": isStored ? "stored" : "deleted"])
         }
     }
 }

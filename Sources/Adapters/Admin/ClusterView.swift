@@ -38,6 +38,8 @@ package struct ClusterView: Codable, Hashable, Sendable {
     /// Whether nodes with lasting faults are set aside.
     package var healing: Bool?
     package var preferredZone: String?
+    /// Present if `martlet restore --rehearsal` created the cluster.
+    package var rehearsal: Bool?
 
     package init(
         clusterID: String, name: String, epoch: UInt64, replicationFactor: Int, partitionCount: Int,
@@ -77,6 +79,7 @@ package struct ClusterView: Codable, Hashable, Sendable {
         case outage
         case faults
         case healing
+        case rehearsal
         case preferredZone = "preferred_zone"
     }
 }

@@ -16,6 +16,9 @@ package protocol ClusterAccess: AnyObject, Sendable {
     /// The name that the cluster was formed with; `nil` until this node has learned it.
     var clusterName: String? { get }
 
+    /// Whether `martlet restore --rehearsal` created the cluster.
+    var isRehearsal: Bool { get }
+
     /// False until every partition that this node leads is ready. New connections and requests then get 503
     /// `unavailable`.
     var isReady: Bool { get }
@@ -74,6 +77,8 @@ extension ClusterAccess {
     package var featureMax: UInt32 { featureLevel }
 
     package var clusterName: String? { nil }
+
+    package var isRehearsal: Bool { false }
 }
 
 /// What the node needs to refresh a session and to push to it.

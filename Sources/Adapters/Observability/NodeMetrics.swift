@@ -58,6 +58,7 @@ package struct NodeMetrics: Sendable {
 
     // Outgoing events.
     package let eventAttempts = LabelledCounter()
+    package let botEvents = LabelledCounter()
     package let eventBacklog = Gauge()
     package let eventLagSeconds = Gauge()
 
@@ -68,6 +69,8 @@ package struct NodeMetrics: Sendable {
     package let mediaRepairs = Counter()
     package let mediaCompared = Counter()
     package let bucketErrors = Counter()
+    package let mediaNotFound = Counter()
+    package let bucketDeletionsStopped = Gauge()
 
     package let searchBacklog = Gauge()
     package let searchStaleVolumes = Gauge()
@@ -176,6 +179,9 @@ package struct NodeMetrics: Sendable {
             "push_total", "Push notifications by provider and result.", labels: ("provider", "result"), pushes
         )
         text.counters("events_total", "Attempts to send an event, by result.", label: "result", eventAttempts)
+        text.counters(
+            "bot_events_total", "Attempts to send an event to a bot, and skipped events.", label: "result",
+            botEvents)
         text.gauge("events_backlog", "Pending events of the partitions led here, at least.", eventBacklog)
         text.gauge("events_lag_seconds", "Age of the oldest pending event.", eventLagSeconds)
         text.counter("deduplicated_total", "Retried sends that returned the original result.", deduplicated)
@@ -204,6 +210,12 @@ package struct NodeMetrics: Sendable {
         text.counter(
             "media_bucket_errors_total", "Requests to the bucket for files that failed after their retries.",
             bucketErrors)
+        text.counter(
+            "media_missing_total", "Reads of a file whose bytes are missing or damaged in every copy.",
+            mediaNotFound)
+        text.gauge(
+            "media_deletions_stopped", "1 while this node cannot prove that its cluster owns the bucket.",
+            bucketDeletionsStopped)
     }
 
     private func writeProcess(_ text: inout PrometheusText) {

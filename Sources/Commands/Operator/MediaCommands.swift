@@ -7,7 +7,8 @@ import NodeConfig
 /// `martlet media` and its subcommands.
 struct MediaCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "media", abstract: "Manage the storage of uploaded files.", subcommands: [MoveMedia.self]
+        commandName: "media", abstract: "Manage the storage of uploaded files.",
+        subcommands: [MoveMedia.self, RepairMedia.self, TakeOverMedia.self]
     )
 }
 
@@ -94,6 +95,6 @@ struct MoveMedia: AsyncParsableCommand {
         throw CommandFailure(
             .failed,
             "files with a missing or unreachable part were not moved: \(summary.failed.count), such as \(first). "
-                + "Check that all nodes are up, and run the command again")
+                + "Check that all nodes are up, or use 'martlet media repair', and run the command again")
     }
 }

@@ -56,6 +56,7 @@ struct Status: AsyncParsableCommand {
         var outage: Bool?
         var faults: [Fault]?
         var healing: Bool?
+        var rehearsal: Bool?
         var preferredZone: String?
 
         /// Why some messages cannot be delivered.
@@ -79,6 +80,7 @@ struct Status: AsyncParsableCommand {
             case outage
             case faults
             case healing
+            case rehearsal
             case preferredZone = "preferred_zone"
         }
     }
@@ -101,6 +103,9 @@ struct Status: AsyncParsableCommand {
             "cluster \(cluster.name), epoch \(cluster.epoch): \(cluster.partitionCount) partitions, "
                 + "\(copies) each; \(cluster.underReplicated) under-replicated, "
                 + "\(cluster.unavailable) unavailable, \(cluster.moves.count) moving")
+        if cluster.rehearsal == true {
+            print("REHEARSAL: this is a test copy; it sends no push notifications, webhooks or bot events")
+        }
         if let restore = cluster.restore { print("NOT READY: \(restore)") }
         if let survives = cluster.survives { print(survives.summary) }
         if let zone = cluster.preferredZone { print("leaders prefer the zone \(zone.printable)") }

@@ -41,6 +41,7 @@ package struct ServerDescription: Hashable, Sendable {
     /// False until all nodes support end-to-end encryption.
     package var hasEncryption = false
     package var encryptsByDefault = false
+    package var isRehearsal = false
 
     package init(name: String, version: String, signUp: String, webPushKey: String?, limits: Limits) {
         self.name = name
@@ -75,6 +76,7 @@ extension RestAnswer {
             if server.allowsFriendInvites { json.field("friend_invites", true) }
             if !server.allowsSelfRename { json.field("self_rename", false) }
             if !server.allowsSelfErase { json.field("self_erase", false) }
+            if server.isRehearsal { json.field("rehearsal", true) }
             if server.hasCalls {
                 json.key("calls")
                 json.beginObject()

@@ -1,4 +1,5 @@
 import Admin
+import Consensus
 import Model
 import NodeConfig
 import Vocabulary
@@ -19,7 +20,8 @@ extension NodeAdmin: MediaSource {
             toBucket: toBucket, partitionCount: running.state.partitionCount, cluster: running.clusterAccess,
             files: running.media.files, upkeep: upkeep,
             pace: BackupPace(bytesPerSecond: running.configuration.thresholds.moveBytesPerSecond))
-        do {
+        if toBucket { try running.media.files.owner?.refuseIfDisplaced() }
+        return try await explained {
             if toBucket, cursor ?? "0" == "0" {
                 let objections = try await running.media.files.agreement.objections()
                 guard objections.isEmpty else {
@@ -29,7 +31,56 @@ extension NodeAdmin: MediaSource {
                     )
                 }
             }
-            return try await relocation.step(from: cursor)
+            return try await relocation.step(from: FileCursor(cursor))
+        }
+    }
+
+    func mediaView() async throws(AdminRefusal) -> MediaView {
+        let repair = try fileRepair()
+        var view = MediaView(bucket: repair.files.owner?.standing.rawValue)
+        // Listing the files would raise the feature level, which a check must not do.
+        guard Feature.release5.isEnabled(at: repair.cluster.featureLevel) else { return view }
+        do {
+            view.missing = try await repair.sample().map(\.description)
+        } catch {
+            view.failure = (error as? Refusal)?.message ?? "\(error)"
+        }
+        return view
+    }
+
+    func takeOverBucket(isForced: Bool) async throws(AdminRefusal) {
+        let running = try running()
+        guard let owner = running.media.files.owner else {
+            throw .refused(
+                "\(running.configuration.node.name) has no bucket, so there is nothing to take over")
+        }
+        guard running.state.isFormed else { throw .unavailable("the cluster is not ready yet") }
+        try await explained { try await owner.takeOver(isForced: isForced) }
+    }
+
+    func checkFiles(from cursor: String?, isQuick: Bool) async throws(AdminRefusal) -> MediaCheckStep {
+        try await explained { try await fileRepair().check(from: FileCursor(cursor), isQuick: isQuick) }
+    }
+
+    func putBack(_ bytes: [UInt8], into file: MediaID) async throws(AdminRefusal) -> Bool {
+        try await explained { try await fileRepair().putBack(bytes, into: file) }
+    }
+
+    private func fileRepair() throws(AdminRefusal) -> FileRepair {
+        let running = try running()
+        guard running.state.isFormed else { throw .unavailable("the cluster is not ready yet") }
+        guard Feature.release5.isEnabled(at: running.state.metadata.featureMax) else {
+            throw .refused("some nodes run an older release: upgrade all of them first")
+        }
+        return FileRepair(
+            partitionCount: running.state.partitionCount, cluster: running.clusterAccess,
+            files: running.media.files,
+            pace: BackupPace(bytesPerSecond: running.configuration.thresholds.moveBytesPerSecond))
+    }
+
+    private func explained<Result>(_ body: () async throws -> Result) async throws(AdminRefusal) -> Result {
+        do {
+            return try await body()
         } catch let refusal as AdminRefusal {
             throw refusal
         } catch {

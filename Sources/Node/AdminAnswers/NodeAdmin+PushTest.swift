@@ -11,6 +11,10 @@ extension NodeAdmin {
         let running = try running()
         guard let user = UserID(text) else { throw .invalid("'\(text)' is not a user id") }
         if let device, DeviceID(device) == nil { throw .invalid("'\(device)' is not a device id") }
+        guard running.state.knowsItsCluster else { throw .unavailable("the cluster is not ready yet") }
+        if running.state.isRehearsal {
+            throw .refused("this cluster is a rehearsal, which sends no notifications")
+        }
         guard let push = running.push else {
             throw .refused("no push provider is configured on this node; see the push.* configuration keys")
         }

@@ -109,6 +109,7 @@ final class NodeAdmin: AdminSource {
         cluster.replicasWanted = metadata.replicasWanted
         cluster.outage = condition.isOutage
         cluster.healing = metadata.leaderPolicy.isHealing
+        if metadata.isRehearsal { cluster.rehearsal = true }
         cluster.preferredZone = metadata.leaderPolicy.preferredZone
         cluster.faults = condition.faults.map { fault, summary in
             FaultView(

@@ -290,8 +290,15 @@ final class NodeAssembly: Sendable {
         let bucket = try configuration.media.map {
             try MediaBucket($0.bucket, cluster: cluster, metrics: metrics, logger: logger)
         }
+        let owner = bucket.map {
+            BucketOwner(
+                bucket: $0, keeper: chunks, ports: ports, place: OwnerPlace(dataDirectory: directory.path),
+                metrics: metrics)
+        }
         let files = try FileStore(
-            keeper: chunks, bucket: bucket, agreement: agreement, settings: configuration.media)
+            keeper: chunks, bucket: bucket, owner: owner,
+            missing: MissingFiles(keeper: chunks, cluster: clusterAccess, metrics: metrics),
+            agreement: agreement, settings: configuration.media)
         let media = MediaUpkeep(
             state: state, ports: ports, clusterAccess: clusterAccess, files: files,
             moveBytesPerSecond: configuration.thresholds.moveBytesPerSecond, metrics: metrics)

@@ -30,6 +30,10 @@ package final class NodeState: Sendable {
         get { values.withLockedValue { $0.isRecovering } }
         set { values.withLockedValue { $0.isRecovering = newValue } }
     }
+    /// `martlet restore --rehearsal` created this cluster. Reliable once `knowsItsCluster` is true.
+    package var isRehearsal: Bool { values.withLockedValue { $0.metadata.isRehearsal } }
+    /// False while a starting node has not applied the first entries of group 0.
+    var knowsItsCluster: Bool { values.withLockedValue { ($0.metadata.partitions.first?.version ?? 0) > 0 } }
     /// The key that signs the tokens of accounts.
     var accountKey: [UInt8]? { values.withLockedValue { $0.metadata.accountKey } }
     package var featureLevel: UInt32 { values.withLockedValue { $0.metadata.featureLevel } }

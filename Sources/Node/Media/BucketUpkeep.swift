@@ -8,6 +8,7 @@ import Vocabulary
 /// Deletes the objects that no file needs, for the partitions that this node leads.
 ///
 /// The partitions queue the objects of removed files. A slow sweep finds the others, which broken uploads and moves leave.
+/// Both wait while the cluster does not own the bucket.
 struct BucketUpkeep: Sendable {
     private static let pause = Duration.seconds(2)
     /// Each partition is swept about once in this time.
@@ -22,7 +23,8 @@ struct BucketUpkeep: Sendable {
 
     private var led: [PartitionID] {
         let isActive = state.isFormed && Feature.release5.isEnabled(at: state.featureLevel)
-        return isActive ? ports.ownLeaderships().compactMap(\.group.partition) : []
+        return isActive && files.owner?.standing == .owner
+            ? ports.ownLeaderships().compactMap(\.group.partition) : []
     }
 
     // MARK: The queues
@@ -57,7 +59,11 @@ struct BucketUpkeep: Sendable {
 
     @Sendable private func cleanUp(_ objects: FileObjects) async throws -> FileCleanup {
         let verdict = try await verdict(on: objects)
-        for chunk in try await bucket.chunks(in: objects) where verdict.deletes(chunk) {
+        let spare = try await bucket.chunks(in: objects).filter(verdict.deletes)
+        if !spare.isEmpty, try await files.owner?.mayDelete() != true {
+            throw Refusal(.unavailable, "this cluster does not own the bucket")
+        }
+        for chunk in spare {
             try await bucket.delete(chunk, in: objects)
             _ = try? await files.keeper.onDisk { [cache = files.cache] in cache.remove(chunk) }
         }

@@ -109,13 +109,8 @@ final class ChunkKeeper: Sendable {
         return chunk
     }
 
-    func copy(_ chunk: MediaChunk, of file: MediaID, to other: MediaID) async throws(Refusal) {
-        let (_, pin) = try await find(chunk, of: file)
-        try await spread(chunk, to: other, pin)
-    }
-
     /// Has the file's replicas take the chunk. Returns when a majority has it on disk; the others go on.
-    private func spread(_ chunk: MediaChunk, to file: MediaID, _ pin: ChunkPin) async throws(Refusal) {
+    func spread(_ chunk: MediaChunk, to file: MediaID, _ pin: ChunkPin) async throws(Refusal) {
         let place = place(chunk, of: file)
         var asked: ChunkQuorum?
         // When the partition begins to move meanwhile, the chunk has to be safe there as well.

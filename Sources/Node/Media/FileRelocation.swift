@@ -26,14 +26,8 @@ struct FileRelocation: Sendable {
     let upkeep: BucketUpkeep
     let pace: BackupPace
 
-    /// - Parameter cursor: a partition, and optionally a colon and the last of its files that is done.
-    func step(from cursor: String?) async throws -> MediaMoveStep {
-        let parts = (cursor ?? "0").split(separator: ":").map(String.init)
-        var after = parts.dropFirst().first.flatMap { MediaID($0) }
-        guard var partition = parts.first.flatMap({ UInt32($0) }), parts.count == (after == nil ? 1 : 2)
-        else {
-            throw AdminRefusal.invalid("invalid cursor; use next_cursor from the previous step")
-        }
+    func step(from cursor: FileCursor) async throws -> MediaMoveStep {
+        var (partition, after) = (cursor.partition, cursor.after)
         var step = MediaMoveStep()
         let deadline = ContinuousClock.now + Self.stepTime
         while partition < partitionCount, .now < deadline {
@@ -43,7 +37,8 @@ struct FileRelocation: Sendable {
             try await upkeep.sweep(PartitionID(partition))
             partition += 1
         }
-        step.nextCursor = partition < partitionCount ? "\(partition)" + (after.map { ":\($0)" } ?? "") : nil
+        step.nextCursor =
+            partition < partitionCount ? FileCursor(partition: partition, after: after).text : nil
         (step.partitionsDone, step.partitions) = (min(Int(partition), partitionCount), partitionCount)
         step.uploads = files.uploadsToBucket ? "s3" : "local"
         return step

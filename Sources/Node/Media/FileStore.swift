@@ -11,6 +11,8 @@ final class FileStore: MediaStore {
     let keeper: ChunkKeeper
     /// `nil` without `media.s3`.
     let bucket: MediaBucket?
+    let owner: BucketOwner?
+    let missing: MissingFiles
     let agreement: BucketAgreement
     let cache: ChunkCache
     let takesUploads: Bool
@@ -21,20 +23,26 @@ final class FileStore: MediaStore {
     private static let missing = Refusal(
         .unavailable, "a part of the file is missing from the bucket", retryAfterMilliseconds: 10_000)
 
-    init(keeper: ChunkKeeper, bucket: MediaBucket?, agreement: BucketAgreement, settings: MediaSection?)
+    init(
+        keeper: ChunkKeeper, bucket: MediaBucket?, owner: BucketOwner?, missing: MissingFiles,
+        agreement: BucketAgreement, settings: MediaSection?
+    )
         throws
     {
         self.keeper = keeper
         self.bucket = bucket
+        self.owner = owner
+        self.missing = missing
         self.agreement = agreement
         cache = try ChunkCache(beside: keeper.store, bytesMax: settings?.cacheBytes ?? 0)
         takesUploads = settings?.takesUploads ?? false
     }
 
     /// During an upgrade or a change of the settings, files stay on the disks until every node can read the bucket.
+    /// They also do if another copy of the cluster owns the bucket, because its sweep would delete them.
     var uploadsToBucket: Bool {
         takesUploads && Feature.release5.isEnabled(at: keeper.state.metadata.featureMax)
-            && agreement.isReached
+            && agreement.isReached && owner?.standing != .displaced
     }
 
     func requireBucket() throws(Refusal) -> MediaBucket {
@@ -83,9 +91,10 @@ final class FileStore: MediaStore {
 
     func copy(_ chunk: MediaChunk, of file: MediaFile, to other: MediaFile) async throws(Refusal) {
         switch (file.location.isInBucket, other.location.isInBucket) {
-        case (false, false): try await keeper.copy(chunk, of: file.id, to: other.id)
+        case (false, false): try await keeper.spread(chunk, to: other.id, findOnDisks(chunk, of: file).1)
         case (true, true):
             guard try await requireBucket().copy(chunk, from: file.objects, to: other.objects) else {
+                await missing.readFailed(chunk, of: file)
                 throw Self.missing
             }
         case (_, let toBucket):
@@ -106,7 +115,7 @@ final class FileStore: MediaStore {
 
     func open(_ chunk: MediaChunk, of file: MediaFile) async throws(Refusal) -> any MediaBytes {
         guard file.location.isInBucket else {
-            let (bytes, pin) = try await keeper.find(chunk, of: file.id)
+            let (bytes, pin) = try await findOnDisks(chunk, of: file)
             return StoredBytes(bytes, pin, keeper: keeper)
         }
         var bytes = try await keeper.onDisk { [cache] in cache.open(chunk.hash, now: monotonicMicroseconds())
@@ -119,16 +128,34 @@ final class FileStore: MediaStore {
                 }
             }
         }
-        guard let bytes else { throw Self.missing }
+        guard let bytes else {
+            await missing.readFailed(chunk, of: file)
+            throw Self.missing
+        }
         return StoredBytes(bytes, nil, keeper: keeper)
     }
 
     /// A whole chunk, bypassing the cache; `nil` if the bucket does not have it intact, or no reachable node does.
     func read(_ chunk: MediaChunk, of file: MediaFile) async throws(Refusal) -> [UInt8]? {
-        if file.location.isInBucket { return try await requireBucket().get(chunk, in: file.objects) { $0 } }
-        guard let (bytes, pin) = try? await keeper.find(chunk, of: file.id) else { return nil }
+        if file.location.isInBucket {
+            let bytes = try await requireBucket().get(chunk, in: file.objects) { $0 }
+            if bytes == nil { await missing.readFailed(chunk, of: file) }
+            return bytes
+        }
+        guard let (bytes, pin) = try? await findOnDisks(chunk, of: file) else { return nil }
         defer { withExtendedLifetime(pin) {} }
         return try await keeper.onDisk { bytes.read(at: 0, count: chunk.size) }
+    }
+
+    private func findOnDisks(_ chunk: MediaChunk, of file: MediaFile) async throws(Refusal) -> (
+        ChunkFile, ChunkPin
+    ) {
+        do throws(Refusal) {
+            return try await keeper.find(chunk, of: file.id)
+        } catch {
+            await missing.readFailed(chunk, of: file)
+            throw error
+        }
     }
 }
 

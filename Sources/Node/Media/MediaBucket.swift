@@ -78,6 +78,21 @@ final class MediaBucket: Sendable {
         try await transfer { try await bucket.delete(folder(objects) + "\(chunk)") }
     }
 
+    /// Does not wait behind transfers: a busy owner must not look like one that has stopped.
+    func owner() async throws(Refusal) -> OwnerObject? {
+        do {
+            return try await bucket.get(prefix + "owner", bytesMax: OwnerObject.bytesMax).map {
+                OwnerObject(bytes: $0)
+            }
+        } catch {
+            throw refusal(error)
+        }
+    }
+
+    func setOwner(_ owner: OwnerObject) async throws(Refusal) {
+        do { try await bucket.put(prefix + "owner", owner.bytes()) } catch { throw refusal(error) }
+    }
+
     /// Lists the objects of the files in a range, a page at a time. Objects with other names are left out.
     func list(_ files: ClosedRange<MediaID>, take: ([FileObjects: [ChunkHash]]) async -> Void)
         async throws(Refusal)

@@ -80,6 +80,7 @@ final class MediaUpkeep: Sendable {
                 Task { try? await bucketUpkeep.runCleanups() }, Task { try? await bucketUpkeep.runSweeps() },
             ]
         }
+        if let owner = files.owner { tasks.append(Task { try? await owner.run() }) }
         if files.takesUploads { tasks.append(Task { [files] in try? await files.agreement.run() }) }
         own.withLockedValue { $0.tasks = tasks }
         ports.onCopyFiles { [mover] in mover.copyFiles(of: $0, to: $1) }
@@ -359,7 +360,7 @@ final class MediaUpkeep: Sendable {
     /// Fetches what is missing, no faster than partitions move.
     private func repair() async {
         while !Task.isCancelled, let place = own.withLockedValue({ $0.missing.popLast() }) {
-            _ = await keeper.repair(place)
+            if await !keeper.repair(place) { await files.missing.fetchFailed(place.chunk, of: place.media) }
             metrics.mediaMissing.set(own.withLockedValue { $0.missing.count })
             await pause(bytes: place.chunk.size)
         }

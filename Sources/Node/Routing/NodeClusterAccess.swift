@@ -42,6 +42,8 @@ package final class NodeClusterAccess: ClusterAccess {
     }
 
     package var clusterName: String? { state.metadata.formation?.name }
+    package var isRehearsal: Bool { state.isRehearsal }
+    var knowsItsCluster: Bool { state.knowsItsCluster }
     package var isReady: Bool { ready() }
     package var isDraining: Bool { state.service != .serving }
     package var clientOrigins: [String] { origins.all }

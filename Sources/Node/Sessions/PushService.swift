@@ -116,6 +116,8 @@ final class PushService: Sendable {
         private func attempt(
             _ push: PushNotification, _ device: PushJob.Device
         ) async -> PushJobResult.Ending {
+            guard clusterAccess.knowsItsCluster else { return .retry(afterMilliseconds: nil) }
+            if clusterAccess.isRehearsal { return .done }
             let target = PushTarget(device.registration.target)
             let outcome = await senders.send(push, to: target)
             metrics.pushes.add("\(target.provider.rawValue) \(outcome.word)")

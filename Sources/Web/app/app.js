@@ -34,6 +34,7 @@ import { registry } from "./ui/kinds.js";
 import { lazy, loadScreens, OnDemand, onDemand, provideScreens } from "./ui/lazy.js";
 import { navigate, onNavigation } from "./ui/navigation.js";
 import { Overlays, toast, toastError } from "./ui/overlays.js";
+import { RehearsalBar } from "./ui/rehearsal.js";
 import { ServerLogo } from "./ui/server-logo.js";
 import { Session } from "./ui/session.js";
 import { previewOf } from "./ui/wording.js";
@@ -319,7 +320,11 @@ class App extends Component {
     this.notifier.show({ title: this.session.title(talk), body, conversation_id, message_id, seq });
   };
 
-  render(_, { phase, panel, server: about, notice }) {
+  render(_, state) {
+    return html`<${RehearsalBar} server=${state.server} />${this.screen(state)}`;
+  }
+
+  screen({ phase, panel, server: about, notice }) {
     const { session, openID: open } = this;
     if (phase === "starting") return html`<main class="starting"><${ServerLogo} server=${about} size="56" /></main>`;
     if (phase === "suspended") return html`<${Suspended} server=${about} onSignOut=${session && this.signOut} />`;

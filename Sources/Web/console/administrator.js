@@ -12,6 +12,12 @@ const isOwnTab = new URLSearchParams(location.search).has("new");
 
 export const chatURL = BASE.pathname + (isOwnTab ? "?new" : "");
 
+/** @returns {Promise<boolean>} */
+export async function isRehearsal() {
+  const response = await fetch(new URL("v1/server", BASE));
+  return (await response.json()).rehearsal === true;
+}
+
 /**
  * Opens no socket, so that the console neither receives nor acknowledges the administrator's messages.
  * @returns {Promise<Credentials | undefined>}

@@ -1,6 +1,6 @@
 // The operators' console. The address's fragment selects the page, as in `#/people/ann`.
 
-import { chatURL, isAdministrator } from "./administrator.js";
+import { chatURL, isAdministrator, isRehearsal } from "./administrator.js";
 import { get, RequestError, signIn } from "./api.js";
 import { auditPage } from "./audit.js";
 import { clusterView, health } from "./cluster.js";
@@ -108,6 +108,7 @@ async function poll() {
     const state = await get("/cluster");
     byID("title").textContent = state.name === "local" ? "Martlet" : state.name;
     document.title = "Martlet: " + state.name;
+    byID("rehearsal").hidden = !state.rehearsal;
     [tone, text] = health(state);
     if (cluster.elements[0].isConnected) await cluster.update(state);
   } catch (error) {
@@ -129,6 +130,7 @@ if (isAdministrator) {
   }
   byID("title").textContent = document.title;
   byID("health").replaceWith(chatLink());
+  isRehearsal().then((isCopy) => byID("rehearsal").hidden = !isCopy, () => {});
 } else {
   poll();
 }

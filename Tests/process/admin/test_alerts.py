@@ -23,6 +23,8 @@ CASES: dict[str, tuple[list[Metrics], str]] = {
     "a cut link, not healed": ([{LINK: 0, "outage": 1}, {}, {}], "LinkDown Outage"),
     "UDP and DNS": ([{UDP: 0}, {DNS: 0}, {}], "PeerUDPBlocked PeerDNSFails"),
     "flapping": ([{'peer_connections_total,peer="other"': "0+5x10"}, {}, {}], "LinkFlaps"),
+    "a lost file": ([{"media_missing_total": "0 0 1+0x8"}, {}, {}], "FilesMissing"),
+    "a clone": ([{"media_deletions_stopped": 1}] * 3, "DeletionsStopped"),
     "stalls": ([{'faults,kind="stalls"': 1}] * 3, "Fault"),
 }
 

@@ -1,11 +1,12 @@
 """Helpers for the tests of object storage and restores."""
 
+import json
 import os
 import pathlib
 import re
 import shutil
 
-from backup import succeed
+from backup import run, succeed
 from checks import poll
 from media import Files, send
 
@@ -31,6 +32,11 @@ async def assert_served(cluster, shared, user="bob", nodes=None):
         for media, data, _ in shared:
             status, _, body = await Files(cluster).asked(number, "GET", f"/v1/media/{media}", user)
             assert (status, body == data) == (200, True), (number, media, body[:200])
+
+
+async def doctor_checks(config):
+    checks = json.loads((await run("doctor", "--config", config, "--json")).stdout)["checks"]
+    return {check["check"]: check for check in checks}
 
 
 async def eventually(what, condition, seconds=60):

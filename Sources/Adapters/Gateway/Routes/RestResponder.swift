@@ -135,6 +135,7 @@ final class RestResponder: Sendable {
             description.allowsFriendInvites = services.accounts.allowsFriendInvites
             description.allowsSelfRename = services.accounts.allowsSelfRename
             description.allowsSelfErase = services.accounts.allowsSelfErase
+            description.isRehearsal = services.cluster.isRehearsal
             description.hasEncryption = Feature.release3.isEnabled(at: services.cluster.featureLevel)
             return .answer(.json(200, RestAnswer.server(description, nodes: nodes)))
         }

@@ -94,6 +94,8 @@ package struct SignOnRenewals: Sendable {
         func result(_ verdict: TokenRenewal.Verdict, renewAt: Timestamp? = nil) -> Attempt {
             Attempt(renewal: TokenRenewal(token: token, verdict: verdict), renewAt: renewAt ?? nextRenewal)
         }
+        // The token may be production's. A provider that rotates tokens would end the session there.
+        if cluster.isRehearsal { return Attempt(renewAt: nextRenewal) }
         guard let earlier = ProviderGrant(opening: token, with: box, now: GatewayClock.wall) else {
             provider.warnOnce(
                 """

@@ -7,9 +7,12 @@ extension ClusterMetadata: BinaryCodable {
         writer.write(tag: Self.version, formation, epoch, featureLevel, nextReplica, nextNumber)
         writer.write(members.values.sorted { $0.node < $1.node }, Array(partitions), losses)
         // Added later: a state without these fields keeps its old bytes.
-        if isRestoring || builtIndexes > 0 || leaderPolicy != LeaderPolicy() {
+        let writesClaims = isRehearsal || !bucketClaims.isEmpty
+        let writesPolicy = writesClaims || leaderPolicy != LeaderPolicy()
+        if isRestoring || builtIndexes > 0 || writesPolicy {
             writer.write(accountKey ?? [], isRestoring, builtIndexes)
-            if leaderPolicy != LeaderPolicy() { writer.write(leaderPolicy) }
+            if writesPolicy { writer.write(leaderPolicy) }
+            if writesClaims { writer.write(isRehearsal, bucketClaims) }
         } else if let accountKey {
             writer.write(accountKey)
         }
@@ -32,6 +35,9 @@ extension ClusterMetadata: BinaryCodable {
         isRestoring = try reader.read()
         builtIndexes = try reader.read()
         if !reader.isAtEnd { leaderPolicy = try reader.read() }
+        if reader.isAtEnd { return }
+        isRehearsal = try reader.read()
+        bucketClaims = try reader.read()
     }
 
     private static let version: UInt8 = 1

@@ -12,6 +12,7 @@ package struct ClusterMetadata: Hashable, Sendable {
     /// Commands that the coordinator proposes at once. Every node applies them in one turn (rule H12).
     package static let commandsPerPlanMax = 32
     package static let accountKeyByteCount = 32
+    package static let bucketClaimsMax = 64
 
     /// `nil` until the cluster is formed.
     package internal(set) var formation: ClusterFormation?
@@ -32,6 +33,10 @@ package struct ClusterMetadata: Hashable, Sendable {
     /// The last generation of the cluster-wide indexes that is complete; zero for none.
     var builtIndexes: UInt64 = 0
     package internal(set) var leaderPolicy = LeaderPolicy()
+    /// `martlet restore --rehearsal` created this cluster. It is set before the partitions are assigned.
+    package internal(set) var isRehearsal = false
+    /// Random numbers, oldest first. The cluster owns its files in the bucket while the bucket names one of them.
+    package internal(set) var bucketClaims: [UInt64] = []
 
     package init() {}
 
@@ -86,6 +91,14 @@ package struct ClusterMetadata: Hashable, Sendable {
             return nil
         case .setHealing(let isHealing):
             leaderPolicy.isHealing = isHealing
+            return nil
+        case .markRehearsal:
+            isRehearsal = true
+            return nil
+        case .claimBucket(let claim, let newest):
+            if bucketClaims.contains(claim) { return nil }
+            guard bucketClaims.last == newest else { return .stale }
+            bucketClaims = Array((bucketClaims + [claim]).suffix(Self.bucketClaimsMax))
             return nil
         case .indexesBuilt(let generation):
             builtIndexes = max(builtIndexes, generation)

@@ -24,6 +24,8 @@ extension MetadataCommand: BinaryCodable {
         case .indexesBuilt(let generation): writer.write(tag: 171, generation)
         case .preferZone(let zone): writer.write(tag: 180, zone)
         case .setHealing(let isHealing): writer.write(tag: 181, isHealing)
+        case .markRehearsal: writer.u8(182)
+        case .claimBucket(let claim, let newest): writer.write(tag: 183, claim, newest)
         }
     }
 
@@ -46,6 +48,8 @@ extension MetadataCommand: BinaryCodable {
         case 171: self = try .indexesBuilt(generation: reader.read())
         case 180: self = try .preferZone(reader.read())
         case 181: self = try .setHealing(reader.read())
+        case 182: self = .markRehearsal
+        case 183: self = try .claimBucket(reader.read(), after: reader.read())
         case let tag: throw .unknown(field: "metadata command", value: UInt64(tag))
         }
     }

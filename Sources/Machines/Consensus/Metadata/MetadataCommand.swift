@@ -37,6 +37,10 @@ package enum MetadataCommand: Hashable, Sendable {
     /// These change the `LeaderPolicy`. From `Feature.release6` on.
     case preferZone(String?)
     case setHealing(Bool)
+    /// Marks the cluster as a test copy, permanently. From `Feature.release6` on.
+    case markRehearsal
+    /// Adds to `bucketClaims`; refused unless the newest claim is still `after`. From `Feature.release6` on.
+    case claimBucket(UInt64, after: UInt64?)
 }
 
 /// What `init` decides for the life of a cluster.

@@ -1,0 +1,45 @@
+/// `GET /media`.
+package struct MediaView: Codable, Hashable, Sendable {
+    /// `owner`, `waiting` or `displaced`; absent without a bucket. Only an owner deletes objects.
+    package var bucket: String?
+    /// The IDs of up to 20 files whose bytes are lost.
+    package var missing: [String] = []
+    /// Why the files could not be checked.
+    package var failure: String?
+
+    package init(bucket: String?) { self.bucket = bucket }
+}
+
+/// One step of the search of `martlet media repair`.
+package struct MediaCheckStep: Codable, Hashable, Sendable {
+    package struct Damage: Codable, Hashable, Sendable {
+        package var mediaID: String
+        /// Of the chunks that are missing, damaged or unreachable.
+        package var hashes: [String]
+
+        package init(mediaID: String, hashes: [String]) {
+            self.mediaID = mediaID
+            self.hashes = hashes
+        }
+
+        private enum CodingKeys: String, CodingKey {
+            case hashes
+            case mediaID = "media_id"
+        }
+    }
+
+    /// Where the next step begins; `nil` at the end.
+    package var nextCursor: String?
+    package var partitionsDone = 0
+    package var partitions: Int
+    package var checked = 0
+    package var damaged: [Damage] = []
+
+    package init(partitions: Int) { self.partitions = partitions }
+
+    private enum CodingKeys: String, CodingKey {
+        case partitions, checked, damaged
+        case nextCursor = "next_cursor"
+        case partitionsDone = "partitions_done"
+    }
+}

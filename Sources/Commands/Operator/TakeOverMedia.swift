@@ -1,0 +1,22 @@
+import ArgumentParser
+import NIOCore
+
+/// `martlet media take-over`.
+struct TakeOverMedia: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "take-over", abstract: "Make this cluster the owner of its files in the bucket.",
+        discussion: """
+            Run this after production was set back to a snapshot. The cluster then deletes the objects of all files that it \
+            does not know, including those uploaded after the snapshot. Never run it on a test copy.
+            """)
+
+    @OptionGroup var options: AdminOptions
+
+    @Flag(help: "Take over even if the previous owner was running in the last five minutes.")
+    var force = false
+
+    func run() async throws {
+        let answer = try await options.post("/media/take-over?force=\(force)", timeout: .minutes(2))
+        print(options.json ? answer : "this cluster owns its files in the bucket")
+    }
+}

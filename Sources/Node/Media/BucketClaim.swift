@@ -1,0 +1,110 @@
+/// Decides whether this node may delete objects, or may be part of a clone. See `docs/adr/0028-bucket-owner.md`.
+///
+/// The owner regularly commits a random claim to group 0 and then writes it to the bucket, so a clone's claims are soon out
+/// of date. A fresh clone still has the current claim. It must wait, and the original renews the claim meanwhile.
+struct BucketClaim {
+    enum Standing: String, Sendable {
+        case owner
+        /// It is not known yet.
+        case waiting
+        /// The bucket has a claim that this cluster never made.
+        case displaced
+    }
+
+    enum Directive: Hashable {
+        /// Commit a claim to group 0.
+        case propose(UInt64, after: UInt64?)
+        /// Write a committed claim to the bucket.
+        case publish(UInt64)
+    }
+
+    /// What the data directory says about the last time that this node was the owner.
+    enum Origin {
+        case unrecorded
+        /// It is the same directory, and the machine has not booted since. So this is no copy.
+        case samePlace
+        case elsewhere
+    }
+
+    struct View {
+        /// The claim in the bucket.
+        var published: UInt64?
+        /// The claims in group 0, oldest first.
+        var committed: [UInt64]
+        var leadsMetadata = true
+        /// False until the feature level allows claims.
+        var canClaim = true
+    }
+
+    static let renewalPeriod = Duration.seconds(60)
+    /// An owner that has not renewed its claim for this long has stopped.
+    static let silence = Duration.seconds(300)
+    /// The leader of group 0 acts first. This is also the time that a replica gets to learn of a new claim.
+    static let lag = Duration.seconds(3)
+    /// Far below the number that group 0 keeps, so that the published claim is never dropped.
+    private static let unpublishedMax = 16
+
+    private(set) var standing = Standing.waiting
+    private var origin: Origin
+    /// Drawn by this process, so only its own cluster can publish it.
+    private var challenge: UInt64?
+    private var isChallengeMet = false
+    private var watched: (claim: UInt64?, since: Duration)?
+    private var unknownSince: Duration?
+    private var unpublishedSince: Duration?
+
+    init(origin: Origin) { self.origin = origin }
+
+    /// Whether the next look should follow soon.
+    var isBusy: Bool { standing == .waiting || unpublishedSince != nil }
+
+    /// An outage may have kept the owner from renewing, so it does not count as silence.
+    mutating func bucketFailed() {
+        if standing != .owner { watched = nil }
+    }
+
+    mutating func look(at view: View, now: Duration, random: UInt64) -> Directive? {
+        let position = view.published.flatMap { view.committed.firstIndex(of: $0) }
+        if view.published != nil, position == nil {
+            sawUnknownClaim(now: now)
+            return nil
+        }
+        unknownSince = nil
+        if watched == nil || watched?.claim != view.published || !view.canClaim {
+            watched = (view.published, now)
+        }
+        let unchanged = now - (watched?.since ?? now)
+        let challengePosition = challenge.flatMap { view.committed.firstIndex(of: $0) }
+        if let position, let challengePosition, challengePosition <= position { isChallengeMet = true }
+        let isFirst = origin == .unrecorded && view.committed.isEmpty
+        if isFirst || isChallengeMet { origin = .samePlace }
+        standing = origin == .samePlace ? .owner : .waiting
+        guard view.canClaim else { return nil }
+
+        let newest = view.committed.last
+        let delay = view.leadsMetadata ? .zero : Self.lag
+        unpublishedSince = newest == view.published ? nil : unpublishedSince ?? now
+        // Silence only permits a write. If that fails, the owner may be silent for the same reason.
+        if standing == .owner || unchanged >= Self.silence, let newest, let unpublishedSince {
+            // Nothing is deleted while the object is missing, and the operator should know if that lasts.
+            if view.published == nil, now - unpublishedSince >= Self.renewalPeriod { standing = .waiting }
+            return now - unpublishedSince >= delay ? .publish(newest) : nil
+        }
+        if !isChallengeMet, challengePosition == nil {
+            if let position, view.committed.count - position > Self.unpublishedMax { return nil }
+            challenge = challenge ?? random
+            return challenge.map { .propose($0, after: newest) }
+        }
+        return standing == .owner && unchanged >= Self.renewalPeriod + delay
+            ? .propose(random, after: newest) : nil
+    }
+
+    private mutating func sawUnknownClaim(now: Duration) {
+        let since = unknownSince ?? now
+        let isLasting = now - since >= Self.lag
+        if isLasting { self = BucketClaim(origin: .elsewhere) }
+        standing = isLasting ? .displaced : .waiting
+        unknownSince = since
+        watched = nil
+    }
+}

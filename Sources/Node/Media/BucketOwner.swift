@@ -1,0 +1,167 @@
+import Admin
+import Codec
+import Consensus
+import Foundation
+import Logging
+import Model
+import NIOConcurrencyHelpers
+import Observability
+import PeerTransport
+import Vocabulary
+
+/// Runs `BucketClaim` against the bucket and group 0, and guards every deletion from the bucket.
+final class BucketOwner: Sendable {
+    private static let tick = Duration.milliseconds(200)
+    private static let busyPause = Duration.seconds(1)
+    private static let idlePause = Duration.seconds(15)
+    private static let takeOverTime = Duration.seconds(10)
+
+    private let bucket: MediaBucket
+    private let keeper: ChunkKeeper
+    private let ports: NodePorts
+    private let place: OwnerPlace
+    private let metrics: NodeMetrics
+    private let machine: NIOLockedValueBox<BucketClaim>
+
+    init(bucket: MediaBucket, keeper: ChunkKeeper, ports: NodePorts, place: OwnerPlace, metrics: NodeMetrics)
+    {
+        self.bucket = bucket
+        self.keeper = keeper
+        self.ports = ports
+        self.place = place
+        self.metrics = metrics
+        machine = NIOLockedValueBox(BucketClaim(origin: place.origin))
+        metrics.bucketDeletionsStopped.set(1)
+    }
+
+    var standing: BucketClaim.Standing { machine.withLockedValue { $0.standing } }
+
+    private var state: NodeState { keeper.state }
+    private var claims: [UInt64] { state.metadata.bucketClaims }
+
+    /// Reads the bucket again, because another copy may have taken over since the last look.
+    func mayDelete() async throws(Refusal) -> Bool {
+        guard standing == .owner else { return false }
+        guard let object = try await bucket.owner() else { return claims.isEmpty }
+        return claims.contains(object.number)
+    }
+
+    func refuseIfDisplaced() throws(AdminRefusal) {
+        guard standing == .displaced else { return }
+        throw .refused(
+            "another copy of this cluster owns the bucket. If this one is production, stop the other one and run "
+                + "'martlet media take-over'")
+    }
+
+    // MARK: Renewing
+
+    func run() async throws {
+        let start = ContinuousClock.now
+        var due = start
+        var seen: [UInt64] = []
+        var reported: BucketClaim.Standing?
+        while true {
+            try await Task.sleep(for: Self.tick)
+            guard state.knowsItsCluster, ports.leaders.leader(of: .metadata) != nil,
+                .now >= due || claims != seen
+            else { continue }
+            seen = claims
+            let isBusy = await look(since: start)
+            due = .now + (isBusy ? Self.busyPause : Self.idlePause)
+            let standing = standing
+            if standing != reported { await report(standing) }
+            reported = standing
+        }
+    }
+
+    /// Returns whether the next look should follow soon.
+    private func look(since start: ContinuousClock.Instant) async -> Bool {
+        do {
+            let published = try await bucket.owner()?.number
+            let view = BucketClaim.View(
+                published: published, committed: claims,
+                leadsMetadata: ports.leaders.leader(of: .metadata) == ports.node,
+                canClaim: Feature.release6.isEnabled(at: state.featureLevel))
+            let directive = machine.withLockedValue {
+                $0.look(at: view, now: .now - start, random: .random(in: 1 ... .max))
+            }
+            switch directive {
+            case .propose(let claim, let newest)?: propose(claim, after: newest)
+            case .publish(let claim)?: try await publish(claim)
+            case nil: return machine.withLockedValue { $0.isBusy }
+            }
+        } catch {
+            machine.withLockedValue { $0.bucketFailed() }
+        }
+        return true
+    }
+
+    private func propose(_ claim: UInt64, after newest: UInt64?) {
+        ports.proposeMetadata(MetadataCommand.claimBucket(claim, after: newest).encoded())
+    }
+
+    private func publish(_ claim: UInt64) async throws(Refusal) {
+        let name = state.metadata.members[ports.node]?.name ?? ""
+        try await bucket.setOwner(
+            OwnerObject(claim: claim, node: name, renewed: Date(), isRehearsal: state.isRehearsal))
+    }
+
+    private func report(_ standing: BucketClaim.Standing) async {
+        if standing != .waiting {
+            _ = try? await keeper.onDisk { [place] in try place.record(isOwner: standing == .owner) }
+        }
+        switch standing {
+        case .owner: keeper.logger.notice("this cluster owns its files in the bucket")
+        case .waiting:
+            keeper.logger.notice("deletions from the bucket wait until this node is known not to be a clone")
+        case .displaced:
+            keeper.logger.error(
+                """
+                deletions from the bucket are stopped, and new files stay on the disks: another copy of this cluster owns \
+                the bucket. If this one is production, stop the other one and run 'martlet media take-over'
+                """)
+        }
+        metrics.bucketDeletionsStopped.set(standing == .owner ? 0 : 1)
+    }
+
+    // MARK: Taking over
+
+    /// - Parameter isForced: even if the owner may still be running.
+    func takeOver(isForced: Bool) async throws {
+        if try await mayDelete() { return }
+        if !isForced, let object = try await bucket.owner() {
+            let age = max(0, Int(-object.renewed.timeIntervalSinceNow))
+            guard .seconds(age) >= BucketClaim.silence else {
+                throw AdminRefusal.refused(
+                    "the bucket's owner was running \(age) s ago, and taking over would delete the files that only it "
+                        + "knows. Stop it and wait five minutes, or pass --force if it has stopped for good")
+            }
+        }
+        guard await FeatureSwitch(state: state, ports: ports).enable(.release6) else {
+            throw AdminRefusal.refused(
+                "some nodes run an older release or are down: upgrade and start them first")
+        }
+        let claim = UInt64.random(in: 1 ... .max)
+        try await retry {
+            if claims.contains(claim) { return true }
+            propose(claim, after: claims.last)
+            return false
+        }
+        try await publish(claim)
+        machine.withLockedValue { $0 = BucketClaim(origin: .samePlace) }
+        // A new claim makes all nodes look at the bucket now.
+        propose(.random(in: 1 ... .max), after: claims.last)
+        try await retry { try await mayDelete() }
+    }
+
+    private func retry(until isDone: () async throws -> Bool) async throws {
+        let deadline = ContinuousClock.now + Self.takeOverTime
+        while try await !isDone() {
+            guard .now < deadline else {
+                throw AdminRefusal.unavailable(
+                    "the take-over was not confirmed; check 'martlet status', and try again")
+            }
+            try await Task.sleep(for: Self.tick)
+        }
+    }
+}

@@ -1,0 +1,24 @@
+import Admin
+import Vocabulary
+
+/// How far a command has come through all files. Its text is a partition, and optionally a colon and a file.
+struct FileCursor {
+    var partition: UInt32
+    /// The last file of the partition that is done.
+    var after: MediaID?
+
+    var text: String { "\(partition)" + (after.map { ":\($0)" } ?? "") }
+}
+
+extension FileCursor {
+    /// - Parameter text: `nil` for the beginning.
+    init(_ text: String?) throws(AdminRefusal) {
+        let parts = (text ?? "0").split(separator: ":").map(String.init)
+        let after = parts.dropFirst().first.flatMap { MediaID($0) }
+        guard let partition = parts.first.flatMap({ UInt32($0) }), parts.count == (after == nil ? 1 : 2)
+        else {
+            throw .invalid("invalid cursor; use next_cursor from the previous step")
+        }
+        self.init(partition: partition, after: after)
+    }
+}

@@ -1,0 +1,63 @@
+import Logging
+import Model
+import NIOConcurrencyHelpers
+import Observability
+import Vocabulary
+
+/// Logs, counts and remembers the files that this node could not read from any copy.
+final class MissingFiles: Sendable {
+    /// Further files are neither remembered nor logged.
+    private static let filesMax = 1_000
+
+    private let keeper: ChunkKeeper
+    private let cluster: NodeClusterAccess
+    private let metrics: NodeMetrics
+    private let files = NIOLockedValueBox<[MediaID: MediaChunk]>([:])
+
+    init(keeper: ChunkKeeper, cluster: NodeClusterAccess, metrics: NodeMetrics) {
+        self.keeper = keeper
+        self.cluster = cluster
+        self.metrics = metrics
+    }
+
+    /// Each with one of its missing chunks. Some may have been repaired or deleted since.
+    var known: [MediaID: MediaChunk] { files.withLockedValue { $0 } }
+
+    func forget(_ file: MediaID) { files.withLockedValue { $0[file] = nil } }
+
+    /// Call this after a failed read. It is no loss if the file was deleted or moved meanwhile, or if a replica is down.
+    func readFailed(_ chunk: MediaChunk, of file: MediaFile) async {
+        if !file.location.isInBucket, await !keeper.isLost(chunk, of: file.id) { return }
+        guard let now = try? await cluster.storedFile(file.id), now.file.location == file.location,
+            now.chunks.contains(chunk)
+        else { return }
+        metrics.mediaNotFound.add()
+        let isNew = files.withLockedValue {
+            $0.count < Self.filesMax && $0.updateValue(chunk, forKey: file.id) == nil
+        }
+        guard isNew else { return }
+        let place = file.location.isInBucket ? "in the bucket" : "on all disks"
+        keeper.logger.error(
+            "a file is missing or damaged \(place); run 'martlet media repair --from BACKUP'",
+            metadata: Logger.Metadata(keyed: [.mediaID: "\(file.id)"]))
+    }
+
+    /// A replica tries again and again to fetch a chunk, so this counts each file once.
+    func fetchFailed(_ chunk: MediaChunk, of file: MediaID) async {
+        guard files.withLockedValue({ $0[file] == nil && $0.count < Self.filesMax }),
+            let stored = try? await cluster.storedFile(file), !stored.file.location.isInBucket
+        else { return }
+        await readFailed(chunk, of: stored.file)
+    }
+}
+
+extension NodeClusterAccess {
+    /// `nil` if there is no such file.
+    func storedFile(_ id: MediaID) async throws(Refusal) -> StoredFile? {
+        switch await perform(.media(.file(id), .read(.find(id, chunk: 0, limit: Int(Int32.max))))) {
+        case .media(.file(let file, let chunks)): return StoredFile(file, chunks: chunks)
+        case .refused(let refusal) where refusal.code == .mediaUnknown: return nil
+        case let result: throw result.failure
+        }
+    }
+}
