@@ -6,7 +6,7 @@ import Model
 import Vocabulary
 
 extension NodeAdmin: ProvisioningSource {
-    /// An import lists this many users or groups at once. In larger clusters, it searches for each.
+    /// An import lists this many users or groups at once, and ten more for each row. In larger clusters, it searches for each.
     private static let importListMax = 20_000
     /// A sync reads this many audit entries of imports.
     private static let importEntriesMax = 500_000
@@ -15,15 +15,24 @@ extension NodeAdmin: ProvisioningSource {
         try upgraded(to: .release4).gateway.provisioner.limits
     }
 
-    func importPeople(_ body: BodyObject, audit: AuditEntry) async throws -> [UInt8] {
+    func importPeople(_ body: BodyObject, audit: AuditEntry, progress: @escaping ImportReporter) async throws
+        -> [UInt8]
+    {
         let isSync = try body.optionalBool("sync") == true
         let provisioner = try upgraded(to: isSync ? .release5 : .release4).gateway.provisioner
         guard let base = clientURL else {
             throw Refusal(.unavailable, "no node accepts clients at the moment")
         }
-        return try await provisioner.importPeople(body, base: base, audit: audit) { kind, text in
-            try await self.all(
-                kind, text: text, max: kind == .audit ? Self.importEntriesMax : Self.importListMax)
+        let rows = (try? body.objects("people", max: .max).count) ?? 0
+        return try await provisioner.importPeople(
+            body, base: base, audit: audit, progress: ImportProgress(progress)
+        ) { kind, text in
+            let max = kind == .audit ? Self.importEntriesMax : Self.importListMax + 10 * rows
+            return try await self.all(kind, text: text, max: max) { item in
+                // A large directory renews so many links each month that they would soon reach the limit.
+                guard case .audit(let entry) = item else { return true }
+                return entry.detail != Provisioner.renewalDetail
+            }
         }
     }
 

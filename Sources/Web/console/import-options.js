@@ -6,6 +6,7 @@
 import { el, facts, isolated, note } from "./dom.js";
 
 const TITLE = "Columns and encoding";
+const NOTES_MAX = 100;
 
 /** @type {Record<string, string>} */
 const FIELDS = {
@@ -16,6 +17,7 @@ const FIELDS = {
   email: "E-mail address",
   groups: "Groups",
   account: "Account",
+  directory_id: "Directory ID",
   enabled: "Enabled",
   disabled: "Disabled",
   status: "Status",
@@ -116,8 +118,9 @@ export function readingReport({ columns, ignored_columns, notes }) {
   return [
     facts(taken),
     ignored_columns.length > 0 && note("Ignored columns: ", isolated(ignored_columns.join(", "))),
-    ...notes.map((/** @type {string} */ text) =>
+    ...notes.slice(0, NOTES_MAX).map((/** @type {string} */ text) =>
       el("p", { className: "notice" }, inConsoleWords(text[0].toUpperCase() + text.slice(1)))
     ),
+    notes.length > NOTES_MAX && note(`And ${notes.length - NOTES_MAX} more notes.`),
   ];
 }

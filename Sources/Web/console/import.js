@@ -4,7 +4,7 @@
 /** @import { Child } from "./dom.js" */
 
 import { isAdministrator } from "./administrator.js";
-import { request } from "./api.js";
+import { postWithProgress, request } from "./api.js";
 import {
   actions,
   button,
@@ -24,12 +24,19 @@ import {
 import { inConsoleWords, readingOptions, readingReport } from "./import-options.js";
 
 /** In base64, an administrator's file must fit into a request of the client port. */
-const FILE_KB_MAX = isAdministrator ? 700 : 2_000;
+const FILE_KB_MAX = isAdministrator ? 700 : 16_000;
+const CHANGES_SHOWN_MAX = 2_000;
+
+/** @param {string} text */
+const capitalized = (text) => text[0].toUpperCase() + text.slice(1);
 
 /** @param {File} file */
 async function base64(file) {
   if (file.size > FILE_KB_MAX * 1_000) {
-    throw new Error(`The file is larger than ${FILE_KB_MAX} KB. Remove the columns that the import does not need.`);
+    throw new Error(
+      `The file is larger than ${FILE_KB_MAX} KB. Remove the columns that the import does not need, ` +
+        "or use the command “martlet user import”.",
+    );
   }
   const bytes = new Uint8Array(await file.arrayBuffer());
   return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
@@ -91,7 +98,11 @@ function summary(outcome) {
 }
 
 /** @param {Json} outcome */
-const changesTable = (outcome) => filledTable(["Name", "Change", "Detail"], changes(outcome), "Nothing changes.");
+function changesTable(outcome) {
+  const all = changes(outcome), more = all.length - CHANGES_SHOWN_MAX;
+  const table = filledTable(["Name", "Change", "Detail"], all.slice(0, CHANGES_SHOWN_MAX), "Nothing changes.");
+  return more > 0 ? el("div", {}, table, note(`And ${more} more changes.`)) : table;
+}
 
 /** @param {Json} outcome */
 function resultView(outcome) {
@@ -105,20 +116,20 @@ function resultView(outcome) {
   return section("Imported", ...summary(outcome), links, changesTable(outcome));
 }
 
-/** @param {Json} outcome @param {(isForced: boolean) => Promise<void>} run */
+/** @param {Json} outcome @param {(isForced: boolean, status: HTMLElement) => Promise<void>} run */
 function planView(outcome, run) {
   const force = el("input", { type: "checkbox", required: true });
   const status = el("div", {}), submit = el("button", { className: "button" }, "Import");
   const warning = outcome.sync?.needs_force && [
-    el("p", { className: "notice" }, "This suspends more than a tenth of the imported people. Is the file complete?"),
-    el("label", { className: "choice" }, force, `Suspend ${people(outcome.sync.suspended.length)}`),
+    el("p", { className: "notice" }, `${capitalized(outcome.sync.force_reason)}. Is the file complete?`),
+    el("label", { className: "choice" }, force, "Yes, make these changes"),
   ];
   const form = el("form", { className: "step" }, ...warning || [], status, actions(submit));
   form.onsubmit = async (event) => {
     event.preventDefault();
     submit.disabled = true;
     status.replaceChildren();
-    await run(force.checked).catch((error) => status.replaceChildren(problem(error)));
+    await run(force.checked, status).catch((error) => status.replaceChildren(problem(error)));
     submit.disabled = false;
   };
   return section("Plan", note("Nothing has changed yet."), ...summary(outcome), changesTable(outcome), form);
@@ -169,12 +180,16 @@ export async function importPage() {
   );
   const controls = el("fieldset", {}, form);
 
-  /** Nothing can be changed while a request is under way. @param {Json} body */
-  async function send(body) {
+  /** Nothing can be changed while a request is under way. @param {Json} body @param {HTMLElement} place For the progress. */
+  async function send(body, place) {
     controls.disabled = true;
     try {
-      return await request("POST", "/users", body);
+      place.replaceChildren(note("Working…"));
+      return await postWithProgress("/users", body, ({ step, done, total }) => {
+        if (total) place.replaceChildren(note(`${capitalized(step)}: ${done} of ${total}`));
+      });
     } finally {
+      place.replaceChildren();
       controls.disabled = false;
     }
   }
@@ -186,9 +201,10 @@ export async function importPage() {
     if (isPlanShown) show(undefined, false);
     try {
       const body = { file: await content(), ...await options.chosen(), sync: sync.checked };
-      const plan = await send({ ...body, dry_run: true });
-      /** @param {boolean} force */
-      const run = async (force) => show(resultView(await send({ ...body, force, plan: plan.sync?.plan })), false);
+      const plan = await send({ ...body, dry_run: true }, status);
+      /** @param {boolean} force @param {HTMLElement} place */
+      const run = async (force, place) =>
+        show(resultView(await send({ ...body, force, plan: plan.sync?.plan }, place)), false);
       show(planView(plan, run), true);
     } catch (error) {
       const text = error instanceof Error ? error.message : String(error);

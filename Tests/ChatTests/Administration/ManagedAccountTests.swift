@@ -50,9 +50,11 @@ import Vocabulary
         rename(ann, to: "Ann Secret")
         rename(bob, to: "Bob")
         cluster.administer(.provision(.setListing(ann, ImportListing().adding([sales]))))
+        cluster.administer(.provision(.setImportRecord(ann, ImportRecord(name: [1]))))
         _ = cluster.call(.account(ann, .erase))
         #expect(entries("user.rename").map { [$0.target, $0.detail] } == [["bob", "Bob"], ["ann", ""]])
         #expect(listing(of: ann) == .admin(.provision(.listing(nil))))
+        #expect(cluster.call(.provision(.importRecord(ann))) == .admin(.provision(.importRecord(nil))))
         #expect(cluster.store(of: ann).pairs(in: Tables.personalAudit(of: ann)).isEmpty)
         #expect(cluster.administer(.provision(.setListing(ann, ImportListing()))) == .noSuchUser)
     }
@@ -118,5 +120,23 @@ import Vocabulary
         }
         #expect(
             GoldenFile("managed-accounts", of: "data format", DataFormat.current).differences(samples) == [])
+    }
+
+    @Test func importRecordsAreGolden() throws {
+        var record = ImportRecord(name: [1])
+        (record.email, record.directoryID, record.directoryIDKind) = ([2], [3], "sid")
+        record.droppedGroups = [sales]
+        let change = AdminChange.provision(.setImportRecord(ann, record))
+        #expect(Operation.admin(.write(change, nil)).feature == .release6)
+        #expect(try AdminChange(decoding: change.encoded()) == change)
+        #expect(cluster.administer(change) == nil)
+        let query = ProvisionQuery.importRecord(ann)
+        let result = try #require(cluster.call(.provision(query)))
+        #expect(try OperationResult(decoding: result.encoded()) == .admin(.provision(.importRecord(record))))
+        let file = GoldenFile("import-records", of: "feature level", Int(Feature.release6.level))
+        #expect(
+            file.differences([
+                ("change", change.encoded()), ("query", query.encoded()), ("result", result.encoded()),
+            ]) == [])
     }
 }

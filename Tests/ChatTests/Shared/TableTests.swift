@@ -30,7 +30,7 @@ struct TableTests {
         .bots: 0xA4, .botRecording: 0xA5, .botBacklog: 0xA6,
         .peopleIndex: 0x26, .indexFeed: 0x27, .indexQueue: 0x28, .indexSources: 0x29, .annotationIndex: 0x2A,
         .restoreStage: 0x3E, .fileCleanups: 0x48,
-        .importListings: 0x3B, .personalAudit: 0x91,
+        .importListings: 0x3B, .importRecords: 0x3C, .personalAudit: 0x91,
     ]
 
     @Test func everyTableKeepsItsByte() {
@@ -55,7 +55,7 @@ struct TableTests {
             }
             counts[owner?.0 ?? "\(table)", default: 0] += 1
         }
-        #expect(counts == ["ann": 43, "club": 36])
+        #expect(counts == ["ann": 44, "club": 36])
     }
 
     @Test func aKeyNamesItsTable() {
@@ -155,6 +155,7 @@ struct TableTests {
         case .audit: Tables.audit(entry)
         case .personalAudit: Tables.personalAudit(of: ann).lower + Tables.audit(entry).dropFirst()
         case .importListings: Tables.importListing(ann)
+        case .importRecords: Tables.importRecord(ann)
         case .reports: Tables.report(report.id)
         case .reportTimes: Tables.indexes(of: report)[0]
         case .reportParties: Tables.indexes(of: report)[1]

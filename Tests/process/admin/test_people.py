@@ -138,7 +138,7 @@ async def test_bad_rows_are_named_and_nobody_is_imported(admin):
         ("name\n\n", "nobody below the headings"),
         (b"PK\x03\x04\x14", "save the sheet as CSV"),
         ("name\nZoë\nJosé\n".encode() + b"Ren\xe9\n", "line 4 has a damaged character"),
-        ("name\n" + "".join(f"P{number}\n" for number in range(2001)), "more than 2000 people"),
+        ("name\n" + "".join(f"P{number}\n" for number in range(100_001)), "more than 100000 people"),
     ]:
         message = await admin.fails("user", "import", admin.file(content))
         assert all(part in message for part in expected), message

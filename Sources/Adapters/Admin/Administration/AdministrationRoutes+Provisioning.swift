@@ -9,7 +9,7 @@ import Vocabulary
 
 /// Importing and exporting people, and setting groups up.
 extension AdministrationRoutes {
-    private static let importBytesMax = 4 << 20
+    private static let importBytesMax = 48 << 20
     private static let membersPerRequestMax = 1_000
     private static let retentionMillisecondsMax: Int64 = 1 << 50
 
@@ -32,15 +32,23 @@ extension AdministrationRoutes {
             allowing: ["people", "file", "dry_run", "sync", "force", "plan"] + ImportFile.options,
             bytesMax: Self.importBytesMax)
         let audit = source.auditEntry("user.import", "", context)
-        guard body.has("file") else {
-            if let option = ImportFile.options.first(where: body.has) { throw body.bad(option, "needs file") }
-            return Self.answer(try await source.importPeople(body, audit: audit))
+        if !body.has("file"), let option = ImportFile.options.first(where: body.has) {
+            throw body.bad(option, "needs file")
         }
         if try body.optionalBool("headings_only") == true {
             return Self.answer(try ImportFile.headings(body))
         }
-        let file = try ImportFile(body)
-        return Self.answer(try file.response(try await source.importPeople(file.request, audit: audit)))
+        let run: ImportStream.Job = { progress in
+            guard body.has("file") else {
+                return try await source.importPeople(body, audit: audit, progress: progress)
+            }
+            let file = try ImportFile(body)
+            return try file.response(
+                try await source.importPeople(file.request, audit: audit, progress: progress))
+        }
+        // The client port sends only whole responses.
+        if try request.flag("progress"), context.actor == nil { return ImportStream.response(run) }
+        return Self.answer(try await run { _, _, _ in })
     }
 
     private func imports(_ context: AdminContext) async throws -> Response {

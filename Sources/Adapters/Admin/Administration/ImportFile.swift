@@ -8,6 +8,8 @@ import Vocabulary
 struct ImportFile {
     /// The fields of a request that say how to read its file.
     static let options = ["columns", "encoding", "headings_only"]
+    /// Less than the command reads, because parsing takes many times as much of the node's memory.
+    private static let bytesMax = 16 << 20
 
     /// The same request with the file's rows.
     let request: BodyObject
@@ -37,7 +39,9 @@ struct ImportFile {
         guard !body.has("people") else { throw body.bad("file", "cannot be combined with people") }
         let text = try body.optionalText("file", bytesMax: .max) ?? ""
         guard let bytes = Base64.decode(text.utf8) else { throw body.bad("file", "must be base64") }
-        guard bytes.count <= PeopleSheet.bytesMax else { throw body.bad("file", "is larger than 2 MiB") }
+        guard bytes.count <= bytesMax else {
+            throw body.bad("file", "is larger than 16 MiB; use 'martlet user import'")
+        }
         do {
             let options = try SheetOptions(
                 columns: try body.texts("columns", max: SheetField.allCases.count),

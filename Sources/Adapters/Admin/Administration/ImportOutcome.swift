@@ -29,6 +29,7 @@ package struct ImportOutcome: Decodable {
         package var plan: String
         package var imported: Int
         package var needs_force: Bool
+        package var force_reason: String?
         package var suspended: [Person]
         package var spared: [Person]
         package var removed: [Removal]

@@ -11,6 +11,7 @@ package struct PeopleSheet {
         var email: String
         var groups: [String]
         var account = ""
+        var directoryID = ""
         /// The name, username and e-mail address as releases up to 0.3 read them, if that differs.
         var earlier: [String: String]?
     }
@@ -21,8 +22,8 @@ package struct PeopleSheet {
         package let reason: String
     }
 
-    package static let bytesMax = 2 << 20
-    static let peopleMax = 2_000
+    package static let bytesMax = 128 << 20
+    static let peopleMax = 100_000
 
     private(set) var people: [Person] = []
     /// Disabled accounts, and entries that are no people. A sync treats them as not listed.
@@ -44,6 +45,10 @@ package struct PeopleSheet {
                 "account": person.account,
             ]
             if !columns[.groups].isEmpty { row["groups"] = person.groups }
+            if !person.directoryID.isEmpty, let place = columns[.directoryID].first {
+                row["directory_id"] = person.directoryID
+                row["directory_id_kind"] = DirectoryIDCell.kind(ofKey: columns.key(place))
+            }
             row["earlier"] = person.earlier
             return row
         }
@@ -80,7 +85,9 @@ package struct PeopleSheet {
             people.append(person)
             rows.append(row)
             if people.count > Self.peopleMax {
-                throw SheetFailure("there are more than \(Self.peopleMax) people; split the file")
+                throw SheetFailure(
+                    "there are more than \(Self.peopleMax) people, which is the limit. Import parts of it, but without --sync, which suspends everybody else"
+                )
             }
         }
         if people.isEmpty {
@@ -89,6 +96,7 @@ package struct PeopleSheet {
         }
         leaveOutShared(.username, \.username, in: rows) { Username($0.withoutHandleSign)?.key ?? $0 }
         leaveOutShared(.email, \.email, in: rows) { $0.lowercased() }
+        leaveOutShared(.directoryID, \.directoryID, in: rows) { $0 }
         // Releases up to 0.3 had no --encoding.
         let guessed =
             options.encoding == nil
@@ -110,7 +118,7 @@ package struct PeopleSheet {
         for (index, row) in rows.enumerated() {
             let text = people[index][keyPath: value]
             guard !text.isEmpty, holders[key(text), default: []].count > 1,
-                let place = columns[field].first(where: { row[$0].hasPrefix(text) }),
+                let place = columns[field].first(where: { field == .directoryID || row[$0].hasPrefix(text) }),
                 columns.isGuessed(place, for: field)
             else { continue }
             people[index][keyPath: value] = ""
@@ -152,7 +160,25 @@ package struct PeopleSheet {
         }
         return Person(
             line: row.line, name: name, username: username(in: row), email: email(in: row),
-            groups: Self.groups(in: cell(.groups, row)), account: cell(.account, row))
+            groups: Self.groups(in: cell(.groups, row)), account: cell(.account, row),
+            directoryID: try directoryID(in: row))
+    }
+
+    private mutating func directoryID(in row: SpreadsheetText.Row) throws(SheetFailure) -> String {
+        guard let place = columns[.directoryID].first, case let cell = row.raw(place), !cell.isEmpty else {
+            return ""
+        }
+        let isRounded = DirectoryIDCell.isRounded(cell)
+        if columns.isGuessed(place, for: .directoryID), isRounded || !DirectoryIDCell.isPlausible(cell) {
+            notes.append("line \(row.line): '\(cell.prefix(80))' is not a directory ID, and is left out")
+            return ""
+        }
+        guard !isRounded else {
+            throw SheetFailure(
+                "line \(row.line) has the ID '\(cell.prefix(80))', which a spreadsheet has rounded; use the original export"
+            )
+        }
+        return DirectoryIDCell.normalized(cell)
     }
 
     private func cell(_ field: SheetField, _ row: SpreadsheetText.Row) -> String {

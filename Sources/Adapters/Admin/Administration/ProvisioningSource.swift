@@ -2,12 +2,15 @@ import ClientProtocol
 import Model
 import Vocabulary
 
+package typealias ImportReporter = @Sendable (_ step: String, _ done: Int, _ total: Int) -> Void
+
 /// Imports, exports and the operator's own groups, implemented by the node.
 package protocol ProvisioningSource: Sendable {
     /// The node's limits. Throws `unavailable` while some member runs a release without these operations.
     func provisioningLimits() throws(Refusal) -> Limits
     /// Returns the JSON response.
-    func importPeople(_ body: BodyObject, audit: AuditEntry) async throws -> [UInt8]
+    func importPeople(_ body: BodyObject, audit: AuditEntry, progress: @escaping ImportReporter) async throws
+        -> [UInt8]
     /// Returns the JSON response with one page.
     func export(_ user: UserID, cursor: String?, audit: AuditEntry) async throws -> [UInt8]
     /// The groups whose other members would lose an imported history with this user.
@@ -27,12 +30,14 @@ package protocol ProvisioningSource: Sendable {
 
 extension AdministrationSource {
     /// All items of a list; `nil` if there are more than `max`.
-    package func all(_ kind: ListKind, text: String, max: Int) async throws(Refusal) -> [ListItem]? {
+    package func all(
+        _ kind: ListKind, text: String, max: Int, where isWanted: (ListItem) -> Bool = { _ in true }
+    ) async throws(Refusal) -> [ListItem]? {
         var items: [ListItem] = []
         var after: [UInt8] = []
         while true {
             let page = try await list(kind, text: text, after: after, limit: ListQuery.limitMax)
-            items += page.rows.map(\.item)
+            items += page.rows.map(\.item).filter(isWanted)
             if items.count > max { return nil }
             guard let frontier = page.frontier else { return items }
             after = frontier

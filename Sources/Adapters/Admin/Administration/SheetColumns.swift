@@ -49,6 +49,7 @@ struct SheetColumns {
         preferFullNames()
         if namesParts, !named.keys.contains(.name) { places[.name] = nil }
         places[.groups] = places[.groups].map { Array($0.prefix(1)) }
+        places[.directoryID] = places[.directoryID].map { Array($0.prefix(1)) }
         guard [.name, .firstName, .lastName].contains(where: { !self[$0].isEmpty }) else {
             throw SheetFailure(
                 "no column is called 'name'; start with a row of headings, such as name,username,email,groups, or "
@@ -76,7 +77,9 @@ struct SheetColumns {
     func isOwn(_ place: Int) -> Bool { SheetField.own[SheetField.letters(heading(place))] != nil }
 
     /// Whether the import chose the column by another system's heading. Its cells must not refuse the file.
-    func isGuessed(_ place: Int, for field: SheetField) -> Bool { !isOwn(place) && !isNamed(field) }
+    func isGuessed(_ place: Int, for field: SheetField) -> Bool {
+        !isOwn(place) && !isNamed(field) && key(place) != "directoryid"
+    }
 
     /// The one column that releases up to 0.3 took for a field.
     func earlierPlace(of field: SheetField) -> Int? {
@@ -122,6 +125,9 @@ struct SheetColumns {
     /// Whether a known heading has its usual meaning among the others.
     private func isMeant(_ place: Int) -> Bool {
         let key = key(place)
+        if SheetField.meaning(of: key)?.field == .directoryID, key != "directoryid" {
+            return DirectoryIDCell.holdsIDs(key: key, cells: table.rows.map { $0.raw(place) })
+        }
         if let companions = Self.companions[key] {
             return !heading(place).contains("/") && companions.contains(where: table.keys.contains)
         }

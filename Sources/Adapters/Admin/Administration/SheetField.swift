@@ -6,6 +6,7 @@ package enum SheetField: String, CaseIterable, Sendable {
     case firstName = "first_name"
     case lastName = "last_name"
     case username, email, groups, account
+    case directoryID = "directory_id"
     /// Yes or no.
     case enabled, disabled
     /// A word such as "Suspended", or Active Directory's flags and classes.
@@ -22,16 +23,16 @@ package enum SheetField: String, CaseIterable, Sendable {
             displayname anzeigename angezeigtername nomàafficher nomaffiché nomdaffichage nombreparamostrar
             nombremostrado nomevisualizzato nomedeexibição nomeparaexibição weergavenaam visningsnamn visningsnavn
             vistnavn näyttönimi nazwawyświetlana wyświetlananazwa zobrazovanéjméno zobrazovanýnázev отображаемоеимя
-            表示名 显示名称 顯示名稱 표시이름 氏名 姓名 \(Self.plainNames) realname employeename person commonname cn
+            表示名 显示名称 顯示名稱 표시이름 氏名 姓名 \(Self.plainNames) realname namefullname employeename person commonname cn
             """
         case .firstName:
             """
-            firstname givenname forename first vorname prénom nombredepila primeironome nomepróprio voornaam förnamn
+            firstname givenname forename first namegivenname vorname prénom nombredepila primeironome nomepróprio voornaam förnamn
             fornavn etunimi imię křestníjméno keresztnév utónév prenume όνομα імя 名 名字
             """
         case .lastName:
             """
-            lastname surname familyname last sn nachname familienname zuname nomdefamille apellidos apellido cognome
+            lastname surname familyname last sn namefamilyname nachname familienname zuname nomdefamille apellidos apellido cognome
             sobrenome apelido achternaam efternamn efternavn etternavn sukunimi nazwisko příjmení priezvisko
             vezetéknév soyadı soyad επώνυμο фамилия прізвище 姓 姓氏 성
             """
@@ -55,6 +56,11 @@ package enum SheetField: String, CaseIterable, Sendable {
             """
         case .groups: "groups group"
         case .account: "account"
+        case .directoryID:
+            """
+            directoryid objectid objektid externaldirectoryobjectid objectguid entryuuid ipauniqueid nsuniqueid oktaid
+            id userid uuid guid objectsid sid employeeid employeenumber personalnummer
+            """
         case .enabled:
             """
             accountenabled enabled isenabled active isactive aktiv aktiviert kontoaktiviert actif activo

@@ -3,6 +3,8 @@ struct SheetTable {
     /// Titles and notes may fill this many rows above the headings.
     private static let titleRowsMax = 20
     private static let columnsMax = 1_000
+    /// Includes the rows that are skipped.
+    private static let rowsMax = 500_000
 
     let headings: SpreadsheetText.Row
     let keys: [String]
@@ -13,20 +15,23 @@ struct SheetTable {
     /// - Parameter named: the headings that the operator has named.
     init(_ text: [Unicode.Scalar], named: [String]) throws(SheetFailure) {
         let named = Set(named.map(SheetField.letters)).subtracting([""])
-        var best: ArraySlice<SpreadsheetText.Row> = []
+        var start: (delimiter: Unicode.Scalar, row: Int) = (",", 0)
         var bestScore = (-1, 0)
-        var openQuote: Int?
         for delimiter in Self.delimiters(of: text) {
-            let parsed = SpreadsheetText.rows(text, delimiter: delimiter)
-            for (index, row) in parsed.rows.prefix(Self.titleRowsMax + 1).enumerated() {
+            let parsed = SpreadsheetText.rows(text, delimiter: delimiter, max: Self.titleRowsMax + 1)
+            for (index, row) in parsed.rows.enumerated() {
                 let known = Self.score(row.cells.prefix(Self.columnsMax), named: named)
                 // In "name;" the semicolon is a delimiter, not punctuation.
                 let score = (known, known > 0 ? min(row.cells.count, 2) : row.cells.count { !$0.isEmpty })
                 guard score > bestScore else { continue }
-                (best, bestScore, openQuote) = (parsed.rows[index...], score, parsed.openQuote)
+                (start, bestScore) = ((delimiter, index), score)
             }
-            if best.isEmpty { openQuote = parsed.openQuote }
         }
+        let (all, openQuote) = SpreadsheetText.rows(text, delimiter: start.delimiter, max: Self.rowsMax + 1)
+        guard all.count <= Self.rowsMax else {
+            throw SheetFailure("there are more than \(Self.rowsMax) rows; export only people")
+        }
+        let best = all[start.row...]
         if let openQuote { throw SheetFailure("line \(openQuote) has a quote that is never closed") }
         let headings = best.first ?? SpreadsheetText.Row(line: 1, cells: [])
         guard headings.cells.dropFirst(Self.columnsMax).allSatisfy(\.isEmpty) else {
@@ -68,6 +73,8 @@ extension SpreadsheetText.Row {
         guard place < cells.count else { return "" }
         return Self.unpacked(cells[place]) ?? cells[place]
     }
+
+    func raw(_ place: Int) -> String { place < cells.count ? cells[place] : "" }
 
     /// csvde writes a value that is not ASCII as `X'4dc3bc6c6c6572'`.
     private static func unpacked(_ cell: String) -> String? {

@@ -69,12 +69,15 @@ enum SpreadsheetText {
     }
 
     /// The rows that are not empty, with cleaned cells. Stops at a quote that is never closed, and returns its line.
-    static func rows(_ text: [Unicode.Scalar], delimiter: Unicode.Scalar) -> (rows: [Row], openQuote: Int?) {
+    static func rows(_ text: [Unicode.Scalar], delimiter: Unicode.Scalar, max: Int) -> (
+        rows: [Row], openQuote: Int?
+    ) {
         var rows: [Row] = []
         var row = Row(line: 1, cells: [])
         var cell = String.UnicodeScalarView()
         var (line, isQuoted, isBlank, wasClosed) = (1, false, true, false)
-        for scalar in text + ["\n"] {
+        for index in 0...text.count {
+            let scalar = index < text.count ? text[index] : "\n"
             if scalar == "\n" { line += 1 }
             let followsQuote = wasClosed
             wasClosed = false
@@ -90,6 +93,7 @@ enum SpreadsheetText {
                 (cell, isBlank) = (String.UnicodeScalarView(), true)
                 guard scalar == "\n" else { continue }
                 if row.cells.contains(where: { !$0.isEmpty }) { rows.append(row) }
+                if rows.count == max { break }
                 row = Row(line: line, cells: [])
             } else {
                 cell.append(scalar)
@@ -101,6 +105,7 @@ enum SpreadsheetText {
 
     /// Composes accents, and removes the spaces that people do not see.
     static func cleaned(_ cell: String) -> String {
+        if cell.utf8.allSatisfy({ (0x21..<0x7F).contains($0) }) { return cell }
         var visible = String.UnicodeScalarView()
         for scalar in cell.unicodeScalars where scalar != "\u{200B}" { visible.append(scalar) }
         let words = String(visible).split(whereSeparator: { " \t\u{A0}\u{202F}".contains($0) })

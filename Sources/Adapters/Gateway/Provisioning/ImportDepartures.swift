@@ -15,12 +15,11 @@ struct ImportDepartures: Sendable {
     /// Tells a sync's suspensions from others, which it never ends.
     static let reason = "Not listed in the import"
 
-    private var leavers: [UserProfile] = []
+    private(set) var leavers: [UserProfile] = []
     /// Unlisted administrators, whom only the operator can suspend.
     private var spared: [UserProfile] = []
     private var removals: [Removal] = []
-    /// The imported people who are not suspended before this sync.
-    private var activeCount = 0
+    private var extent = SyncGuard()
 
     /// It only reads.
     ///
@@ -45,10 +44,14 @@ struct ImportDepartures: Sendable {
                 leavers.append(user.profile)
             }
         }
-        activeCount =
+        extent.active =
             leavers.count + spared.count
             + people.count { imported.contains($0.user) && $0.state != .suspended && !$0.returns }
         removals = try await Self.removals(of: people, cluster)
+        extent.suspended = leavers.count
+        extent.grouped = people.count { $0.state != .suspended && $0.listing?.groups.isEmpty == false }
+        extent.removed = Set(removals.flatMap { $0.people.map(\.user) }).count
+        extent.groups = removals.map { ($0.group.name, $0.group.memberCount, $0.people.count) }
     }
 
     private static func removals(of people: [ImportPlan.Person], _ cluster: RestCluster) async throws
@@ -73,7 +76,8 @@ struct ImportDepartures: Sendable {
     }
 
     /// A short or wrong file must not lock everybody out.
-    private var needsForce: Bool { leavers.count * 10 > activeCount }
+    private var needsForce: Bool { !extent.reasons.isEmpty }
+    private var forceReason: String { "this would " + extent.reasons.joined(separator: ", and ") }
 
     /// Differs if anybody else would be suspended or removed.
     private var digest: String {
@@ -94,18 +98,16 @@ struct ImportDepartures: Sendable {
         guard needsForce, !isForced else { return }
         throw Refusal(
             .forbidden,
-            "this would suspend \(leavers.count) of \(activeCount) imported people, which is more than a tenth; "
-                + "nothing was changed. If the file is complete, repeat this with force (--force) to go ahead",
+            "\(forceReason); nothing was changed. If the file is complete, repeat this with force (--force) to go ahead",
             details: [RefusalDetail("field", .text("force"))])
     }
 
-    func carryOut(_ cluster: RestCluster, audit: AuditEntry) async throws {
-        _ = try await leavers.concurrentMap { person -> Bool in
+    func carryOut(_ cluster: RestCluster, audit: AuditEntry, _ progress: ImportProgress) async throws {
+        try await progress.map("suspending people", leavers) { person in
             let entry = audit.step("user.suspend", person.user.text, Self.reason)
             try await Self.perform(.suspend(person.user, reason: Self.reason), entry, cluster)
-            return true
         }
-        _ = try await removals.concurrentMap { removal -> Bool in
+        try await progress.map("removing people from groups", removals) { removal in
             let (group, users) = (removal.group.group, removal.people.map(\.user))
             // The owner goes last, so that the heir is somebody who stays.
             for user in users.filter({ $0 != removal.owner }) + users.filter({ $0 == removal.owner }) {
@@ -115,7 +117,6 @@ struct ImportDepartures: Sendable {
                 let entry = audit.step("group.remove_member", group.description, user.text)
                 try await Self.perform(.removeMember(group, user), entry, cluster)
             }
-            return true
         }
     }
 
@@ -134,8 +135,9 @@ struct ImportDepartures: Sendable {
         json.key("sync")
         json.beginObject()
         json.field("plan", digest)
-        json.field("imported", activeCount)
+        json.field("imported", extent.active)
         json.field("needs_force", needsForce)
+        if needsForce { json.field("force_reason", forceReason) }
         json.people("suspended", leavers.map { ($0.user, $0.name) })
         json.people("spared", spared.map { ($0.user, $0.name) })
         json.key("removed")

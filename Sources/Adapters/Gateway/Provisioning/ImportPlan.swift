@@ -25,6 +25,10 @@ struct ImportPlan: Sendable {
         /// What earlier imports have stored, and what this one stores.
         var listing: ImportListing?
         var nextListing: ImportListing?
+        var record: ImportRecord?
+        var nextRecord: ImportRecord?
+        /// The index entries that must lead to this account.
+        var aliases: [UserID] = []
         /// The groups of the row.
         var listed: [ImportListing.Group] = []
         var lacksUsername = false
@@ -42,6 +46,8 @@ struct ImportPlan: Sendable {
         /// No row names it: it adds every new person.
         var isOptional = false
         var isEncrypted = false
+        /// A sync has removed all members.
+        var isEmpty = false
         /// Of an existing group. Any member can create a group of any name.
         var creator: UserID?
         /// Those to add. The first one owns a new group.
@@ -50,47 +56,73 @@ struct ImportPlan: Sendable {
         var returning: [UserID] = []
     }
 
+    static let membersPerRequest = 2_000
+
     var people: [Person]
     var groups: [Group]
     /// `nil` unless this is a sync.
     var departures: ImportDepartures?
 
-    func carryOut(_ cluster: RestCluster, usernames: Usernames, audit: AuditEntry) async throws {
+    func carryOut(_ cluster: RestCluster, usernames: Usernames, audit: AuditEntry, _ progress: ImportProgress)
+        async throws
+    {
         do {
-            _ = try await people.concurrentMap { person -> Bool in
-                if person.returns {
-                    let entry = audit.step("user.unsuspend", person.user.text, "listed in the import again")
-                    _ = try await cluster.perform(.admin(.write(.unsuspend(person.user), entry)))
-                }
-                if person.getsLink, let link = person.link {
-                    let change = ProvisionChange.createPerson(
-                        person.user, ProfileChange(name: person.row.name).indexed,
-                        WelcomeOffer(digest: link.secret.digest, expires: link.expires))
-                    let entry = audit.step(
-                        "user.import", person.user.text, person.state == .renewed ? "new link" : "")
-                    _ = try await cluster.perform(.provision(change, audit: entry))
-                }
-                if person.lacksUsername { try await usernames.set(person.row.username, for: person.user) }
-                return true
+            try await progress.map("saving accounts", people) {
+                try await Self.save($0, cluster, usernames, audit)
             }
-            _ = try await groups.concurrentMap { group -> Bool in
-                try await Self.fill(group, cluster, audit)
-                return true
-            }
-            try await departures?.carryOut(cluster, audit: audit)
+            try await progress.map("filling groups", groups) { try await Self.fill($0, cluster, audit) }
+            try await departures?.carryOut(cluster, audit: audit, progress)
             // Last, so that the next run still knows which groups an interrupted one has to follow.
-            _ = try await people.concurrentMap { person -> Bool in
-                guard let next = person.nextListing, next != person.listing else { return false }
+            try await progress.map("saving memberships", people) { person in
+                guard let next = person.nextListing, next != person.listing else { return }
                 // These entries tell a sync who has been imported.
                 let entry =
                     person.listing == nil && !person.getsLink
                     ? audit.step("user.import", person.user.text, "existing account") : nil
                 _ = try await cluster.perform(.provision(.setListing(person.user, next), audit: entry))
-                return true
             }
         } catch var refusal as Refusal {
             refusal.message = "the import was interrupted; run it again to complete it: " + refusal.message
             throw refusal
+        }
+    }
+
+    private static func save(
+        _ person: Person, _ cluster: RestCluster, _ usernames: Usernames, _ audit: AuditEntry
+    ) async throws {
+        // First, so that the next run finds the account. An entry without its account does not count.
+        for alias in person.aliases {
+            let claim = AliasClaim(user: person.user, at: GatewayClock.wall)
+            var current = try await cluster.swap(alias, from: nil, to: claim)
+            if current?.user != person.user {
+                current = try await cluster.swap(alias, from: current, to: claim)
+            }
+            guard current?.user == person.user else {
+                throw Refusal(.unavailable, "another import is running")
+            }
+        }
+        if person.returns {
+            let entry = audit.step("user.unsuspend", person.user.text, "listed in the import again")
+            _ = try await cluster.perform(.admin(.write(.unsuspend(person.user), entry)))
+        }
+        if person.getsLink, let link = person.link {
+            let change = ProvisionChange.createPerson(
+                person.user, ProfileChange(name: person.row.name).indexed,
+                WelcomeOffer(digest: link.secret.digest, expires: link.expires))
+            let entry = audit.step(
+                "user.import", person.user.text, person.state == .renewed ? Provisioner.renewalDetail : "")
+            _ = try await cluster.perform(.provision(change, audit: entry))
+        }
+        if let record = person.nextRecord, record != person.record {
+            _ = try await cluster.perform(.provision(.setImportRecord(person.user, record), audit: nil))
+        }
+        if person.lacksUsername { try await usernames.set(person.row.username, for: person.user) }
+        // If the run stops after a removal, a corrected file must still bring the person back.
+        if var listing = person.listing, let next = person.nextListing {
+            let leaving = next.dropped.filter { !listing.dropped.contains($0) }
+            if leaving.isEmpty { return }
+            listing.dropped += leaving
+            _ = try await cluster.perform(.provision(.setListing(person.user, listing), audit: nil))
         }
     }
 
@@ -102,7 +134,18 @@ struct ImportPlan: Sendable {
             let entry = audit.step("group.create", group.id.description, owner.text)
             _ = try await cluster.perform(.provision(change, audit: entry))
         }
-        for (users, readmits) in [(members, false), (group.returning, true)] where !users.isEmpty {
+        var returning = group.returning
+        if group.isEmpty {
+            // The first one becomes the owner.
+            let all = returning + members
+            let owner = await Succession(cluster: cluster).fittest(
+                in: all.filter { $0 == group.creator } + all)
+            (returning, members) = (all.filter { $0 == owner } + all.filter { $0 != owner }, [])
+        }
+        let additions =
+            members.batches(of: membersPerRequest).map { ($0, false) }
+            + returning.batches(of: membersPerRequest).map { ($0, true) }
+        for (users, readmits) in additions {
             let change = ProvisionChange.addMembers(
                 group.id, users, readmits: readmits, membersMax: cluster.services.limits.groupMembersMax)
             let entry = audit.step("group.add_members", group.id.description, "\(users.count) by import")

@@ -11,7 +11,17 @@ struct ImportRow: Sendable {
         case existing(UserID)
     }
 
-    static let countMax = 2_000
+    /// A person's ID in the directory, which outlasts a change of name or address.
+    struct DirectoryID: Sendable {
+        var kind: String
+        var text: String
+
+        var identity: String { "directory\n\(kind)\n\(text)" }
+        /// True for a generated ID, such as a GUID. A short one may be an employee's or a row's number.
+        var isNeverReused: Bool { text.utf8.count >= 16 && !text.contains("@") }
+    }
+
+    static let countMax = 100_000
     private static let groupsMax = 50
     private static let fieldBytesMax = 65_536
 
@@ -25,6 +35,7 @@ struct ImportRow: Sendable {
     /// False if the file has no such column. A sync then takes the person out of no group.
     var namesGroups = false
     var account: Account?
+    var directoryID: DirectoryID?
     /// What an import made of the same cells when it knew fewer headings.
     var earlier: (name: String, identity: String)?
 
@@ -45,7 +56,7 @@ struct ImportRow: Sendable {
 
     static func identity(email: String) -> String { "email\n" + email.lowercased() }
 
-    private static func identity(name: String) -> String { "name\n" + comparable(name) }
+    static func identity(name: String) -> String { "name\n" + comparable(name) }
 
     /// The same for names that differ only in case and spaces.
     static func comparable(_ name: String) -> String {
@@ -76,6 +87,9 @@ struct ImportRow: Sendable {
                         row.email == nil
                             ? "has the same name as line \(first); give them usernames or e-mail addresses"
                             : "has the same e-mail address as line \(first)")
+                }
+                if let id = row.directoryID, let first = firstLines.updateValue(line, forKey: id.identity) {
+                    throw bad("has the same directory ID as line \(first)")
                 }
                 firstLines[row.identity] = line
                 if let key = row.usernameIdentity { firstLines[key] = line }
@@ -112,6 +126,11 @@ struct ImportRow: Sendable {
             }
             row.account = typed.lowercased() == "new" ? .new : .existing(user)
         }
+        if let id = try text("directory_id", object) {
+            guard id.utf8.count <= 256 else { throw bad("the directory ID has more than 256 bytes") }
+            let kind = try object.optionalText("directory_id_kind", bytesMax: 64) ?? ""
+            row.directoryID = DirectoryID(kind: kind, text: id)
+        }
         row.namesGroups = object.has("groups")
         for typed in try object.texts("groups", max: groupsMax) {
             let group = typed.withoutOuterSpaces
@@ -138,7 +157,7 @@ struct ImportRow: Sendable {
 
 /// Collects what is wrong with an import, so that the operator can correct everything at once.
 struct ImportProblems {
-    private static let shownMax = 20
+    private static let shownMax = 100
     private var found: [(line: Int, reason: String)] = []
 
     mutating func add(_ line: Int, _ reason: String) { found.append((line: line, reason: reason)) }

@@ -9,6 +9,8 @@ package struct Provisioner: Sendable {
     /// All items of one of the operator's lists that match a text; `nil` if there are too many.
     package typealias Lister = @Sendable (ListKind, String) async throws -> [ListItem]?
 
+    /// Marks the audit entry of an import that only renews a link.
+    package static let renewalDetail = "new link"
     private static let exportMilliseconds: UInt64 = 6 * 3_600_000
 
     let cluster: RestCluster
@@ -20,7 +22,9 @@ package struct Provisioner: Sendable {
     /// - Parameters:
     ///   - base: the address of the web chat.
     ///   - audit: the pattern for the audit entries.
-    package func importPeople(_ body: BodyObject, base: String, audit: AuditEntry, list: @escaping Lister)
+    package func importPeople(
+        _ body: BodyObject, base: String, audit: AuditEntry, progress: ImportProgress, list: @escaping Lister
+    )
         async throws -> [UInt8]
     {
         let isDryRun = try body.optionalBool("dry_run") ?? false
@@ -31,10 +35,10 @@ package struct Provisioner: Sendable {
         let rows = try ImportRow.rows(in: body, limits: limits)
         let planner = try await ImportPlanner(
             cluster: cluster, actor: audit.actor, isSync: isSync, list: list)
-        let plan = try await planner.plan(rows)
+        let plan = try await planner.plan(rows, progress)
         if !isDryRun {
             try plan.departures?.check(isForced: isForced, shown: shown)
-            try await plan.carryOut(cluster, usernames: planner.usernames, audit: audit)
+            try await plan.carryOut(cluster, usernames: planner.usernames, audit: audit, progress)
         }
         return plan.json(base: base, isDryRun: isDryRun)
     }

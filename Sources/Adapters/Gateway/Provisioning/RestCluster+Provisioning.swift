@@ -55,30 +55,55 @@ extension RestCluster {
         return listing
     }
 
+    func importRecord(of user: UserID) async throws(Refusal) -> ImportRecord? {
+        guard allows(.release6) else { return nil }
+        let result = try await perform(.provision(ProvisionQuery.importRecord(user)))
+        guard case .admin(.provision(.importRecord(let record))) = result else { throw Self.wrongKind }
+        return record
+    }
+
     func autoJoinGroups() async throws(Refusal) -> [ConversationID] {
         let result = try await perform(.provision(ProvisionQuery.autoJoinGroups))
         guard case .admin(.provision(.groups(let groups))) = result else { return [] }
         return groups
     }
 
+    /// Like `imported`, unless a later import has given the identity to another account.
+    func holder(of identity: String) async throws(Refusal) -> (user: UserID, status: PersonStatus) {
+        let alias = ImportMarks(key: try services.accounts.key()).alias(identity)
+        if allows(.release3), let user = try await claim(to: alias)?.user {
+            let status = try await personStatus(user)
+            if status.profile != nil { return (user, status) }
+        }
+        return try await imported(identity)
+    }
+
     /// The account that an import has made for this identity, or else the free ID that it would get.
     ///
     /// The ID is derived from the identity and the cluster's account key. So nothing has to store an e-mail address, and
     /// concurrent imports make one account.
-    func imported(_ identity: String) async throws(Refusal) -> (user: UserID, status: PersonStatus) {
+    ///
+    /// - Parameter isNew: skips the accounts of people who had the identity before.
+    func imported(_ identity: String, isNew: Bool = false) async throws(Refusal) -> (
+        user: UserID, status: PersonStatus
+    ) {
         let key = try services.accounts.key()
         var generation = 0
         while true {
             let message = Array("martlet import\n\(generation)\n\(identity)".utf8)
             let user = UserID(opaque: HMACSHA256.code(for: message, key: key))
             let status = try await personStatus(user)
-            if status.profile != nil || !status.isTaken { return (user, status) }
+            if status.profile == nil ? !status.isTaken : !isNew { return (user, status) }
             generation += 1
         }
     }
 }
 
 extension Array where Element: Sendable {
+    func batches(of size: Int) -> [[Element]] {
+        stride(from: 0, to: count, by: size).map { Array(self[$0...].prefix(size)) }
+    }
+
     /// Like `map`, with up to 64 calls at a time.
     func concurrentMap<Value: Sendable>(_ transform: @escaping @Sendable (Element) async throws -> Value)
         async throws -> [Value]

@@ -35,7 +35,12 @@ extension SignOnAccounts {
             return link.user
         }
         guard let email = person.verifiedEmail else { return nil }
-        let found = try await cluster.imported(ImportRow.identity(email: email))
-        return found.status.offer == nil ? nil : found.user
+        let identity = ImportRow.identity(email: email)
+        let found = try await cluster.holder(of: identity)
+        guard found.status.offer != nil else { return nil }
+        // The person may have a new address, and somebody else the old one.
+        let current = try await cluster.importRecord(of: found.user)?.email
+        let mark = ImportMarks(key: try cluster.services.accounts.key()).mark(identity)
+        return current == nil || current == mark ? found.user : nil
     }
 }

@@ -52,12 +52,15 @@ final class HTTPPool: Sendable {
     }
 
     /// Reads a whole response of at most 256 MiB.
-    func collect(_ response: HTTPClientResponse, from endpoint: Endpoint) async throws
+    func collect(
+        _ response: HTTPClientResponse, from endpoint: Endpoint, observe: (ByteBuffer) -> Void = { _ in }
+    ) async throws
         -> RESTConnection.Answer
     {
         do {
             var body = ByteBuffer()
             for try await part in response.body {
+                observe(part)
                 body.writeImmutableBuffer(part)
                 guard body.readableBytes <= 256 << 20 else {
                     throw endpoint.failure(cause: .other("the response is larger than 256 MiB"))

@@ -24,20 +24,24 @@ package struct RESTConnection: Sendable {
     }
 
     /// Makes one request and waits for its whole answer.
+    ///
+    /// - Parameter observe: sees each part of the body as it arrives.
     package func call(
-        _ method: HTTPMethod, _ path: String, token: String? = nil, json: String? = nil
+        _ method: HTTPMethod, _ path: String, token: String? = nil, json: String? = nil,
+        observe: (ByteBuffer) -> Void = { _ in }
     ) async throws -> Answer {
         try await call(
             method, path, token: token, headers: json == nil ? [:] : ["Content-Type": "application/json"],
-            body: json.map { ByteBuffer(string: $0) })
+            body: json.map { ByteBuffer(string: $0) }, observe: observe)
     }
 
     package func call(
-        _ method: HTTPMethod, _ path: String, token: String?, headers: HTTPHeaders, body: ByteBuffer?
+        _ method: HTTPMethod, _ path: String, token: String?, headers: HTTPHeaders, body: ByteBuffer?,
+        observe: (ByteBuffer) -> Void = { _ in }
     ) async throws -> Answer {
         let response = try await pool.start(
             method, path, at: endpoint, token: token, headers: headers, body: body)
-        return try await pool.collect(response, from: endpoint)
+        return try await pool.collect(response, from: endpoint, observe: observe)
     }
 
     package func close() { pool.close() }

@@ -2,7 +2,6 @@ import Admin
 import ArgumentParser
 import CommandKit
 import Foundation
-import NIOHTTP1
 import NodeConfig
 
 struct ImportPeople: AsyncParsableCommand {
@@ -16,7 +15,8 @@ struct ImportPeople: AsyncParsableCommand {
             user's ID, or 'new'.
 
             Exports of directories and address books work unchanged. The command says which column it took for what. \
-            It skips disabled accounts, so --sync suspends them.
+            It skips disabled accounts, so --sync suspends them. Include the directory's ID, such as objectGUID: it \
+            recognises people whose name or address changes.
 
             With --sync, the file must list everybody. It prints the plan first, and on a terminal asks before it acts.
             """)
@@ -37,7 +37,7 @@ struct ImportPeople: AsyncParsableCommand {
     var dryRun = false
     @Flag(help: "Also suspend imported people who are no longer listed, and follow changed groups.")
     var sync = false
-    @Flag(help: "Let --sync suspend more than a tenth of the imported people.")
+    @Flag(help: "Let --sync suspend or remove more than a tenth of the people, or most of a group.")
     var force = false
     @Flag(help: "Do not ask.")
     var yes = false
@@ -66,7 +66,7 @@ struct ImportPeople: AsyncParsableCommand {
         let skipped = sheet.skipped.isEmpty ? "" : "; \(sheet.skipped.count) skipped"
         Self.note((dryRun ? "dry run, nothing was changed: " : "") + Self.summary(outcome) + skipped)
         if dryRun, outcome.sync?.needs_force == true {
-            Self.note("That is more than a tenth, and needs --force.")
+            Self.note("That needs --force: \(outcome.sync?.force_reason ?? "it is more than a tenth").")
         }
         if outcome.people.contains(where: { $0.url != nil }) {
             Self.note("Each link signs in once, within 30 days. Give it only to its owner.")
@@ -93,7 +93,7 @@ struct ImportPeople: AsyncParsableCommand {
 
     private func send(_ fields: [String: Any]) async throws -> String {
         do {
-            return try await options.send(.POST, "/users", fields)
+            return try await options.sendImport(fields)
         } catch var failure as CommandFailure {
             failure.description = failure.description.split(separator: "\n").map { String($0).printable }
                 .joined(separator: "\n")
@@ -110,7 +110,8 @@ struct ImportPeople: AsyncParsableCommand {
             bytes += part
             guard bytes.count <= PeopleSheet.bytesMax else {
                 throw CommandFailure(
-                    .failed, "\(file) is larger than 2 MiB; split it, or remove other columns")
+                    .failed,
+                    "\(file) is larger than 128 MiB; remove the columns that the import does not need")
             }
         }
         do throws(SheetFailure) {
@@ -171,6 +172,8 @@ struct ImportPeople: AsyncParsableCommand {
         var summary = "\(created) new, \(outcome.people.count - created) already here"
         if renewed > 0 { summary += " (\(renewed) with a new link)" }
         if let plan = outcome.sync { summary += "; \(plan.suspended.count) of \(plan.imported) suspended" }
+        let removed = Set(outcome.sync?.removed.flatMap { $0.people.map(\.user_id) } ?? []).count
+        if removed > 0 { summary += "; \(removed) removed from groups" }
         return summary
     }
 

@@ -8,6 +8,7 @@ extension ProvisionQuery: BinaryCodable {
         case .group(let group, let candidates): writer.write(tag: 2, group, candidates)
         case .autoJoinGroups: writer.write(tag: 3)
         case .listing(let user): writer.write(tag: 31, user)
+        case .importRecord(let user): writer.write(tag: 32, user)
         }
     }
 
@@ -17,6 +18,7 @@ extension ProvisionQuery: BinaryCodable {
         case 2: self = try .group(reader.read(), candidates: reader.read())
         case 3: self = .autoJoinGroups
         case 31: self = try .listing(reader.read())
+        case 32: self = try .importRecord(reader.read())
         case let tag: throw .unknown(field: "provision query", value: UInt64(tag))
         }
     }
@@ -37,6 +39,7 @@ extension ProvisionChange: BinaryCodable {
         case .createNewcomer(let user, let change): writer.write(tag: 7, user, change)
         case .joined(let user): writer.write(tag: 8, user)
         case .setListing(let user, let listing): writer.write(tag: 31, user, listing)
+        case .setImportRecord(let user, let record): writer.write(tag: 32, user, record)
         }
     }
 
@@ -56,6 +59,7 @@ extension ProvisionChange: BinaryCodable {
         case 7: self = try .createNewcomer(reader.read(), reader.read())
         case 8: self = try .joined(reader.read())
         case 31: self = try .setListing(reader.read(), reader.read())
+        case 32: self = try .setImportRecord(reader.read(), reader.read())
         case let tag: throw .unknown(field: "provision change", value: UInt64(tag))
         }
     }
@@ -68,6 +72,7 @@ extension ProvisionResult: BinaryCodable {
         case .group(let group): writer.write(tag: 2, group)
         case .groups(let groups): writer.write(tag: 3, groups)
         case .listing(let listing): writer.write(tag: 31, listing)
+        case .importRecord(let record): writer.write(tag: 32, record)
         }
     }
 
@@ -77,6 +82,7 @@ extension ProvisionResult: BinaryCodable {
         case 2: self = try .group(reader.read())
         case 3: self = try .groups(reader.read())
         case 31: self = try .listing(reader.read(ImportListing?.self))
+        case 32: self = try .importRecord(reader.read(ImportRecord?.self))
         case let tag: throw .unknown(field: "provision result", value: UInt64(tag))
         }
     }

@@ -11,6 +11,8 @@ package enum ProvisionQuery: Hashable, Sendable {
     case autoJoinGroups
     /// Every node must support `Feature.release5`.
     case listing(UserID)
+    /// Every node must support `Feature.release6`.
+    case importRecord(UserID)
 }
 
 /// Needs `Feature.release4`.
@@ -33,6 +35,8 @@ package enum ProvisionChange: Hashable, Sendable {
     case joined(UserID)
     /// Needs `Feature.release5`.
     case setListing(UserID, ImportListing)
+    /// Needs `Feature.release6`.
+    case setImportRecord(UserID, ImportRecord)
 
     package static let autoJoinGroupsMax = 32
 }
@@ -43,6 +47,7 @@ package enum ProvisionResult: Hashable, Sendable {
     case groups([ConversationID])
     /// `nil` unless an import has stored one.
     case listing(ImportListing?)
+    case importRecord(ImportRecord?)
 }
 
 /// What the cluster stores of an imported person's sign-in link.

@@ -11,6 +11,8 @@ extension ChatReader {
         case .autoJoinGroups: return .admin(.provision(.groups(view.autoJoinGroups())))
         case .listing(let id):
             return .admin(.provision(.listing(view.record(Tables.importListing(id), ImportListing.self))))
+        case .importRecord(let id):
+            return .admin(.provision(.importRecord(view.record(Tables.importRecord(id), ImportRecord.self))))
         }
     }
 

@@ -47,6 +47,10 @@ extension StateTransaction {
             guard user(id)?.isActive == true else { return .refused(.noSuchUser) }
             set(Tables.importListing(id), listing.encoded())
             return .admin(.ok)
+        case .setImportRecord(let id, let record):
+            guard user(id)?.isActive == true else { return .refused(.noSuchUser) }
+            set(Tables.importRecord(id), record.encoded())
+            return .admin(.ok)
         case .joined(let id):
             removeNewcomer(id)
             return .admin(.ok)
@@ -63,6 +67,7 @@ extension StateTransaction {
     /// Like `removeNewcomer`, it writes nothing for a person without one.
     mutating func removeImportListing(of id: UserID) {
         if value(of: Tables.importListing(id)) != nil { remove(Tables.importListing(id)) }
+        if value(of: Tables.importRecord(id)) != nil { remove(Tables.importRecord(id)) }
     }
 
     private mutating func createPerson(

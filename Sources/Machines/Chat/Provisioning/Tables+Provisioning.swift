@@ -7,6 +7,7 @@ extension Tables {
     static func groupRetention(_ group: ConversationID) -> [UInt8] { key(.groupRetentions, group) }
     static func newcomer(_ user: UserID) -> [UInt8] { key(.newcomers, user.text) }
     static func importListing(_ user: UserID) -> [UInt8] { key(.importListings, user.text) }
+    static func importRecord(_ user: UserID) -> [UInt8] { key(.importRecords, user.text) }
 }
 
 extension StateView {

@@ -46,6 +46,7 @@ extension Operation {
             .admin(.write(.provision(.setListing), _)):
             .release5
         case .admin(.write(.bot, _)): .release5
+        case .admin(.write(.provision(.setImportRecord), _)): .release6
         case .admin(.write(.provision, _)): .release4
         case .admin(.write(.account(_, .eraseKeepingImports), _)): .release5
         case .admin(let request): request.isWrite ? .release3 : .base

@@ -102,6 +102,8 @@ extension Tables {
         case newcomers = 0x3A
         /// user -> `ImportListing`
         case importListings = 0x3B
+        /// user -> `ImportRecord`
+        case importRecords = 0x3C
         /// nothing -> `RestoreStage`, if the partition was restored through its log
         case restoreStage = 0x3E
         /// nothing -> the number of the latest restore

@@ -46,7 +46,7 @@ extension Tables {
         case .leaderships, .restore, .fileRevision, .fileReleases, .aliases, .botNames, .eventRecording,
             .botRecording:
             return .partition
-        case .importListings, .personalAudit: return userOwner(rest.prefix { $0 != 0 })
+        case .importListings, .importRecords, .personalAudit: return userOwner(rest.prefix { $0 != 0 })
         case .audit: return rest.count > 16 ? userOwner(rest.dropFirst(16)) : .firstPartition
         case .autoJoins: return .firstPartition
         case .peopleIndex, .indexFeed, .indexQueue, .indexSources, .annotationIndex, .restoreStage,

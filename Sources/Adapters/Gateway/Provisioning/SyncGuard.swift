@@ -1,0 +1,31 @@
+/// Decides whether a sync takes away so much that its file is probably incomplete.
+struct SyncGuard {
+    /// The imported people who are not suspended before the sync, and how many of them it suspends.
+    var active = 0
+    var suspended = 0
+    /// Those of them whom imports have given a group, and how many of them lose one.
+    var grouped = 0
+    var removed = 0
+    var groups: [(name: String, members: Int, removed: Int)] = []
+
+    /// Each continues "this would". Empty unless the sync needs force.
+    var reasons: [String] {
+        var reasons: [String] = []
+        if suspended * 10 > active {
+            reasons.append("suspend \(suspended) of \(active) imported people, which is more than a tenth")
+        }
+        // In a small organisation, one person who changes teams is more than a tenth.
+        if removed > 1, removed * 10 > grouped {
+            reasons.append("remove \(removed) of \(grouped) people from groups, which is more than a tenth")
+        } else if let group = groups.first(where: { Self.isMost($0.removed, of: $0.members) }) {
+            reasons.append(
+                "remove \(group.removed) of \(group.members) members from the group '\(group.name)'")
+        }
+        return reasons
+    }
+
+    /// In a large organisation, a whole team is less than a tenth.
+    private static func isMost(_ removed: Int, of members: Int) -> Bool {
+        removed > 1 && removed == members || removed >= 5 && removed * 2 > members
+    }
+}

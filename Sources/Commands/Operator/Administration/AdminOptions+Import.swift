@@ -1,0 +1,57 @@
+import Admin
+import CommandKit
+import Foundation
+import MartletClient
+import NIOCore
+import NIOHTTP1
+import NodeConfig
+
+extension AdminOptions {
+    /// Runs an import, and prints its progress. Returns the JSON text of the result.
+    func sendImport(_ fields: [String: Any]) async throws -> String {
+        let body = String(decoding: try JSONSerialization.data(withJSONObject: fields), as: UTF8.self)
+        // A node would refuse a request without the secret before it has read the large body.
+        let (endpoint, token) = (try endpoint(), try await secret())
+        var reader = ImportStreamReader()
+        var answer: RESTConnection.Answer
+        do {
+            let connection = try await RESTConnection.connect(to: endpoint, timeout: .seconds(120))
+            defer { connection.close() }
+            answer = try await connection.call(.POST, "/users?progress=1", token: token, json: body) {
+                reader.take($0)
+            }
+        } catch {
+            throw CommandFailure(
+                .unavailable, "the import was interrupted; run it again to complete it: \(error)")
+        }
+        // Earlier releases send only the result.
+        if let status = reader.status {
+            answer.status = status
+            answer.body.moveReaderIndex(forwardBy: reader.byteCount)
+        }
+        guard answer.status == 200 else { throw Self.failure(answer, from: endpoint) }
+        return answer.text
+    }
+}
+
+/// Reads the lines of an `ImportStream` up to the status.
+private struct ImportStreamReader {
+    private(set) var status: Int?
+    private(set) var byteCount = 0
+    private var pending: [UInt8] = []
+    private var nextReport = ContinuousClock.now
+
+    mutating func take(_ part: ByteBuffer) {
+        for byte in part.readableBytesView {
+            if status != nil { return }
+            byteCount += 1
+            pending.append(byte)
+            guard byte == UInt8(ascii: "\n") else { continue }
+            let line = try? JSONDecoder().decode(ImportStream.Line.self, from: Data(pending))
+            (status, pending) = (line?.status, [])
+            guard let progress = line?.progress, progress.total > 0, .now >= nextReport else { continue }
+            nextReport = .now + .seconds(2.5)
+            StandardStream.error.write("\(progress.step.printable): \(progress.done) of \(progress.total)\n")
+        }
+    }
+}
