@@ -1,3 +1,4 @@
+import Foundation
 import Testing
 
 @testable import NodeConfig
@@ -30,6 +31,8 @@ struct MediaSectionTests {
         ("media.s3.endpoint", "s3.example.org", "is not an http"),
         ("media.s3.endpoint", "https://me:hidden@example.org", "is not an http"),
         ("media.s3.endpoint", "http://example.org", "must use https"),
+        ("media.s3.endpoint", "https://example.org/files/", "remove '/files'"),
+        ("media.s3.endpoint", "https://files.s3.us-west-004.backblazeb2.com", "remove 'files.'"),
         ("media.s3.region", "eu west", "region"),
         ("media.s3.addressing", "dns", "auto, path, virtual"),
     ])
@@ -53,5 +56,39 @@ struct MediaSectionTests {
         #expect(settings.credentials == BucketCredentials(accessKey: "k", secretKey: "s").map { .fixed($0) })
         environment["AWS_SECRET_ACCESS_KEY"] = nil
         #expect(throws: FileFailure.self) { try BucketSettings(name: "files", environment: environment) }
+    }
+
+    private func endpoint(config: String) throws -> String {
+        let path = NSTemporaryDirectory() + "config-\(UUID())"
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        try ("[default]\nendpoint_url = http://all\n" + config).write(
+            toFile: path, atomically: true, encoding: .utf8)
+        let environment = ["AWS_CONFIG_FILE": path, "AWS_ACCESS_KEY_ID": "k", "AWS_SECRET_ACCESS_KEY": "s"]
+        return try BucketSettings(name: "files", environment: environment).endpoint
+    }
+
+    @Test(arguments: [
+        (
+            "services = b\n[services b]\ns3 =\n  endpoint_url = http://s3\nsts =\n  endpoint_url = http://no",
+            "s3"
+        ),
+        ("services: b\r\n[services  \"b\"]\r\ns3=\r\n# pasted\r\nendpoint_url=http://s3", "s3"),
+        ("services = b\n[services b]\nsts =\n  endpoint_url = http://no", "all"),
+        ("[services unused]\ns3 =\n  endpoint_url = http://no", "all"),
+        ("sts =\n  endpoint_url = http://no", "all"),
+        ("s3 =\n  endpoint_url = http://files", "files"),
+    ])
+    func onlyTheEndpointForS3IsTaken(config: String, host: String) throws {
+        #expect(try endpoint(config: config) == "http://" + host)
+    }
+
+    @Test(arguments: [
+        ("services = b", "no section [services b]"),
+        ("services = b\n[services b]\nendpoint_url = http://s3", "needs a line 's3 ='"),
+        ("services = b\n[services b]\ns3 =\n endpoint_url = http://s3/files", "ends with the bucket's name"),
+    ])
+    func aWrongServicesSectionIsRefused(config: String, expected: String) {
+        let failure = #expect(throws: FileFailure.self) { try endpoint(config: config) }
+        #expect(failure?.description.contains(expected) == true)
     }
 }

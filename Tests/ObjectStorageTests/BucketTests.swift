@@ -13,16 +13,27 @@ struct BucketTests {
 
         init(_ responses: [BucketResponse]) { self.responses = Mutex(responses) }
 
-        func send(_ request: BucketRequest, timeout: Duration) -> BucketResponse {
+        let clock = Mutex(ContinuousClock.now)
+        var now: ContinuousClock.Instant { clock.withLock { $0 } }
+
+        func send(_ request: BucketRequest, timeout: Duration) throws(BucketFailure) -> BucketResponse {
             requests.withLock { $0.append(request) }
-            return responses.withLock { $0.count > 1 ? $0.removeFirst() : $0[0] }
+            let response = responses.withLock { $0.count > 1 ? $0.removeFirst() : $0[0] }
+            if response.status == BucketTests.silence.status { clock.withLock { $0 += timeout } }
+            guard response.status >= 200 else { throw BucketFailure(.unavailable, "no response") }
+            return response
         }
 
-        func pause(_ duration: Duration) { pauses.withLock { $0.append(duration) } }
+        func pause(_ duration: Duration) {
+            pauses.withLock { $0.append(duration) }
+            clock.withLock { $0 += duration }
+        }
 
         var count: Int { requests.withLock { $0.count } }
     }
 
+    private static let silence = BucketResponse(status: 0)
+    private static let reset = BucketResponse(status: 1)
     private static let stored = BucketResponse(status: 200, headers: ["etag": "x"])
 
     private static func error(
@@ -83,8 +94,7 @@ struct BucketTests {
         (error(403, "SignatureDoesNotMatch"), .denied, 1),
         (error(301, "PermanentRedirect", "", ["x-amz-bucket-region": "eu-west-1"]), .invalid, 1),
         (error(501, "NotImplemented"), .invalid, 1),
-        (error(400, "RequestTimeout"), .unavailable, 4),
-        (BucketResponse(status: 502, body: Array("<html>".utf8)), .unavailable, 4),
+        (error(403, "AccessDenied", "Transaction cap exceeded"), .denied, 1),
     ])
     func failuresHaveKinds(response: BucketResponse, kind: BucketFailure.Kind, attempts: Int) async {
         let script = Script([response])
@@ -131,5 +141,32 @@ struct BucketTests {
         #expect(
             last.headers["authorization"]?.contains("Credential=new/") == true
                 && last.headers["x-amz-security-token"] == "t")
+    }
+
+    @Test(arguments: [
+        error(503, "ServiceUnavailable"), error(400, "RequestTimeout"), error(200, "InternalError"),
+        error(429, "QuotaExceeded", "Request quota exceeded"), error(503, "SlowDown", "Over the rate quota"),
+        BucketResponse(status: 502, body: Array("<html>".utf8)), silence, reset,
+    ])
+    func transientFailuresUseTheBudgetOnNewConnections(response: BucketResponse) async throws {
+        for (patience, seconds) in [(Bucket.Patience.short, 15), (.long, 120)] {
+            let script = Script([response])
+            let patient = try Bucket(bucket(script).settings, patience: patience, transport: script)
+            let start = script.now
+            let failure = await #expect(throws: BucketFailure.self) { try await patient.put("a", [1]) }
+            #expect(failure?.kind == .unavailable && (2..<60).contains(script.count))
+            #expect((Duration.seconds(seconds - 1)...Duration.seconds(seconds)).contains(script.now - start))
+            let fresh = script.requests.withLock { $0.map(\.needsNewConnection) }
+            #expect(fresh == [false] + Array(repeating: true, count: script.count - 1))
+        }
+    }
+
+    @Test func versioningIsFoundWithoutPermissionToAsk() async throws {
+        for (version, expected) in [("4_z27", Bucket.Versioning.enabled), ("null", .off)] {
+            let object = BucketResponse(status: 200, headers: ["x-amz-version-id": version])
+            #expect(
+                try await bucket(Script([Self.error(403, "AccessDenied"), object])).versioning(judgingBy: "a")
+                    == expected)
+        }
     }
 }

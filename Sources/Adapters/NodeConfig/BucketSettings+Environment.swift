@@ -7,25 +7,64 @@ extension BucketSettings {
         let home = (variables["HOME"] ?? NSHomeDirectory()) + "/.aws"
         let profile = variables["AWS_PROFILE"] ?? "default"
         let configFile = variables["AWS_CONFIG_FILE"] ?? home + "/config"
-        let config = (try? ProfileFile(path: configFile))?[profile]?.filter { !$0.value.isEmpty } ?? [:]
+        var file = ProfileFile("")
+        let variable = ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"].first { variables[$0] != nil }
+        do throws(FileFailure) { file = try ProfileFile(path: Self.absolute(configFile)) } catch {
+            // The file may name another service, whose requests must not go to Amazon.
+            if variable == nil, variables["AWS_CONFIG_FILE"] != nil,
+                FileManager.default.fileExists(atPath: configFile), configFile != "/dev/null"
+            {
+                throw FileFailure(description: "\(configFile): \(error)")
+            }
+        }
+        let config = file[profile]?.filter { !$0.value.isEmpty } ?? [:]
 
         let region =
-            variables["AWS_REGION"] ?? variables["AWS_DEFAULT_REGION"] ?? config["region"]
+            variables["AWS_REGION"] ?? variables["AWS_DEFAULT_REGION"] ?? config["s3.region"] ?? config[
+                "region"]
             ?? Self.defaultRegion
         guard Self.isRegion(region) else {
             throw FileFailure(description: "AWS_REGION is not the name of a region")
         }
-        let url = variables["AWS_ENDPOINT_URL_S3"] ?? variables["AWS_ENDPOINT_URL"] ?? config["endpoint_url"]
+        var url = variable.flatMap { variables[$0] }
+        if url == nil { url = try Self.endpointURL(of: config, in: file, path: configFile) }
+        let origin = variable ?? "endpoint_url in \(configFile)"
         let endpoint = url.flatMap(Self.endpoint)
         guard url == nil || endpoint != nil else {
-            throw FileFailure(description: "AWS_ENDPOINT_URL is not \(Self.endpointSyntax)")
+            throw FileFailure(description: "\(origin) is not \(Self.endpointSyntax)")
+        }
+        if let endpoint, let problem = Self.problem(ofEndpoint: endpoint, bucket: name) {
+            throw FileFailure(description: "\(origin) \(problem)")
         }
         let files = [variables["AWS_SHARED_CREDENTIALS_FILE"] ?? home + "/credentials", configFile]
         self.init(
             endpoint: endpoint, name: name, region: region,
             credentials: try Self.credentials(variables, files: files, profile: profile))
-        addressing = config["addressing_style"].flatMap(Addressing.init) ?? .auto
+        addressing =
+            (config["s3.addressing_style"] ?? config["addressing_style"]).flatMap(Addressing.init) ?? .auto
         caFile = (variables["AWS_CA_BUNDLE"] ?? config["ca_bundle"]).map(Self.absolute)
+    }
+
+    /// The endpoint for S3 overrides the profile's endpoint for all services.
+    private static func endpointURL(of profile: [String: String], in file: ProfileFile, path: String)
+        throws(FileFailure) -> String?
+    {
+        if let name = profile["services"] {
+            guard let services = file["services " + name] else {
+                throw FileFailure(
+                    description:
+                        "\(path) has no section [services \(name)]; add it, or correct 'services' in the profile"
+                )
+            }
+            if let url = services["s3.endpoint_url"] { return url }
+            guard services["endpoint_url"] == nil, services["s3", default: ""].isEmpty else {
+                throw FileFailure(
+                    description:
+                        "[services \(name)] in \(path) needs a line 's3 =', with 'endpoint_url = URL' indented below it"
+                )
+            }
+        }
+        return profile["s3api.endpoint_url"] ?? profile["s3.endpoint_url"] ?? profile["endpoint_url"]
     }
 
     private static func credentials(

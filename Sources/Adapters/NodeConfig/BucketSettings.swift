@@ -55,6 +55,27 @@ package struct BucketSettings: Hashable, Codable, Sendable {
         while text.hasSuffix("/") { text.removeLast() }
         return WebAddress(text) != nil && !text.contains(where: "?#".contains) ? text : nil
     }
+
+    /// Services show a bucket's own URL, which is easily taken for the endpoint. Uploads to it would succeed, but under
+    /// keys that no list finds.
+    static func problem(ofEndpoint endpoint: String, bucket: String) -> String? {
+        let parts = endpoint.lowercased().split(separator: "/").dropFirst().map(String.init)
+        let name = bucket.lowercased()
+        if parts.count > 1, parts.last == name {
+            return "ends with the bucket's name, which Martlet adds itself; remove '/\(bucket)'. "
+                + "If the bucket already has a folder '\(bucket)/', move its contents to the top"
+        }
+        // On other domains, the service's own host may be named like the bucket.
+        let domains = [
+            ".amazonaws.com", ".amazonaws.com.cn", ".backblazeb2.com", ".r2.cloudflarestorage.com",
+            ".digitaloceanspaces.com", ".wasabisys.com",
+        ]
+        guard let host = parts.first?.prefix(while: { $0 != ":" }), host.hasPrefix(name + "."),
+            !host.contains(".vpce."), !host.contains(".elb."),
+            domains.contains(where: { host.dropFirst(name.count + 1).hasSuffix($0) })
+        else { return nil }
+        return "begins with the bucket's name, which Martlet adds itself; remove '\(bucket).'"
+    }
 }
 
 package struct BucketCredentials: Hashable, Codable, Sendable, CustomStringConvertible {

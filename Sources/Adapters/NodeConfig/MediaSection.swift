@@ -31,7 +31,7 @@ package struct MediaSection: Hashable, Sendable {
             return nil
         }
         bucket = BucketSettings(
-            endpoint: Self.endpoint(&reader), name: name, region: region,
+            endpoint: Self.endpoint(&reader, bucket: name), name: name, region: region,
             credentials: .file(path: file, profile: reader.text("media.s3.profile") ?? "default"))
         bucket.addressing = reader.choice("media.s3.addressing") ?? .auto
         bucket.caFile = reader.path("media.s3.ca_file")
@@ -39,12 +39,15 @@ package struct MediaSection: Hashable, Sendable {
         cacheBytes = reader.number("media.s3.cache_bytes", in: 0...1 << 40) ?? 1 << 30
     }
 
-    private static func endpoint(_ reader: inout ConfigurationReader) -> String? {
+    private static func endpoint(_ reader: inout ConfigurationReader, bucket: String) -> String? {
         guard let text = reader.text("media.s3.endpoint") else { return nil }
         // The error does not quote the URL, which may contain a password.
         guard let endpoint = BucketSettings.endpoint(text), let url = WebAddress(endpoint) else {
             reader.refuse("media.s3.endpoint", "is not \(BucketSettings.endpointSyntax)")
             return nil
+        }
+        if let problem = BucketSettings.problem(ofEndpoint: endpoint, bucket: bucket) {
+            reader.refuse("media.s3.endpoint", problem)
         }
         if !url.isEncrypted, !url.server.isLoopback, reader.flag("insecure") != true {
             reader.refuse(

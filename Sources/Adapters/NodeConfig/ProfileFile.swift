@@ -1,6 +1,8 @@
 import Foundation
 
 /// AWS's `credentials` or `config` file: sections in brackets, with lines of `name = value`.
+///
+/// A setting that is indented below `s3 =` gets the name `s3.name`.
 package struct ProfileFile {
     private static let bytesMax = 1 << 20
 
@@ -16,18 +18,37 @@ package struct ProfileFile {
 
     package init(_ text: String) {
         var section: String?
-        for line in text.split(whereSeparator: \.isNewline).map(Self.withoutComment) {
+        var parent: (name: String, indent: Int)?
+        for whole in text.split(whereSeparator: \.isNewline) {
+            let line = Self.withoutComment(whole)
             if line.hasPrefix("["), line.hasSuffix("]") {
-                let words = line.dropFirst().dropLast().split(maxSplits: 1, whereSeparator: \.isWhitespace)
-                // The config file writes [profile name].
-                let name = Self.bare(
-                    (words.count > 1 && words[0] == "profile" ? words[1] : words.joined(separator: " ")[...]))
-                section = name
+                let name = Self.sectionName(line.dropFirst().dropLast())
+                (section, parent) = (name, nil)
                 profiles[name] = profiles[name] ?? [:]
-            } else if let section, let sign = line.firstIndex(of: "=") {
-                profiles[section]?[Self.bare(line[..<sign]).lowercased()] = Self.bare(
-                    line[sign...].dropFirst())
+            } else if let section, let sign = line.firstIndex(where: "=:".contains) {
+                let name = Self.bare(line[..<sign]).lowercased()
+                let value = Self.bare(line[sign...].dropFirst())
+                let indent = whole.prefix(while: \.isWhitespace).count
+                // All settings of a services section are nested, even if a paste has lost the indentation.
+                let isOfService = section.hasPrefix("services ") && !value.isEmpty
+                if let parent, indent > parent.indent || isOfService {
+                    profiles[section]?["\(parent.name).\(name)"] = value
+                } else {
+                    profiles[section]?[name] = value
+                    parent = value.isEmpty && !name.hasPrefix("aws_") ? (name, indent) : nil
+                }
             }
+        }
+    }
+
+    /// The config file writes `[profile name]` and `[services name]`.
+    private static func sectionName(_ text: Substring) -> String {
+        let words = text.split(maxSplits: 1, whereSeparator: \.isWhitespace)
+        guard words.count > 1 else { return bare(text) }
+        switch words[0].lowercased() {
+        case "profile": return bare(words[1])
+        case "services": return "services " + bare(words[1])
+        default: return bare(text)
         }
     }
 

@@ -16,12 +16,17 @@ package final class Bucket: Sendable {
 
     /// How long transient failures are retried.
     package struct Patience: Sendable {
-        var attempts: Int
         var time: Duration
 
         /// A person is waiting.
-        package static let short = Patience(attempts: 4, time: .seconds(15))
-        package static let long = Patience(attempts: 9, time: .seconds(120))
+        package static let short = Patience(time: .seconds(15))
+        package static let long = Patience(time: .seconds(120))
+    }
+
+    package enum Versioning: Sendable {
+        case off, enabled
+        /// Earlier versions remain, but no new ones are kept.
+        case suspended
     }
 
     private static let bytesPerSecondMin = 128 << 10
@@ -112,6 +117,21 @@ package final class Bucket: Sendable {
         return all
     }
 
+    /// Whether the bucket keeps deleted objects.
+    ///
+    /// - Parameter key: a new, small object. Its version tells if the credentials may not read the bucket's settings.
+    package func versioning(judgingBy key: String) async throws(BucketFailure) -> Versioning {
+        var request = BucketRequest("GET", key: "", in: settings)
+        request.query = ["versioning": ""]
+        if let response = try? await perform(request) {
+            let status = XMLText(response.body).text(of: "Status")
+            return status == "Enabled" ? .enabled : status == "Suspended" ? .suspended : .off
+        }
+        let version = try await perform(BucketRequest("GET", key: key, in: settings))?.headers[
+            "x-amz-version-id"]
+        return version == nil || version == "null" ? .off : .enabled
+    }
+
     private static func object(_ element: XMLText) -> Object? {
         guard let key = element.text(of: "Key") else { return nil }
         let seconds = (element.text(of: "LastModified") ?? "").prefix(19)
@@ -132,20 +152,19 @@ package final class Bucket: Sendable {
         isComplete: (BucketResponse) -> Bool = { _ in true }
     ) async throws(BucketFailure) -> BucketResponse? {
         var request = request
-        let deadline = ContinuousClock.now + patience.time + Self.transferTime(request.body.count)
-        var attempt = 0
+        var budget = RetryBudget(patience.time, transfer: Self.transferTime(request.body.count))
         while true {
-            attempt += 1
             let used = credentials.current()
             request.sign(with: used, region: settings.region, at: Date())
-            var pause = Duration.milliseconds(min(50 << attempt, 5_000)) * Double.random(in: 0.5...1)
+            let start = transport.now
+            var demanded = Duration.zero
             do throws(BucketFailure) {
-                let response = try await transport.send(request, timeout: deadline - .now)
+                let response = try await transport.send(request, timeout: budget.timeout)
                 let isSuccess = (200..<300).contains(response.status)
                 if isSuccess, isComplete(response) { return response }
                 if mayBeMissing, response.status == 404, response.errorCode == "NoSuchKey" { return nil }
                 if let seconds = response.headers["retry-after"].flatMap({ UInt16($0) }) {
-                    pause = max(pause, .seconds(seconds))
+                    demanded = .seconds(seconds)
                 }
                 guard !isSuccess || response.errorCode != nil else {
                     throw BucketFailure(
@@ -155,12 +174,13 @@ package final class Bucket: Sendable {
                 throw BucketFailure(response, bucket: settings)
             } catch {
                 let isRotated = error.kind == .denied && credentials.current(isForced: true) != used
-                guard error.kind == .unavailable || isRotated, attempt < patience.attempts,
-                    .now + pause < deadline,
-                    !Task.isCancelled
+                guard error.kind == .unavailable || isRotated, !Task.isCancelled,
+                    let pause = budget.pause(
+                        after: transport.now - start, demanded: demanded, jitter: .random(in: 0.5...1))
                 else { throw error }
+                await transport.pause(pause)
             }
-            await transport.pause(pause)
+            request.needsNewConnection = true
         }
     }
 }

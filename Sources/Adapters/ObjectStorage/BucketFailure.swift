@@ -29,9 +29,12 @@ package struct BucketFailure: ProcessEnding, Hashable, Sendable {
         }
     }
 
+    private static let throttlingCodes: Set = [
+        "SlowDown", "TooManyRequests", "Throttling", "ThrottlingException", "RequestLimitExceeded",
+    ]
     private static let transientCodes: Set = [
-        "InternalError", "SlowDown", "ServiceUnavailable", "RequestTimeout", "OperationAborted", "BadDigest",
-        "IncompleteBody",
+        "InternalError", "ServiceUnavailable", "RequestTimeout", "OperationAborted", "BadDigest",
+        "IncompleteBody", "XAmzContentSHA256Mismatch",
     ]
 
     /// Classifies an error response. The services have no common code for a full bucket.
@@ -40,11 +43,18 @@ package struct BucketFailure: ProcessEnding, Hashable, Sendable {
         let words = (code + " " + message).lowercased()
         isBucketMissing = code == "NoSuchBucket"
         var advice = ""
-        if response.status == 507
+        // Quotas and caps also limit requests and downloads.
+        if response.status == 429 || Self.throttlingCodes.contains(code) {
+            kind = .unavailable
+        } else if words.contains("cap exceeded"),
+            ["transaction", "bandwidth"].contains(where: words.contains)
+        {
+            (kind, advice) = (.denied, " Raise that cap at the service.")
+        } else if response.status == 507
             || ["quota", "storagefull", "storage cap", "cap exceeded"].contains(where: words.contains)
         {
             kind = .full
-        } else if [408, 429].contains(response.status) || response.status >= 500 && response.status != 501
+        } else if response.status == 408 || response.status >= 500 && response.status != 501
             || Self.transientCodes.contains(code)
         {
             kind = .unavailable

@@ -17,6 +17,8 @@ package struct BucketRequest: Sendable {
     package var body: [UInt8] = []
     /// A longer response is an error.
     package var responseBytesMax = 8 << 20
+    /// Set for a retry. At Backblaze B2, an open connection leads to the same busy server again.
+    package var needsNewConnection = false
 
     /// - Parameter key: empty for the bucket itself.
     package init(_ method: String, key: String, in bucket: BucketSettings) {

@@ -38,8 +38,9 @@ struct Doctor: AsyncParsableCommand {
         let overridden = try? NodeConfiguration.load(
             file: config, environment: ProcessInfo.processInfo.environment)
         if let media = (overridden ?? service.node).media {
-            findings.append(await BucketCheck.finding(media.bucket))
+            findings += await BucketCheck.findings(media.bucket)
         }
+        findings += await MediaChecks.findings(asking: service.admin)
         // The package's units say nothing about a node with another configuration.
         if URL(fileURLWithPath: config).standardized.path == PackagedService.file {
             findings += ServiceChecks(service.node).findings
