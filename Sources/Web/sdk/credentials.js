@@ -15,12 +15,25 @@ import { sha256 } from "./sha256.js";
  * token, and `login` the username or ID that signed in with a password, or the hash of the recovery code.
  */
 
+/** @param {string} base64url */
+const decoded = (base64url) => atob(base64url.replace(/-/g, "+").replace(/_/g, "/"));
+
 /** The claims of a JWT, unverified; empty for any other token. @param {string} token @returns {Json} */
 function claims(token) {
   try {
-    return JSON.parse(atob(token.split(".")[1].replace(/-/g, "+").replace(/_/g, "/")));
+    return JSON.parse(decoded(token.split(".")[1]));
   } catch {
     return {};
+  }
+}
+
+/** Whether the token is bound to a device, as a bot account's is. @param {string} token */
+function namesDevice(token) {
+  const fields = /^martlet_a_([\w-]+)\./.exec(token)?.[1];
+  try {
+    return !!(fields ? decoded(fields).split("\n")[1] : claims(token).device);
+  } catch {
+    return false;
   }
 }
 
@@ -163,7 +176,7 @@ export class Credentials {
 
   /** The device ID to connect with; undefined if the token names one. @param {string} token */
   async device(token) {
-    if (this.#session || claims(token).device) return undefined;
+    if (this.#session || namesDevice(token)) return undefined;
     let device = await this.#store.get("device");
     if (!device) await this.#store.set("device", device = "js-" + randomID());
     return /** @type {string} */ (device);
