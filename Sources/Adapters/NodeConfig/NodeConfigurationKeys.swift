@@ -101,6 +101,7 @@ enum NodeConfigurationKeys {
         LimitKey(key: "send_rate_per_second", range: 1...1_000_000) { $0.sendRatePerSecond = $1 },
         LimitKey(key: "group_send_burst", range: 1...1_000_000) { $0.groupSendBurst = $1 },
         LimitKey(key: "group_send_rate_per_second", range: 1...1_000_000) { $0.groupSendRatePerSecond = $1 },
+        LimitKey(key: "bot_turns_max", range: 0...1_000_000) { $0.botTurnsMax = $1 },
         LimitKey(key: "frame_burst", range: 1...1_000_000) { $0.frameBurst = $1 },
         LimitKey(key: "frame_rate_per_second", range: 1...1_000_000) { $0.frameRatePerSecond = $1 },
         LimitKey(key: "body_bytes_per_second_min", range: 1...1 << 30) { $0.bodyBytesPerSecondMin = $1 },

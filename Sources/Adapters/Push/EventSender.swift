@@ -1,10 +1,13 @@
 import Crypto
 import Foundation
+import SocketErrors
 
 /// Posts events to the operator's backend and to bots, signed as Standard Webhooks 1.0.0 specifies. It follows no redirect.
 package struct EventSender: Sendable {
     package enum Outcome: Hashable, Sendable {
         case accepted
+        /// An error that the event may have caused. A handler that crashes often just closes the connection.
+        case rejected(String)
         /// Any other response, or none. The receiver may have asked for a pause with `Retry-After`.
         case failed(String, pauseMilliseconds: UInt64)
         /// Status 410: the receiver wants no more events.
@@ -41,9 +44,14 @@ package struct EventSender: Sendable {
             default:
                 // The response's body is not logged: it may quote the message.
                 let pause = response.retryAfterMilliseconds(now: now) ?? 0
+                if pause == 0, ![408, 429, 503, 504].contains(response.status) {
+                    return .rejected("status \(response.status)")
+                }
                 return .failed(
                     "status \(response.status)", pauseMilliseconds: min(pause, Self.pauseMillisecondsMax))
             }
+        } catch let failure as ConnectionFailure where failure.cause == .closed {
+            return .rejected("the receiver closed the connection without a response")
         } catch {
             return .failed("\(error)", pauseMilliseconds: 0)
         }

@@ -42,6 +42,8 @@ package struct Limits: Hashable, Sendable {
     /// Token bucket of sends to one group, of all its members together.
     package var groupSendBurst = 200
     package var groupSendRatePerSecond = 100
+    /// How often bots may answer each other in one conversation without a person writing. Zero allows loops.
+    package var botTurnsMax = 20
     /// Token bucket of all other frames, per connection.
     package var frameBurst = 1_000
     package var frameRatePerSecond = 500

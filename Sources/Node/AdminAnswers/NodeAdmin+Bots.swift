@@ -9,6 +9,8 @@ extension NodeAdmin: BotSource {
 
     var bots: (any BotSource)? { self }
 
+    var reportsBotHealth: Bool { (try? upgraded(to: .release6)) != nil }
+
     func botRules() throws(Refusal) -> BotRules {
         let running = try upgraded(to: .release5)
         guard let key = running.state.accountKey else {

@@ -95,6 +95,8 @@ final class EventService: Sendable {
     }
 
     private func run(_ job: EventJob, _ cluster: NodeClusterAccess) async -> EventJobResult {
+        guard cluster.knowsItsCluster else { return job.result(accepted: 0) }
+        if cluster.isRehearsal { return job.result(accepted: job.events.count) }
         guard let bot = job.bot else { return await run(job, to: backend) }
         // Read for each job, so that a new URL or a revocation takes effect with the next one.
         switch await cluster.perform(.admin(.read(.bot(bot)))) {
@@ -103,22 +105,36 @@ final class EventService: Sendable {
             else { return await run(job, to: nil) }
             return await run(job, to: Receiver(url: url, keys: [key], types: summary.endpoint.types))
         case .refused(let refusal) where refusal.code == .notFound: return await run(job, to: nil)
-        default: return job.result(accepted: 0)
+        default:
+            var attempt = EventAttempt(job, types: job.events[0].type)
+            attempt.failed("the bot's settings are unavailable", isRejection: false)
+            return attempt.result
         }
     }
 
     /// Without a receiver, the events are dropped.
     private func run(_ job: EventJob, to receiver: Receiver?) async -> EventJobResult {
-        for (count, event) in job.events.enumerated() {
-            guard let receiver, receiver.types.contains(event.type) else { continue }
+        guard let receiver else { return job.result(accepted: job.events.count) }
+        var attempt = EventAttempt(job, types: receiver.types)
+        while let event = attempt.next {
             let isGone = job.bot == nil && isBackendGone.load(ordering: .relaxed)
             switch isGone ? .gone : await send(event, to: receiver, bot: job.bot) {
-            case .accepted: continue
-            case .failed(_, let pause): return job.result(accepted: count, pauseMilliseconds: pause)
-            case .gone: return job.result(accepted: count, pauseMilliseconds: Self.pauseWhenGoneMilliseconds)
+            case .accepted: attempt.accepted()
+            case .rejected(let reason): attempt.failed(reason, isRejection: true)
+            case .failed(let reason, let pause):
+                attempt.failed(reason, isRejection: false, pauseMilliseconds: pause)
+            case .gone:
+                attempt.failed(
+                    "status 410", isRejection: false, pauseMilliseconds: Self.pauseWhenGoneMilliseconds)
             }
         }
-        return job.result(accepted: job.events.count)
+        for (event, reason) in attempt.skipped {
+            metrics.botEvents.add("skipped")
+            logger.error(
+                "skipped an event that a bot's URL kept rejecting; check the bot's own log",
+                metadata: ["bot": "\(job.bot?.text ?? "")", "event.id": "\(event.id)", "error": "\(reason)"])
+        }
+        return attempt.result
     }
 
     private func send(_ event: OutgoingEvent, to receiver: Receiver, bot: UserID?) async
@@ -127,10 +143,11 @@ final class EventService: Sendable {
         let body = EventBody.json(event, date: Self.iso8601(event.timestamp))
         let outcome = await sender.send(
             body, id: event.id, to: receiver.url, keys: receiver.keys, now: Date())
-        if bot == nil { metrics.eventAttempts.add(outcome == .accepted ? "delivered" : "failed") }
+        let attempts = bot == nil ? metrics.eventAttempts : metrics.botEvents
+        attempts.add(outcome == .accepted ? "delivered" : "failed")
         switch outcome {
         case .accepted: break
-        case .failed(let reason, _): logFailure(reason, of: event, bot: bot)
+        case .failed(let reason, _), .rejected(let reason): logFailure(reason, of: event, bot: bot)
         case .gone where bot != nil: logFailure("status 410", of: event, bot: bot)
         case .gone:
             guard !isBackendGone.exchange(true, ordering: .relaxed) else { break }

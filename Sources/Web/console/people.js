@@ -2,6 +2,7 @@
 
 import { NAME_LIMIT, REASON_LIMIT, USERNAME_LIMIT } from "../app/lib/limits.js";
 import { get, path, request } from "./api.js";
+import { botProblems } from "./bots.js";
 import { confirmButton, reload, showLink } from "./dialogs.js";
 import { actions, button, el, facts, filledTable, groupLink, isolated, note, personLink, section, tag } from "./dom.js";
 import { date, size } from "./format.js";
@@ -46,7 +47,7 @@ export async function peoplePage() {
     throw error;
   });
   const tools = actions(order, el("a", { href: "#/import", className: "button quiet" }, "Import"));
-  return [el("section", {}, el("div", { className: "heading" }, el("h2", {}, "People"), tools), list)];
+  return [botProblems(), el("section", {}, el("div", { className: "heading" }, el("h2", {}, "People"), tools), list)];
 }
 
 /** @param {string} id */
@@ -90,6 +91,7 @@ export async function personPage(id) {
         eraseButton(user),
       ),
     ),
+    botProblems(user.user_id),
     section("Devices", filledTable(["Device", "Last seen", ""], devices, "No device is signed in.")),
     section(
       "Groups",

@@ -222,6 +222,8 @@ export namespace API {
       field?: string;
       min?: number;
       max?: number;
+      /** With forbidden, bot_loop means that bots kept answering each other. */
+      reason?: string;
       /** With stale_devices. */
       missing?: string[];
       /** With stale_devices. */
@@ -432,6 +434,8 @@ export namespace API {
     friend_invites?: boolean;
     /** Present and false if users cannot change their name or an existing username. */
     self_rename?: boolean;
+    /** Present if this server is a test copy that sends no notifications. Tell the user. */
+    rehearsal?: boolean;
     /** Present and false if users cannot delete their own account. */
     self_erase?: boolean;
     /** Absent until an upgrade is complete. */

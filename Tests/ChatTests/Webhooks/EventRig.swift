@@ -13,6 +13,10 @@ final class EventRig {
     var accepts: (MessageRecord) -> Bool = { _ in true }
     var isUp: (_ receiver: UserID?) -> Bool = { _ in true }
     var pauseMilliseconds: UInt64 = 0
+    /// A bot's receiver. It returns false to reject the event.
+    var handle: (_ bot: UserID, OutgoingEvent) -> Bool = { _, _ in true }
+    /// Bots without a URL.
+    var deaf: Set<UserID?> = []
 
     init(types: EventTypes = .standard) { failover(types: types) }
 
@@ -70,18 +74,32 @@ final class EventRig {
         cluster.advance(1_000)
     }
 
+    func health(of bot: UserID) -> BotHealth? {
+        for case .botHealth(let health) in cluster.list(.botHealth) where health.bot == bot { return health }
+        return nil
+    }
+
+    private func isAccepted(_ event: OutgoingEvent, by bot: UserID?) -> Bool {
+        if let bot { return handle(bot, event) }
+        if case .message(let message) = event { return accepts(message) }
+        return true
+    }
+
     func respond() {
         while !cluster.eventJobs.isEmpty {
             let job = cluster.eventJobs.removeFirst()
-            let accepted = job.events.prefix { event in
-                guard job.bot == nil, case .message(let message) = event else { return isUp(job.bot) }
-                return isUp(nil) && accepts(message)
+            var attempt = EventAttempt(job, types: deaf.contains(job.bot) ? [] : EventTypes(rawValue: .max))
+            while let event = attempt.next {
+                if isUp(job.bot), isAccepted(event, by: job.bot) {
+                    events[job.bot, default: []].append(event)
+                    attempt.accepted()
+                } else {
+                    attempt.failed("no", isRejection: isUp(job.bot), pauseMilliseconds: pauseMilliseconds)
+                }
             }
-            events[job.bot, default: []] += accepted
             attempts += 1
-            let result = job.result(accepted: accepted.count, pauseMilliseconds: pauseMilliseconds)
             let state = PartitionState(now: cluster.now, reader: store.reader)
-            cluster.host.delivered(result, logs: &cluster.logs) { _ in state }
+            cluster.host.delivered(attempt.result, logs: &cluster.logs) { _ in state }
             cluster.collect()
         }
     }

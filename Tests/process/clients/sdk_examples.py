@@ -37,10 +37,12 @@ def programs(text):
 
 
 async def answers(cluster, name, bot):
-    """Somebody writes to the bot and is answered."""
+    """Somebody writes to the bot and is answered. Another echo is not."""
     async with Client(cluster, "reader", 2, name.replace(".", "-")) as reader:
+        await reader.sent(bot, "You said: echo")
         await reader.sent(bot, f"hello {name}")
         await reader.message(f"You said: hello {name}", 15)
+        check(not any(f.get("content") == "You said: You said: echo" for f in reader.frames), f"{name} ignores echoes")
     say(f"ok   {name} answers")
 
 

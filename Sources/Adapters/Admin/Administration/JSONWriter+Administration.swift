@@ -10,7 +10,7 @@ extension ListItem {
         case .report(let report): [report.sender, report.request.reporter]
         case .invite(let invite): invite.inviter.map { [$0] } ?? []
         case .audit(let entry): [entry.actor, entry.person].compactMap(\.self)
-        case .user, .group, .bot: []
+        case .user, .group, .bot, .botHealth: []
         }
     }
 }
@@ -56,6 +56,7 @@ extension JSONWriter {
         case .report(let report): fields(of: report, names: names)
         case .audit(let entry): fields(of: entry, names: names)
         case .bot(let bot): fields(of: bot)
+        case .botHealth(let health): fields(of: health)
         }
         endObject()
     }

@@ -17,10 +17,15 @@ struct BotRoutes: Sendable {
     func add(to router: Router<AdminContext>) {
         router.get("/bots") { _, _ in
             let bots = try await all()
+            let health = try await health()
             return AdminAnswer.object { json in
                 json.key("bots")
                 json.beginArray()
-                for bot in bots { json.item(.bot(bot), names: [:], clientURL: nil) }
+                for bot in bots {
+                    json.beginObject()
+                    json.fields(of: bot, health: health)
+                    json.endObject()
+                }
                 json.endArray()
             }
         }
@@ -29,8 +34,9 @@ struct BotRoutes: Sendable {
             let body = try await request.object(allowing: ["url", "types"])
             var bot = try await named(context)
             bot.endpoint = try endpoint(body, over: bot.endpoint)
+            let health = try await health()
             try await change(.setEndpoint(bot.user, bot.endpoint), "bot.change", bot, context)
-            return AdminAnswer.object { $0.fields(of: bot) }
+            return AdminAnswer.object { [bot] in $0.fields(of: bot, health: health) }
         }
         router.post("/bots/:id/token") { _, context in
             var bot = try await named(context)
@@ -50,6 +56,16 @@ struct BotRoutes: Sendable {
         _ = try source.botRules()
         let items = try await source.all(.bots, text: "", max: .max) ?? []
         return items.compactMap { if case .bot(let bot) = $0 { bot } else { nil } }
+    }
+
+    /// Of the bots with problems; `nil` during an upgrade.
+    private func health() async throws(Refusal) -> [UserID: BotHealth]? {
+        guard source.reportsBotHealth else { return nil }
+        var total: [UserID: BotHealth] = [:]
+        for case .botHealth(let part) in try await source.all(.botHealth, text: "", max: .max) ?? [] {
+            total[part.bot, default: BotHealth(bot: part.bot)].add(part)
+        }
+        return total
     }
 
     /// The bot in the path: by its ID, the ID's part before the `@`, or its name.

@@ -5,6 +5,8 @@ import Vocabulary
 package protocol BotSource: AdministrationSource {
     /// Throws `unavailable` while some member runs a release without bots.
     func botRules() throws(Refusal) -> BotRules
+    /// Whether every member understands `ListKind.botHealth`.
+    var reportsBotHealth: Bool { get }
 }
 
 package struct BotRules: Sendable {

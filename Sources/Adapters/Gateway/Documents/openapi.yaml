@@ -1167,6 +1167,7 @@ components:
             field: {type: string}
             min: {type: integer}
             max: {type: integer}
+            reason: {type: string, description: 'With forbidden, bot_loop means that bots kept answering each other.'}
             missing: {type: array, description: With stale_devices., items: {type: string}}
             extra: {type: array, description: With stale_devices., items: {type: string}}
     Conversation:
@@ -1307,6 +1308,7 @@ components:
         directory: {type: boolean, description: Present if users can list and search each other.}
         friend_invites: {type: boolean, description: Present if users can invite people outside a group.}
         self_rename: {type: boolean, description: Present and false if users cannot change their name or an existing username.}
+        rehearsal: {type: boolean, description: Present if this server is a test copy that sends no notifications. Tell the user.}
         self_erase: {type: boolean, description: Present and false if users cannot delete their own account.}
         encryption: {type: object, description: Absent until an upgrade is complete., properties: {default: {type: boolean, description: The value of encryption.default.}}}
         nodes: {type: array, description: Every node that accepts clients., items: {type: string}}

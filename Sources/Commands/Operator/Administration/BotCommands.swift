@@ -60,7 +60,8 @@ struct BotCommand: ParsableCommand {
     }
 
     struct List: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List the bots.")
+        static let configuration = CommandConfiguration(
+            abstract: "List the bots, with failed deliveries and loops.")
 
         @OptionGroup var options: AdminOptions
 
@@ -73,6 +74,8 @@ struct BotCommand: ParsableCommand {
             if options.json { return print(text) }
             let bots = try options.decode(Answer.self, from: text).bots
             print(bots.isEmpty ? "no bots" : Bot.table(Bot.byName(bots)))
+            let problems = Bot.byName(bots).flatMap(\.problems)
+            if !problems.isEmpty { print("\n" + problems.joined(separator: "\n")) }
         }
     }
 
@@ -119,6 +122,14 @@ struct BotCommand: ParsableCommand {
 }
 
 private struct Bot: ListedItem {
+    struct Incident: Decodable {
+        var conversation_id: String
+        var at: ListedTime
+        var reason: String
+
+        var text: String { "\(at.text) in conversation \(conversation_id): \(reason.printable)" }
+    }
+
     var user_id: String
     var name: String
     var url: String?
@@ -126,13 +137,32 @@ private struct Bot: ListedItem {
     var state: String
     var token: String?
     var secret: String?
+    var delivery: String?
+    var failing_conversations: Int?
+    var failure: Incident?
+    var skipped_events: Int?
+    var last_skip: Incident?
+    var last_loop: Incident?
 
     static let field = "bots"
     static let columns = ["id", "name", "state", "url", "events"]
     var cells: [String] {
-        [user_id, name, state, url ?? "-", url == nil ? "-" : types.joined(separator: ",")]
+        let state = delivery == "failing" ? "failing" : state
+        return [user_id, name, state, url ?? "-", url == nil ? "-" : types.joined(separator: ",")]
     }
     var sortName: String? { name }
+
+    var problems: [String] {
+        let (chats, events) = (failing_conversations ?? 0, skipped_events ?? 0)
+        let lines: [String?] = [
+            delivery == "unknown"
+                ? "failed deliveries are not shown until every node has been upgraded" : nil,
+            failure.map { "deliveries fail in \(chats) chat\(chats == 1 ? "" : "s"), since \($0.text)" },
+            last_skip.map { "skipped \(events) rejected event\(events == 1 ? "" : "s"), last at \($0.text)" },
+            last_loop.map { "a loop was stopped at \($0.text)" },
+        ]
+        return lines.compactMap { $0.map { "\(user_id): \($0)" } }
+    }
 
     static func printCredentials(_ text: String, _ options: AdminOptions) throws {
         if options.json { return print(text) }

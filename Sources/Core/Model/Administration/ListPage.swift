@@ -6,6 +6,8 @@ package enum ListKind: UInt8, Hashable, Sendable, BinaryCodable {
     case users = 1, groups, invites, reports, audit
     /// Every node must support `Feature.release5`.
     case bots = 40
+    /// One item for each bot and partition with problems. Every node must support `Feature.release6`.
+    case botHealth = 41
 }
 
 package enum ListItem: Hashable, Sendable {
@@ -15,6 +17,7 @@ package enum ListItem: Hashable, Sendable {
     case report(Report)
     case audit(AuditEntry)
     case bot(BotSummary)
+    case botHealth(BotHealth)
 }
 
 /// Asks a partition for its next rows of a list. Sent like a read of `AdminRequest`.
@@ -73,6 +76,7 @@ extension ListItem: BinaryCodable {
         case .report(let report): writer.write(tag: 4, report)
         case .audit(let entry): writer.write(tag: 5, entry)
         case .bot(let bot): writer.write(tag: 40, bot)
+        case .botHealth(let health): writer.write(tag: 41, health)
         }
     }
 
@@ -84,6 +88,7 @@ extension ListItem: BinaryCodable {
         case 4: self = try .report(reader.read())
         case 5: self = try .audit(reader.read())
         case 40: self = try .bot(reader.read())
+        case 41: self = try .botHealth(reader.read())
         case let tag: throw .unknown(field: "list item", value: UInt64(tag))
         }
     }

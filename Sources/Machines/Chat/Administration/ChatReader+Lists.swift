@@ -43,6 +43,8 @@ extension ChatReader {
             return scan([KeyRange(prefix: [Tables.Table.bots.rawValue])], query) {
                 botSummary(Tables.bot(atStartOf: $0.key)).map { .bot($0) }
             }
+        // Not part of the state; see `EventReceivers.health`.
+        case .botHealth: return ListPage(rows: [], frontier: nil)
         case .audit:
             return scan([KeyRange(prefix: [Tables.Table.audit.rawValue])], query) { pair in
                 let entry: AuditEntry = view.decoded(pair)

@@ -41,7 +41,8 @@ package struct ConversationMachine: Sendable {
     /// Membership is checked when the log entry is applied, because this leader's state may be older than that of a
     /// newer leader.
     package mutating func send<View: StateView>(
-        _ token: UInt64, _ request: SendRequest, limits: Limits, now: Moment, reader: ChatReader<View>
+        _ token: UInt64, _ request: SendRequest, refusalIfNew: Refusal? = nil, limits: Limits, now: Moment,
+        reader: ChatReader<View>
     ) -> [ChatDirective] {
         lastUsed = now.tick
         let digest = request.payloadDigest
@@ -56,7 +57,7 @@ package struct ConversationMachine: Sendable {
         {
             return [.reply(token, OperationResult(earlier))]
         }
-        if let refusal = rateRefusal(request, limits, now: now.tick) {
+        if let refusal = refusalIfNew ?? rateRefusal(request, limits, now: now.tick) {
             return [.reply(token, .refused(refusal))]
         }
         sends[key] = PendingSend(digest: digest, token: token)

@@ -57,7 +57,8 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
     package mutating func answer<View: StateView>(
         _ query: ConversationRequest.Read, of id: ConversationID, now: Moment, reader: ChatReader<View>
     ) -> OperationResult {
-        switch query {
+        if case .history(let query) = query { events.loops.noteListener(query.user, in: id) }
+        return switch query {
         case .history(let query): OperationResult(reader.history(query)) { .history($0) }
         case .catchUp(let query):
             OperationResult(reader.catchUp(query) { roster(of: id, now, reader) }) { .caughtUp($0) }
@@ -77,11 +78,12 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
         switch request {
         case .send(let request):
             let limits = limits
+            let loop = events.loops.refusal(of: request, in: id, now: now)
             let correction =
                 conversations[id] == nil ? RedateMachine.correction(of: id, now: now, reader: reader) : []
             return correction
                 + withConversation(id, now.tick) {
-                    $0.send(token, request, limits: limits, now: now, reader: reader)
+                    $0.send(token, request, refusalIfNew: loop, limits: limits, now: now, reader: reader)
                 }
         case .receipt(let request): return receipt(token, request, now: now, reader: reader)
         case .group(let request):
@@ -125,6 +127,9 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
             guard let id = reader.conversation(of: message) else {
                 return [.reply(token, .refused(.noSuchMessage))]
             }
+            if let loop = events.loops.refusal(of: request, in: id, now: now) {
+                return [.reply(token, .refused(loop))]
+            }
             let limits = limits
             return withConversation(id, now.tick) { $0.change(token, request, limits: limits, now: now) }
         }
@@ -159,6 +164,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
             place = (id, message.seq)
         }
         withReceipts.insert(place.0)
+        events.loops.noteListener(request.user, in: place.0)
         let directives = withConversation(place.0, now.tick) {
             $0.receipt(token, user: request.user, status: request.status, upTo: place.1, now: now)
         }
@@ -243,6 +249,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
     ) {
         guard let change else { return }
         events.committed(change, reader: reader)
+        events.loops.committed(change, turnsMax: limits.botTurnsMax, now: now.tick)
         fanout.takeUpInherited(change.conversation, reader)
         guard change.kind == .group else { return fanout.committed(change, roster: nil) }
         let count = partitionCount

@@ -11,12 +11,14 @@ package struct PartitionMachines<Home: MachineHome>: Sendable {
     package var users: UserPartition<Home>
     package var media = MediaMachine()
     var indexes: IndexFeed
+    private let partition: PartitionID
     /// The state is incomplete, so the machines must not act on it. They are replaced when the restore has finished.
     private(set) var isRestoring = false
 
     package init(
         partition: PartitionID, partitionCount: Int, limits: Limits, push: PushMachine.Rules, home: Home
     ) {
+        self.partition = partition
         indexes = IndexFeed(partition: partition, partitionCount: partitionCount)
         conversations = ConversationPartition(partitionCount: partitionCount, limits: limits, home: home)
         users = UserPartition(
@@ -55,6 +57,8 @@ package struct PartitionMachines<Home: MachineHome>: Sendable {
         case .user(let id, .write(let request)):
             reader.botRefusal(of: request, for: id).map { [.reply(token, .refused($0))] }
                 ?? users.handle(token, request, of: id, now: now, reader: reader)
+        case .batch(_, .read(.list(let query))) where query.kind == .botHealth:
+            [.reply(token, .admin(.page(conversations.events.health(in: partition, after: query.after))))]
         case .batch(_, .read(let query)): [.reply(token, users.answer(query, now: now, reader: reader))]
         case .batch(_, .write(let request)): handle(token, request, now: now, reader: reader)
         case .media(_, let request): media.handle(token, request, now: now, reader: reader)

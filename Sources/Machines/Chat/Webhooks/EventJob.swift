@@ -1,8 +1,8 @@
 import Model
 import Vocabulary
 
-/// Consecutive events of one conversation. The shell sends them in order, each after the previous one was accepted, stops
-/// at the first failure, and passes the result to `PartitionHost.delivered`.
+/// Consecutive events of one conversation. The shell sends them as an `EventAttempt` directs, and passes the result to
+/// `PartitionHost.delivered`.
 package struct EventJob: Hashable, Sendable {
     package var group: RaftGroupID
     /// The leadership that ordered the job. Results for an earlier one are ignored.
@@ -14,6 +14,8 @@ package struct EventJob: Hashable, Sendable {
     package var events: [OutgoingEvent]
     /// The receiver's position once it has accepted all of them.
     var end: ConversationPosition
+    /// The first event has failed so often that it may be given up.
+    var maySkip = false
 
     /// The result if the receiver accepted the first `count` events.
     ///
@@ -37,6 +39,12 @@ package struct EventJobResult: Hashable, Sendable {
     /// The date of the event that was not accepted; `nil` if all were.
     var failedAt: Timestamp?
     var pauseMilliseconds: UInt64
+    /// Why the event was not accepted.
+    var failure = ""
+    /// One for each event that was given up.
+    var skipReasons: [String] = []
+    /// False for a bot without a URL, whose events only count as accepted.
+    var hasDeliveredMessage = false
 }
 
 /// The size of the backend's backlog, for metrics. It covers the conversations that leaders hold in memory, so both figures are

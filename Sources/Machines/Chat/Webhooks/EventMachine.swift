@@ -8,9 +8,10 @@ import Vocabulary
 /// conversations, and finds the others by scanning the backlog.
 ///
 /// Each conversation backs off on its own, so an event that the receiver always rejects holds up only its conversation.
+/// A bot's event may then be skipped; see `EventAttempt`.
 /// When several fail in a row, the receiver counts as down and gets one attempt at a time.
 struct EventMachine: Sendable {
-    typealias Batch = (conversation: ConversationID, batch: EventBatch)
+    typealias Batch = (conversation: ConversationID, batch: EventBatch, maySkip: Bool)
 
     static let windowMax = 256
     static let jobsMax = 4
@@ -19,6 +20,11 @@ struct EventMachine: Sendable {
     private static let jobEventsMax = 32
     /// The receiver counts as down when this many conversations have failed since its last success.
     private static let failedWhenDown = 4
+    /// With the backoff, this takes about 15 seconds.
+    private static let failuresBeforeSkipping = 5
+    /// How far a job looks for an event that the receiver accepts.
+    private static let skippingEventsMax = 64
+    private static let pausePollMilliseconds: UInt64 = 500
     private static let commitMilliseconds: UInt64 = 250
     private static let retryMillisecondsMax: UInt64 = 30_000
     /// How long a leader without `events.url` keeps the backlog. The setting may only be missing on this node.
@@ -32,6 +38,7 @@ struct EventMachine: Sendable {
         /// The date of the event after `position`, or of an earlier one.
         var since: Timestamp
         var failures = 0
+        var lastFailure = ""
     }
 
     /// `nil` for the operator's backend.
@@ -113,17 +120,30 @@ struct EventMachine: Sendable {
     // MARK: Delivery
 
     /// The jobs to start now.
-    mutating func takeJobs<View: StateView>(now: Tick, reader: ChatReader<View>) -> [Batch] {
+    mutating func takeJobs<View: StateView>(
+        now moment: Moment, loops: inout BotLoops, reader: ChatReader<View>
+    ) -> [Batch] {
+        let now = moment.tick
         scan(reader)
         var jobs: [Batch] = []
         for _ in 0..<Self.scanStep {
             guard canStartJob, now >= pausedUntil, let id = takeNext(now: now) else { break }
             guard let pending = window[id], let record = reader.conversation(id) else { continue }
+            if bot != nil, loops.pausesEvents(of: id, now: now) {
+                retries.add(id, due: now + Self.pausePollMilliseconds)
+                continue
+            }
+            let maySkip = bot != nil && pending.failures >= Self.failuresBeforeSkipping
             // Until the receiver works again, one event is enough to find that out.
-            let limit = pending.failures > 0 || isDown ? 1 : Self.jobEventsMax
-            let batch = reader.events(
+            let isShort =
+                pending.failures > 0 || isDown || bot != nil && loops.mayPauseEvents(of: id, now: now)
+            let limit = maySkip ? Self.skippingEventsMax : isShort ? 1 : Self.jobEventsMax
+            var batch = reader.events(
                 of: id, record, for: bot, after: pending.position,
                 hasChanges: pending.position.rev < pending.end.rev, limit: limit)
+            if let bot {
+                loops.filter(&batch.events, of: id, for: bot, isRetry: pending.failures > 0, now: moment)
+            }
             guard let first = batch.events.first else {
                 // They do not concern the receiver, or retention has removed them.
                 uncommitted[id] = batch.end
@@ -133,7 +153,7 @@ struct EventMachine: Sendable {
             }
             window[id]?.since = first.timestamp
             running.insert(id)
-            jobs.append((id, batch))
+            jobs.append((id, batch, maySkip))
         }
         return jobs
     }
@@ -158,6 +178,7 @@ struct EventMachine: Sendable {
         if let date = result.failedAt {
             pending.since = date
             pending.failures += 1
+            pending.lastFailure = result.failure
             noteFailure(of: id, result, now: now)
         }
         if pending.position.covers(pending.end) { return }
@@ -261,6 +282,13 @@ struct EventMachine: Sendable {
             abandonAt, uncommitted.isEmpty ? nil : nextCommit,
             canStartJob ? attempt.map { max($0, pausedUntil) } : nil,
         ].compactMap { $0 }.min()
+    }
+
+    /// The events whose last attempt has failed.
+    var failures: [BotHealth.Incident] {
+        window.filter { $0.value.failures > 0 }.map {
+            BotHealth.Incident(conversation: $0.key, at: $0.value.since, reason: $0.value.lastFailure)
+        }
     }
 
     var backlog: EventBacklog {

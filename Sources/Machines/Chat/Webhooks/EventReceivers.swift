@@ -1,3 +1,4 @@
+import Codec
 import Model
 import Vocabulary
 
@@ -7,6 +8,9 @@ struct EventReceivers: Sendable {
     var backend: EventMachine?
     /// Only bots with pending events.
     private var bots: [UserID: EventMachine] = [:]
+    /// Skipped events are remembered after their machine has become idle.
+    private var skips: [UserID: BotHealth] = [:]
+    var loops = BotLoops()
 
     init() {}
 
@@ -31,12 +35,38 @@ struct EventReceivers: Sendable {
         if !machine.isIdle { bots[receiver] = machine }
     }
 
-    mutating func finished(_ result: EventJobResult, now: Tick) {
-        if let bot = result.bot {
-            bots[bot]?.finished(result, now: now)
-        } else {
-            backend?.finished(result, now: now)
+    mutating func takeJobs<View: StateView>(
+        of machine: inout EventMachine, now: Moment, reader: ChatReader<View>
+    ) -> [EventMachine.Batch] {
+        machine.takeJobs(now: now, loops: &loops, reader: reader)
+    }
+
+    mutating func finished(_ result: EventJobResult, now: Moment) {
+        guard let bot = result.bot else {
+            backend?.finished(result, now: now.tick)
+            return
         }
+        bots[bot]?.finished(result, now: now.tick)
+        if result.hasDeliveredMessage { loops.noteListener(bot, in: result.conversation) }
+        guard let reason = result.skipReasons.last else { return }
+        skips[bot, default: BotHealth(bot: bot)].skippedEvents += result.skipReasons.count
+        skips[bot]?.lastSkip = .init(conversation: result.conversation, at: now.wall, reason: reason)
+    }
+
+    /// This partition's rows of `ListKind.botHealth`. Bots are few, so one page has them all.
+    func health(in partition: PartitionID, after: [UInt8]) -> ListPage {
+        let rows = Set(bots.keys).union(skips.keys).union(loops.incidents.keys).compactMap {
+            bot -> ListRow? in
+            var health = skips[bot] ?? BotHealth(bot: bot)
+            let failures = bots[bot]?.failures ?? []
+            health.failingConversations = failures.count
+            health.failure = failures.min { ($0.at, $0.conversation) < ($1.at, $1.conversation) }
+            health.lastLoop = loops.incidents[bot]
+            let key = Tables.bot(bot) + partition.encoded()
+            guard health != BotHealth(bot: bot), after.lexicographicallyPrecedes(key) else { return nil }
+            return ListRow(key: key, item: .botHealth(health))
+        }
+        return ListPage(rows: rows.sorted { $0.key.lexicographicallyPrecedes($1.key) }, frontier: nil)
     }
 
     mutating func committed<View: StateView>(_ change: ConversationChange, reader: ChatReader<View>) {

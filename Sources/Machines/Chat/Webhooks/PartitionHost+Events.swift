@@ -10,7 +10,7 @@ extension PartitionHost {
         let group = result.group
         guard led[group]?.value.term == result.term else { return }
         let state = states(group)
-        led[group]?.value.machines.conversations.events.finished(result, now: state.now.tick)
+        led[group]?.value.machines.conversations.events.finished(result, now: state.now)
         driveEvents(group, state, &logs)
     }
 
@@ -58,11 +58,13 @@ extension PartitionHost {
             var events = led[group]?.value.machines.conversations.events.take(receiver)
         else { return }
         let now = state.now.tick
-        for (conversation, batch) in events.takeJobs(now: now, reader: state.reader) {
+        let jobs = led[group]?.value.machines.conversations.events.takeJobs(
+            of: &events, now: state.now, reader: state.reader)
+        for (conversation, batch, maySkip) in jobs ?? [] {
             out.eventJobs.append(
                 EventJob(
                     group: group, term: term, conversation: conversation, bot: receiver, events: batch.events,
-                    end: batch.end))
+                    end: batch.end, maySkip: maySkip))
         }
         if let command = events.takeCommand(now: now, reader: state.reader) {
             _ = logs.append([command], to: group)

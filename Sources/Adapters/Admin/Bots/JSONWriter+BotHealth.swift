@@ -1,0 +1,37 @@
+import Codec
+import Model
+import Vocabulary
+
+extension JSONWriter {
+    /// - Parameter health: of all bots with problems; `nil` if that is unknown.
+    mutating func fields(of bot: BotSummary, health: [UserID: BotHealth]?) {
+        fields(of: bot)
+        var own = health?[bot.user] ?? BotHealth(bot: bot.user)
+        if bot.endpoint.url == nil || bot.credentials == nil || bot.isSuspended {
+            // The next retry drops the events.
+            (own.failure, own.failingConversations) = (nil, 0)
+            field("delivery", "off")
+        } else {
+            field("delivery", health == nil ? "unknown" : own.failure == nil ? "ok" : "failing")
+        }
+        fields(of: own)
+    }
+
+    mutating func fields(of health: BotHealth) {
+        field("failing_conversations", health.failingConversations)
+        incident("failure", health.failure)
+        field("skipped_events", health.skippedEvents)
+        incident("last_skip", health.lastSkip)
+        incident("last_loop", health.lastLoop)
+    }
+
+    private mutating func incident(_ name: String, _ incident: BotHealth.Incident?) {
+        key(name)
+        guard let incident else { return null() }
+        beginObject()
+        field("conversation_id", incident.conversation)
+        field("at", incident.at)
+        field("reason", incident.reason)
+        endObject()
+    }
+}
