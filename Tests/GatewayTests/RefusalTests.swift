@@ -39,7 +39,10 @@ import Vocabulary
 
     /// What the cluster refuses reaches the client with its status and code, over both transports.
     @Test func theClustersRefusalsAreCarriedOverBothTransports() async throws {
-        try await GatewayRig.run { rig in
+        var limits = Limits()
+        // Two sends for each code exceed the default burst.
+        limits.sendBurst = 1_000
+        try await GatewayRig.run(limits: limits) { rig in
             let token = try await rig.token()
             for (code, status, word) in Self.documented {
                 rig.cluster.state.withLockedValue { state in
