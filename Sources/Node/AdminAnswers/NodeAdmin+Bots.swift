@@ -11,6 +11,8 @@ extension NodeAdmin: BotSource {
 
     var reportsBotHealth: Bool { (try? upgraded(to: .release6)) != nil }
 
+    var sendsEvents: Bool { (try? running())?.state.isRehearsal != true }
+
     func botRules() throws(Refusal) -> BotRules {
         let running = try upgraded(to: .release5)
         guard let key = running.state.accountKey else {

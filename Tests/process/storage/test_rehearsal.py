@@ -84,6 +84,8 @@ async def test_a_rehearsal_contacts_nobody(start_cluster, providers, receiver, b
     for number in cluster.numbers:
         assert "REHEARSAL" in await succeed("status", "--config", config_of(cluster, number))
     assert "rehearsal" in (await run("push", "test", "bob", "--config", config_of(cluster, 2))).stderr
+    [listed] = (await succeed("bot", "list", "--json", "--config", config_of(cluster)))["bots"]
+    assert listed["delivery"] == "off"
     await assert_pages_say_so(cluster, browser)
 
     async def is_drained():

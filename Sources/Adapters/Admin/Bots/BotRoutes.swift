@@ -23,7 +23,7 @@ struct BotRoutes: Sendable {
                 json.beginArray()
                 for bot in bots {
                     json.beginObject()
-                    json.fields(of: bot, health: health)
+                    json.fields(of: bot, health: health, sendsEvents: source.sendsEvents)
                     json.endObject()
                 }
                 json.endArray()
@@ -36,7 +36,9 @@ struct BotRoutes: Sendable {
             bot.endpoint = try endpoint(body, over: bot.endpoint)
             let health = try await health()
             try await change(.setEndpoint(bot.user, bot.endpoint), "bot.change", bot, context)
-            return AdminAnswer.object { [bot] in $0.fields(of: bot, health: health) }
+            return AdminAnswer.object { [bot] in
+                $0.fields(of: bot, health: health, sendsEvents: source.sendsEvents)
+            }
         }
         router.post("/bots/:id/token") { _, context in
             var bot = try await named(context)

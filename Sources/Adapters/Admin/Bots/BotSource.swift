@@ -7,6 +7,8 @@ package protocol BotSource: AdministrationSource {
     func botRules() throws(Refusal) -> BotRules
     /// Whether every member understands `ListKind.botHealth`.
     var reportsBotHealth: Bool { get }
+    /// False in a rehearsal.
+    var sendsEvents: Bool { get }
 }
 
 package struct BotRules: Sendable {

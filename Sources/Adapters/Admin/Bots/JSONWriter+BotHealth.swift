@@ -4,10 +4,10 @@ import Vocabulary
 
 extension JSONWriter {
     /// - Parameter health: of all bots with problems; `nil` if that is unknown.
-    mutating func fields(of bot: BotSummary, health: [UserID: BotHealth]?) {
+    mutating func fields(of bot: BotSummary, health: [UserID: BotHealth]?, sendsEvents: Bool) {
         fields(of: bot)
         var own = health?[bot.user] ?? BotHealth(bot: bot.user)
-        if bot.endpoint.url == nil || bot.credentials == nil || bot.isSuspended {
+        if !sendsEvents || bot.endpoint.url == nil || bot.credentials == nil || bot.isSuspended {
             // The next retry drops the events.
             (own.failure, own.failingConversations) = (nil, 0)
             field("delivery", "off")
