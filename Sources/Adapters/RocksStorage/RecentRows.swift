@@ -17,6 +17,7 @@ final class RecentRows: Sendable {
         private var tables = ByteSet()
         /// Of the whole generation. It is kept here because it must change together with the rows.
         var floors = TableFloors()
+        var journal: KeyJournal?
 
         /// Returns the number of changed rows.
         mutating func add(_ changes: StateChanges, mark: StateMark) -> Int {
@@ -45,9 +46,10 @@ final class RecentRows: Sendable {
 
     let content: Mutex<Content>
 
-    init(floors: TableFloors) {
+    init(floors: TableFloors, journal: KeyJournal?) {
         var empty = Content()
         empty.floors = floors
+        empty.journal = journal
         content = Mutex(empty)
     }
 }

@@ -20,12 +20,23 @@ package final class RocksSnapshot: SnapshotSource, @unchecked Sendable {
     /// Touched by whoever holds `progress`; ended before the snapshot is.
     private var iterator: RocksIterator?
     private var table: OutgoingTable?
-    private let group: RaftGroupID
+    private let keys: StateKeys
+    /// The tables that `next` leaves out.
+    private let skipped: [UInt8]
+    /// The entries of the key journal that are still unread.
+    private let journalEntries: Mutex<Range<UInt64>>
+    /// Whether `nextChangedKeys` stands in for the journaled tables.
+    package let isIncremental: Bool
     private let progress = Mutex(Progress.pairs)
 
-    init(store: RocksStateStore, keys: StateKeys) {
+    init(
+        store: RocksStateStore, keys: StateKeys, skipping: [UInt8] = [], journalEntries: Range<UInt64>? = nil
+    ) {
         self.store = store
-        group = keys.group
+        self.keys = keys
+        skipped = skipping
+        self.journalEntries = Mutex(journalEntries ?? 0..<0)
+        isIncremental = journalEntries != nil
         database = store.database
         snapshot = database.use { rocksdb_create_snapshot($0) }
         let index = store.storedValue(
@@ -65,7 +76,8 @@ package final class RocksSnapshot: SnapshotSource, @unchecked Sendable {
         try progress.withLock { _ throws(StorageFailure) in
             // `next` finds out whether the rows have ended because of a failure.
             if table == nil, iterator?.isValid == true {
-                table = try OutgoingTable(in: store, keys: StateKeys(group: group, generation: generation))
+                table = try OutgoingTable(
+                    in: store, keys: StateKeys(group: keys.group, generation: generation))
             }
             let next = try table.flatMap { (table) throws(StorageFailure) in
                 try iterator?.fill(table, maxBytes: maxBytes)
@@ -75,11 +87,37 @@ package final class RocksSnapshot: SnapshotSource, @unchecked Sendable {
         }
     }
 
+    /// About `maxBytes` of the keys that have changed since the checkpoint, sorted; empty at the end.
+    ///
+    /// A key can come in several calls. If it had a row at the checkpoint, `isNew` is false in the first of them.
+    package func nextChangedKeys(maxBytes: Int) -> [(key: [UInt8], isNew: Bool)] {
+        var changed: [[UInt8]: Bool] = [:]
+        var bytes = 0
+        let options = RocksReadOptions(snapshot: snapshot, isCaching: false)
+        while bytes < maxBytes || changed.isEmpty, let number = journalEntries.withLock({ $0.popFirst() }) {
+            let entry =
+                store.storedValue(of: keys.journalKey(number), in: keys.journal, options: options) ?? []
+            bytes += entry.count
+            KeyJournal.forEachKey(in: entry) { key, isNew in changed[key] = changed[key] ?? isNew }
+        }
+        return changed.map { (key: $0.key, isNew: $0.value) }.sorted {
+            $0.key.lexicographicallyPrecedes($1.key)
+        }
+    }
+
+    package func value(of key: [UInt8]) -> [UInt8]? {
+        store.storedValue(of: key, in: keys, options: RocksReadOptions(snapshot: snapshot))
+    }
+
     private func nextPairs(maxBytes: Int) -> [StatePair] {
         var pairs: [StatePair] = []
         var bytes = 0
         while bytes < maxBytes || pairs.isEmpty {
             guard let pair = advance() else { break }
+            if skipped.contains(pair.key[0]) {
+                iterator?.seek(keys.prefix + [pair.key[0] + 1])
+                continue
+            }
             bytes += pair.key.count + pair.value.count
             pairs.append(pair)
         }

@@ -30,6 +30,8 @@ package final class RocksStateStore: StateStore, @unchecked Sendable {
         package var sentTableBytes = 128 << 20
         /// Bytes that are free on the disk of a path; `nil` if unknown.
         package var freeBytes: @Sendable (String) -> UInt64? = DiskSpace.free
+        /// The seconds since 1970.
+        package var seconds: @Sendable () -> UInt64 = { UInt64(clamping: time(nil)) }
         /// Called when a read or a removal fails; must not return.
         package var onFatal: @Sendable (StorageFailure) -> Never = { failure in
             endProcess("the state store failed: \(failure)")
@@ -47,7 +49,7 @@ package final class RocksStateStore: StateStore, @unchecked Sendable {
     let onFatal: @Sendable (StorageFailure) -> Never
     private let latest = RocksReadOptions()
     private let persisted = RocksReadOptions(isPersistedOnly: true)
-    private let writeOptions: OpaquePointer
+    let writeOptions: OpaquePointer
     private let recent = Mutex<[StateKeys: RecentRows]>([:])
     private let recentBytes = Atomic(0)
     /// Generations that have recent rows: of thousands, most are quiet.
@@ -138,6 +140,7 @@ package final class RocksStateStore: StateStore, @unchecked Sendable {
         precondition(!keys.end.isEmpty, "the last group and generation are not in use")
         batch.deleteRange(from: keys.prefix, to: keys.end)
         keys.floorsRow.withChars { batch.delete($0, $1) }
+        removeJournal(of: keys, in: batch)
         recent.withLock { $0.removeValue(forKey: keys) }?.content.withLock { forget(&$0) }
         orEnd { () throws(StorageFailure) in try batch.commit(to: database, options: writeOptions) }
     }
@@ -148,7 +151,7 @@ package final class RocksStateStore: StateStore, @unchecked Sendable {
         let iterator = RocksIterator(database, options: RocksReadOptions())
         iterator.seekToFirst()
         while iterator.isValid, let keys = StateKeys(key: iterator.key()) {
-            if keys.generation != Self.floorsGeneration {
+            if ![Self.floorsGeneration, Self.journalGeneration].contains(keys.generation) {
                 found.append((group: keys.group, generation: keys.generation))
             }
             if keys.end.isEmpty { break }
@@ -225,13 +228,13 @@ package final class RocksStateStore: StateStore, @unchecked Sendable {
 // MARK: Recent rows
 
 extension RocksStateStore {
-    private func recentRows(_ keys: StateKeys) -> RecentRows {
+    func recentRows(_ keys: StateKeys) -> RecentRows {
         recent.withLock { recentRows(keys, in: &$0) }
     }
 
     private func recentRows(_ keys: StateKeys, in recent: inout [StateKeys: RecentRows]) -> RecentRows {
         if let rows = recent[keys] { return rows }
-        let rows = RecentRows(floors: storedFloors(of: keys))
+        let rows = RecentRows(floors: storedFloors(of: keys), journal: storedJournal(of: keys))
         recent[keys] = rows
         return rows
     }
@@ -251,7 +254,7 @@ extension RocksStateStore {
     /// The rows stay readable until the database has them: whoever reads asks here first.
     ///
     /// - Parameter isBusy: as many rows will follow soon. Otherwise their room is given back.
-    private func settle(
+    func settle(
         _ content: inout RecentRows.Content, of keys: StateKeys, isBusy: Bool = false
     ) throws(StorageFailure) {
         guard let mark = content.mark else { return content.removeAll(keepingRoom: isBusy) }
@@ -266,6 +269,7 @@ extension RocksStateStore {
         }
         batch.put(keys.prefix, AppliedIndex.encode(mark))
         put(content.floors, of: keys, at: mark, into: batch)
+        journal(&content, of: keys, in: batch)
         counts.databasePuts.add(batch.count, ordering: .relaxed)
         try batch.commit(to: database, options: writeOptions)
         forget(&content, keepingRoom: isBusy)

@@ -28,8 +28,9 @@ package final class InMemoryStateStore: StateStore {
     ) throws(StorageFailure) {
         let place = Place(group: group, generation: generation)
         state.withLock { state in
-            for key in changes.writes.new {
-                precondition(state.tables[place]?.value(of: key) == nil, "what is added as new is there")
+            for key in changes.writes.new where state.tables[place]?.value(of: key) != nil {
+                // A planted bug may reuse a key, and the simulation's checker must get to report that.
+                precondition(Mutant.allCases.contains(where: Mutant.plants), "what is added as new is there")
             }
             for (key, value) in changes.writes.sorted {
                 precondition(!key.isEmpty, "the empty key is the store's own")

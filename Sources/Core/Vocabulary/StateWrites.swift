@@ -87,6 +87,13 @@ package struct StateWrites: Sendable {
         content.withUnsafeBytes { content in for row in rows { body(row.key(in: content)) } }
     }
 
+    /// The keys whose rows change the state below, in no particular order. The bytes are valid only during each call.
+    package func forEachChange(_ body: (_ key: Bytes, _ isNew: Bool) -> Void) {
+        content.withUnsafeBytes { content in
+            for row in rows where !row.isVoid { body(row.key(in: content), row.isNew) }
+        }
+    }
+
     /// Copies of the rows, in key order.
     package var sorted: [(key: [UInt8], value: [UInt8]?)] {
         var sorted: [(key: [UInt8], value: [UInt8]?)] = []

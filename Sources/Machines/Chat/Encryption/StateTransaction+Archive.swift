@@ -16,11 +16,14 @@ extension StateTransaction {
         var kept: [ArchiveRecord] = []
         for write in writes {
             let (id, data) = (write.record.id, write.record.data)
-            if let present = value(of: prefix + id), write.replaces.map({ present.starts(with: $0) }) != true
-            {
-                if present != data { kept.append(ArchiveRecord(id: id, data: present)) }
-            } else {
+            guard let present = value(of: prefix + id) else {
+                add(prefix + id, data)
+                continue
+            }
+            if write.replaces.map({ present.starts(with: $0) }) == true {
                 set(prefix + id, data)
+            } else if present != data {
+                kept.append(ArchiveRecord(id: id, data: present))
             }
         }
         if added > 0 { set(Tables.encryption(.archiveSizes, user), (count + added).encoded()) }
@@ -34,7 +37,7 @@ extension StateTransaction {
         guard count + records.count <= max else { return .failure(.archiveFull(max)) }
         let prefix = Tables.encryption(.archive, user)
         for record in records where value(of: prefix + record.id) == nil {
-            set(prefix + record.id, record.data)
+            add(prefix + record.id, record.data)
             count += 1
         }
         set(Tables.encryption(.archiveSizes, user), count.encoded())

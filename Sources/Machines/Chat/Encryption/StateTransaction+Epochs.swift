@@ -115,10 +115,12 @@ extension StateTransaction {
         var entry = EncryptionEntry(
             position: state.position, generation: commit.generation, epoch: commit.epoch, head: head, at: at,
             message: commit.message, proofs: commit.proofs, hasWelcome: commit.welcome != nil)
-        set(Tables.encryption(.encryptionLog, id, entry.position), entry.encoded())
+        add(Tables.encryption(.encryptionLog, id, entry.position), entry.encoded())
         entry.message = []
         if !commit.proofs.isEmpty { set(Tables.encryption(.proofs, id, entry.position), entry.encoded()) }
-        if let welcome = commit.welcome { set(Tables.encryption(.welcomes, id, entry.position), welcome) }
+        if let welcome = commit.welcome {
+            add(Tables.encryption(.welcomes, id, entry.position), welcome)
+        }
         if let groupInfo = commit.groupInfo {
             set(Tables.encryption(.groupInfos, id), groupInfo)
         } else {
@@ -145,7 +147,7 @@ extension StateTransaction {
             position: state.position, generation: state.generation, epoch: state.epoch, head: record.head,
             at: at,
             message: envelope.message, proofs: nil, hasWelcome: false)
-        set(Tables.encryption(.encryptionLog, id, entry.position), entry.encoded())
+        add(Tables.encryption(.encryptionLog, id, entry.position), entry.encoded())
         if !repeatsMessage { envelope.message = [] }
         return .success(envelope.text(position: entry.position))
     }

@@ -39,7 +39,7 @@ extension StateTransaction {
     mutating func extendChain(with message: MessageRecord, in record: inout ConversationRecord) {
         let previous = record.chain.isEmpty ? Self.chainStart(of: message.conversation) : record.chain
         let link = ChainRecord(message, after: previous)
-        set(Tables.chain(message.conversation, message.seq), link.encoded())
+        add(Tables.chain(message.conversation, message.seq), link.encoded())
         record.chain = link.value
     }
 }

@@ -142,7 +142,7 @@ extension StateTransaction {
             message.seq = Seq(UInt64(drawn.milliseconds))
         }
         write(message, to: &record)
-        set(
+        add(
             Tables.dedup(send.conversation, request.sender, request.clientMessageID),
             DedupRecord(seq: message.seq, digest: send.digest).encoded())
         return message
@@ -168,7 +168,7 @@ extension StateTransaction {
         if record.gone == record.head {
             set(Tables.oldestMessage(message.timestamp, message.conversation), [])
         }
-        set(Tables.message(message.conversation, message.seq), StoredMessage.bytes(of: message))
+        add(Tables.message(message.conversation, message.seq), StoredMessage.bytes(of: message))
         extendChain(with: message, in: &record)
         recordEvent(message, record)
         record.head = message.seq

@@ -48,10 +48,10 @@ extension StateTransaction {
     ) {
         if member.delivered > before.delivered, !member.isDeliveredPrivate {
             let key = Tables.receiptTime(id, member.user, .delivered, member.delivered)
-            set(key, member.deliveredAt.encoded())
+            add(key, member.deliveredAt.encoded())
         }
         if member.read > before.read, !member.isReadPrivate {
-            set(Tables.receiptTime(id, member.user, .read, member.read), member.readAt.encoded())
+            add(Tables.receiptTime(id, member.user, .read, member.read), member.readAt.encoded())
         }
     }
 
