@@ -1,6 +1,7 @@
 import Foundation
 import NodeConfig
 import Testing
+import Vocabulary
 
 @testable import Backup
 
@@ -124,6 +125,69 @@ final class FolderTests {
         try text.replacing("\"index\":", with: "\"index\":1").write(
             toFile: path + "/unfinished", atomically: false, encoding: .utf8)
         #expect(await folder.resume("c").isEmpty)
+    }
+
+    @Test func thirtyRunsVerifyEveryPiece() async throws {
+        let writer = try await open()
+        var names: [String] = []
+        for byte: UInt8 in 0..<60 {
+            names.append(try await writer.write(Array(repeating: byte, count: 600_000)))
+        }
+        try await writer.settle()
+        await writer.storage.close()
+        var manifest = FormatTests.manifest(names)
+        manifest.settings.hash = names[0]
+        for run in 1...30 {
+            let folder = try await open(.read)
+            manifest.verifiedThrough = try await folder.scrub(manifest, wholly: false).through
+            #expect(folder.readBytes == 1_200_000 && manifest.verifiedThrough == names.sorted()[2 * run - 1])
+        }
+    }
+
+    @Test func aReplacedRowIsSoughtOnlyWhereItCanBe() async throws {
+        let folder = try await open()
+        var pieces: [PartitionHistory.Piece] = []
+        for (layer, keys): (Int, [UInt8]) in [(0, [1, 3]), (0, [5, 7]), (1, [2, 8]), (1, [2])] {
+            let content = RowCutter.content(keys.map { StatePair(key: [$0], value: []) })
+            let hash = try await folder.write(BackupPiece.pack(.rows, content))
+            pieces.append(.init(hash: hash, layer: layer, first: [keys[0]], last: keys.suffix(1)))
+        }
+        try await folder.settle()
+        try files.removeItem(at: url(pieces[0].hash, folder))
+        let kept = try await folder.removing([[2], [7]], from: pieces)
+        try await folder.settle()
+        #expect(kept.count == 3 && kept[0] == pieces[0])
+        for (piece, key) in zip(kept.dropFirst(), [5, 8] as [UInt8]) {
+            #expect(
+                try await RowCutter.rows(BackupPiece.unpack(.rows, folder.read(piece.hash))).map(\.key) == [
+                    [key]
+                ])
+        }
+    }
+
+    @Test func pruningKeepsAnIntactGeneration() async throws {
+        let folder = try await open()
+        var names: [String] = []
+        for byte: UInt8 in 1...3 {
+            names.append(try await folder.write([byte]))
+            try await finish(folder, names[names.count - 1], keep: 3)
+        }
+        try Data([9]).write(to: url(names[2], folder))
+        #expect(try await folder.prune(keep: 1, isForced: false) == (1, 2))
+        #expect(try await [folder.size(of: names[0]), folder.size(of: names[1])] == [nil, 1])
+        try Data([9]).write(to: url(names[1], folder))
+        await #expect(throws: BackupFailure.self) { try await folder.prune(keep: 1, isForced: false) }
+        #expect(try await folder.prune(keep: 1, isForced: true) == (1, 1))
+    }
+
+    @Test func onlyAWitnessThatHasMissedARunRevealsAClone() {
+        var owner = BackupOwner(cluster: "c")
+        (owner.claim.run, owner.witnesses) = (5, ["a", "b"])
+        for runs: [String: UInt32] in [["a": 5], ["a": 0, "b": 6], ["new": 0]] {
+            #expect(owner.objection(to: "c", runs: runs) == nil)
+        }
+        #expect(owner.objection(to: "c", runs: ["a": 4, "new": 5]) != nil)
+        #expect(owner.objection(to: "restored", runs: ["a": 5]) != nil)
     }
 
     @Test func oneProcessAtATimeWrites() async throws {

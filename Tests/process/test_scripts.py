@@ -64,6 +64,7 @@ SCRIPTS = [
         idle_cpu join lagging many_partitions media messages monitoring operations privacy reconnect_storm recover
         retention sdk terminal_chat topology_load""".split()),
     slow("admin_lists"),
+    slow("backup_reads --messages 50000"),
     slow("call_speed", browser),
     slow("overload --seconds 5"),
     slow("presence_traffic"),

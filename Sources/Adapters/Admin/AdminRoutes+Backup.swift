@@ -20,6 +20,9 @@ extension AdminRoutes {
             let wanted = try await Self.read(MediaRequest.self, request)
             return Self.stream { try await backup.sendMedia(wanted, to: $0) }
         }
+        router.post("/backup/claim") { request, _ in
+            AdminAnswer.json(try await backup.record(Self.read(BackupClaim.self, request)))
+        }
         router.post("/backup/finished") { request, _ in
             let finished = try await Self.read(FinishedBackup.self, request)
             try backup.note(finished)

@@ -11,6 +11,8 @@ package protocol BackupSource: Sendable {
     func sendChanges(_ request: ChangesRequest, to sink: BackupSink) async throws
     func sendMedia(_ request: MediaRequest, to sink: BackupSink) async throws
     func sendRows(of partition: Int, _ request: RowsRequest, to sink: BackupSink) async throws
+    /// Records the claim unless it knows a later run, and returns the last one that it knows.
+    func record(_ claim: BackupClaim) throws(AdminRefusal) -> BackupClaim
     /// Remembers the backup's time, for monitoring.
     func note(_ backup: FinishedBackup) throws(AdminRefusal)
 }

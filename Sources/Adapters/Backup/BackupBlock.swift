@@ -16,6 +16,14 @@ package enum BackupBlock: Hashable, Sendable {
     case failed(String)
     /// An uploaded file, after those of its chunks that the backup did not have.
     case file(BackupManifest.Media)
+    /// Begins the response to a `RowsRequest` with a journal. If it is incremental, unchanged history is left out.
+    case checkpoint([UInt8], isIncremental: Bool)
+    /// The previous piece has rows of the history tables, with keys within these bounds.
+    case history(first: [UInt8], last: [UInt8])
+    /// Keys of history rows that were changed or removed since the request's checkpoint.
+    case replaced([[UInt8]])
+    /// Why some chunks could not be read, although they may still exist.
+    case unreadable(String)
 
     /// The longest content that is taken.
     private static let bytesMax = 512 << 20
@@ -36,6 +44,14 @@ package enum BackupBlock: Hashable, Sendable {
         case .file(let media):
             writer.u8(7)
             writer.lengthPrefixed { $0.write(media.partition, media.mediaID, media.hashes) }
+        case .checkpoint(let checkpoint, let isIncremental):
+            writer.u8(8)
+            writer.lengthPrefixed { $0.write(checkpoint, isIncremental) }
+        case .history(let first, let last):
+            writer.u8(9)
+            writer.lengthPrefixed { $0.write(first, last) }
+        case .replaced(let keys): Self.write(10, keys.encoded(), &writer)
+        case .unreadable(let reason): Self.write(11, Array(reason.utf8), &writer)
         }
         return writer.bytes
     }
@@ -59,6 +75,10 @@ package enum BackupBlock: Hashable, Sendable {
             self = try .file(
                 BackupManifest.Media(
                     partition: reader.read(), mediaID: reader.text(max: 64), hashes: reader.read()))
+        case 8: self = try .checkpoint(reader.read(), isIncremental: reader.read())
+        case 9: self = try .history(first: reader.read(), last: reader.read())
+        case 10: self = try .replaced(reader.read())
+        case 11: self = .unreadable(String(decoding: content, as: UTF8.self))
         case let kind: throw .unknown(field: "backup block", value: UInt64(kind))
         }
     }

@@ -15,6 +15,19 @@ package struct BackupFailure: ProcessEnding, Hashable {
         BackupFailure(.storageCorrupt, "the backup is damaged: \(reason)")
     }
 
+    /// A generation was written without these uploads.
+    package static func incomplete(_ time: String, uploads: [String], _ advice: String) -> BackupFailure {
+        let some = uploads.prefix(10).joined(separator: ", ") + (uploads.count > 10 ? ", ..." : "")
+        return BackupFailure(
+            .incomplete,
+            "the generation of \(time) is incomplete. It has all messages, but uploaded files are missing: "
+                + "\(uploads.count) (\(some)). \(advice)")
+    }
+
+    package func advising(_ advice: String) -> BackupFailure {
+        BackupFailure(exit, "\(description). \(advice)")
+    }
+
     static func locked(_ backup: String, _ alternative: String = "") -> BackupFailure {
         BackupFailure(
             .tryAgain,

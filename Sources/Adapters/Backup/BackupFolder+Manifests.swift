@@ -7,6 +7,7 @@ extension BackupFolder {
     struct Listing: Codable, Sendable {
         var hashes: [String]
         var media: [BackupManifest.Media]
+        var history: PartitionHistory?
     }
 
     /// Without the partitions' lists; `nil` if no run has finished here.
@@ -24,14 +25,16 @@ extension BackupFolder {
     /// Adds the partitions' lists to a root. A partition whose list is damaged gets the index zero.
     ///
     /// - Parameter known: the lists of the previous call, which need not be read again.
-    func expand(_ root: BackupManifest, known: inout [String: Listing]) async throws -> BackupManifest {
+    func expand(_ root: BackupManifest, known: inout [String: Listing], usesSpares: Bool = false) async throws
+        -> BackupManifest
+    {
         guard root.format >= 2 else { return root }
         var manifest = root
         manifest.listings = root.partitions.map { $0.hashes.first ?? "" }
         let names = Set(manifest.listings)
         known = known.filter { names.contains($0.key) }
         let read = try await names.subtracting(known.keys).map(atOnce: 16) {
-            ($0, try await self.readListing($0))
+            ($0, try await self.readListing($0, usesSpares))
         }
         for (name, result) in read {
             switch result {
@@ -41,15 +44,21 @@ extension BackupFolder {
         }
         for (place, name) in manifest.listings.enumerated() {
             manifest.partitions[place].hashes = known[name]?.hashes ?? []
+            manifest.partitions[place].history = known[name]?.history
             manifest.media += known[name]?.media ?? []
             if known[name] == nil { manifest.partitions[place].index = 0 }
         }
         return manifest
     }
 
-    private func readListing(_ name: String) async throws -> Result<Listing, BackupFailure> {
+    private func readListing(_ name: String, _ usesSpares: Bool) async throws -> Result<
+        Listing, BackupFailure
+    > {
         let bytes: [UInt8]
-        do { bytes = try await read(name) } catch let failure as BackupFailure { return .failure(failure) }
+        do { bytes = try await read(name) } catch let failure as BackupFailure {
+            guard usesSpares, let spare = try await readOrSpare(name) else { return .failure(failure) }
+            bytes = spare
+        }
         guard let content = try? BackupPiece.unpack(.listing, bytes),
             let listing = try? JSONDecoder().decode(Listing.self, from: Data(content))
         else { return .failure(.damaged("piece \(name) is not the manifest of a partition")) }
@@ -57,22 +66,23 @@ extension BackupFolder {
     }
 
     /// Writes the partitions' lists, and returns the root.
-    ///
-    /// - Parameter damaged: lists that must be written even if they seem to be there.
-    func writeListings(of manifest: inout BackupManifest, damaged: Set<String>) async throws -> BackupManifest
-    {
+    func writeListings(of manifest: inout BackupManifest) async throws -> BackupManifest {
         guard manifest.format >= 2 else { return manifest }
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys]
         let media = Dictionary(grouping: manifest.media, by: \.partition)
+        let spares = try await spareFiles()
         var root = manifest
         root.media = []
         manifest.listings = []
         for (place, partition) in manifest.partitions.enumerated() {
-            let listing = Listing(hashes: partition.hashes, media: media[partition.partition] ?? [])
+            let listing = Listing(
+                hashes: partition.hashes, media: media[partition.partition] ?? [], history: partition.history)
             let piece = BackupPiece.pack(.listing, Array(try encoder.encode(listing)))
-            let name = try await write(piece, isDoubted: damaged.contains(BackupPiece.name(of: piece)))
+            let name = try await write(piece)
             root.partitions[place].hashes = [name]
+            root.partitions[place].history = nil
+            if !spares.contains(spareFile(ofPiece: name)) { try await writeSpare(piece) }
             manifest.listings.append(name)
         }
         return root

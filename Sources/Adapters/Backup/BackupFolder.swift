@@ -18,8 +18,9 @@ package final class BackupFolder: Sendable {
 
     /// The pieces that this process has written.
     private let added = Mutex<Set<String>>([])
-    /// The pieces that this process has verified or written.
-    private let intact = Mutex<Set<String>>([])
+    /// Whether pieces are intact, as far as this process has read, written or trusted them.
+    private let verdicts = Mutex<[String: Bool]>([:])
+    private let readCount = Atomic(0)
 
     package init(_ storage: any BackupStorage, path: String, key: [UInt8]?, access: BackupAccess) async throws
     {
@@ -58,14 +59,19 @@ package final class BackupFolder: Sendable {
 
     private static func explained(_ error: any Error, at path: String, for access: BackupAccess) -> any Error
     {
-        guard access != .write, var failure = error as? BucketFailure, failure.isBucketMissing else {
-            return error
+        guard var failure = error as? BucketFailure else { return error }
+        if access != .write, failure.isBucketMissing {
+            failure.description = "there is no backup at \(path): \(failure.description)"
+        } else if access == .write, failure.kind == .full {
+            failure.description += ". To make room, run 'martlet backup prune \(path) --keep N'"
         }
-        failure.description = "there is no backup at \(path): \(failure.description)"
         return failure
     }
 
     package var isEncrypted: Bool { cipher != nil }
+
+    /// The bytes of the pieces that this process has read.
+    package var readBytes: Int { readCount.load(ordering: .relaxed) }
 
     private func checkKey(_ access: BackupAccess) async throws {
         if let stored = try await storage.read(Self.fingerprintFile) {
@@ -79,7 +85,7 @@ package final class BackupFolder: Sendable {
         let hasFingerprint = try await storage.read(Self.fingerprintFile) != nil
         var manifest: [UInt8]?
         var opens = false
-        for file in try await rootFiles().reversed() where !opens {
+        for file in try await ([Self.spareRoot] + rootFiles()).reversed() where !opens {
             guard let bytes = try await storage.read(file) else { continue }
             (manifest, opens) = (bytes, cipher.open(bytes, as: file) != nil)
         }
@@ -123,13 +129,17 @@ package final class BackupFolder: Sendable {
     }
 
     func replace(_ file: String, _ bytes: [UInt8]) async throws {
-        try await storage.replace(file, cipher?.seal(bytes, as: file) ?? bytes)
+        try await storage.replace(file, sealed(bytes, as: file))
     }
+
+    func sealed(_ bytes: [UInt8], as file: String) -> [UInt8] { cipher?.seal(bytes, as: file) ?? bytes }
 
     // MARK: Pieces
 
+    func storedName(ofPiece name: String) -> String { cipher?.storedName(ofPiece: name) ?? name }
+
     func file(ofPiece name: String) -> String {
-        let stored = cipher?.storedName(ofPiece: name) ?? name
+        let stored = storedName(ofPiece: name)
         return "pieces/\(stored.prefix(2))/\(stored)"
     }
 
@@ -141,13 +151,16 @@ package final class BackupFolder: Sendable {
         }
     }
 
-    /// Whether a piece is there and, in a directory, matches its checksum. An intact piece is read only the first time.
+    /// Whether a piece is there and matches its checksum. It is read only if it has no verdict yet.
     package func isIntact(_ name: String) async throws -> Bool {
-        guard storage.needsScrubbing else { return try await size(of: name) ?? 0 > 0 }
-        if intact.withLock({ $0.contains(name) }) { return true }
-        guard (try? await read(name)) != nil else { return false }
-        intact.withLock { _ = $0.insert(name) }
-        return true
+        if let verdict = verdicts.withLock({ $0[name] }) { return verdict }
+        guard try await size(of: name) != nil else { return false }
+        return try await unlessDamaged { try await read(name) } != nil
+    }
+
+    /// Counts these pieces as intact without reading them, unless they are known to be damaged.
+    func trust(_ names: some Sequence<String>) {
+        verdicts.withLock { for name in names where $0[name] == nil { $0[name] = true } }
     }
 
     /// Those of the pieces that are intact, in their order.
@@ -163,25 +176,30 @@ package final class BackupFolder: Sendable {
             throw BackupFailure.damaged("'\(name)' is not a valid file name in the manifest")
         }
         let file = file(ofPiece: name)
-        guard let bytes = try await contents(of: file) else {
-            throw BackupFailure.damaged("\(path)/\(file) is missing")
+        do {
+            guard let bytes = try await contents(of: file) else {
+                throw BackupFailure.damaged("\(path)/\(file) is missing")
+            }
+            readCount.add(bytes.count, ordering: .relaxed)
+            guard BackupPiece.name(of: bytes) == name else {
+                throw BackupFailure.damaged("\(path)/\(file) does not match its checksum")
+            }
+            verdicts.withLock { $0[name] = true }
+            return bytes
+        } catch let failure as BackupFailure {
+            verdicts.withLock { $0[name] = false }
+            throw failure
         }
-        guard BackupPiece.name(of: bytes) == name else {
-            throw BackupFailure.damaged("\(path)/\(file) does not match its checksum")
-        }
-        return bytes
     }
 
     /// Writes a piece, unless it is there and intact. It is durable after `settle`.
-    ///
-    /// - Parameter isDoubted: writes it even if it seems to be there.
-    package func write(_ bytes: [UInt8], isDoubted: Bool = false) async throws -> String {
+    package func write(_ bytes: [UInt8]) async throws -> String {
         let name = BackupPiece.name(of: bytes)
-        if !isDoubted, try await isIntact(name) { return name }
+        if try await isIntact(name) { return name }
         let file = file(ofPiece: name)
-        try await storage.write(piece: file, cipher?.seal(bytes, as: file) ?? bytes)
+        try await storage.write(piece: file, sealed(bytes, as: file))
         added.withLock { _ = $0.insert(name) }
-        intact.withLock { _ = $0.insert(name) }
+        verdicts.withLock { $0[name] = true }
         return name
     }
 
@@ -206,7 +224,7 @@ package final class BackupFolder: Sendable {
             $0.wholeMatch(of: /pieces\/[0-9a-f]{2}\/[0-9a-f]{64}[^\/]*/) != nil
         }
         try await storage.remove(pieces.filter { !files.contains($0) })
-        intact.withLock { $0.formIntersection(needed) }
+        verdicts.withLock { $0 = $0.filter { needed.contains($0.key) } }
     }
 
     // MARK: Interrupted runs
@@ -215,16 +233,24 @@ package final class BackupFolder: Sendable {
     package func resume(_ clusterID: String) async -> [BackupManifest.Partition] {
         let lines = await storage.journal().map(opened)
         // A line is a checksum, a space and JSON. If it was cut or damaged, its partition is read again.
-        let partitions = lines.dropFirst().compactMap { line -> BackupManifest.Partition? in
+        let partitions = lines.compactMap { line -> BackupManifest.Partition? in
             let parts = line.split(separator: " ", maxSplits: 1)
             guard parts.count == 2, BackupPiece.name(of: Array(parts[1].utf8)) == parts[0] else { return nil }
             return try? JSONDecoder().decode(BackupManifest.Partition.self, from: Data(parts[1].utf8))
         }
-        let isOwn = lines.first == clusterID && !partitions.isEmpty
+        let isOwn = lines.contains(clusterID) && !partitions.isEmpty
         hasJournal.withLock { $0 = isOwn }
         if !isOwn { await storage.clearJournal() }
-        return isOwn ? partitions : []
+        guard isOwn else { return [] }
+        if !storage.needsScrubbing {
+            for name in partitions.flatMap(\.hashes) where (try? await size(of: name)) != nil {
+                trust([name])
+            }
+        }
+        return partitions
     }
+
+    package func discardInterruptedRun() async { await storage.clearJournal() }
 
     private let hasJournal = Mutex(false)
 
@@ -254,9 +280,12 @@ package final class BackupFolder: Sendable {
     /// The next number for a restore of this backup. A number is never drawn twice, as long as the backup can be written.
     ///
     /// - Parameter known: the number that the data itself carries.
-    package func drawRestoreNumber(after known: UInt16) async throws -> (number: UInt16, isNoted: Bool) {
+    package func drawRestoreNumber(after known: UInt16, notes: Bool = true) async throws -> (
+        number: UInt16, isNoted: Bool
+    ) {
         let last = try await text(of: "restores").flatMap { UInt16($0) }
         let number = min(max(known, last ?? 0), .max - 1) + 1
+        guard notes else { return (number, false) }
         return (number, (try? await replace("restores", Array("\(number)\n".utf8))) != nil)
     }
 }

@@ -18,6 +18,9 @@ package struct BackupManifest: Codable, Hashable, Sendable {
         package var bytes: Int
         /// The files with the partition's rows, in their order.
         package var hashes: [String]
+        package var history: PartitionHistory?
+        /// Only in a `Salvage`: damaged pieces of its history are left out of `hashes`.
+        package var lossy: Bool?
 
         package init(
             partition: PartitionID, state: StateMark, rows: StateMark, node: String, bytes: Int,
@@ -34,7 +37,7 @@ package struct BackupManifest: Codable, Hashable, Sendable {
         }
 
         private enum CodingKeys: String, CodingKey {
-            case partition, index, node, bytes, hashes
+            case partition, index, node, bytes, hashes, history, lossy
             case stateHash = "state_hash"
             case rowsIndex = "rows_index"
             case rowsStateHash = "rows_state_hash"
@@ -72,6 +75,14 @@ package struct BackupManifest: Codable, Hashable, Sendable {
 
     /// A file that somebody uploaded. Its chunks are in the backup as they are, under their hashes.
     package struct Media: Codable, Hashable, Sendable {
+        package enum Loss: String, Codable, Sendable {
+            /// The run could not read all of its chunks.
+            case missing
+            /// The same, but the operator has given the file up.
+            case accepted
+        }
+
+        package var loss: Loss?
         package var partition: UInt32
         package var mediaID: String
         package var hashes: [String]
@@ -81,7 +92,7 @@ package struct BackupManifest: Codable, Hashable, Sendable {
             self.hashes = hashes
         }
         private enum CodingKeys: String, CodingKey {
-            case partition, hashes
+            case partition, hashes, loss
             case mediaID = "media_id"
         }
     }
@@ -107,15 +118,20 @@ package struct BackupManifest: Codable, Hashable, Sendable {
     package var media: [Media] = []
     /// The `time` of the run that `changes` begin with; older releases do not write it.
     package var changesSince: String?
+    /// `BackupClaim.backup` of its run. It changes with each take-over.
+    package var ownership: UUID?
+    /// The last of the earlier pieces that the run has verified. The next run continues after it.
+    package var verifiedThrough: String?
     /// The pieces that the partitions' lists were read from or written to.
     package internal(set) var listings: [String] = []
     /// Those of them that cannot be read.
     package internal(set) var damage: [String: BackupFailure] = [:]
 
     private enum CodingKeys: String, CodingKey {
-        case sha256, format, cluster, time, version, partitions, changes, settings, media
+        case sha256, format, cluster, time, version, partitions, changes, settings, media, ownership
         case clusterID = "cluster_id"
         case changesSince = "changes_since"
+        case verifiedThrough = "verified_through"
     }
 
     package init(
@@ -140,6 +156,12 @@ package struct BackupManifest: Codable, Hashable, Sendable {
     package func isContinuable(at now: Date) -> Bool {
         guard let since = try? Date(changesSince ?? time, strategy: Self.timeStyle) else { return false }
         return abs(now.timeIntervalSince(since)) < ChangeReview.continuationSeconds
+    }
+
+    /// The IDs of the uploads that make this generation incomplete. Older releases record only a file without chunks.
+    package var missingUploads: [String] {
+        media.filter { $0.loss == .missing || format >= 2 && $0.loss == nil && $0.hashes.isEmpty }.map(
+            \.mediaID)
     }
 
     /// Every file but this one, each once.

@@ -35,10 +35,17 @@ package struct BackupOverview: Codable, Hashable, Sendable {
     package var settings: ClusterSettings
     package var partitions: [Partition]
     package var nodes: [Node]
+    /// `nil` from older releases.
+    package var rehearsal: Bool?
+    /// Another copy of the cluster owns the bucket for files.
+    package var displaced: Bool?
 
     package init(
-        cluster: String, clusterID: String, settings: ClusterSettings, partitions: [Partition], nodes: [Node]
+        cluster: String, clusterID: String, settings: ClusterSettings, partitions: [Partition], nodes: [Node],
+        rehearsal: Bool = false, displaced: Bool = false
     ) {
+        self.rehearsal = rehearsal
+        self.displaced = displaced
         self.cluster = cluster
         self.clusterID = clusterID
         self.settings = settings
@@ -47,7 +54,7 @@ package struct BackupOverview: Codable, Hashable, Sendable {
     }
 
     private enum CodingKeys: String, CodingKey {
-        case cluster, settings, partitions, nodes
+        case cluster, settings, partitions, nodes, rehearsal, displaced
         case clusterID = "cluster_id"
     }
 }
@@ -87,12 +94,15 @@ package struct RowsRequest: Codable, Hashable, Sendable {
     package var atLeast: UInt64
     /// Pieces that need not be sent again.
     package var known: [String]
-    package init(atLeast: UInt64, known: [String]) {
+    /// The checkpoint to continue from, or empty for a whole read. With `nil`, the node keeps no journal.
+    package var journal: [UInt8]?
+    package init(atLeast: UInt64, known: [String], journal: [UInt8]? = nil) {
+        self.journal = journal
         self.atLeast = atLeast
         self.known = known
     }
     private enum CodingKeys: String, CodingKey {
-        case known
+        case known, journal
         case atLeast = "at_least"
     }
 }
@@ -103,6 +113,8 @@ package struct MediaRequest: Codable, Hashable, Sendable {
     package var known: [String]
     /// The files of these partitions, wherever they are stored; `nil` for those on the node's disk. Needs `Feature.release5`.
     package var partitions: [UInt32]?
+    /// The caller accepts `BackupBlock.unreadable` in place of a failure. Older releases do not.
+    package var partial: Bool? = true
 
     package init(known: [String], partitions: [UInt32]? = nil) {
         self.known = known

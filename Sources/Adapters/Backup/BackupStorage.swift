@@ -1,6 +1,6 @@
 /// The files of a backup, by their relative paths.
 package protocol BackupStorage: Sendable {
-    /// Whether each run reads all files that it keeps. A bucket verifies its objects itself, and charges for reading them.
+    /// Whether a run reads every piece that it has reason to doubt. A bucket verifies its objects itself, and charges for reading them.
     var needsScrubbing: Bool { get }
 
     /// `nil` if there is no such file.
@@ -33,4 +33,9 @@ package enum BackupAccess: Sendable {
     case list
     case read
     case write
+    /// Exclusive like `write`, but it only deletes, so it works when the storage is full.
+    case prune
+
+    /// A rehearsal takes no lock, because that would make production's nightly run fail.
+    package static func restoring(isRehearsal: Bool) -> BackupAccess { isRehearsal ? .list : .read }
 }

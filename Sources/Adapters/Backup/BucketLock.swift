@@ -6,10 +6,13 @@ import Synchronization
 /// Keeps a backup run apart from other runs and from restores, because it deletes pieces.
 ///
 /// Not every service has conditional writes. So a process writes an object under `locks/`, then lists that folder and
-/// withdraws if it finds a conflicting one. A lock expires unless it is refreshed.
+/// withdraws if it finds a conflicting one. Of processes that start together, the one with the first key waits for the
+/// others to withdraw. A lock expires unless it is refreshed.
 final class BucketLock: Sendable {
     private static let refreshPause = Duration.seconds(60)
     private static let lifetimeSeconds = 600.0
+    private static let lookPause = Duration.milliseconds(250)
+    private static let looksMax = 20
 
     private let bucket: Bucket
     private let key: String
@@ -33,18 +36,24 @@ final class BucketLock: Sendable {
         let refreshed = Stamp()
         try await bucket.put(key, [0])
         do {
-            let locks = try await bucket.objects(folder)
-            guard let now = locks.first(where: { $0.key == key })?.modified else {
-                throw BackupFailure.failed(
-                    "\(name) cannot be locked, because the service does not list a new object at once")
-            }
-            for lock in locks where lock.key != key {
-                let parts = lock.key.dropFirst(folder.count).split(separator: "_")
-                if now.timeIntervalSince(lock.modified) > Self.lifetimeSeconds || Self.hasEnded(parts) {
-                    try? await bucket.delete(lock.key)
-                } else if isExclusive || parts.first == "write" {
-                    throw BackupFailure.locked(name, ", or ten minutes after it has died")
+            for look in 1... {
+                let locks = try await bucket.objects(folder)
+                guard let now = locks.first(where: { $0.key == key })?.modified else {
+                    throw BackupFailure.failed(
+                        "\(name) cannot be locked, because the service does not list a new object at once")
                 }
+                var rivals: [String] = []
+                for lock in locks where lock.key != key {
+                    let file = lock.key.dropFirst(folder.count)
+                    if Self.isStale(file, age: now.timeIntervalSince(lock.modified)) {
+                        try? await bucket.delete(lock.key)
+                    } else if isExclusive || file.hasPrefix("write") {
+                        rivals.append(lock.key)
+                    }
+                }
+                guard let first = rivals.min() else { break }
+                guard key < first, look < Self.looksMax else { throw Self.held(name) }
+                try await Task.sleep(for: Self.lookPause)
             }
         } catch {
             try? await bucket.delete(key)
@@ -59,6 +68,19 @@ final class BucketLock: Sendable {
                 }
             }
         }
+    }
+
+    /// Throws if any process holds a lock. For a bucket that is too full to take another one.
+    static func requireNone(in bucket: Bucket, prefix: String, name: String) async throws {
+        let folder = prefix + "locks/"
+        for lock in try await bucket.objects(folder)
+        where !isStale(lock.key.dropFirst(folder.count), age: -lock.modified.timeIntervalSinceNow) {
+            throw held(name)
+        }
+    }
+
+    private static func held(_ name: String) -> BackupFailure {
+        .locked(name, ", or ten minutes after it has died")
     }
 
     /// Call this before anything is replaced or deleted.
@@ -83,8 +105,10 @@ final class BucketLock: Sendable {
         return String(BackupPiece.name(of: Array((boot + namespace).utf8)).prefix(16))
     }()
 
-    /// Whether the lock belongs to a process of this host that no longer exists.
-    private static func hasEnded(_ parts: [Substring]) -> Bool {
+    /// Whether the lock has expired, or belongs to a process of this host that no longer exists.
+    private static func isStale(_ file: Substring, age: TimeInterval) -> Bool {
+        if age > lifetimeSeconds { return true }
+        let parts = file.split(separator: "_")
         guard parts.count == 4, parts[1] == host, let process = Int32(parts[2]), process > 0 else {
             return false
         }

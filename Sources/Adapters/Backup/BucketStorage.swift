@@ -9,7 +9,10 @@ actor BucketStorage: BackupStorage {
 
     private let bucket: Bucket
     private let prefix: String
-    private let lock: BucketLock?
+    private let name: String
+    private var lock: BucketLock?
+    /// The newest manifest when a prune began without a lock.
+    private var unlockedManifest: [UInt8]?
     /// The sizes of all pieces, from one listing. Asking for each would cost a request each.
     private var listing: Task<[String: Int], any Error>?
     private var written: [String: Int] = [:]
@@ -20,15 +23,20 @@ actor BucketStorage: BackupStorage {
     init(_ bucket: Bucket, prefix: String, access: BackupAccess, name: String) async throws {
         self.bucket = bucket
         self.prefix = prefix
+        self.name = name
         do {
             lock =
                 access == .list
                 ? nil
-                : try await BucketLock(in: bucket, prefix: prefix, isExclusive: access == .write, name: name)
+                : try await BucketLock(in: bucket, prefix: prefix, isExclusive: access != .read, name: name)
         } catch let failure as BucketFailure where access == .read && [.denied, .full].contains(failure.kind)
         {
             // Read-only credentials are enough for a restore.
             lock = nil
+        } catch let failure as BucketFailure where access == .prune && failure.kind == .full {
+            lock = nil
+            try await BucketLock.requireNone(in: bucket, prefix: prefix, name: name)
+            unlockedManifest = try await read(BackupManifest.fileName)
         }
     }
 
@@ -56,11 +64,17 @@ actor BucketStorage: BackupStorage {
     func write(piece file: String, _ bytes: [UInt8]) async throws {
         guard written.updateValue(bytes.count, forKey: file) == nil else { return }
         uploads.append(Task { [bucket, prefix] in try await bucket.put(prefix + file, bytes) })
-        if uploads.count >= Self.requestsMax { try await uploads.removeFirst().value }
+        while uploads.count >= Self.requestsMax { try await finish(uploads[0]) }
     }
 
     func settle() async throws {
-        while !uploads.isEmpty { try await uploads.removeFirst().value }
+        for upload in uploads { try await finish(upload) }
+    }
+
+    /// An upload stays listed until it has succeeded, because several tasks may be waiting for it.
+    private func finish(_ upload: Task<Void, any Error>) async throws {
+        try await upload.value
+        uploads.removeAll { $0 == upload }
     }
 
     func replace(_ file: String, _ bytes: [UInt8]) async throws {
@@ -69,10 +83,31 @@ actor BucketStorage: BackupStorage {
     }
 
     func remove(_ files: [String]) async throws {
-        try await files.forEach(atOnce: Self.requestsMax) { [bucket, prefix, lock] file in
-            try lock?.check()
-            try await bucket.delete(prefix + file)
+        var rest = files[...]
+        while !rest.isEmpty {
+            if unlockedManifest != nil { try await lockIfThereIsRoom() }
+            let batch = rest.prefix(lock == nil ? Self.requestsMax : rest.count)
+            try await batch.forEach(atOnce: Self.requestsMax) { [bucket, prefix, lock] file in
+                try lock?.check()
+                try await bucket.delete(prefix + file)
+            }
+            rest = rest.dropFirst(batch.count)
         }
+    }
+
+    /// No run can start while the bucket is full. Throws if one has started since there was room.
+    private func lockIfThereIsRoom() async throws {
+        do {
+            if lock == nil {
+                lock = try await BucketLock(in: bucket, prefix: prefix, isExclusive: true, name: name)
+            }
+        } catch let failure as BucketFailure where failure.kind == .full {
+            try await BucketLock.requireNone(in: bucket, prefix: prefix, name: name)
+        }
+        guard try await read(BackupManifest.fileName) == unlockedManifest else {
+            throw BackupFailure.locked(name)
+        }
+        if lock != nil { unlockedManifest = nil }
     }
 
     // MARK: The journal

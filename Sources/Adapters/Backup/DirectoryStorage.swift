@@ -7,7 +7,8 @@ import Synchronization
 final class DirectoryStorage: BackupStorage {
     private static let journalFile = "unfinished"
     private static let ownNames = [
-        BackupManifest.fileName, journalFile, "generations", "keep", "key-id", "successors",
+        BackupManifest.fileName, journalFile, "generations", "keep", "key-id", "successors", "owner",
+        "spares",
     ]
     /// Each one holds a file descriptor.
     private static let pendingMax = 256
@@ -29,7 +30,7 @@ final class DirectoryStorage: BackupStorage {
         // The directory itself, so that a backup on a read-only medium can be locked too.
         let lock = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard lock >= 0 else { throw Self.failure("open", path) }
-        if access != .list, flock(lock, (access == .write ? LOCK_EX : LOCK_SH) | LOCK_NB) != 0,
+        if access != .list, flock(lock, (access == .read ? LOCK_SH : LOCK_EX) | LOCK_NB) != 0,
             errno == EWOULDBLOCK
         {
             Glibc.close(lock)
@@ -49,8 +50,13 @@ final class DirectoryStorage: BackupStorage {
 
     func read(_ file: String) throws -> [UInt8]? {
         let file = "\(path)/\(file)"
-        guard FileManager.default.fileExists(atPath: file) else { return nil }
+        guard FileManager.default.fileExists(atPath: file) else {
+            if access(file, F_OK) != 0, errno == EACCES { throw UnreadableFile(path: file) }
+            return nil
+        }
         do { return Array(try Data(contentsOf: URL(fileURLWithPath: file))) } catch {
+            // A wrong owner is no damage, so nothing may be skipped or pruned because of it.
+            guard access(file, R_OK) == 0 else { throw UnreadableFile(path: file) }
             throw BackupFailure.damaged("cannot read \(file): \(error.localizedDescription)")
         }
     }
@@ -82,11 +88,8 @@ final class DirectoryStorage: BackupStorage {
     }
 
     func settle() throws {
-        let files = pending.withLock { pending in
-            defer { pending = [:] }
-            return pending
-        }
-        try commit(files)
+        // The lock stays held, so that no other task returns from here before its pieces are durable.
+        try pending.withLock { try commit(exchange(&$0, with: [:])) }
     }
 
     func replace(_ file: String, _ bytes: [UInt8]) throws { try commit([file: create(file, bytes)]) }
@@ -150,7 +153,10 @@ final class DirectoryStorage: BackupStorage {
     // MARK: System calls
 
     private static func failure(_ verb: String, _ path: String) -> BackupFailure {
-        .failed("cannot \(verb) \(path): \(String(cString: strerror(errno)))")
+        let code = errno
+        let failure = BackupFailure.failed("cannot \(verb) \(path): \(String(cString: strerror(code)))")
+        return [ENOSPC, EDQUOT].contains(code)
+            ? failure.advising("'martlet backup prune' makes room") : failure
     }
 
     private static func folder(of file: String) -> String {
@@ -208,5 +214,13 @@ final class DirectoryStorage: BackupStorage {
         if stat(path, &status) == 0, status.st_uid == geteuid(), status.st_mode & 0o077 != 0 {
             chmod(path, 0o700)
         }
+    }
+}
+
+private struct UnreadableFile: ProcessEnding {
+    let path: String
+    var exit: ProcessExit { .failed }
+    var description: String {
+        "cannot read \(path): Permission denied. Give the backup to this user with 'chown -R'"
     }
 }

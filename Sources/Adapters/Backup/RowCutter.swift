@@ -36,6 +36,12 @@ package struct RowCutter: Sendable {
         return digest.raw >> (64 - oddsBits) == 0
     }
 
+    static func content(_ rows: [StatePair]) -> [UInt8] {
+        var writer = ByteWriter()
+        for row in rows { writer.write(row) }
+        return writer.bytes
+    }
+
     /// The rows of a piece.
     package static func rows(_ content: [UInt8]) throws(DecodingFailure) -> [StatePair] {
         var reader = ByteReader(content)

@@ -7,6 +7,8 @@ package enum ProcessExit: Int32, Hashable, Sendable {
     case storageCorrupt = 65
     /// What was asked does not answer.
     case unavailable = 69
+    /// A backup has all messages, but not all uploaded files.
+    case incomplete = 74
     /// It may work later.
     case tryAgain = 75
     case badConfiguration = 78

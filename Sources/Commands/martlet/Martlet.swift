@@ -15,8 +15,8 @@ struct Martlet: AsyncParsableCommand {
         commandName: "martlet",
         abstract: "Run, inspect and maintain a Martlet messaging cluster.",
         discussion: """
-            Exit codes: 0 success, 1 failure, 2 usage error, 65 corrupt storage, 69 unavailable, 75 retry later, \
-            78 invalid configuration.
+            Exit codes: 0 success, 1 failure, 2 usage error, 65 corrupt storage, 69 unavailable, \
+            74 incomplete backup, 75 retry later, 78 invalid configuration.
             """,
         version: "martlet \(SoftwareVersion.text)",
         subcommands: [Dev.self] + OperatorCommands.all + [TerminalChat.self, Bench.self, Demo.self])

@@ -10,6 +10,8 @@ extension NodeAdmin: BackupSource {
 
     func overview() async throws(AdminRefusal) -> BackupOverview { try await reader().overview() }
 
+    func record(_ claim: BackupClaim) throws(AdminRefusal) -> BackupClaim { try reader().record(claim) }
+
     func note(_ backup: FinishedBackup) throws(AdminRefusal) { try reader().note(backup) }
 
     func sendChanges(_ request: ChangesRequest, to sink: BackupSink) async throws {

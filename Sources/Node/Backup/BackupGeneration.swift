@@ -14,6 +14,8 @@ package struct BackupGeneration: Sendable {
     package let folder: BackupFolder
     package let manifest: BackupManifest
     package let settings: ClusterSettings
+    /// Set if this is what remains of a damaged generation.
+    let salvage: Salvage?
     /// Told the size of each piece that is read.
     private let progress: @Sendable (Int) -> Void
 
@@ -32,9 +34,24 @@ package struct BackupGeneration: Sendable {
         self.manifest = manifest
         self.progress = progress
         let bytes = try await folder.read(manifest.settings.hash)
+        salvage = nil
         settings = try Self.readable(manifest.settings.hash) {
             try ClusterSettings(content: BackupPiece.unpack(.settings, bytes))
         }
+        try validate()
+    }
+
+    package init(
+        _ salvage: Salvage, in folder: BackupFolder, progress: @escaping @Sendable (Int) -> Void = { _ in }
+    )
+        throws
+    {
+        (self.folder, self.salvage, self.progress) = (folder, salvage, progress)
+        (manifest, settings) = (salvage.manifest, salvage.settings)
+        try validate()
+    }
+
+    private func validate() throws {
         guard settings.featureLevel <= FeatureLevel.supported else {
             throw BackupFailure(
                 .badConfiguration, "the backup was made by a newer release; restore it with that release")
@@ -88,17 +105,33 @@ package struct BackupGeneration: Sendable {
         }
     }
 
+    /// A salvage's losses, including those that only its rows reveal: messages, and uploads that have lost their records.
+    package func losses(scratch: String) async throws -> [Salvage.Loss] {
+        guard let salvage, !salvage.lossesOfRows.isEmpty else { return salvage?.losses ?? [] }
+        let damaged = Set(salvage.lossesOfRows.compactMap(\.id))
+        var unrecorded = Set(manifest.media.filter { damaged.contains("\($0.partition)") }.map(\.mediaID))
+            .subtracting(salvage.losses.compactMap(\.id))
+        let reader = try await PartitionReader(self, scratch: scratch)
+        for partition in manifest.partitions where damaged.contains("\(partition.partition)") {
+            try await reader.read(partition) {
+                unrecorded.subtract($0.compactMap(\.fileChunk?.file.description))
+            }
+        }
+        return salvage.losses + unrecorded.sorted().map { Salvage.Loss(.upload, $0) } + reader.losses
+    }
+
     /// Draws the number that the new cluster puts into its message IDs.
-    func drawRestoreNumber() async throws -> (number: RestoreNumber, isNoted: Bool) {
+    func drawRestoreNumber(notes: Bool) async throws -> (number: RestoreNumber, isNoted: Bool) {
         // A restore gives the same number to all partitions, and no change alters it.
         var known = RestoreNumber.none
-        if let smallest = manifest.partitions.min(by: { $0.bytes < $1.bytes }) {
+        if let smallest = manifest.partitions.filter({ !$0.hashes.isEmpty }).min(by: { $0.bytes < $1.bytes })
+        {
             try await readRows(of: smallest) { known = $0.lazy.compactMap(\.restoreNumber).first ?? known }
         }
         guard known < .greatest else {
             throw BackupFailure.failed("the cluster has reached the maximum number of restores")
         }
-        let drawn = try await folder.drawRestoreNumber(after: known.raw)
+        let drawn = try await folder.drawRestoreNumber(after: known.raw, notes: notes)
         return (RestoreNumber(min(drawn.number, RestoreNumber.greatest.raw)), drawn.isNoted)
     }
 }

@@ -10,6 +10,8 @@ package enum BackupVerifier {
         package var files = 0
         /// Files with a chunk that is not in the backup: they were deleted during the backup, or were already damaged.
         package var incompleteFiles: [String] = []
+        /// Those of them that still existed at the end of the run, and that the operator has not given up.
+        package var missingFiles: [String] = []
     }
 
     /// - Parameter done: called after each partition.
@@ -41,6 +43,10 @@ package enum BackupVerifier {
             outcome.incompleteFiles += incomplete.sorted().map(\.description)
             done()
         }
+        // Older releases list a file that they could read only in part, and do not mark it.
+        let listed = backup.manifest.media.filter { $0.loss != .accepted }.map(\.mediaID)
+        outcome.missingFiles = Set(outcome.incompleteFiles).intersection(listed)
+            .union(backup.manifest.missingUploads).sorted()
         return outcome
     }
 }

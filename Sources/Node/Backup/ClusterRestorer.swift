@@ -36,6 +36,7 @@ package struct ClusterRestorer {
     private let expectNodes: Int
     private let partitionCount: Int
     private let commands: [AdminCommand]
+    private let isRehearsal: Bool
 
     /// The new cluster gets the name in the backup, whatever `cluster.name` says.
     ///
@@ -45,9 +46,10 @@ package struct ClusterRestorer {
     package init(
         _ backup: BackupGeneration, at address: BackupAddress, configuration: NodeConfiguration,
         expectNodes: Int,
-        partitions: Int?, commands: [AdminCommand] = []
+        partitions: Int?, commands: [AdminCommand] = [], isRehearsal: Bool = false
     ) {
         self.commands = commands
+        self.isRehearsal = isRehearsal
         self.backup = backup
         self.address = address
         self.configuration = configuration
@@ -65,7 +67,7 @@ package struct ClusterRestorer {
     }
 
     /// Throws if the directory belongs to a cluster, unless that still waits for its backup.
-    static func requireUnfinished(_ configuration: NodeConfiguration) throws {
+    package static func requireUnfinished(_ configuration: NodeConfiguration) throws {
         let directory = try DataDirectory(path: configuration.dataDirectory)
         guard try directory.readIdentity() != nil, try RestorePlan.read(in: directory) == nil else { return }
         throw DataDirectoryFailure.alreadyFormed(path: directory.path)
@@ -87,7 +89,7 @@ package struct ClusterRestorer {
             || storesFilesInBucket && !backup.manifest.media.isEmpty
         let isLoaded = partitionCount == backup.settings.partitionCount && (loadsNow || !needsAllNodes)
         var loader = isLoaded ? try await load(into: directory, done) : nil
-        let drawn = try await backup.drawRestoreNumber()
+        let drawn = try await backup.drawRestoreNumber(notes: !isRehearsal)
         if loader != nil {
             try loader?.convert(
                 RestoreSettings(number: drawn.number, begun: backup.begun), count: partitionCount)
@@ -105,14 +107,14 @@ package struct ClusterRestorer {
             try loader?.store.flush()
         } else {
             try RestorePlan.write(commands, to: directory)
+            try RestorePlan.write(backup.salvage, to: directory)
             try RestorePlan(
                 address: address, generation: backup.manifest.sha256, number: drawn.number.raw,
                 isNumberNoted: drawn.isNoted, partitions: partitionCount, expectedNodes: expectNodes,
-                storesFilesInBucket: storesFilesInBucket
+                storesFilesInBucket: storesFilesInBucket, isRehearsal: isRehearsal
             ).write(to: directory)
         }
         let cluster = try form(in: directory, states: loader?.states)
-        await backup.folder.noteSuccessor(cluster.description)
         return Outcome(
             clusterID: cluster.description, partitions: partitionCount, restoreNumber: Int(drawn.number.raw),
             isNumberNoted: drawn.isNoted, isLoaded: isLoaded)
@@ -121,12 +123,19 @@ package struct ClusterRestorer {
     /// Repeating the same command gives an unfinished restore a new path or new credentials.
     private func renewPlan(in directory: DataDirectory) throws -> Outcome? {
         guard let cluster = try directory.readIdentity()?.clusterID,
-            var plan = try RestorePlan.read(in: directory),
+            var plan = try RestorePlan.read(in: directory), (plan.isRehearsal ?? false) == isRehearsal,
             (plan.generation, plan.partitions, plan.expectedNodes) == (
                 backup.manifest.sha256, partitionCount, expectNodes
             )
         else { return nil }
+        guard try RestorePlan.salvage(in: directory)?.lossesOfRows ?? [] == backup.salvage?.lossesOfRows ?? []
+        else {
+            throw BackupFailure.failed(
+                "the backup's damage has changed since this restore began; empty all data directories, and start again"
+            )
+        }
         plan.address = address
+        try RestorePlan.write(backup.salvage, to: directory)
         try RestorePlan.write(commands, to: directory)
         try plan.write(to: directory)
         return Outcome(
@@ -183,11 +192,12 @@ package struct ClusterRestorer {
         -> [LogItem]
     {
         var metadata = ClusterMetadata()
-        let isUnchanged = states != nil && self.commands.isEmpty
+        let isUnchanged = states != nil && self.commands.isEmpty && !isRehearsal
         var commands: [MetadataCommand] = [
             .form(formation),
             .raiseFeatureLevel(isUnchanged ? backup.settings.featureLevel : FeatureLevel.supported),
         ]
+        if isRehearsal { commands.append(.markRehearsal) }
         if let key = backup.settings.accountKey { commands.append(.keepAccountKey(try Self.bytes(key))) }
         for command in commands { _ = metadata.apply(command) }
         let owners = Array(repeating: [formation.founder.node], count: partitionCount)

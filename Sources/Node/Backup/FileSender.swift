@@ -8,14 +8,28 @@ import Vocabulary
 /// Sends the uploaded files of some partitions to `martlet backup`. It follows their rows, so it misses no file that moves
 /// between the disks and the bucket meanwhile.
 struct FileSender {
+    private enum Reading: Sendable {
+        case bytes([UInt8])
+        case missing
+        /// Its file was deleted since it was listed.
+        case deleted
+        case failed(Refusal)
+    }
+
     private static let chunksAtOnce = 8
+    /// After this many failures in a row, the bucket is taken to be down. Each one has used a whole retry budget.
+    private static let failuresMax = 8
 
     private let running: RunningNode
     private let pace: BackupPace
     /// Chunks that the backup has.
     private var known: Set<String>
+    private let isTolerant: Bool
+    private var failures = 0
 
-    init(running: RunningNode, known: Set<String>) {
+    /// - Parameter isTolerant: reports a chunk that cannot be read, and continues.
+    init(running: RunningNode, known: Set<String>, isTolerant: Bool) {
+        self.isTolerant = isTolerant
         self.running = running
         self.known = known
         pace = BackupPace(bytesPerSecond: running.configuration.thresholds.moveBytesPerSecond)
@@ -46,34 +60,48 @@ struct FileSender {
         while !rest.isEmpty {
             var batch: [(chunk: MediaChunk, file: MediaFile)] = []
             while batch.count < Self.chunksAtOnce, let next = rest.popFirst() {
+                if failures >= Self.failuresMax, next.file.location.isInBucket { continue }
                 if !known.contains("\(next.chunk.hash)"), !deleted.contains(next.file.id) {
                     batch.append(next)
                 }
             }
             let results = try await batch.map(atOnce: Self.chunksAtOnce) { [running] in
-                ($0.chunk, $0.file.id, try await Self.read($0.chunk, of: $0.file, running))
+                ($0.chunk, $0.file.id, await Self.read($0.chunk, of: $0.file, running))
             }
             for (chunk, file, result) in results {
-                if result.isDeleted { deleted.insert(file) }
-                guard let bytes = result.bytes, known.insert("\(chunk.hash)").inserted else { continue }
-                try await sink(.piece(bytes))
-                try await pace.spend(bytes.count)
+                switch result {
+                case .missing: break
+                case .deleted: deleted.insert(file)
+                case .failed(let refusal):
+                    guard isTolerant else { throw refusal }
+                    failures += 1
+                    try await sink(.unreadable(refusal.message))
+                case .bytes(let bytes):
+                    if failures < Self.failuresMax { failures = 0 }
+                    guard known.insert("\(chunk.hash)").inserted else { continue }
+                    try await sink(.piece(bytes))
+                    try await pace.spend(bytes.count)
+                }
             }
         }
         return deleted
     }
 
     /// The file may have moved, or been deleted, since it was listed.
-    private static func read(
-        _ chunk: MediaChunk, of file: MediaFile, _ running: RunningNode
-    ) async throws -> (bytes: [UInt8]?, isDeleted: Bool) {
-        if let bytes = try await running.media.files.read(chunk, of: file) { return (bytes, false) }
-        switch await running.clusterAccess.perform(
-            .media(.file(file.id), .read(.find(file.id, chunk: 0, limit: 0))))
-        {
-        case .media(.file(let file, _)): return (try await running.media.files.read(chunk, of: file), false)
-        case .refused(let refusal) where refusal.code == .mediaUnknown: return (nil, true)
-        case let result: throw result.failure
+    private static func read(_ chunk: MediaChunk, of file: MediaFile, _ running: RunningNode) async -> Reading
+    {
+        do throws(Refusal) {
+            if let bytes = try await running.media.files.read(chunk, of: file) { return .bytes(bytes) }
+            switch await running.clusterAccess.perform(
+                .media(.file(file.id), .read(.find(file.id, chunk: 0, limit: 0))))
+            {
+            case .media(.file(let file, _)):
+                return try await running.media.files.read(chunk, of: file).map(Reading.bytes) ?? .missing
+            case .refused(let refusal) where refusal.code == .mediaUnknown: return .deleted
+            case let result: return .failed(result.failure)
+            }
+        } catch {
+            return .failed(error)
         }
     }
 }

@@ -41,7 +41,9 @@ package struct NewerGenerations {
         var clusters: Set<String> = []
         for root in later.reversed() where !clusters.contains(root.clusterID) {
             do {
-                let manifest = try await backup.folder.generation(sha256: root.sha256)
+                var manifest = try await backup.folder.generation(sha256: root.sha256)
+                // A lost upload must not prevent the comparison.
+                manifest.media = []
                 let generation = try await BackupGeneration(manifest, in: backup.folder)
                 newer.insert(try await Self.read(generation, scratch: scratch, now: now), at: 0)
                 times.insert(root.time, at: 0)

@@ -1,5 +1,6 @@
 import Admin
 import Backup
+import Chat
 import Consensus
 import Logging
 import Model
@@ -24,6 +25,12 @@ struct NodeBackup: BackupSource {
     let logger: Logger
 
     func identity() -> BackupIdentity { BackupIdentity(nodeID: running.node.description) }
+
+    func record(_ claim: BackupClaim) throws(AdminRefusal) -> BackupClaim {
+        do { return try OwnedBackups.record(claim, in: running.configuration.dataDirectory) } catch {
+            throw AdminRefusal.unavailable("cannot write to the data directory: \(error)")
+        }
+    }
 
     func note(_ backup: FinishedBackup) throws(AdminRefusal) {
         let begun = max(0, NodeClock().timestamp().milliseconds - Int64(backup.seconds) * 1_000)
@@ -64,7 +71,8 @@ struct NodeBackup: BackupSource {
                 BackupOverview.Node(
                     nodeID: member.record.node.description, name: member.record.name,
                     admin: member.record.addresses.admin)
-            })
+            }, rehearsal: running.state.isRehearsal,
+            displaced: running.media.files.owner?.standing == .displaced)
     }
 
     /// Asks all leaders at once, and repeats the question for partitions that had no leader.
@@ -166,7 +174,8 @@ struct NodeBackup: BackupSource {
     func sendMedia(_ request: MediaRequest, to sink: BackupSink) async throws {
         try await telling(sink) {
             if let partitions = request.partitions {
-                var sender = FileSender(running: running, known: Set(request.known))
+                var sender = FileSender(
+                    running: running, known: Set(request.known), isTolerant: request.partial == true)
                 return try await sender.send(partitions, to: sink)
             }
             guard
@@ -200,12 +209,19 @@ struct NodeBackup: BackupSource {
         let known = Set(request.known)
         let least = LogIndex(request.atLeast)
         let store = running.store
+        // After a rollback, an older release would change rows without the journal.
+        let journal = Feature.release6.isEnabled(at: running.state.featureLevel) ? request.journal : nil
         for _ in 0..<10 {
             let generation = try await changes(of: group, after: .zero, atLeast: least).changes.generation
-            let source = try await running.readPool.runIfActive {
-                store.snapshot(group: group, generation: generation)
+            let (source, checkpoint) = try await running.readPool.runIfActive {
+                () -> (RocksSnapshot, [UInt8]?) in
+                guard let journal else { return (store.snapshot(group: group, generation: generation), nil) }
+                let (source, checkpoint) = store.snapshot(
+                    group: group, generation: generation, journaling: ChatMachine.historyTables,
+                    since: journal.isEmpty ? nil : journal)
+                return (source, checkpoint)
             }
-            if source.applied >= least { return RowReading(source, known: known) }
+            if source.applied >= least { return RowReading(source, checkpoint: checkpoint, known: known) }
         }
         throw AdminRefusal.unavailable("the replica of group \(group) is being replaced")
     }
@@ -217,54 +233,6 @@ struct NodeBackup: BackupSource {
         } catch let refusal as Refusal {
             try await sink(.failed(refusal.message))
         }
-    }
-}
-
-/// Reads one snapshot in short steps, because others wait for the same thread.
-private final class RowReading: @unchecked Sendable {
-    struct Step: Sendable {
-        var blocks: [BackupBlock] = []
-        /// How many bytes of rows were read.
-        var bytes = 0
-        /// The state that the rows belong to; set after the last row.
-        var state: StateMark?
-    }
-
-    private static let bytesPerStep = 128 << 10
-
-    // Only one step runs at a time, because `sendRows` waits for each.
-    private let source: RocksSnapshot
-    private let known: Set<String>
-    private var cutter = RowCutter()
-    private var mark = StateMark(index: .zero, digest: .zero)
-
-    init(_ source: RocksSnapshot, known: Set<String>) {
-        self.source = source
-        self.known = known
-    }
-
-    func next() -> Step {
-        var step = Step()
-        let pairs = source.next(maxBytes: Self.bytesPerStep)
-        for pair in pairs {
-            if pair.key == AppliedIndex.key {
-                mark = AppliedIndex.decode(pair.value)
-            } else {
-                step.bytes += pair.key.count + pair.value.count
-                if let content = cutter.add(pair) { step.blocks.append(block(content)) }
-            }
-        }
-        if pairs.isEmpty {
-            if let content = cutter.finish() { step.blocks.append(block(content)) }
-            step.state = mark
-        }
-        return step
-    }
-
-    private func block(_ content: [UInt8]) -> BackupBlock {
-        let bytes = BackupPiece.pack(.rows, content)
-        let name = BackupPiece.name(of: bytes)
-        return known.contains(name) ? .known(name) : .piece(bytes)
     }
 }
 

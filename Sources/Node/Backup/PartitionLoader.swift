@@ -12,6 +12,9 @@ struct PartitionLoader {
     let store: RocksStateStore
     /// The state of each partition in the store.
     private(set) var states: [RaftGroupID: StateMark] = [:]
+    private(set) var losses: [Salvage.Loss] = []
+    /// Partitions that have lost rows, so that their changes may lead to another state hash.
+    private var repaired: Set<PartitionID> = []
 
     init(store: RocksStateStore) { self.store = store }
 
@@ -21,16 +24,20 @@ struct PartitionLoader {
             try store.ingest(rows, group: group, generation: 0)
         }
         try write(StateChanges(digest: partition.rowsState.digest), group, at: partition.rowsState.index)
+        guard partition.lossy == true else { return }
+        repaired.insert(partition.id)
+        for id in HistoryRepair.conversations(in: store.view(group: group, generation: 0)) {
+            let count = try change(partition.id) { HistoryRepair.repair(id, in: &$0) }
+            if count > 0 { losses.append(Salvage.Loss(.messages, "\(id)", count: count)) }
+        }
+        try change(partition.id) { HistoryRepair.repairQueues(in: &$0) }
     }
 
     /// Applies changes as the partition did.
     mutating func apply(_ changes: PartitionChanges) throws {
         let group = RaftGroupID(changes.partition)
-        // The rows may be newer than these changes.
-        guard let state = states[group], changes.state.index > state.index else { return }
-        guard changes.after == state.index else {
-            throw BackupFailure.damaged("the changes of partition \(changes.partition) have a gap")
-        }
+        // The rows may be newer than these changes. `check` finds a gap.
+        guard changes.after == states[group]?.index else { return }
         let machine = ChatMachine()
         var rest = changes.commands[...]
         while !rest.isEmpty {
@@ -46,7 +53,7 @@ struct PartitionLoader {
             rest = rest.dropFirst(Self.commandsPerWrite)
         }
         try write(StateChanges(digest: states[group]?.digest ?? .zero), group, at: changes.state.index)
-        guard states[group] == changes.state else {
+        guard states[group] == changes.state || repaired.contains(changes.partition) else {
             throw BackupFailure.damaged(
                 "the changes of partition \(changes.partition) do not produce the recorded state hash")
         }
@@ -54,7 +61,9 @@ struct PartitionLoader {
 
     /// Call this when all changes are applied.
     func check(_ partition: BackupManifest.Partition) throws {
-        guard states[RaftGroupID(partition.id)] != partition.state else { return }
+        guard states[RaftGroupID(partition.id)] != partition.state, !repaired.contains(partition.id) else {
+            return
+        }
         throw BackupFailure.damaged("partition \(partition.partition) does not match its recorded state hash")
     }
 

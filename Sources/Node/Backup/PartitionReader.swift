@@ -13,6 +13,8 @@ final class PartitionReader {
     private let backup: BackupGeneration
     private let scratch: String
     private var changes: [PartitionID: [Range<Int>]] = [:]
+    /// The messages that are missing from the partitions that it has read.
+    private(set) var losses: [Salvage.Loss] = []
 
     /// - Parameter scratch: a directory that the reader creates, and removes at its end.
     init(_ backup: BackupGeneration, scratch: String) async throws {
@@ -42,10 +44,12 @@ final class PartitionReader {
         changes[new.partition, default: []].append(start..<start + piece.count)
     }
 
-    /// Hands over the partition's rows in the order of their keys. Call it once for each partition.
+    /// Hands over the partition's rows, in the order of their keys except for the history tables. Call it once for each partition.
     func read(_ partition: BackupManifest.Partition, take: ([StatePair]) async throws -> Void) async throws {
         defer { try? FileManager.default.removeItem(at: spoolFile(of: partition.id)) }
-        if partition.isUnchanged { return try await backup.readRows(of: partition, take: take) }
+        if partition.isUnchanged, partition.lossy != true {
+            return try await backup.readRows(of: partition, take: take)
+        }
         let path = scratch + "/state"
         defer { try? FileManager.default.removeItem(atPath: path) }
         try await readChanged(partition, in: path, take: take)
@@ -68,6 +72,7 @@ final class PartitionReader {
             }
         }
         try loader.check(partition)
+        losses += loader.losses
         let snapshot = loader.store.snapshot(group: RaftGroupID(partition.id), generation: 0)
         while case let rows = snapshot.next(maxBytes: Self.pageBytes), !rows.isEmpty {
             try await take(rows.filter { $0.key != AppliedIndex.key })

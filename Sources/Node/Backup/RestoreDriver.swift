@@ -62,9 +62,9 @@ struct RestoreDriver: Sendable {
                         objections.joined(separator: "; ") + ". Give all nodes the same media.s3")
                 }
             }
-            try await BackupFolder.open(plan.address, for: .read) { folder in
-                let backup = try await BackupGeneration(
-                    folder.generation(sha256: plan.generation), in: folder)
+            try await BackupFolder.open(plan.address, for: .restoring(isRehearsal: plan.isRehearsal == true))
+            { folder in
+                let backup = try await open(plan, in: folder)
                 if plan.stage == RestoreStage.rows.rawValue { try await load(backup, &plan) }
                 try await convert(backup, &plan)
             }
@@ -75,6 +75,13 @@ struct RestoreDriver: Sendable {
             running.ports.proposeMetadata(MetadataCommand.setRestoring(false).encoded())
             try await Task.sleep(for: .milliseconds(200))
         }
+    }
+
+    private func open(_ plan: RestorePlan, in folder: BackupFolder) async throws -> BackupGeneration {
+        if let salvage = try RestorePlan.salvage(in: directory) {
+            return try BackupGeneration(salvage, in: folder)
+        }
+        return try await BackupGeneration(folder.generation(sha256: plan.generation), in: folder)
     }
 
     // MARK: Rows and files

@@ -9,6 +9,7 @@ struct RestorePlan: Codable, Sendable {
     private static let fileName = "RESTORE_PLAN"
     /// A file of its own, because the plan is written again after every partition.
     private static let commandsFileName = "RESTORE_COMMANDS"
+    private static let salvageFileName = "RESTORE_SALVAGE"
 
     var address: BackupAddress
     /// The checksum of the generation's manifest.
@@ -18,6 +19,8 @@ struct RestorePlan: Codable, Sendable {
     var partitions: Int
     var expectedNodes: Int
     var storesFilesInBucket: Bool
+    /// `nil` in the plans of older releases.
+    var isRehearsal: Bool?
     /// The raw value of the `RestoreStage` in progress.
     var stage: UInt8 = 0
     /// How many of the backup's partitions have their rows and files in the new cluster.
@@ -28,11 +31,27 @@ struct RestorePlan: Codable, Sendable {
     }
 
     func write(to directory: DataDirectory) throws {
+        try Self.writeSecret(self, named: Self.fileName, to: directory)
+    }
+
+    /// What is loaded in place of the generation, after `--skip-damaged`.
+    static func salvage(in directory: DataDirectory) throws -> Salvage? {
+        try directory.read(Salvage.self, named: salvageFileName)
+    }
+
+    static func write(_ salvage: Salvage?, to directory: DataDirectory) throws {
+        if let salvage { return try writeSecret(salvage, named: salvageFileName, to: directory) }
+        unlink("\(directory.path)/\(salvageFileName)")
+    }
+
+    private static func writeSecret(_ value: some Encodable, named name: String, to directory: DataDirectory)
+        throws
+    {
         // The file is written under this name first, and keeps its permissions.
         _ = FileManager.default.createFile(
-            atPath: "\(directory.path)/\(Self.fileName).new", contents: nil,
+            atPath: "\(directory.path)/\(name).new", contents: nil,
             attributes: [.posixPermissions: 0o600])
-        try directory.write(self, named: Self.fileName)
+        try directory.write(value, named: name)
     }
 
     /// What the cluster applies once the backup is loaded.
@@ -47,6 +66,6 @@ struct RestorePlan: Codable, Sendable {
     }
 
     static func remove(from directory: DataDirectory) {
-        for name in [fileName, commandsFileName] { unlink("\(directory.path)/\(name)") }
+        for name in [fileName, commandsFileName, salvageFileName] { unlink("\(directory.path)/\(name)") }
     }
 }

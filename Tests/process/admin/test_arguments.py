@@ -35,6 +35,7 @@ TEXTS = """--set --conversation --user --group node --to user --device --scope -
 GROUP = "00000000-0000-8000-8000-000000000001"
 # What a command needs to get to work, and to be done soon.
 REQUIRED = {"--conversation": GROUP, "group": GROUP, "partition": "0", "state": "on", "period": "1d", "--to": "disk"}
+REQUIRED |= {"--keep": "1"}
 BRIEF = {"--seconds": "0.01", "--warmup": "0", "--pairs": "1", "--members": "2", "--connections": "1", "--devices": "1"}
 BRIEF |= {"--probes": "1", "--users": "2", "--conversations": "1", "--nodes": "4", "--partitions": "4"}
 # The node must survive the sweep.
@@ -126,7 +127,7 @@ class Sweep:
         names = {"--config": "config", "file": "config", "--token-file": "token", "--ca": "ca", "--plan": "plan"}
         names |= {"--secret-file": "secret", "--key-file": "key", "--password-file": "key", "--cluster-tool": "tool"}
         names |= {"--data-dir": "empty", "--store": "empty", "--scratch": "empty", "survivors": "state"}
-        if argument.name == "backup":
+        if argument.name in ("backup", "--from"):
             return self.stock / ("empty" if argument.command == "backup copy" else "backup")
         return self.stock / names[argument.name]
 

@@ -12,6 +12,7 @@ import pytest
 
 from administration import Operator, create_group, send
 from backup import pieces, run, succeed
+from backup_files import holds
 from checks import poll
 from cluster import BINARY, ROOT, ExtraNode, node_file
 
@@ -29,33 +30,6 @@ async def back_up(cluster, folder, *more):
 
 async def times(folder):
     return [each["time"] for each in (await succeed("backup", "list", folder, "--json"))["generations"]]
-
-
-def unpacked(piece):
-    """A piece's content. Searching the compressed bytes would miss text that LZ4 has shortened."""
-    if piece[:4] != b"MRP1" or not piece[5]:
-        return piece
-    out, data = bytearray(), iter(piece[10:])
-
-    def length(start):
-        more = 255 if start == 15 else 0
-        while more == 255:
-            more = next(data)
-            start += more
-        return start
-
-    for token in data:
-        out += bytes(next(data) for _ in range(length(token >> 4)))
-        if (low := next(data, None)) is None:
-            break
-        distance = low | next(data) << 8
-        for _ in range(length(token & 15) + 4):
-            out.append(out[-distance])
-    return bytes(out)
-
-
-def holds(folder, text):
-    return any(text.encode() in unpacked(path.read_bytes()) for path in folder.rglob("*") if path.is_file())
 
 
 async def texts(cluster, number, group):
@@ -122,7 +96,7 @@ async def test_generations_share_their_pieces_and_expire(original, copy):
 
 async def test_a_restored_generation_keeps_its_name_and_its_directory(original, copy, restore):
     cluster, _, group, runs = original
-    file = await restore(cluster, copy, "--at", runs[1])
+    file = await restore(cluster, copy, "--at", runs[1], "--take-over")
     assert await texts(cluster, 5, group) == ["a", "b"]
     assert (await cluster.rest(5, "GET", "/v1/server")).json["name"] == "local"
 

@@ -10,7 +10,7 @@ import pytest
 
 from administration import create_group, send
 from backup import run, succeed
-from buckets import SERVERS
+from buckets import FULL_RESPONSE, SERVERS
 from cluster import BINARY
 from stored_files import MEBIBYTE, assert_served, config_of, eventually, prepare_restore, share
 
@@ -43,7 +43,7 @@ async def test_a_generation_stays_restorable_after_deletions(bucket, start_clust
     await succeed("backup", "check", *backup)
 
     await cluster.tool("down")
-    await prepare_restore(cluster, 1, *earlier)
+    await prepare_restore(cluster, 1, *earlier, "--take-over")
     await cluster.up()
     await assert_served(cluster, [shared])
     assert (await cluster.history(1, group, "bob"))[-1]["content"] == MARKER
@@ -81,9 +81,51 @@ async def test_keys_damage_and_locks(bucket, start_cluster, tmp_path):
     for command in ("verify", "check"):
         result = await run("backup", command, url, *key)
         assert result.returncode == 65 and piece in result.stderr
+    await succeed("backup", url, *key, *config, "--full")
+    await succeed("backup", "verify", url, *key)
     bucket.server.client.delete_object(Bucket=bucket.name, Key=piece)
     await succeed("backup", url, *key, *config)
     await succeed("backup", "verify", url, *key)
+
+
+async def test_of_two_runs_that_start_together_one_succeeds(bucket, start_cluster):
+    cluster = await start_cluster(partitions=1)
+    both = asyncio.Barrier(2)
+    looks = []
+
+    async def meet(request):
+        """Both have written their locks before either lists them."""
+        if request.startswith(b"GET") and b"locks" in request and len(looks) < 2:
+            looks.append(request)
+            await both.wait()
+
+    bucket.intercept = meet
+    results = await asyncio.gather(*(run("backup", *bucket.backup(), "--config", config_of(cluster)) for _ in "ab"))
+    assert sorted(result.returncode for result in results) == [0, 75]
+
+
+async def test_a_full_bucket_is_pruned(bucket, start_cluster):
+    cluster = await start_cluster(partitions=1)
+    copy = ("backup", *bucket.backup(), "--config", config_of(cluster))
+    message = (await share(cluster, 100_000))[2]
+    await succeed(*copy, "--keep", "3")
+    assert (await cluster.rest(1, "DELETE", f"/v1/messages/{message}?for=everyone", user="ann")).status < 300
+    await succeed(*copy)
+    before = bucket.keys("pieces/")
+
+    async def refuse_writes(request):
+        return FULL_RESPONSE if request.startswith(b"PUT") else None
+
+    bucket.intercept = refuse_writes
+    result = await run(*copy, "--keep", "1")
+    assert result.returncode == 1 and "martlet backup prune" in result.stderr
+    prune = ("backup", "prune", *bucket.backup(), "--keep", "1", "--json")
+    bucket.put("nightly/locks/read_elsewhere", b"0")
+    assert (await run(*prune)).returncode == 75 and bucket.keys("pieces/") == before
+    bucket.server.client.delete_object(Bucket=bucket.name, Key="nightly/locks/read_elsewhere")
+    assert await succeed(*prune) == {"removed": 1, "kept": 1}
+    assert set(bucket.keys("pieces/")) < set(before)
+    await succeed("backup", "verify", *bucket.backup())
 
 
 @pytest.mark.slow

@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import json
 import pathlib
+import re
 import secrets
 import shutil
 import socket
@@ -17,7 +18,9 @@ from tool_cache import cached
 
 SERVERS = pytest.mark.parametrize("server", ["moto", pytest.param("seaweedfs", marks=pytest.mark.slow)], indirect=True)
 KEYS = {"first": "first/secret+key", "second": "second/secret+key"}
+OWNER_OF_FILES = re.compile(r"[0-9a-f-]{32,36}/owner")
 FULL = b"<Error><Code>QuotaExceeded</Code><Message>The quota is exceeded.</Message></Error>"
+FULL_RESPONSE = b"HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-length: %d\r\n\r\n%s" % (len(FULL), FULL)
 
 
 def free_ports(count):
@@ -104,6 +107,8 @@ class Bucket:
         self.use_key("first")
         self.state, self.scheme = "up", "http"
         self.requests = bytearray()
+        # A coroutine function that gets the start of each request, and may return a response.
+        self.intercept = None
         self._writers = set()
         server.client.create_bucket(Bucket=self.name)
 
@@ -135,8 +140,10 @@ class Bucket:
         return f"s3://{self.name}/{prefix}", "--key-file", str(self.key_file)
 
     def keys(self, containing=""):
+        """Leaves out the object that names the owner of a cluster's files."""
         pages = self.server.client.get_paginator("list_objects_v2").paginate(Bucket=self.name)
-        return [each["Key"] for page in pages for each in page.get("Contents", []) if containing in each["Key"]]
+        keys = [each["Key"] for page in pages for each in page.get("Contents", [])]
+        return [key for key in keys if containing in key and not OWNER_OF_FILES.fullmatch(key)]
 
     def get(self, key):
         return self.server.client.get_object(Bucket=self.name, Key=key)["Body"].read()
@@ -174,6 +181,10 @@ class Bucket:
                 while data := await source.read(1 << 18):
                     if log is not None and data.startswith((b"GET ", b"PUT ", b"DELETE ")):
                         log += data.partition(b"\r\n\r\n")[0] + b"\n"
+                        if self.intercept and (response := await self.intercept(data)):
+                            writer.write(response)
+                            await source.read()
+                            break
                     target.write(data)
                     await target.drain()
             target.close()
@@ -186,10 +197,7 @@ class Bucket:
             else:
                 await reader.readuntil(b"\r\n\r\n")
                 if self.state == "full":
-                    writer.write(
-                        b"HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-length: %d\r\n\r\n%s"
-                        % (len(FULL), FULL)
-                    )
+                    writer.write(FULL_RESPONSE)
                 await reader.read()
         writer.close()
         self._writers.discard(writer)

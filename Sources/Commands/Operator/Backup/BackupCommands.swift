@@ -3,7 +3,6 @@ import Backup
 import Foundation
 import MartletClient
 import NodeConfig
-import ObjectStorage
 
 /// `martlet backup DIR` and its subcommands.
 struct BackupCommand: AsyncParsableCommand {
@@ -11,9 +10,11 @@ struct BackupCommand: AsyncParsableCommand {
         commandName: "backup", abstract: "Back up a running cluster into a directory or a bucket.",
         discussion: """
             Each run adds a generation, which shares unchanged data with the others; --keep says how many stay. \
-            An interrupted backup resumes.
+            An interrupted backup resumes. A run exits with 74 if it has saved all messages, but not all uploaded files.
             """,
-        subcommands: [BackupCopy.self, BackupList.self, BackupCheck.self, BackupVerify.self],
+        subcommands: [
+            BackupCopy.self, BackupList.self, BackupCheck.self, BackupVerify.self, BackupPrune.self,
+        ],
         defaultSubcommand: BackupCopy.self)
 }
 
@@ -25,16 +26,9 @@ struct BackupCopy: AsyncParsableCommand {
 
     @OptionGroup var backup: BackupOptions
 
-    @Option(
-        help:
-            "Keep this many generations, from 1 to 1000. (default: as in the last run into this backup, or 1)"
-    )
-    var keep: Int?
+    @OptionGroup var runOptions: RunOptions
 
     func validate() throws {
-        guard BackupFolder.keepRange.contains(keep ?? 1) else {
-            throw ValidationError("--keep takes a number of generations from 1 to 1000")
-        }
         if BackupWord.isCommand(backup.backup), !TextFile.isDirectory(backup.backup + "/pieces") {
             throw ValidationError(BackupWord.advice(for: backup.backup))
         }
@@ -47,11 +41,14 @@ struct BackupCopy: AsyncParsableCommand {
         }
         let token = try options.readToken()
         let first = try await BackupNode(options.endpoint(), token: token)
-        let summary = try await BackupFolder.open(address, for: .write) { folder in
-            var run = try await BackupRun(folder: folder, first: first, token: token, isSilent: options.json)
-            return try await run.run(keep: keep)
+        let (summary, failure) = try await BackupFolder.open(address, for: .write) { folder in
+            var run = try await BackupRun(
+                folder: folder, first: first, token: token, options: runOptions, isSilent: options.json)
+            return try await run.run()
         }
-        if options.json { return try CommandJSON.show(summary) }
+        if options.json { try CommandJSON.show(summary) }
+        if let failure { throw failure }
+        if options.json { return }
         print(
             """
             backed up '\(summary.cluster)' as of \(summary.time): \(summary.partitions) partitions, \
@@ -65,7 +62,10 @@ struct BackupCheck: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "check", abstract: "Verify the checksums of all files in a backup.",
         discussion:
-            "Checks all generations, or the one that --at selects. Exits with 65 if any file is missing or damaged."
+            """
+            Checks all generations, or the one that --at selects. Exits with 65 if any file is missing or damaged, \
+            and with 74 if the newest or selected generation was written without some uploaded files.
+            """
     )
 
     @OptionGroup var backup: BackupOptions
@@ -83,7 +83,7 @@ struct BackupCheck: AsyncParsableCommand {
         var bytes: Int
     }
 
-    func run() async throws { try await backup.open(for: .read, check) }
+    func run() async throws { try await backup.inspect(check) }
 
     private func check(_ folder: BackupFolder) async throws {
         let manifest = try await folder.generation(at: generation.time)
@@ -98,16 +98,13 @@ struct BackupCheck: AsyncParsableCommand {
             if let failure = failures.first { throw failure }
         }
         let progress = CopyProgress("files", of: files.count, isSilent: json)
-        let results = try await files.map(atOnce: 4) { name -> (String, BackupFailure)? in
-            do { progress.add(bytes: try await folder.read(name).count, done: 1) } catch let failure
-                as BackupFailure
-            {
-                return (name, failure)
-            }
-            return nil
-        }
+        let damage = try await folder.damage(among: Array(files)) { progress.add(bytes: $0, done: 1) }
         progress.finish()
-        try await report(Dictionary(results.compactMap(\.self)) { first, _ in first }, in: folder)
+        try await report(damage, in: folder)
+        guard manifest.missingUploads.isEmpty else {
+            throw BackupFailure.incomplete(
+                manifest.time, uploads: manifest.missingUploads, "No file is damaged.")
+        }
         let summary = Summary(
             cluster: manifest.cluster, time: manifest.time, generations: count, files: files.count,
             bytes: progress.bytes)

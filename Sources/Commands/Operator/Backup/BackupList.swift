@@ -24,18 +24,28 @@ struct BackupList: AsyncParsableCommand {
         /// The part of `bytes` that no earlier generation has.
         var addedBytes: Int
         var missingFiles: Int
+        /// Uploaded files that its run could not read.
+        var missingUploads: Int
+
+        var state: String {
+            let faults = [(missingFiles, "missing"), (missingUploads, "not saved")].filter { $0.0 > 0 }
+            return faults.isEmpty ? "complete" : faults.map { "\($0) \($1)" }.joined(separator: ", ")
+        }
 
         private enum CodingKeys: String, CodingKey {
             case time, cluster, version, bytes
             case clusterID = "cluster_id"
             case addedBytes = "added_bytes"
             case missingFiles = "missing_files"
+            case missingUploads = "missing_uploads"
         }
     }
 
     private struct Summary: Encodable {
         var generations: [Generation]
         var keep: Int
+        /// The ID of the cluster that may add generations.
+        var owner: String?
         /// Of all generations together.
         var bytes: Int
     }
@@ -49,8 +59,9 @@ struct BackupList: AsyncParsableCommand {
         let failures = try await folder.readGenerations { manifest in
             var generation = Generation(
                 time: manifest.time, cluster: manifest.cluster, clusterID: manifest.clusterID,
-                version: manifest.version, bytes: 0, addedBytes: 0, missingFiles: 0)
-            for name in manifest.files {
+                version: manifest.version, bytes: 0, addedBytes: 0, missingFiles: manifest.damage.count,
+                missingUploads: manifest.missingUploads.count)
+            for name in manifest.files where manifest.damage[name] == nil {
                 guard let size = sizes[name] != nil ? sizes[name] : try await folder.size(of: name) else {
                     generation.missingFiles += 1
                     continue
@@ -61,7 +72,9 @@ struct BackupList: AsyncParsableCommand {
             generations.append(generation)
         }
         let summary = Summary(
-            generations: generations, keep: try await folder.keptCount(), bytes: sizes.values.reduce(0, +))
+            generations: generations, keep: try await folder.keptCount(),
+            owner: try await folder.owner()?.cluster,
+            bytes: sizes.values.reduce(0, +))
         if json { try CommandJSON.show(summary) } else { show(summary) }
         if let failure = failures.first { throw failure }
     }
@@ -73,12 +86,13 @@ struct BackupList: AsyncParsableCommand {
             table.add([
                 generation.time, generation.cluster, CopyProgress.size(generation.bytes),
                 CopyProgress.size(generation.addedBytes),
-                generation.missingFiles == 0 ? "complete" : "\(generation.missingFiles) missing",
+                generation.state,
             ])
         }
         print(table.text)
         print(
             "\n\(summary.generations.count) of at most \(summary.keep) generations, \(CopyProgress.size(summary.bytes)) in all"
         )
+        if let owner = summary.owner { print("owned by the cluster \(owner)") }
     }
 }

@@ -53,6 +53,16 @@ struct BackupNode: Sendable {
         }
     }
 
+    /// Returns the last run that the node knows; `nil` if it runs an older release or cannot write to its disk.
+    func record(_ claim: BackupClaim) async throws -> UInt32? {
+        let connection = try await RESTConnection.connect(to: endpoint, timeout: AdminOptions.timeout)
+        defer { connection.close() }
+        let body = String(decoding: try JSONEncoder().encode(claim), as: UTF8.self)
+        let answer = try await connection.call(.POST, "/backup/claim", token: token, json: body)
+        if [404, 503].contains(answer.status) { return nil }
+        return try Self.decode(BackupClaim.self, answer, endpoint).run
+    }
+
     /// Hands over each block of an answer; throws unless the answer is whole.
     func read(
         _ path: String, _ request: some Encodable, take: (BackupBlock) async throws -> Void

@@ -2,6 +2,7 @@ import ArgumentParser
 import Backup
 import CommandKit
 import Foundation
+import NodeConfig
 
 /// Names a backup.
 struct BackupOptions: ParsableArguments {
@@ -20,6 +21,19 @@ struct BackupOptions: ParsableArguments {
 
     func address() throws -> BackupAddress {
         try BackupAddress(backup, keyFile: keyFile, environment: ProcessInfo.processInfo.environment)
+    }
+
+    /// Opens the backup for reading, and adds the remedies to a report of damage.
+    func inspect<Result>(_ body: (BackupFolder) async throws -> Result) async throws -> Result {
+        try await open(for: .read) { folder in
+            do { return try await body(folder) } catch let failure as BackupFailure {
+                guard failure.exit == .storageCorrupt, try await folder.owner() != nil else { throw failure }
+                throw failure.advising(
+                    "'martlet restore --skip-damaged' restores what is left. While the cluster runs, "
+                        + "'martlet backup --full' adds an intact generation; 'martlet backup prune' removes older ones"
+                )
+            }
+        }
     }
 
     func open<Result>(for access: BackupAccess, _ body: (BackupFolder) async throws -> Result) async throws

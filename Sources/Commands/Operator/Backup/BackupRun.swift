@@ -1,7 +1,5 @@
 import Backup
-import CommandKit
 import Foundation
-import MartletClient
 import NodeConfig
 import ObjectStorage
 import Vocabulary
@@ -9,9 +7,8 @@ import Vocabulary
 /// One run of `martlet backup`.
 ///
 /// If the time since the last run has only added data, and the nodes still have it in their logs, it is copied from
-/// there. Otherwise the rows of the partitions that have changed are read anew, and only pieces that are new are copied.
-/// That keeps erased text out of new generations. Rows are also read anew after 12 hours.
-/// A piece of an earlier run counts only if it matches its checksum, so a run also repairs the backup.
+/// there. Otherwise, and after 12 hours, `RowCopy` updates the rows of the partitions that have changed, which keeps erased
+/// text out of new generations. A run also verifies some earlier pieces, and copies the data of damaged ones again.
 struct BackupRun {
     struct Summary: Encodable {
         var cluster: String
@@ -21,17 +18,23 @@ struct BackupRun {
         var bytes: Int
         /// The part of `bytes` that this run added.
         var copiedBytes: Int
+        /// What this run has read, from the nodes and from the backup.
+        var readBytes: Int
+        var missingUploads: [String]
         var seconds: Double
 
         private enum CodingKeys: String, CodingKey {
             case cluster, time, partitions, bytes, seconds
             case copiedBytes = "copied_bytes"
+            case readBytes = "read_bytes"
+            case missingUploads = "missing_uploads"
         }
     }
 
     private let folder: BackupFolder
-    private let nodes: [String: BackupNode]
-    private let overview: BackupOverview
+    private let cluster: BackupCluster
+    private let ownership: UUID
+    private let options: RunOptions
     private let begun: Date
     private let progress: CopyProgress
     /// Of the last run that ended.
@@ -45,25 +48,35 @@ struct BackupRun {
     private var partitions: [PartitionID: BackupManifest.Partition]
     /// Pieces of partitions that an interrupted run was reading.
     private var spare: [PartitionID: [String]] = [:]
+    private var verifiedThrough: String?
+    /// Of the pieces that the nodes have read, but did not need to send.
+    private var knownBytes = 0
+
+    private var overview: BackupOverview { cluster.overview }
+    private var nodes: [String: BackupNode] { cluster.nodes }
 
     private static let changesPerPiece = 64 << 20
-    private static let settledBytes = 64 << 20
-    private static let attempts = 5
     /// Leaders commit the previews in users' lists in batches, up to 800 ms after the change.
     private static let previewDelay = Duration.milliseconds(1_500)
 
-    init(folder: BackupFolder, first: BackupNode, token: String?, isSilent: Bool) async throws {
+    init(folder: BackupFolder, first: BackupNode, token: String?, options: RunOptions, isSilent: Bool)
+        async throws
+    {
         self.folder = folder
-        manifest = try await Self.lastManifest(in: folder)
+        self.options = options
+        let manifest = try await Self.lastManifest(in: folder)
+        self.manifest = manifest
         begun = Date()
-        overview = try await first.overview()
-        if manifest?.clusterID != overview.clusterID {
-            try await folder.requireOwner(overview.clusterID, named: overview.cluster)
-        }
-        nodes = await Self.open(overview.nodes, beside: first, token: token)
+        cluster = try await BackupCluster(first: first, token: token)
+        let ownership = try await cluster.claim(folder, takesOver: options.takeOver)
+        self.ownership = ownership
+        let overview = cluster.overview
         progress = CopyProgress("partitions", of: overview.partitions.count, isSilent: isSilent)
-        // The logs of a restored cluster do not continue those of its predecessor.
-        let previous = manifest?.clusterID == overview.clusterID ? manifest : nil
+        // The logs of a restored or cloned cluster do not continue those of its predecessor.
+        let isOwn =
+            manifest?.clusterID == overview.clusterID && [nil, ownership].contains(manifest?.ownership)
+        let previous = isOwn && !options.full ? manifest : nil
+        if options.full { await folder.discardInterruptedRun() }
         changes = previous?.changes ?? []
         changesSince = previous.map { $0.changesSince ?? $0.time }
         partitions = Dictionary((previous?.partitions ?? []).map { ($0.id, $0) }) { $1 }
@@ -77,28 +90,8 @@ struct BackupRun {
         {
             if !folder.isEncrypted { failure.description += "; if the backup is encrypted, pass --key-file" }
             failure.description +=
-                "; to repair the backup, delete \(folder.path)/\(BackupManifest.fileName) and run this command again"
+                "; to give up that generation and add a new one, delete \(folder.path)/\(BackupManifest.fileName) and run this command again"
             throw failure
-        }
-    }
-
-    /// The admin ports that can be reached from here. An address that is a host's own loopback leads to another node.
-    private static func open(
-        _ nodes: [BackupOverview.Node], beside first: BackupNode, token: String?
-    ) async -> [String: BackupNode] {
-        await withTaskGroup(of: BackupNode?.self) { tasks in
-            for node in nodes where node.nodeID != first.id {
-                guard var endpoint = Endpoint(node.admin) else { continue }
-                endpoint.isSecure = first.endpoint.isSecure
-                endpoint.authorityFile = first.endpoint.authorityFile
-                tasks.addTask { [endpoint] in
-                    let found = try? await BackupNode(endpoint, token: token)
-                    return found?.id == node.nodeID ? found : nil
-                }
-            }
-            return await tasks.reduce(into: [first.id: first]) { open, node in
-                if let node { open[node.id] = node }
-            }
         }
     }
 
@@ -109,28 +102,39 @@ struct BackupRun {
         } else if partition.index >= partitions[partition.id]?.index ?? 0 {
             // An older note was left by a run that died just after it had written the manifest.
             partitions[partition.id] = partition
+            // The interrupted run may have read these rows because of an erasure, which this one will not see.
+            hasErasures = manifest != nil
         }
     }
 
     // MARK: The run
 
-    mutating func run(keep: Int?) async throws -> Summary {
-        try await warnOfDamage()
+    /// Returns a failure if the generation was written, but is incomplete.
+    mutating func run() async throws -> (summary: Summary, failure: BackupFailure?) {
+        try await scrub()
         let current = try await continuePartitions()
         let missing = overview.partitions.filter { !current.contains(PartitionID($0.partition)) }
         progress.add(done: current.count)
-        for partition in missing {
-            try await copyRows(of: partition)
-            progress.add(done: 1)
-        }
+        try await copyRows(of: missing)
         // Reading took its time: this brings all partitions close to one moment.
         if !missing.isEmpty { _ = try await copyChanges(of: overview.partitions) }
-        let media = try await MediaCopy(folder: folder, progress: progress).copy(
-            overview, from: nodes, known: manifest?.media ?? [], holders: holders)
+        let media = try await MediaCopy(folder: folder, cluster: cluster, progress: progress)
+            .copy(known: manifest?.media ?? [], acceptsMissing: options.acceptMissing)
         progress.finish()
-        let summary = try await finish(media, keep: keep)
-        await tellNodes()
-        return summary
+        let summary = try await finish(media.files)
+        if summary.missingUploads.isEmpty {
+            await tellNodes()
+            return (summary, nil)
+        }
+        let advice =
+            media.failure.map { "A node reports: \($0). Its log has the cause." }
+            ?? "The cluster cannot find them. Start all nodes, or use 'martlet media repair'; if the files are lost "
+            + "for good, add --accept-missing once."
+        return (
+            summary,
+            .incomplete(
+                summary.time, uploads: summary.missingUploads, advice + " No complete generation expired.")
+        )
     }
 
     /// Brings partitions up to date without reading their rows; returns those for which that was possible.
@@ -191,12 +195,13 @@ struct BackupRun {
         }
     }
 
-    private func warnOfDamage() async throws {
-        let files = manifest?.files ?? []
-        let count = files.count - (try await folder.intact(among: files).count)
+    private mutating func scrub() async throws {
+        guard let manifest else { return }
+        let (count, through) = try await folder.scrub(manifest, wholly: options.full)
+        verifiedThrough = through
         guard count > 0 else { return }
         StandardStream.error.write(
-            "warning: missing or damaged files in \(folder.path): \(count). Their data is copied again; check the disk.\n"
+            "warning: missing or damaged files in \(folder.path): \(count). Their data is copied again; check the storage.\n"
         )
     }
 
@@ -211,7 +216,7 @@ struct BackupRun {
         return try await folder.intact(among: known.hashes) == known.hashes
     }
 
-    private func finish(_ media: [BackupManifest.Media], keep: Int?) async throws -> Summary {
+    private func finish(_ media: [BackupManifest.Media]) async throws -> Summary {
         let settings = BackupPiece.pack(.settings, try overview.settings.content())
         var manifest = BackupManifest(
             cluster: overview.cluster, clusterID: overview.clusterID, time: begun,
@@ -220,16 +225,20 @@ struct BackupRun {
             changes: changes,
             settings: BackupManifest.File(hash: try await folder.write(settings), bytes: settings.count))
         manifest.media = media
+        manifest.ownership = ownership
+        manifest.verifiedThrough = verifiedThrough
         manifest.changesSince = changesSince
         // As long as the cluster can go back to an earlier release, that release can read its backup.
         if !Feature.release5.isEnabled(at: overview.settings.featureLevel), !folder.isEncrypted {
             manifest.format = 1
         }
-        try await folder.finish(&manifest, keep: keep, after: self.manifest)
+        try await folder.finish(&manifest, keep: options.keep)
         let sizes = try await folder.sizes(of: manifest)
         return Summary(
             cluster: manifest.cluster, time: manifest.time, partitions: manifest.partitions.count,
-            bytes: sizes.total, copiedBytes: sizes.new, seconds: (progress.seconds * 1_000).rounded() / 1_000)
+            bytes: sizes.total, copiedBytes: sizes.new,
+            readBytes: progress.bytes + knownBytes + folder.readBytes,
+            missingUploads: manifest.missingUploads, seconds: (progress.seconds * 1_000).rounded() / 1_000)
     }
 
     // MARK: Changes
@@ -243,7 +252,7 @@ struct BackupRun {
         var requests: [String: ChangesRequest] = [:]
         for partition in wanted {
             guard let known = partitions[PartitionID(partition.partition)] else { continue }
-            guard let node = try holders(of: partition).first else { continue }
+            guard let node = try cluster.holders(of: partition).first else { continue }
             requests[node.id, default: ChangesRequest(partitions: [])].partitions.append(
                 ChangesRequest.Partition(
                     partition: partition.partition, after: known.index, atLeast: partition.index))
@@ -288,77 +297,27 @@ struct BackupRun {
 
     // MARK: Rows
 
-    private mutating func copyRows(of partition: BackupOverview.Partition) async throws {
-        let id = PartitionID(partition.partition)
-        var known = try await folder.intact(among: (partitions[id]?.hashes ?? []) + (spare[id] ?? []))
-        var attempt = 0
-        while true {
-            let holders = try holders(of: partition)
-            do {
-                return try await copyRows(of: partition, from: holders[attempt % holders.count], &known)
-            } catch  where error is BackupFailure || error is BucketFailure {
-                throw error
-            } catch {
-                attempt += 1
-                guard attempt < Self.attempts else { throw error }
-                try await Task.sleep(for: .milliseconds(200 * attempt))
+    /// Reads one partition from each node at a time.
+    private mutating func copyRows(of wanted: [BackupOverview.Partition]) async throws {
+        let copies = try wanted.map { partition in
+            let id = PartitionID(partition.partition)
+            let history = partitions[id]?.history
+            let isIncremental = history?.isContinuable(at: begun, partition: id.raw) == true
+            return try RowCopy(
+                partition, from: cluster, to: folder,
+                known: (partitions[id]?.hashes ?? []) + (spare[id] ?? []),
+                history: isIncremental ? history : nil, progress: progress)
+        }
+        let queues = Dictionary(grouping: copies, by: \.firstNode).values
+        let results = try await queues.map(atOnce: queues.count) { queue in
+            try await queue.map(atOnce: 1) { copy in
+                var copy = copy
+                return (partition: try await copy.run(), knownBytes: copy.knownBytes)
             }
         }
-    }
-
-    private mutating func copyRows(
-        of partition: BackupOverview.Partition, from node: BackupNode, _ known: inout [String]
-    ) async throws {
-        let id = PartitionID(partition.partition)
-        var copy = BackupManifest.Partition(
-            partition: id, state: StateMark(index: .zero, digest: .zero),
-            rows: StateMark(index: .zero, digest: .zero), node: node.id, bytes: 0, hashes: [])
-        var end: StateMark?
-        var unsettled = 0
-        let request = RowsRequest(atLeast: partition.index, known: known)
-        try await node.read("/backup/partitions/\(partition.partition)", request) { block in
-            switch block {
-            case .piece(let bytes):
-                let name = try await folder.write(bytes)
-                copy.hashes.append(name)
-                known.append(name)
-                copy.bytes += bytes.count
-                unsettled += bytes.count
-                progress.add(bytes: bytes.count)
-                guard unsettled > Self.settledBytes else { return }
-                unsettled = 0
-                try await folder.settle()
-                try await folder.note(copy, of: overview.clusterID)
-            case .known(let name):
-                copy.hashes.append(name)
-                copy.bytes += try await folder.size(of: name) ?? 0
-                progress.add()
-            case .end(_, let state): end = state
-            case .changes, .outdated, .failed, .file: break
-            }
+        for result in results.joined() {
+            partitions[result.partition.id] = result.partition
+            knownBytes += result.knownBytes
         }
-        guard let end else { throw node.truncation }
-        try await folder.settle()
-        copy = BackupManifest.Partition(
-            partition: id, state: end, rows: end, node: node.id, bytes: copy.bytes, hashes: copy.hashes)
-        try await folder.note(copy, of: overview.clusterID)
-        partitions[id] = copy
-    }
-
-    /// Nodes that can be asked for a partition: followers first, spread over the partitions.
-    private func holders(of partition: BackupOverview.Partition) throws -> [BackupNode] {
-        let followers = partition.replicas.filter { $0 != partition.leader && nodes[$0] != nil }
-        let turn = followers.isEmpty ? 0 : Int(partition.partition) % followers.count
-        let ordered = Array(followers[turn...] + followers[..<turn])
-        let leader = partition.replicas.filter { $0 == partition.leader }
-        let found = (ordered + leader).compactMap { nodes[$0] }
-        guard found.isEmpty else { return found }
-        let names = partition.replicas.map { id in overview.nodes.first { $0.nodeID == id }?.name ?? id }
-        throw CommandFailure(
-            .unavailable,
-            """
-            partition \(partition.partition) is on \(names.joined(separator: ", ")), whose admin ports are unreachable from \
-            this host. Check that these nodes are running, set listen.admin to a reachable address, and set admin.token_file.
-            """)
     }
 }

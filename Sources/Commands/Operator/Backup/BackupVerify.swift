@@ -11,7 +11,8 @@ struct BackupVerify: AsyncParsableCommand {
         commandName: "verify", abstract: "Prove that a generation can be restored.",
         discussion: """
             Reads the newest generation, or the one that --at selects, as a restore does: it rebuilds each partition, \
-            compares its state hash and reads every uploaded file. Exits with 65 if it cannot be restored.
+            compares its state hash and reads every uploaded file. Exits with 65 if it is damaged, and with 74 if it was \
+            written without some uploaded files.
             """)
 
     @OptionGroup var backup: BackupOptions
@@ -33,16 +34,19 @@ struct BackupVerify: AsyncParsableCommand {
         var rows: Int
         var uploads: Int
         var incompleteUploads: [String]
+        /// Those of them that make the generation incomplete.
+        var missingUploads: [String]
         var bytes: Int
 
         private enum CodingKeys: String, CodingKey {
             case cluster, time, partitions, rows, uploads, bytes
             case incompleteUploads = "incomplete_uploads"
+            case missingUploads = "missing_uploads"
         }
     }
 
     func run() async throws {
-        let summary = try await backup.open(for: .read) { folder in
+        let summary = try await backup.inspect { folder in
             let manifest = try await folder.generation(at: generation.time)
             let progress = CopyProgress("partitions", of: manifest.partitions.count, isSilent: json)
             let opened = try await BackupGeneration(manifest, in: folder) { progress.add(bytes: $0) }
@@ -52,11 +56,19 @@ struct BackupVerify: AsyncParsableCommand {
             return Summary(
                 cluster: manifest.cluster, time: manifest.time, partitions: manifest.partitions.count,
                 rows: outcome.rows,
-                uploads: outcome.files, incompleteUploads: outcome.incompleteFiles, bytes: progress.bytes)
+                uploads: outcome.files, incompleteUploads: outcome.incompleteFiles,
+                missingUploads: outcome.missingFiles,
+                bytes: progress.bytes)
+        }
+        if !summary.missingUploads.isEmpty {
+            if json { try CommandJSON.show(summary) }
+            throw BackupFailure.incomplete(
+                summary.time, uploads: summary.missingUploads,
+                "'martlet restore --skip-damaged' restores the rest.")
         }
         if let first = summary.incompleteUploads.first {
             StandardStream.error.write(
-                "warning: uploaded files that were deleted during the backup or were unreadable, and cannot be restored: "
+                "note: uploaded files that were deleted during the backup, or given up with --accept-missing: "
                     + "\(summary.incompleteUploads.count), such as \(first)\n")
         }
         if json { return try CommandJSON.show(summary) }

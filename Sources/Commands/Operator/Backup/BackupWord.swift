@@ -1,12 +1,12 @@
 /// Tells a subcommand that `martlet backup` does not have from the name of a directory.
 enum BackupWord {
-    private static let subcommands = ["copy", "list", "check", "verify"]
+    private static let subcommands = ["copy", "list", "check", "verify", "prune"]
 
     /// No word that people also call a directory, such as `nightly`, `latest`, `snapshots`, `export` or `test`.
     private static let commands: Set<String> = [
         "-", "cancel", "cleanup", "create", "delete", "describe", "diff", "disable", "enable", "forget",
         "help",
-        "info", "init", "inspect", "ls", "make", "now", "prune", "purge", "recover", "remove", "repair",
+        "info", "init", "inspect", "ls", "make", "now", "purge", "recover", "remove", "repair",
         "restore",
         "resume", "rm", "run", "show", "start", "stats", "status", "stop", "unlock", "validate",
     ]
@@ -23,6 +23,7 @@ enum BackupWord {
           martlet backup list DIR      list the generations
           martlet backup check DIR     verify the checksums
           martlet backup verify DIR    prove that a generation can be restored
+          martlet backup prune DIR     remove old generations
           martlet restore DIR          create a cluster from a backup
         To back up into a directory of this name, write ./\(word)
         """

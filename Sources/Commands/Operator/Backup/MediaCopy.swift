@@ -1,79 +1,90 @@
 import Backup
-import NodeConfig
+import ObjectStorage
 import Vocabulary
 
 /// Copies the uploaded files into a backup, so that it stays restorable when they are deleted later.
-struct MediaCopy {
+struct MediaCopy: Sendable {
+    struct Outcome: Sendable {
+        var files: [BackupManifest.Media] = []
+        /// Why a node could not read some of them.
+        var failure: String?
+    }
+
     /// A request names the chunks that the backup has of these partitions.
     private static let partitionsPerRequest = 32
     private static let settledBytes = 64 << 20
 
     let folder: BackupFolder
+    let cluster: BackupCluster
     let progress: CopyProgress
 
     /// - Parameters:
     ///   - known: the files of the previous generation.
-    ///   - holders: the nodes with a replica of a partition.
-    func copy(
-        _ overview: BackupOverview, from nodes: [String: BackupNode], known: [BackupManifest.Media],
-        holders: (BackupOverview.Partition) throws -> [BackupNode]
-    ) async throws -> [BackupManifest.Media] {
-        var chunks = Set(try await folder.intact(among: known.flatMap(\.hashes)))
-        var files: [String: BackupManifest.Media] = [:]
-        if Feature.release5.isEnabled(at: overview.settings.featureLevel) {
-            let earlier = Dictionary(grouping: known, by: \.partition)
-            for (id, partitions) in try Dictionary(
-                grouping: overview.partitions, by: { try holders($0)[0].id })
-            {
-                for start in stride(from: 0, to: partitions.count, by: Self.partitionsPerRequest) {
-                    let some = partitions[start...].prefix(Self.partitionsPerRequest).map(\.partition)
-                    let names = chunks.intersection(some.flatMap { earlier[$0] ?? [] }.flatMap(\.hashes))
-                    guard let node = nodes[id] else { continue }
-                    try await copy(
-                        MediaRequest(known: names.sorted(), partitions: some), from: node, &chunks, &files)
-                }
+    ///   - acceptsMissing: gives up the files that the cluster has lost. It has no effect while the bucket fails.
+    func copy(known: [BackupManifest.Media], acceptsMissing: Bool) async throws -> Outcome {
+        let followsRows = Feature.release5.isEnabled(at: cluster.overview.settings.featureLevel)
+        let parts = try await followsRows ? copyPartitions(known) : [copyDisks(known)]
+        let accepted = Set(known.filter { $0.loss == .accepted }.map(\.mediaID))
+        var outcome = Outcome(failure: parts.compactMap(\.failure).first)
+        let byID = Dictionary(grouping: parts.flatMap(\.files)) { "\($0.partition)/\($0.mediaID)" }
+        for (_, entries) in byID.sorted(by: { $0.key < $1.key }) {
+            var file = entries[0]
+            let wanted = Set(entries.flatMap(\.hashes)).sorted()
+            // This also finds a chunk that the cluster has lost, but an earlier generation has.
+            file.hashes = try await folder.intact(among: wanted)
+            if followsRows, file.hashes != wanted {
+                let isAccepted = accepted.contains(file.mediaID) || acceptsMissing && outcome.failure == nil
+                file.loss = isAccepted ? .accepted : .missing
             }
-            warnOfMissing(files.values.filter { !chunks.isSuperset(of: $0.hashes) })
-        } else {
-            // Each replica may be missing a chunk for a while, so all nodes are asked.
-            for node in nodes.values.sorted(by: { $0.id < $1.id }) {
-                try await copy(MediaRequest(known: chunks.sorted()), from: node, &chunks, &files)
-            }
+            outcome.files.append(file)
         }
-        return files.sorted { $0.key < $1.key }.map { _, file in
-            BackupManifest.Media(
-                partition: file.partition, mediaID: file.mediaID,
-                hashes: chunks.intersection(file.hashes).sorted())
+        return outcome
+    }
+
+    private func copyPartitions(_ known: [BackupManifest.Media]) async throws -> [Outcome] {
+        let earlier = Dictionary(grouping: known, by: \.partition)
+        let shares = try Dictionary(grouping: cluster.overview.partitions) {
+            try cluster.holders(of: $0)[0].id
+        }
+        return try await cluster.nodes.values.map(atOnce: cluster.nodes.count) { node in
+            var outcome = Outcome()
+            let partitions = shares[node.id] ?? []
+            for start in stride(from: 0, to: partitions.count, by: Self.partitionsPerRequest) {
+                let some = partitions[start...].prefix(Self.partitionsPerRequest).map(\.partition)
+                try await copy(some, known: some.flatMap { earlier[$0] ?? [] }, from: node, into: &outcome)
+            }
+            return outcome
         }
     }
 
+    /// Each replica may be missing a chunk for a while, so all nodes are asked.
+    private func copyDisks(_ known: [BackupManifest.Media]) async throws -> Outcome {
+        var outcome = Outcome()
+        for node in cluster.nodes.values.sorted(by: { $0.id < $1.id }) {
+            try await copy(nil, known: known + outcome.files, from: node, into: &outcome)
+        }
+        return outcome
+    }
+
     private func copy(
-        _ request: MediaRequest, from node: BackupNode, _ chunks: inout Set<String>,
-        _ files: inout [String: BackupManifest.Media]
+        _ partitions: [UInt32]?, known: [BackupManifest.Media], from node: BackupNode,
+        into outcome: inout Outcome
     ) async throws {
+        let chunks = try await folder.intact(among: Set(known.flatMap(\.hashes)).sorted())
         var unsettled = 0
-        try await node.read("/backup/media", request) { block in
+        try await node.read("/backup/media", MediaRequest(known: chunks, partitions: partitions)) { block in
             switch block {
             case .piece(let bytes):
-                chunks.insert(try await folder.write(bytes))
+                _ = try await folder.write(bytes)
                 progress.add(bytes: bytes.count)
                 unsettled += bytes.count
                 guard unsettled > Self.settledBytes else { return }
                 try await folder.settle()
                 unsettled = 0
-            case .file(var media):
-                let id = "\(media.partition)/\(media.mediaID)"
-                media.hashes += files[id]?.hashes ?? []
-                files[id] = media
+            case .file(let media): outcome.files.append(media)
+            case .unreadable(let reason): outcome.failure = reason
             default: break
             }
         }
-    }
-
-    private func warnOfMissing(_ files: [BackupManifest.Media]) {
-        guard let first = files.map(\.mediaID).min() else { return }
-        StandardStream.error.write(
-            "warning: uploaded files that the cluster cannot read completely: \(files.count), such as \(first). "
-                + "The backup has what is left of them.\n")
     }
 }

@@ -32,6 +32,15 @@ struct RestoreCommand: AsyncParsableCommand {
     @Flag(help: "Load the whole backup into this node's disk now, so that the nodes need no access to it.")
     var loadNow = false
 
+    @Flag(help: "Create a test copy, which never sends push notifications, webhooks or bot events.")
+    var rehearsal = false
+
+    @Flag(help: "Make the new cluster the backup's owner. Use this when the old cluster is gone for good.")
+    var takeOver = false
+
+    @Flag(help: "Restore what is intact in a damaged or incomplete backup, and list what is lost.")
+    var skipDamaged = false
+
     @Flag(help: "Print the result as JSON.")
     var json = false
 
@@ -46,9 +55,10 @@ struct RestoreCommand: AsyncParsableCommand {
         var loaded: Bool
         var repeated: [NewerGenerations.Item]
         var undone: [NewerGenerations.Item]
+        var lost: [Salvage.Loss]
 
         private enum CodingKeys: String, CodingKey {
-            case cluster, time, partitions, bytes, seconds, loaded, repeated, undone
+            case cluster, time, partitions, bytes, seconds, loaded, repeated, undone, lost
             case clusterID = "cluster_id"
             case restoreNumber = "restore_number"
         }
@@ -62,6 +72,7 @@ struct RestoreCommand: AsyncParsableCommand {
             throw ValidationError(
                 "--repeat and --no-repeat need --at; the newest generation has none after it")
         }
+        if rehearsal, takeOver { throw ValidationError("--rehearsal cannot be combined with --take-over") }
         guard let partitions else { return }
         guard (1...65_536).contains(partitions), partitions.nonzeroBitCount == 1 else {
             throw ValidationError("--partitions must be a power of two from 1 to 65536")
@@ -78,23 +89,30 @@ struct RestoreCommand: AsyncParsableCommand {
         try DataOwner.refuseRoot(in: configuration.dataDirectory)
         let address = try backup.address()
         var (repeated, undone): ([NewerGenerations.Item], [NewerGenerations.Item]) = ([], [])
-        let (manifest, outcome, progress) = try await BackupFolder.open(address, for: .read) { folder in
-            let manifest = try await folder.generation(at: generation.time)
-
-            try ClusterRestorer.reserveDirectory(of: configuration)
-            let newer = try await compare(manifest, in: folder, configuration)
+        var lost: [Salvage.Loss] = []
+        let access = BackupAccess.restoring(isRehearsal: rehearsal)
+        let (manifest, outcome, progress) = try await BackupFolder.open(address, for: access) { folder in
+            let source = try await RestoreSource(
+                in: folder, at: generation.time, skipsDamaged: skipDamaged, isSilent: json
+            ) {
+                try ClusterRestorer.reserveDirectory(of: configuration)
+                try ClusterRestorer.requireUnfinished(configuration)
+            }
+            let manifest = source.manifest
+            lost = try await source.losses(scratch: configuration.dataDirectory + "/.salvage-scratch")
+            let newer = try await compare(source, configuration)
             let items = newer?.items ?? []
             let chosen = try repetition.choose(among: items, since: manifest.time, mayAsk: !json)
             repeated = chosen.sorted().map { items[$0] }
             undone = items.indices.filter { !chosen.contains($0) }.map { items[$0] }
             let progress = CopyProgress("partitions", of: manifest.partitions.count, isSilent: json)
             let restorer = ClusterRestorer(
-                try await BackupGeneration(manifest, in: folder) { progress.add(bytes: $0) }, at: address,
+                try await source.open { progress.add(bytes: $0) }, at: address,
                 configuration: configuration, expectNodes: expectNodes, partitions: partitions,
-                commands: newer?.commands(repeating: chosen) ?? [])
-            return (
-                manifest, try await restorer.restore(loadsNow: loadNow) { progress.add(done: 1) }, progress
-            )
+                commands: newer?.commands(repeating: chosen) ?? [], isRehearsal: rehearsal)
+            let outcome = try await restorer.restore(loadsNow: loadNow) { progress.add(done: 1) }
+            await settleOwner(of: folder, manifest, outcome.clusterID)
+            return (manifest, outcome, progress)
         }
         progress.finish()
         warn(manifest, outcome, configuration)
@@ -105,16 +123,18 @@ struct RestoreCommand: AsyncParsableCommand {
                     partitions: outcome.partitions, restoreNumber: outcome.restoreNumber,
                     bytes: progress.bytes,
                     seconds: (progress.seconds * 1_000).rounded() / 1_000, loaded: outcome.isLoaded,
-                    repeated: repeated, undone: undone))
+                    repeated: repeated, undone: undone, lost: lost))
         }
         if !repeated.isEmpty {
             print("repeating \(repeated.count) of \(repeated.count + undone.count) later changes")
         }
-        let next = Self.nextStep(for: configuration, isFromBucket: address.isInBucket)
+        for loss in lost { print("lost: \(loss.text)") }
+        let name = "\(lost.isEmpty ? "" : "a part of ")'\(manifest.cluster)'"
+        let next = Self.nextStep(for: configuration, isFromBucket: address.isInBucket, isRehearsal: rehearsal)
         guard outcome.isLoaded else {
             return print(
                 """
-                prepared \(configuration.dataDirectory) to restore '\(manifest.cluster)' as of \(manifest.time) \
+                prepared \(configuration.dataDirectory) to restore \(name) as of \(manifest.time) \
                 into \(outcome.partitions) partitions
                 \(next)
                 This node loads the backup once \(expectNodes == 1 ? "it is" : "\(expectNodes) nodes are") up; keep \
@@ -122,18 +142,33 @@ struct RestoreCommand: AsyncParsableCommand {
                 """)
         }
         print(
-            "restored '\(manifest.cluster)' as of \(manifest.time) into \(configuration.dataDirectory)\n\(next)"
+            "restored \(name) as of \(manifest.time) into \(configuration.dataDirectory)\n\(next)"
         )
     }
 
-    private func compare(
-        _ manifest: BackupManifest, in folder: BackupFolder, _ configuration: NodeConfiguration
-    )
+    /// The restore itself has succeeded, so a read-only or full backup gives only a warning.
+    private func settleOwner(of folder: BackupFolder, _ manifest: BackupManifest, _ clusterID: String) async {
+        if rehearsal { return }
+        let advice =
+            "If this cluster replaces the old one, run 'martlet backup' with --take-over once it is ready"
+        guard takeOver else {
+            StandardStream.error.write("note: the backup still belongs to the old cluster. \(advice).\n")
+            return
+        }
+        do {
+            try await folder.setOwner(BackupOwner(cluster: clusterID))
+            try await folder.repairRoot(of: manifest)
+        } catch {
+            StandardStream.error.write("warning: the backup was not taken over: \(error). \(advice).\n")
+        }
+    }
+
+    private func compare(_ source: RestoreSource, _ configuration: NodeConfiguration)
         async throws -> NewerGenerations?
     {
         guard generation.time != nil, repetition.repeats != false else { return nil }
         let newer = try await NewerGenerations(
-            than: BackupGeneration(manifest, in: folder), configuration: configuration)
+            than: source.open(), configuration: configuration)
         for failure in newer?.failures ?? [] { StandardStream.error.write("warning: \(failure)\n") }
         if let last = newer?.times.last {
             StandardStream.error.write("note: the backup knows nothing that happened after \(last)\n")
@@ -141,13 +176,15 @@ struct RestoreCommand: AsyncParsableCommand {
         return newer
     }
 
-    static func nextStep(for node: NodeConfiguration, isFromBucket: Bool) -> String {
+    static func nextStep(for node: NodeConfiguration, isFromBucket: Bool, isRehearsal: Bool = false) -> String
+    {
         let others = "then start the other nodes with empty data directories"
         guard node.file == PackagedService.file else {
             return "next: run 'martlet node' with this configuration, \(others)"
         }
         let start =
             "next: run 'sudo systemctl enable --now martlet'\(node.seeds.isEmpty ? "" : ", " + others)"
+        if isRehearsal { return start }
         var steps = [start]
         let name = Certbot(for: node)?.domain
         if let name {
@@ -174,7 +211,7 @@ struct RestoreCommand: AsyncParsableCommand {
                 "note: the cluster keeps its name '\(manifest.cluster)'; set cluster.name to that on every node\n"
             )
         }
-        if !outcome.isNumberNoted {
+        if !outcome.isNumberNoted, !rehearsal {
             StandardStream.error.write(
                 """
                 warning: \(backup.backup) is read-only, so this restore was not recorded. Before you restore this backup \

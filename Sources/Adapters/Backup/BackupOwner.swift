@@ -1,0 +1,57 @@
+import Foundation
+
+/// A run into a backup, as the backup and the nodes of its owner both record it.
+package struct BackupClaim: Codable, Hashable, Sendable {
+    package var backup: UUID
+    /// Counts from 1.
+    package var run: UInt32
+
+    package init(backup: UUID, run: UInt32) { (self.backup, self.run) = (backup, run) }
+}
+
+/// The file `owner`: the only cluster that may add generations, and so expire others.
+///
+/// A restored cluster has another ID. A clone has the same ID, but its nodes do not know of the original's last run.
+package struct BackupOwner: Codable, Hashable, Sendable {
+    package var cluster: String
+    package var claim: BackupClaim
+    /// The nodes that have recorded the claim.
+    package var witnesses: [String] = []
+
+    package init(cluster: String) {
+        self.cluster = cluster
+        claim = BackupClaim(backup: UUID(), run: 0)
+    }
+
+    /// Why a cluster is not the owner; `nil` if it is.
+    ///
+    /// - Parameter runs: the last run that each of its reachable nodes knows.
+    package func objection(to clusterID: String, runs: [String: UInt32]) -> String? {
+        guard clusterID == cluster else {
+            return "belongs to the cluster \(cluster), but this one is \(clusterID)"
+        }
+        guard let known = witnesses.compactMap({ runs[$0] }).max(), known < claim.run else { return nil }
+        return
+            "was last written by another copy of this cluster: one of the two was cloned, moved or rolled back"
+    }
+}
+
+extension BackupFolder {
+    private static let ownerFile = "owner"
+
+    /// `nil` if there is no generation yet. Without the file, the newest generation's cluster is the owner.
+    package func owner() async throws -> BackupOwner? {
+        var newest: String?
+        for file in try await ([Self.spareRoot] + rootFiles()).reversed() where newest == nil {
+            newest = try await unlessDamaged { try await readRoot(file)?.clusterID }
+        }
+        guard let newest else { return nil }
+        let text = try await text(of: Self.ownerFile) ?? ""
+        return (try? JSONDecoder().decode(BackupOwner.self, from: Data(text.utf8)))
+            ?? BackupOwner(cluster: newest)
+    }
+
+    package func setOwner(_ owner: BackupOwner) async throws {
+        try await replace(Self.ownerFile, Array(JSONEncoder().encode(owner)))
+    }
+}

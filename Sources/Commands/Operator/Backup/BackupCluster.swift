@@ -1,0 +1,92 @@
+import Backup
+import CommandKit
+import Foundation
+import MartletClient
+import NodeConfig
+
+/// The cluster that a run reads.
+struct BackupCluster: Sendable {
+    let overview: BackupOverview
+    /// By ID.
+    let nodes: [String: BackupNode]
+
+    init(first: BackupNode, token: String?) async throws {
+        overview = try await first.overview()
+        nodes = await Self.open(overview.nodes, beside: first, token: token)
+    }
+
+    /// The admin ports that can be reached from here. An address that is a host's own loopback leads to another node.
+    private static func open(
+        _ nodes: [BackupOverview.Node], beside first: BackupNode, token: String?
+    ) async -> [String: BackupNode] {
+        await withTaskGroup(of: BackupNode?.self) { tasks in
+            for node in nodes where node.nodeID != first.id {
+                guard var endpoint = Endpoint(node.admin) else { continue }
+                endpoint.isSecure = first.endpoint.isSecure
+                endpoint.authorityFile = first.endpoint.authorityFile
+                tasks.addTask { [endpoint] in
+                    let found = try? await BackupNode(endpoint, token: token)
+                    return found?.id == node.nodeID ? found : nil
+                }
+            }
+            return await tasks.reduce(into: [first.id: first]) { open, node in
+                if let node { open[node.id] = node }
+            }
+        }
+    }
+
+    /// Throws unless this cluster owns the backup or takes it over. Then both sides record the run.
+    ///
+    /// - Returns: the new generation's `ownership`.
+    func claim(_ folder: BackupFolder, takesOver: Bool) async throws -> UUID {
+        let recorded = try await folder.owner()
+        // The bucket for files reveals a clone within minutes, and so before the original's next run.
+        if recorded != nil, overview.displaced == true, !takesOver {
+            throw BackupFailure.failed(
+                "this cluster may be a clone, because another copy owns the bucket for files. If it is production, "
+                    + "run 'martlet media take-over' first; otherwise use a new directory or prefix")
+        }
+        var owner = recorded ?? BackupOwner(cluster: overview.clusterID)
+        let runs = try await record(BackupClaim(backup: owner.claim.backup, run: 0))
+        if let objection = owner.objection(to: overview.clusterID, runs: runs) {
+            let refusal = BackupFailure.failed("\(folder.path) \(objection)")
+            if overview.rehearsal == true {
+                throw refusal.advising("A rehearsal cannot take it over; use a different directory or prefix")
+            }
+            guard takesOver else {
+                throw refusal.advising(
+                    "If this cluster has replaced the other for good, add --take-over once; otherwise use a different directory or prefix"
+                )
+            }
+            await folder.discardInterruptedRun()
+            owner = BackupOwner(cluster: overview.clusterID)
+        }
+        owner.claim.run &+= 1
+        owner.witnesses = try await record(owner.claim).keys.sorted()
+        try await folder.setOwner(owner)
+        return owner.claim.backup
+    }
+
+    private func record(_ claim: BackupClaim) async throws -> [String: UInt32] {
+        var runs: [String: UInt32] = [:]
+        for node in nodes.values { runs[node.id] = try await node.record(claim) }
+        return runs
+    }
+
+    /// Nodes that can be asked for a partition: followers first, spread over the partitions.
+    func holders(of partition: BackupOverview.Partition) throws -> [BackupNode] {
+        let followers = partition.replicas.filter { $0 != partition.leader && nodes[$0] != nil }
+        let turn = followers.isEmpty ? 0 : Int(partition.partition) % followers.count
+        let ordered = Array(followers[turn...] + followers[..<turn])
+        let leader = partition.replicas.filter { $0 == partition.leader }
+        let found = (ordered + leader).compactMap { nodes[$0] }
+        guard found.isEmpty else { return found }
+        let names = partition.replicas.map { id in overview.nodes.first { $0.nodeID == id }?.name ?? id }
+        throw CommandFailure(
+            .unavailable,
+            """
+            partition \(partition.partition) is on \(names.joined(separator: ", ")), whose admin ports are unreachable from \
+            this host. Check that these nodes are running, set listen.admin to a reachable address, and set admin.token_file.
+            """)
+    }
+}

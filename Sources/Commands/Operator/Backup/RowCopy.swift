@@ -1,0 +1,137 @@
+import Backup
+import Foundation
+import NodeConfig
+import ObjectStorage
+import Vocabulary
+
+/// Copies one partition's rows. If a node's key journal reaches back to the last run, unchanged history is not read.
+struct RowCopy: Sendable {
+    private static let settledBytes = 64 << 20
+    private static let attempts = 5
+    /// These keys are held in memory. With more of them, the partition is read whole.
+    private static let replacedMax = 500_000
+
+    private struct NeedsWholeRead: Error {}
+
+    private let partition: BackupOverview.Partition
+    private let clusterID: String
+    private let folder: BackupFolder
+    private let holders: [BackupNode]
+    private let progress: CopyProgress
+    private var known: [String]
+    private var earlier: PartitionHistory?
+    /// Of the pieces that the node has read, but did not need to send.
+    private(set) var knownBytes = 0
+
+    /// - Parameters:
+    ///   - known: pieces of this partition that the backup may have.
+    ///   - history: `nil` for a whole read.
+    init(
+        _ partition: BackupOverview.Partition, from cluster: BackupCluster, to folder: BackupFolder,
+        known: [String],
+        history: PartitionHistory?, progress: CopyProgress
+    ) throws {
+        let all = try cluster.holders(of: partition)
+        holders = all.filter { $0.id == history?.node } + all.filter { $0.id != history?.node }
+        (self.partition, self.folder, self.known, self.progress) = (partition, folder, known, progress)
+        (clusterID, earlier) = (cluster.overview.clusterID, history)
+    }
+
+    var firstNode: String { holders[0].id }
+
+    mutating func run() async throws -> BackupManifest.Partition {
+        known = try await folder.intact(among: known)
+        if !Set(known).isSuperset(of: earlier?.pieces.map(\.hash) ?? []) { earlier = nil }
+        var attempt = 0
+        while true {
+            do {
+                let copy = try await read(from: holders[attempt % holders.count])
+                try await folder.note(copy, of: clusterID)
+                progress.add(done: 1)
+                return copy
+            } catch is NeedsWholeRead {
+                earlier = nil
+                known = try await folder.intact(among: known)
+            } catch  where error is BackupFailure || error is BucketFailure {
+                throw error
+            } catch {
+                attempt += 1
+                guard attempt < Self.attempts else { throw error }
+                try await Task.sleep(for: .milliseconds(200 * attempt))
+            }
+        }
+    }
+
+    private mutating func read(from node: BackupNode) async throws -> BackupManifest.Partition {
+        var hashes: [String] = []
+        var history: PartitionHistory?
+        var base: PartitionHistory?
+        var replaced: Set<[UInt8]> = []
+        var end: StateMark?
+        var unsettled = 0
+        let request = RowsRequest(
+            atLeast: partition.index, known: known, journal: Array(earlier?.checkpoint ?? Data()))
+        try await node.read("/backup/partitions/\(partition.partition)", request) { block in
+            switch block {
+            case .checkpoint(let checkpoint, let isIncremental):
+                base = isIncremental ? earlier : nil
+                history = PartitionHistory(
+                    node: node.id, checkpoint: checkpoint,
+                    since: base?.since ?? Int(Date().timeIntervalSince1970))
+            case .piece(let bytes):
+                let name = try await folder.write(bytes)
+                hashes.append(name)
+                known.append(name)
+                unsettled += bytes.count
+                progress.add(bytes: bytes.count)
+                guard unsettled > Self.settledBytes else { return }
+                unsettled = 0
+                let begun = try await settle(hashes, at: StateMark(index: .zero, digest: .zero), from: node)
+                try await folder.note(begun, of: clusterID)
+            case .known(let name):
+                hashes.append(name)
+                knownBytes += try await folder.size(of: name) ?? 0
+                progress.add()
+            case .history(let first, let last):
+                guard let hash = hashes.last else { return }
+                history?.pieces.append(
+                    .init(hash: hash, layer: base?.nextLayer ?? 0, first: first, last: last))
+            case .replaced(let keys):
+                replaced.formUnion(keys)
+                if replaced.count > Self.replacedMax, base != nil { throw NeedsWholeRead() }
+            case .end(_, let state): end = state
+            case .changes, .outdated, .failed, .file, .unreadable: break
+            }
+        }
+        guard let end else { throw node.truncation }
+        let kept = try await keep(base?.pieces ?? [], without: replaced)
+        history?.pieces.insert(contentsOf: kept, at: 0)
+        var copy = try await settle(kept.map(\.hash) + hashes, at: end, from: node)
+        // Without a checkpoint, empty partitions share one manifest.
+        if history?.pieces.isEmpty == false { copy.history = history }
+        return copy
+    }
+
+    private func keep(_ pieces: [PartitionHistory.Piece], without keys: Set<[UInt8]>) async throws
+        -> [PartitionHistory.Piece]
+    {
+        do { return try await folder.removing(keys, from: pieces) } catch let failure as BackupFailure
+            where failure.exit == .storageCorrupt
+        {
+            StandardStream.error.write("warning: \(failure.description). Its data is copied again.\n")
+            throw NeedsWholeRead()
+        }
+    }
+
+    private func settle(_ hashes: [String], at state: StateMark, from node: BackupNode) async throws
+        -> BackupManifest.Partition
+    {
+        try await folder.settle()
+        var bytes = 0
+        for name in hashes { bytes += try await folder.size(of: name) ?? 0 }
+        return BackupManifest.Partition(
+            partition: PartitionID(partition.partition), state: state, rows: state, node: node.id,
+            bytes: bytes,
+            hashes: hashes)
+    }
+}
