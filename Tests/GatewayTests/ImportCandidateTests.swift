@@ -41,7 +41,7 @@ import Vocabulary
             ("Jon|js", "Jana|js", "doubt doubt"),
             ("Jon|js", "Jon|other", "doubt doubt"),
             ("Jon|js", "Jana|js||new", "different different"),
-            ("Jon|js", "Jon|js||new", "same different"),
+            ("Jon|js", "Jon|js||new", "doubt different"),
             ("Jon|js||new", "Jon|js||new", "same same"),
             ("Jon|js||new", "Jana|js||new", "doubt different"),
             ("Jon|js", "Jon|js|\(guid)", "same same"),

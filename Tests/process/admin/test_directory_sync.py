@@ -60,6 +60,18 @@ async def test_a_reassigned_address_needs_one_decision(admin: Commands) -> None:
             assert (await sync(admin, again))[0]["user_id"] == jana["user_id"]
 
 
+async def test_an_erasure_does_not_return_the_address_to_a_namesake(admin: Commands) -> None:
+    row = "Jon Smit,jsmit@example.org,Sales"
+    await sync(admin, row)
+    assert "after a sync without the row" in await refusal(admin, row + ",,new")
+    await sync(admin)
+    (second,) = await sync(admin, row + ",,new")
+    await admin.run("user", "erase", second["user_id"])
+    (third,) = await sync(admin, row)
+    assert third["status"] == "new" and await sync(admin, row) == [third | {"status": "waiting"}]
+    assert await suspended(admin) == {"Jon Smit"}
+
+
 async def test_a_reassigned_username(admin: Commands) -> None:
     (jon,) = await admin.imports("Name,SamAccountName\nJon Smit,jsmit\n")
     await admin.arrive(jon)
@@ -139,6 +151,7 @@ async def test_accounts_from_before_the_feature_level(start_cluster: Any, tmp_pa
     session = await admin.arrive(jon)
     for name in ("Jonny", "Jana Smit"):
         assert (await me(admin, session, "PATCH", {"name": name})).status == 200
+    assert "another name" in await refusal(admin, "Jana Smit,jsmit@example.org")
     await sync(admin)
     assert "another name" in await refusal(admin, "Jana Smit,jsmit@example.org")
     assert (await admin.cluster.admin(1, "/cluster"))["feature_level"] == 7

@@ -37,6 +37,10 @@ struct ImportCandidate: Sendable {
         if row.email != nil, let stored = record?.email, stored != marks.mark(row.identity) {
             return doubt("was last imported with another address", unless: saysNew)
         }
+        if !hasLeft, saysNew, record?.isDeclaredNew == false {
+            return .doubtful(
+                "has the same name and is still listed, so 'new' counts only after a sync without the row")
+        }
         guard hasLeft else { return .same }
         if saysNew, record?.isDeclaredNew != true { return .different }
         if record?.directoryID != nil {
@@ -54,13 +58,9 @@ struct ImportCandidate: Sendable {
     }
 
     private func hasName(of row: ImportRow, _ marks: ImportMarks) -> Bool {
-        var known = [record?.name ?? marks.mark(name: originalName ?? name)]
-        var given = [row.name]
-        // A name that the person chose, or half a name, must not end a suspension.
-        if !status.isSuspended {
-            if record == nil { known.append(marks.mark(name: name)) }
-            if let earlier = row.earlier { given.append(earlier.name) }
-        }
-        return given.contains { known.contains(marks.mark(name: $0)) }
+        let known = record?.name ?? marks.mark(name: originalName ?? name)
+        // Half a name must not end a suspension.
+        let given = [row.name, status.isSuspended ? nil : row.earlier?.name].compactMap(\.self)
+        return given.contains { marks.mark(name: $0) == known }
     }
 }

@@ -50,6 +50,12 @@ struct ImportMatcher: Sendable {
         // Other matches, such as by the provider's address, are checked again in each import.
         let isLasting = row.account != nil || row.directoryID != nil
         if chosen.user != holder.user, isLasting { identities.append(row.identity) }
+        // The index may still lead to an erased holder.
+        if chosen.user == holder.user, holder.status.profile == nil,
+            try await cluster.assignee(of: row.identity) != nil
+        {
+            identities.append(row.identity)
+        }
         return .account(chosen, aliases: identities.map(marks.alias))
     }
 
@@ -113,7 +119,8 @@ struct ImportMatcher: Sendable {
         }
         if identity == ImportRow.identity(name: row.name) {
             candidate.originalName = row.name
-        } else if candidate.record == nil, status.isSuspended || !row.hasName(of: profile) {
+        } else if candidate.record == nil, identity != nil || status.isSuspended || !row.hasName(of: profile)
+        {
             candidate.originalName = try await originalNames.name(of: user)
         }
         return candidate

@@ -90,7 +90,7 @@ struct ImportPlan: Sendable {
     private static func save(
         _ person: Person, _ cluster: RestCluster, _ usernames: Usernames, _ audit: AuditEntry
     ) async throws {
-        // First, so that the next run finds the account. An entry without its account does not count.
+        // First, so that the next run finds the account.
         for alias in person.aliases {
             let claim = AliasClaim(user: person.user, at: GatewayClock.wall)
             var current = try await cluster.swap(alias, from: nil, to: claim)

@@ -71,7 +71,7 @@ struct ImportPlanner: Sendable {
     private func addRecords(to people: inout [ImportPlan.Person]) {
         let raisesLevel =
             isSync && Feature.release6.isEnabled(at: cluster.services.cluster.featureMax)
-            && people.contains { $0.row.directoryID != nil }
+            && people.contains { $0.row.directoryID != nil || $0.row.account != nil }
         guard raisesLevel || cluster.allows(.release6) else { return }
         for index in people.indices {
             let person = people[index]

@@ -70,12 +70,17 @@ extension RestCluster {
 
     /// Like `imported`, unless a later import has given the identity to another account.
     func holder(of identity: String) async throws(Refusal) -> (user: UserID, status: PersonStatus) {
-        let alias = ImportMarks(key: try services.accounts.key()).alias(identity)
-        if allows(.release3), let user = try await claim(to: alias)?.user {
-            let status = try await personStatus(user)
-            if status.profile != nil { return (user, status) }
-        }
-        return try await imported(identity)
+        guard let user = try await assignee(of: identity) else { return try await imported(identity) }
+        let status = try await personStatus(user)
+        if status.profile != nil { return (user, status) }
+        // An erasure must not give the identity back to its previous holder.
+        return try await imported(identity, isNew: true)
+    }
+
+    /// The account that an import has given this identity to. It may not exist.
+    func assignee(of identity: String) async throws(Refusal) -> UserID? {
+        guard allows(.release3) else { return nil }
+        return try await claim(to: ImportMarks(key: services.accounts.key()).alias(identity))?.user
     }
 
     /// The account that an import has made for this identity, or else the free ID that it would get.
