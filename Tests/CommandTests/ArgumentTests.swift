@@ -4,7 +4,7 @@ import Testing
 @testable import Operator
 
 @Suite struct ArgumentTests {
-    @Test(arguments: ["status", "ls", "restore", "prune", "info", "LIST", "chekc", "verfy", "-"])
+    @Test(arguments: ["status", "ls", "restore", "purge", "info", "LIST", "chekc", "verfy", "-"])
     func aWordThatIsMeantAsACommandIsNoBackup(word: String) {
         let error = #expect(throws: (any Error).self) { try BackupCommand.parseAsRoot([word]) }
         #expect(error.map(BackupCommand.message)?.contains("martlet backup list DIR") == true)
