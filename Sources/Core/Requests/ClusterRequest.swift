@@ -1,0 +1,41 @@
+import Model
+
+/// An operation together with the type of its response.
+///
+/// On the wire, every operation has an `OperationResult`. The factories in this target say which case that is, so callers
+/// never see the others. An operation that only succeeds or fails needs no factory.
+package struct ClusterRequest<Response: Sendable>: Sendable {
+    package let operation: Operation
+    private let match: @Sendable (OperationResult) -> Response?
+
+    init(_ operation: Operation, match: @escaping @Sendable (OperationResult) -> Response?) {
+        self.operation = operation
+        self.match = match
+    }
+
+    package func response(from result: OperationResult) throws(Refusal) -> Response {
+        if let response = match(result) { return response }
+        if case .refused(let refusal) = result { throw refusal }
+        throw .unexpectedResult
+    }
+
+    /// The same request, with the response `nil` in place of these refusals. An outage still throws.
+    package func absent(on codes: RefusalCode...) -> ClusterRequest<Response?> {
+        .init(operation) { result in
+            if case .refused(let refusal) = result, codes.contains(refusal.code) { return .some(nil) }
+            return match(result).map(Optional.some)
+        }
+    }
+
+    /// An operation whose response is not needed.
+    package static func perform(_ operation: Operation) -> ClusterRequest<Void> {
+        .init(operation) { if case .refused = $0 { nil } else { () } }
+    }
+}
+
+extension Refusal {
+    /// A result of the wrong kind is the server's fault, and does not tell whether the operation was applied.
+    package static let unexpectedResult = Refusal(
+        .unknown, "internal error: the cluster returned an unexpected result; retry the request",
+        retryAfterMilliseconds: 1_000)
+}
