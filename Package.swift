@@ -46,6 +46,16 @@ let jwt: Target.Dependency = .product(name: "JWTKit", package: "jwt-kit")
 let heap: Target.Dependency = .product(name: "HeapModule", package: "swift-collections")
 let lifecycle: Target.Dependency = .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")
 
+let routes: [Target.Dependency] =
+    ["Vocabulary", "Codec", "Sealing", "Model", "Requests", "ClientProtocol", "NodeConfig", log] + nio
+    + nioHTTP + hummingbird
+let fetching: [Target.Dependency] = [
+    ssl, .product(name: "AsyncHTTPClient", package: "async-http-client"),
+    .product(name: "Crypto", package: "swift-crypto"),
+    .product(name: "CryptoExtras", package: "swift-crypto"),
+]
+let gateway: [Target.Dependency] = ["Requests", "GatewayCore", "Accounts", "Imports", "Previews", "Gateway"]
+
 /// A target in `Sources/path`, named after its folder.
 func target(_ path: String, _ dependencies: [Target.Dependency], exclude: [String] = []) -> Target {
     .target(
@@ -167,7 +177,8 @@ let package = Package(
         basic("Core/Codec", ["Vocabulary"]),
         hot("Core/Sealing", ["COpenSSL", "Vocabulary", "Codec"]),
         hot("Core/Model", ["Vocabulary", "Codec", "Sealing"]),
-        hot("Core/ClientProtocol", ["Vocabulary", "Codec", "Sealing", "Model"]),
+        target("Core/Requests", ["Vocabulary", "Model"]),
+        hot("Core/ClientProtocol", ["Vocabulary", "Codec", "Sealing", "Model", "Requests"]),
         hot("Core/PeerProtocol", ["Vocabulary", "Codec"]),
         hot("Core/PeerFrames", ["Vocabulary", "Codec", "Model", "PeerProtocol"]),
 
@@ -186,6 +197,7 @@ let package = Package(
                 "Vocabulary", "Consensus", "Chat", "Health", "Snapshots", "Codec", "Model", "PeerProtocol",
                 "PeerFrames",
             ]),
+        cold("Machines/Registration", ["Vocabulary", "Codec", "Sealing", "Model", "Requests"]),
         hot("Machines/ClientSession", ["Vocabulary", "Model", "ClientProtocol"]),
 
         // Adapters: disks, sockets, files.
@@ -210,21 +222,28 @@ let package = Package(
                 "Vocabulary", "Codec", "Sealing", "Model", "PeerProtocol", "PeerFrames", "Observability",
                 "PortSecurity", log,
             ] + nio),
+        // The client port: what all routes share, then its subjects, then the server.
+        hot("Adapters/GatewayCore", routes + ["ClientSession", "SocketErrors", jwt] + fetching),
+        target(
+            "Adapters/Accounts", routes + ["GatewayCore", "Registration", "SocketErrors", jwt] + fetching),
+        target(
+            "Adapters/Imports",
+            [
+                "Vocabulary", "Codec", "Sealing", "Model", "Requests", "ClientProtocol", "GatewayCore",
+                "Accounts",
+            ]),
+        target("Adapters/Previews", routes + ["GatewayCore", "TextEncoding", "CDecompression"] + fetching),
         hot(
             "Adapters/Gateway",
-            [
-                "Vocabulary", "Codec", "Sealing", "Model", "ClientProtocol", "ClientSession", "Observability",
-                "NodeConfig", "PortSecurity", "SocketErrors", "WebChat", "CAPIDocuments", log, jwt, ssl,
-                "TextEncoding", "CDecompression",
-                .product(name: "Crypto", package: "swift-crypto"),
-                .product(name: "CryptoExtras", package: "swift-crypto"),
-                .product(name: "AsyncHTTPClient", package: "async-http-client"),
-            ] + nio + nioHTTP + hummingbird, exclude: ["Documents/openapi.yaml", "Documents/asyncapi.yaml"]),
+            routes + [
+                "GatewayCore", "Accounts", "Previews", "ClientSession", "Observability", "PortSecurity",
+                "SocketErrors", "WebChat", "CAPIDocuments", "TextEncoding", ssl,
+            ], exclude: ["Documents/openapi.yaml", "Documents/asyncapi.yaml"]),
         cold(
             "Adapters/Admin",
             [
                 "Vocabulary", "Codec", "Model", "ClientProtocol", "Observability", "NodeConfig",
-                "PortSecurity", "WebChat", "Backup", "TextEncoding", log,
+                "PortSecurity", "WebChat", "Backup", "Requests", "TextEncoding", log,
                 lifecycle, .product(name: "HummingbirdTLS", package: "hummingbird"),
             ] + nio + hummingbird),
         target("Adapters/Push", ["Vocabulary", "Codec", "Model", "SocketErrors"] + pushing + nio + nioHTTP),
@@ -250,9 +269,9 @@ let package = Package(
                 "Membership", "Placement", "Consensus", "Chat", "ClientSession", "Snapshots", "Shard",
                 "Health", "Storage",
                 "RocksStorage", "SearchIndex",
-                "Observability", "NodeConfig", "PeerTransport", "Push", "Gateway", "Admin", "Backup",
+                "Observability", "NodeConfig", "PeerTransport", "Push", "Admin", "Backup",
                 "PortSecurity", "ObjectStorage", log, lifecycle,
-            ] + nio + hummingbird),
+            ] + gateway + nio + hummingbird),
 
         // Clients: programs that talk to a cluster from outside.
         // The SDK depends on no other target. It shares ConnectionFailure.swift with SocketErrors by a symbolic link.
@@ -307,11 +326,11 @@ let package = Package(
             name: "SimulationKit",
             dependencies: [
                 "Vocabulary", "Membership", "Placement", "Consensus", "Chat", "ClientSession", "Storage",
-                "Snapshots", "Shard", "Health", heap,
+                "Snapshots", "Shard", "Health", "Registration", "Requests", heap,
             ] + wire,
             path: "Tests/SimulationKit", swiftSettings: strict),
         tests("SimulationTests", ["Vocabulary", "Storage", "Consensus", "Shard", "SimulationKit"] + wire),
-        tests("WireTests", ["Vocabulary", "GoldenKit"] + wire),
+        tests("WireTests", ["Vocabulary", "Requests", "GoldenKit"] + wire),
         tests("SealingTests", ["Vocabulary", "Sealing"]),
         tests(
             "MembershipTests", ["Vocabulary", "Codec", "Sealing", "PeerProtocol", "Membership", "GoldenKit"]),
@@ -319,7 +338,11 @@ let package = Package(
         tests(
             "ConsensusTests", ["Vocabulary", "Codec", "PeerProtocol", "Placement", "Consensus", "GoldenKit"]),
         tests(
-            "ChatTests", ["Vocabulary", "Sealing", "Placement", "Chat", "SearchIndex", "GoldenKit"] + wire),
+            "ChatTests",
+            [
+                "Vocabulary", "Sealing", "Placement", "Chat", "SearchIndex", "Registration", "Requests",
+                "GoldenKit",
+            ] + wire),
         tests("HealthTests", ["Vocabulary", "Codec", "Consensus", "Health", "GoldenKit"]),
         tests("ShardTests", ["Vocabulary", "Shard"]),
         tests("ClientSessionTests", ["Vocabulary", "Codec", "Model", "ClientProtocol", "ClientSession"]),
@@ -346,8 +369,8 @@ let package = Package(
             "GatewayTests",
             [
                 "Vocabulary", "Codec", "Sealing", "Model", "ClientProtocol", "ClientSession", "Observability",
-                "NodeConfig", "Chat", "Gateway", "TextEncoding", log, jwt,
-            ] + nio + nioHTTP + hummingbird),
+                "NodeConfig", "Chat", "TextEncoding", log, jwt,
+            ] + gateway + nio + nioHTTP + hummingbird),
         tests(
             "PushTests",
             [
@@ -374,7 +397,25 @@ let package = Package(
 package.targets.first { $0.name == "Node" }?.swiftSettings?
     .append(.unsafeFlags(["-Xllvm", "-sink-common-insts=false"]))
 
+/// The names of all targets and products that a target is built from, including its own.
+func ingredients(of root: Target, among targets: [Target]) -> (targets: Set<String>, products: Set<String>) {
+    var (names, products, pending) = (Set([root.name]), Set<String>(), root.dependencies)
+    while let dependency = pending.popLast() {
+        if case .productItem(let name, _, _, _) = dependency { products.insert(name) }
+        if case .byNameItem(let name, _) = dependency, names.insert(name).inserted {
+            pending += targets.first { $0.name == name }?.dependencies ?? []
+        }
+    }
+    return (names, products)
+}
+
 // Set by tools/test-target. SwiftPM links all test targets into one program, so it would otherwise build them all.
 if let only = Context.environment["MARTLET_TEST_TARGET"] {
-    package.targets.removeAll { $0.type == .test && $0.name != only }
+    let all = package.targets
+    package.targets = all.filter { target in
+        guard target.type == .test else { return true }
+        guard only == "pure" else { return target.name == only }
+        let needs = ingredients(of: target, among: all)
+        return needs.products.isSubset(of: ["HeapModule"]) && !needs.targets.contains("CRocksDB")
+    }
 }

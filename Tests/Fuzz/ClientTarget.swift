@@ -7,6 +7,7 @@ import Observability
 import Vocabulary
 
 @testable import Gateway
+@testable import GatewayCore
 
 /// A client's bytes on a real socket: through HTTP, the WebSocket, its session, the router, the leaders' machines and
 /// the reader. A trap or an answer of 500 is a finding.

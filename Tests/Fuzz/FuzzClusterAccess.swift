@@ -6,7 +6,7 @@ import NIOCore
 import PeerFrames
 import Vocabulary
 
-@testable import Gateway
+@testable import GatewayCore
 @testable import SimulationKit
 
 /// The client port's cluster: one `FuzzNode`, on the port's own event loop.

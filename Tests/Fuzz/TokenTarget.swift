@@ -4,7 +4,7 @@ import JWTKit
 import Logging
 import Sealing
 
-@testable import Gateway
+@testable import GatewayCore
 
 /// Tokens that are mutated first and signed afterwards, so that their claims get past the signature check and reach
 /// the session and the leaders. Also key sets with mutated keys.

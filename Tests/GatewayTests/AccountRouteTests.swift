@@ -3,8 +3,6 @@ import NIOConcurrencyHelpers
 import Testing
 import Vocabulary
 
-@testable import Gateway
-
 /// Routes of devices, keys and conversation settings: what they ask of the cluster, and what they refuse.
 @Suite struct AccountRouteTests {
     private static let conversation = ConversationID(high: 0, low: 5)

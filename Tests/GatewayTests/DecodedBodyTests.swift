@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@testable import Gateway
+@testable import Previews
 
 @Suite struct DecodedBodyTests {
     private static let page = Array(("<title>Swifts</title>" + String(repeating: ".", count: 40_000)).utf8)

@@ -2,8 +2,6 @@ import Model
 import Testing
 import Vocabulary
 
-@testable import Gateway
-
 /// Rule H6: what a token that is bound to one device may do to the others.
 @Suite struct DeviceAuthorityTests {
     private static let keys =

@@ -3,7 +3,7 @@ import NIOConcurrencyHelpers
 import Testing
 import Vocabulary
 
-@testable import Gateway
+@testable import GatewayCore
 
 /// Requests with tokens that are bound to a device.
 @Suite struct DeviceTokenTests {

@@ -28,9 +28,11 @@ import Vocabulary
 
     /// The same of the router, read from where the routes are written.
     private var routed: Set<String> {
-        let gateway = URL(fileURLWithPath: "Sources/Adapters/Gateway/Routes")
-        let files =
-            (try? FileManager.default.contentsOfDirectory(at: gateway, includingPropertiesForKeys: nil)) ?? []
+        let adapters = URL(fileURLWithPath: "Sources/Adapters")
+        let files = ["Gateway/Routes", "Accounts/Routes", "Previews"].flatMap {
+            (try? FileManager.default.contentsOfDirectory(
+                at: adapters.appending(path: $0), includingPropertiesForKeys: nil)) ?? []
+        }
         let route = #/router\.(get|post|put|patch|delete)\("(\/v1\/[^"]*)"\)/#
         var routes: Set<String> = [
             "get /v1/server", "post /v1/accounts", "post /v1/sessions", "post /v1/sessions/refresh",
@@ -43,7 +45,7 @@ import Vocabulary
             "head /v1/media/uploads/{id}", "patch /v1/media/uploads/{id}", "delete /v1/media/uploads/{id}",
             "post /hooks/{key}", "get /v1/invites/{code}",
         ]
-        for file in files where file.lastPathComponent.hasPrefix("RestRoutes") {
+        for file in files where file.lastPathComponent.contains("Routes") {
             guard let text = try? String(contentsOf: file, encoding: .utf8) else { continue }
             for match in text.matches(of: route) {
                 let path = String(match.2).replacing(#/:(\w+)/#) { "{\($0.1)}" }

@@ -1,5 +1,5 @@
-import Gateway
 import Model
+import NIOConcurrencyHelpers
 import NIOCore
 import Vocabulary
 
@@ -8,7 +8,9 @@ extension FakeClusterAccess {
     func survey(_ question: SurveyQuestion, patienceMilliseconds: UInt64, on loop: any EventLoop) async
         -> Survey
     {
-        guard let read = question.batchRead else { return Survey() }
+        guard let read = question.batchRead else {
+            return Survey(missing: state.withLockedValue { $0.areConversationsUp } ? [] : [PartitionID(0)])
+        }
         let result = await withCheckedContinuation { continuation in
             perform(.batch(PartitionID(0), .read(read)), on: loop) { continuation.resume(returning: $0) }
         }

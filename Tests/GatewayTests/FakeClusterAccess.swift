@@ -4,7 +4,7 @@ import NIOConcurrencyHelpers
 import NIOCore
 import Vocabulary
 
-@testable import Gateway
+@testable import GatewayCore
 
 /// A cluster of one table: every operation is answered at once from what the test says.
 final class FakeClusterAccess: ClusterAccess {
@@ -12,6 +12,8 @@ final class FakeClusterAccess: ClusterAccess {
         var isReady = true
         var isDraining = false
         var featureLevel = FeatureLevel.supported
+        /// Whether the partitions of conversations respond to surveys.
+        var areConversationsUp = true
         var next: UInt64 = 0
         var operations: [Operation] = []
         var sessions: [UInt64: SessionRegistration] = [:]
@@ -110,6 +112,7 @@ final class FakeClusterAccess: ClusterAccess {
             .conversation(_, .read), .batch(_, .read), .media, .encryption, .index, .restore:
             return .refused(Refusal(.notFound, "none"))
         case .admin(.write(.report, _)): return .admin(.reported(ReportID(high: 0, low: count)))
+        case .admin(.read(.provision(.autoJoinGroups))): return .admin(.provision(.groups([])))
         case .admin: return .account(.done)
         case .conversation(_, .write), .message(_, .write), .user(_, .write), .batch(_, .write): return .ok
         }

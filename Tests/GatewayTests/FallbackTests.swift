@@ -4,8 +4,6 @@ import NIOConcurrencyHelpers
 import Testing
 import Vocabulary
 
-@testable import Gateway
-
 /// Server-sent events and long poll: the same events and cursors as the WebSocket.
 @Suite(.timeLimit(.minutes(10))) struct FallbackTests {
     private func record(_ seq: UInt64) -> MessageRecord {

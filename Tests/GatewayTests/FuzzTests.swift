@@ -3,8 +3,6 @@ import NIOConcurrencyHelpers
 import Testing
 import Vocabulary
 
-@testable import Gateway
-
 /// Nothing a client sends crashes a node, or is answered with a server's error: random and damaged bytes as frames,
 /// paths and bodies. The seed is printed with what fails.
 @Suite struct FuzzTests {

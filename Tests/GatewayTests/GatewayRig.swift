@@ -7,6 +7,7 @@ import Observability
 import Vocabulary
 
 @testable import Gateway
+@testable import GatewayCore
 
 /// A client port on a loopback socket, with a fake cluster behind it.
 struct GatewayRig {

@@ -4,8 +4,6 @@ import NIOConcurrencyHelpers
 import Testing
 import Vocabulary
 
-@testable import Gateway
-
 /// Every route about groups: the operation it becomes, the answer, and what it refuses.
 @Suite struct GroupRouteTests {
     private let group = ConversationID(high: 0, low: 5)

@@ -2,7 +2,8 @@ import Model
 import Testing
 import Vocabulary
 
-@testable import Gateway
+@testable import Accounts
+@testable import Imports
 
 @Suite struct ImportCandidateTests {
     private let marks = ImportMarks(key: [1])

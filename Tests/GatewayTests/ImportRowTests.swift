@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Gateway
+@testable import Imports
 
 @Suite struct ImportRowTests {
     @Test(

@@ -5,8 +5,6 @@ import NodeConfig
 import Testing
 import Vocabulary
 
-@testable import Gateway
-
 @Suite struct KeyLifetimeRouteTests {
     /// The page makes these requests by itself, so they must not end the window for a rollback.
     @Test(arguments: [Feature.release3, .release4])

@@ -5,7 +5,7 @@ import NodeConfig
 import Testing
 import Vocabulary
 
-@testable import Gateway
+@testable import Accounts
 
 @Suite struct LoginRouteTests {
     /// Rolling back must stay possible until somebody who is signed in uses something new.

@@ -4,8 +4,6 @@ import NIOConcurrencyHelpers
 import Testing
 import Vocabulary
 
-@testable import Gateway
-
 /// Who may rename and erase, what the audit log gets, and who inherits a group.
 @Suite struct ManagedAccountTests {
     private static let ann = UserID(unchecked: "ann")

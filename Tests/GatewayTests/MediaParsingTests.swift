@@ -6,6 +6,7 @@ import Testing
 import Vocabulary
 
 @testable import Gateway
+@testable import GatewayCore
 
 struct MediaParsingTests {
     private func range(_ header: String?, size: Int = 100) -> String {

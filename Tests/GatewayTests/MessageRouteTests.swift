@@ -3,8 +3,6 @@ import NIOConcurrencyHelpers
 import Testing
 import Vocabulary
 
-@testable import Gateway
-
 @Suite struct MessageRouteTests {
     private let message = MessageID(high: 0x8001, low: 1 << 63 | 1 << 14)
     private let conversation = ConversationID(high: 0, low: 5)

@@ -3,7 +3,7 @@ import NIOConcurrencyHelpers
 import Testing
 import Vocabulary
 
-@testable import Gateway
+@testable import GatewayCore
 
 struct PageLineTests {
     @Test func aUserReadsAFewPagesAtOnceAndNoneIsForgotten() async throws {

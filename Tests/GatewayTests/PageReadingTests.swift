@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Gateway
+@testable import Previews
 
 /// Encodings, character references and markup, as browsers read them.
 @Suite struct PageReadingTests {

@@ -3,8 +3,6 @@ import NIOConcurrencyHelpers
 import Testing
 import Vocabulary
 
-@testable import Gateway
-
 /// Profiles, search, and what the server says of itself.
 @Suite struct PeopleRouteTests {
     @Test func theServerDescribesItselfToEverybody() async throws {

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Gateway
+@testable import Previews
 
 /// The requests of a preview. A dictionary stands for the web.
 @Suite struct PreviewFinderTests {

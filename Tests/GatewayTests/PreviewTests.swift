@@ -1,7 +1,7 @@
 import NodeConfig
 import Testing
 
-@testable import Gateway
+@testable import Previews
 
 /// The pure parts of link previews. Nothing here resolves a name or opens a connection.
 @Suite struct PreviewTests {

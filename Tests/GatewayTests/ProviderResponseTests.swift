@@ -3,7 +3,8 @@ import Sealing
 import Testing
 import Vocabulary
 
-@testable import Gateway
+@testable import Accounts
+@testable import GatewayCore
 
 /// How the responses of different identity providers are read.
 @Suite struct ProviderResponseTests {

@@ -3,7 +3,7 @@ import NIOConcurrencyHelpers
 import Testing
 import Vocabulary
 
-@testable import Gateway
+@testable import GatewayCore
 
 /// Every code of the client protocol's list, over WebSocket and REST, as documented.
 @Suite(.timeLimit(.minutes(10))) struct RefusalTests {

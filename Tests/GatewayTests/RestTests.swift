@@ -4,8 +4,6 @@ import Observability
 import Testing
 import Vocabulary
 
-@testable import Gateway
-
 @Suite struct RestTests {
     private func body(_ id: String, sender: String? = nil) -> String {
         let sender = sender.map { #","sender_id":"\#($0)""# } ?? ""

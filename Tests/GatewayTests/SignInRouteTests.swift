@@ -5,7 +5,7 @@ import NodeConfig
 import Testing
 import Vocabulary
 
-@testable import Gateway
+@testable import Accounts
 
 /// What people without a token may ask, and what their tokens are good for.
 @Suite struct SignInRouteTests {

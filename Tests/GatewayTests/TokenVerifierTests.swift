@@ -8,7 +8,7 @@ import Synchronization
 import Testing
 import Vocabulary
 
-@testable import Gateway
+@testable import GatewayCore
 
 /// An identity provider with one key, and the endpoint that serves its key set.
 private final class Provider: Sendable {

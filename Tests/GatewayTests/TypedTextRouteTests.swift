@@ -4,7 +4,7 @@ import NodeConfig
 import Testing
 import Vocabulary
 
-@testable import Gateway
+@testable import Accounts
 
 /// Passwords and names that the previous release stored, or has to read.
 @Suite struct TypedTextRouteTests {

@@ -1,8 +1,6 @@
 import NIOConcurrencyHelpers
 import Testing
 
-@testable import Gateway
-
 /// The page that every node serves to browsers.
 @Suite struct WebChatPagesTests {
     /// The head of an answer, in lower case, and what follows until the end of the connection.

@@ -1,10 +1,9 @@
+import Gateway
 import Model
 import NIOConcurrencyHelpers
 import Observability
 import Testing
 import Vocabulary
-
-@testable import Gateway
 
 @Suite(.timeLimit(.minutes(10))) struct WebSocketTests {
     private let send =

@@ -1,8 +1,11 @@
+import Accounts
 import ClientProtocol
 import ClientSession
+import GatewayCore
 import NIOCore
 import NodeConfig
 import PortSecurity
+import Previews
 import Vocabulary
 
 /// The address, the limits and the security of the client port.
@@ -56,24 +59,19 @@ package struct GatewayConfiguration: Sendable {
 
 /// Everything that the parts of the client port share. Created once for each server.
 struct GatewayServices: Sendable {
-    let limits: Limits
+    let shared: SharedServices
     let description: ServerDescription
     let accounts: AccountServices
     let rules: SessionRules
-    let cluster: any ClusterAccess
-    let tokens: TokenVerifier
-    let users: UserDirectory
-    let devices: DeviceTokens
-    let buckets: UserBuckets
     let doorkeeper: Doorkeeper
     let inFlight: InFlight
-    let pages = PageLine()
     let searches = PageLine()
     let metrics: GatewayProbe
     let drain: DrainState
     /// `nil` if the node stores no files.
     let media: (any MediaStore)?
-    var nodeName = ""
-    /// `nil` without `previews.enabled`.
-    var previews: LinkPreviews?
+    let previews: PreviewRoutes
+
+    var limits: Limits { shared.limits }
+    var cluster: any ClusterAccess { shared.cluster }
 }

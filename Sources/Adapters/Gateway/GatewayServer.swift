@@ -1,4 +1,6 @@
+import Accounts
 import ClientSession
+import GatewayCore
 import Logging
 import NIOConcurrencyHelpers
 import NIOCore
@@ -6,6 +8,7 @@ import NIOPosix
 import NodeConfig
 import Observability
 import PortSecurity
+import Previews
 import Vocabulary
 
 /// The client port of one node: accepts connections, upgrades them to WebSocket or answers REST requests, drains and
@@ -27,24 +30,23 @@ package final class GatewayServer: Sendable {
         self.configuration = configuration
         self.group = group
         services = GatewayServices(
-            limits: configuration.limits, description: configuration.description,
+            shared: SharedServices(
+                limits: configuration.limits, cluster: cluster, tokens: tokens,
+                nodeName: configuration.nodeName),
+            description: configuration.description,
             accounts: AccountServices(
                 configuration.accounts, provider: configuration.identityProvider, cluster: cluster),
             rules: SessionRules(
                 limits: configuration.limits, pushGraceMilliseconds: configuration.pushGraceMilliseconds,
                 calls: configuration.calls),
-            cluster: cluster,
-            tokens: tokens, users: UserDirectory(cluster: cluster),
-            devices: DeviceTokens(cluster: cluster),
-            buckets: UserBuckets(limits: configuration.limits),
             doorkeeper: Doorkeeper(
                 connectionsMax: configuration.connectionsMax,
                 strangersMax: configuration.strangersMax,
                 perAddressMax: configuration.limits.connectionsPerAddressMax,
                 trustedProxies: configuration.trustedProxies),
             inFlight: InFlight(limits: configuration.limits), metrics: GatewayProbe(metrics),
-            drain: DrainState(), media: media, nodeName: configuration.nodeName,
-            previews: configuration.previews.flatMap { $0.isEnabled ? LinkPreviews($0) : nil })
+            drain: DrainState(), media: media,
+            previews: PreviewRoutes(configuration.previews))
         rest = RestResponder(
             services: services, address: PublicAddress(clientURL: clientURL),
             branding: configuration.branding,
@@ -106,7 +108,8 @@ package final class GatewayServer: Sendable {
     }
 
     package var provisioner: Provisioner {
-        Provisioner(cluster: RestCluster(services: services, loop: group.next(), isAuthenticated: true))
+        Provisioner(
+            cluster: RestCluster(services: services.shared, loop: group.next(), isAuthenticated: true))
     }
 
     /// Open WebSocket connections.
@@ -160,7 +163,7 @@ package final class GatewayServer: Sendable {
         }
         try? await channel?.close().get()
         await closeAll(code: CloseCode.draining, reason: "the node stops")
-        await services.accounts.passwords.stop()
+        await services.accounts.stop()
     }
 
     private func closeAll(code: UInt16, reason: String) async {

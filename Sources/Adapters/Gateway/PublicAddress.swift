@@ -1,3 +1,4 @@
+import GatewayCore
 import NIOHTTP1
 
 /// Builds the URLs in responses, which must be valid on the client's side of any reverse proxy.

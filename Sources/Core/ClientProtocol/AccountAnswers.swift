@@ -1,5 +1,6 @@
 import Codec
 import Model
+import Requests
 import Vocabulary
 
 /// Answers and frames about a user's devices, keys and conversation settings.
@@ -94,9 +95,9 @@ extension RestAnswer {
     ///
     /// - Parameter settings: `nil` for users who have left the conversation.
     package static func conversation(
-        _ row: InboxRow, _ settings: ConversationSettings?, _ details: ConversationDetails? = nil
+        _ row: Partial<InboxRow>, _ settings: ConversationSettings?, _ details: ConversationDetails?
     ) -> [UInt8] {
-        object { json in
+        object(row) { json, row in
             json.rowFields(row)
             json.detailFields(details)
             if let settings { json.settingsFields(settings) }

@@ -1,18 +1,15 @@
 import Codec
 import Model
+import Requests
 import Vocabulary
 
 /// Answers and frames about people.
 extension RestAnswer {
     package static func profile(_ profile: UserProfile) -> [UInt8] { object { $0.profileFields(profile) } }
 
-    /// - Parameters:
-    ///   - deleted: users that were asked for, and whose accounts were deleted.
-    ///   - isPartial: of a search; some partitions did not respond.
-    package static func people(_ people: [UserProfile], deleted: [UserID] = [], isPartial: Bool = false)
-        -> [UInt8]
-    {
-        object { json in
+    /// - Parameter deleted: users that were asked for, and whose accounts were deleted.
+    package static func people(_ people: Partial<[UserProfile]>, deleted: [UserID] = []) -> [UInt8] {
+        object(people) { json, people in
             json.key("users")
             json.beginArray()
             for profile in people {
@@ -22,7 +19,6 @@ extension RestAnswer {
             }
             json.endArray()
             if !deleted.isEmpty { json.texts("deleted_user_ids", deleted) }
-            if isPartial { json.field("partial", true) }
         }
     }
 }

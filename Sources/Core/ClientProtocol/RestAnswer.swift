@@ -1,5 +1,6 @@
 import Codec
 import Model
+import Requests
 import Vocabulary
 
 /// The bodies of REST answers, written directly as bytes.
@@ -27,10 +28,10 @@ package enum RestAnswer {
     }
 
     package static func conversations(
-        _ page: ConversationsPage, _ details: [ConversationID: ConversationDetails] = [:],
-        isPartial: Bool = false
+        _ page: Partial<ConversationsPage>, _ details: Partial<[ConversationID: ConversationDetails]>
     ) -> [UInt8] {
-        object { json in
+        object(page.flatMap { page in details.map { (page, $0) } }) { json, parts in
+            let (page, details) = parts
             json.key("conversations")
             json.beginArray()
             for row in page.rows {
@@ -46,7 +47,6 @@ package enum RestAnswer {
                     CursorText.text($0.place)
                 })
             json.field("has_more", page.hasMore)
-            if isPartial { json.field("partial", true) }
         }
     }
 

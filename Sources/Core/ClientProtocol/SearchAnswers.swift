@@ -1,11 +1,11 @@
 import Codec
 import Model
+import Requests
 import Vocabulary
 
 extension RestAnswer {
-    /// - Parameter isPartial: some conversations could not be searched.
-    package static func search(_ page: SearchHits, isPartial: Bool) -> [UInt8] {
-        object { json in
+    package static func search(_ page: Partial<SearchHits>) -> [UInt8] {
+        object(page, statesWhole: true) { json, page in
             json.key("messages")
             json.beginArray()
             for hit in page.hits {
@@ -15,7 +15,6 @@ extension RestAnswer {
             }
             json.endArray()
             json.nextCursor(page.resumeAt.map { CursorText.seal(.search, $0) })
-            json.field("partial", isPartial)
         }
     }
 }

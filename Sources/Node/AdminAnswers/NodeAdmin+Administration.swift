@@ -1,10 +1,12 @@
+import Accounts
 import Admin
 import Consensus
 import Foundation
-import Gateway
+import GatewayCore
 import Logging
 import Model
 import NIOCore
+import Requests
 import Vocabulary
 
 extension NodeAdmin: AdministrationSource {
@@ -28,15 +30,9 @@ extension NodeAdmin: AdministrationSource {
         return running
     }
 
-    func perform(_ operation: Model.Operation) async throws(Refusal) -> OperationResult {
+    func request<Response>(_ request: ClusterRequest<Response>) async throws(Refusal) -> Response {
         let running = try upgraded()
-        let result = await withCheckedContinuation { continuation in
-            running.clusterAccess.perform(operation, on: running.shards[0].loop) {
-                continuation.resume(returning: $0)
-            }
-        }
-        if case .refused(let refusal) = result { throw refusal }
-        return result
+        return try await running.clusterAccess.request(request, on: running.shards[0].loop)
     }
 
     func list(_ kind: ListKind, text: String, after: [UInt8], limit: Int) async throws(Refusal) -> ListPage {
@@ -62,13 +58,7 @@ extension NodeAdmin: AdministrationSource {
             return try await withThrowingTaskGroup(of: (partition: PartitionID, page: ListPage).self) {
                 tasks in
                 for (partition, query) in requests {
-                    tasks.addTask {
-                        guard
-                            case .admin(.page(let page)) = try await self.perform(
-                                .batch(partition, .read(.list(query))))
-                        else { throw Refusal.unexpectedResult }
-                        return (partition, page)
-                    }
+                    tasks.addTask { (partition, try await self.request(.list(query, in: partition))) }
                 }
                 return try await tasks.reduce(into: []) { $0.append($1) }
             }
@@ -82,8 +72,7 @@ extension NodeAdmin: AdministrationSource {
             throw Refusal(.unavailable, "no node accepts clients at the moment")
         }
         let link = ResetLink(user: user)
-        guard case .user(_, .write(.account(let change))) = link.offer else { throw .unexpectedResult }
-        _ = try await perform(.admin(.write(.account(user, change), audit)))
+        try await perform(.admin(.write(.account(user, link.offer), audit)))
         return link.url(base: base)
     }
 

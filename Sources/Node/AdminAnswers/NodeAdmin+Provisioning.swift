@@ -1,7 +1,9 @@
+import Accounts
 import Admin
 import ClientProtocol
 import Consensus
 import Gateway
+import Imports
 import Model
 import Vocabulary
 

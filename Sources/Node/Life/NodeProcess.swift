@@ -1,7 +1,6 @@
 import Admin
 import Consensus
 import Foundation
-import Gateway
 import Logging
 import NIOConcurrencyHelpers
 import NIOCore

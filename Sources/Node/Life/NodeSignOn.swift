@@ -1,5 +1,5 @@
+import Accounts
 import ClientProtocol
-import Gateway
 import Logging
 import NIOCore
 import NodeConfig

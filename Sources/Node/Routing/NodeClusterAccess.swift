@@ -1,6 +1,6 @@
 import Chat
 import Consensus
-import Gateway
+import GatewayCore
 import Model
 import NIOCore
 import PeerTransport

@@ -1,5 +1,5 @@
 import Chat
-import Gateway
+import GatewayCore
 import Model
 import NIOConcurrencyHelpers
 import NIOCore

@@ -1,5 +1,5 @@
 import ClientProtocol
-import Gateway
+import GatewayCore
 import Model
 import NIOConcurrencyHelpers
 import NIOCore

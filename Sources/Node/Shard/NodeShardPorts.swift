@@ -2,7 +2,7 @@ import Chat
 import Codec
 import Consensus
 import Dispatch
-import Gateway
+import GatewayCore
 import Health
 import Logging
 import Model

@@ -256,6 +256,11 @@ export namespace API {
     disappearing_ms?: number;
     /** The pinned messages. Omitted in lists. */
     pins?: ID[];
+    /**
+     * The peer's name could not be read, so title is the user ID. All other fields are right. Omitted in
+     * lists.
+     */
+    partial?: true;
   };
 
   /** Base64. Responses use the URL alphabet without padding. */
@@ -637,7 +642,10 @@ export namespace API {
     conversations: Conversation[];
     next_cursor: NextCursor;
     has_more: boolean;
-    /** A partition did not respond, so encrypted and avatar may be missing from some conversations. */
+    /**
+     * A partition did not respond, so encrypted and avatar may be missing from some conversations, and a
+     * title may be a user ID.
+     */
     partial?: true;
   };
 
@@ -1526,7 +1534,7 @@ export namespace API {
     request_id: string;
     name: string;
     user_id?: string;
-    /** Gets 409 if it is taken */
+    /** Stored before the 201. Gets 409 if it is taken; then send the same request_id with another one. */
     username?: string;
     password?: string;
     invite?: string;

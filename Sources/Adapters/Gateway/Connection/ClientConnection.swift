@@ -1,5 +1,6 @@
 import ClientProtocol
 import ClientSession
+import GatewayCore
 import Model
 import NIOCore
 import NIOHTTP1
@@ -236,7 +237,7 @@ actor ClientConnection {
         case .close(let code, let reason):
             isClosing = true
             if code == CloseCode.rateLimitAbuse {
-                services.buckets.abused(machine.identity.user, now: GatewayClock.tick)
+                services.shared.buckets.abused(machine.identity.user, now: GatewayClock.tick)
                 // Stops reading. Until the socket is closed, further bytes stay in the kernel.
                 channel.setOption(.autoRead, value: false).whenFailure { _ in }
             }
@@ -272,7 +273,7 @@ actor ClientConnection {
         if case .conversation(_, .write(.call(let request))) = operation,
             case .change(.join) = request.action,
             !machine.identity.isServer,
-            let refusal = services.buckets.refusalOfSend(machine.identity.user, now: GatewayClock.tick)
+            let refusal = services.shared.buckets.refusalOfSend(machine.identity.user, now: GatewayClock.tick)
         {
             return finished(token, .refused(refusal))
         }
@@ -280,7 +281,7 @@ actor ClientConnection {
             return dispatch(operation, token)
         }
         if !machine.identity.isServer {
-            if let refusal = services.buckets.refusalOfSend(request.sender, now: GatewayClock.tick) {
+            if let refusal = services.shared.buckets.refusalOfSend(request.sender, now: GatewayClock.tick) {
                 return finished(token, .refused(refusal))
             }
             return dispatch(operation, token)
@@ -292,8 +293,8 @@ actor ClientConnection {
             assumeIsolated { $0.checked(number, in: conversation, refusal: refusal) }
         }
         // A backend may send for users who have never connected, but not for those who are suspended.
-        services.users.ensure(sender, on: schedule.loop) {
-            [devices = services.devices, loop = schedule.loop] refusal in
+        services.shared.users.ensure(sender, on: schedule.loop) {
+            [devices = services.shared.devices, loop = schedule.loop] refusal in
             guard refusal == nil else { return done(refusal) }
             devices.checkSuspension(of: sender, on: loop, completion: done)
         }

@@ -1,4 +1,5 @@
 import ClientSession
+import GatewayCore
 import Model
 import NIOCore
 import NIOHTTP1

@@ -1,4 +1,5 @@
 import ClientSession
+import GatewayCore
 import Model
 import NIOCore
 import NIOHTTP1
@@ -214,7 +215,7 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
         Task { [services, loop = schedule.loop] in
             let result: Result<Caller, Refusal>
             do throws(Refusal) {
-                result = .success(try await services.tokens.verify(token))
+                result = .success(try await services.shared.tokens.verify(token))
             } catch {
                 result = .failure(error)
             }

@@ -1,3 +1,4 @@
+import GatewayCore
 import NIOHTTP1
 
 /// What the head of a request says about its body.

@@ -1,3 +1,4 @@
+import GatewayCore
 import Model
 import NIOCore
 import NIOHTTP1

@@ -1,3 +1,5 @@
+import GatewayCore
+
 /// The path and query of a request, in the one form that the routes match.
 struct RequestTarget: CustomStringConvertible {
     private(set) var path: String

@@ -1,4 +1,5 @@
 import ClientSession
+import GatewayCore
 import HummingbirdCore
 import Model
 import NIOCore
@@ -32,12 +33,12 @@ struct UpgradeGate: Sendable {
         guard let token = BearerToken.find(in: request.head, request.uri) else {
             return completion(.failure(BearerToken.missing))
         }
-        if let caller = services.tokens.remembered(token) {
+        if let caller = services.shared.tokens.remembered(token) {
             return admit(request, caller: caller, channel: channel, completion: completion)
         }
         Task { [services, loop] in
             do throws(Refusal) {
-                let caller = try await services.tokens.verify(token)
+                let caller = try await services.shared.tokens.verify(token)
                 loop.execute { admit(request, caller: caller, channel: channel, completion: completion) }
             } catch {
                 loop.execute { completion(.failure(error)) }
@@ -73,7 +74,7 @@ struct UpgradeGate: Sendable {
             cursor = try request.cursor()
             wait = try request.waitMilliseconds()
             if !caller.isServer,
-                let refusal = services.buckets.refusalOfSession(
+                let refusal = services.shared.buckets.refusalOfSession(
                     identity.user, device: identity.device, now: GatewayClock.tick)
             {
                 throw refusal
@@ -98,10 +99,10 @@ struct UpgradeGate: Sendable {
 
     /// A user who signed up exists already, but the device must still be signed in.
     private func ensure(_ caller: Caller, _ completion: @escaping @Sendable (Refusal?) -> Void) {
-        if caller.isAccount { return services.devices.check(caller, on: loop, completion: completion) }
-        services.users.ensure(caller.user, on: loop) { refusal in
+        if caller.isAccount { return services.shared.devices.check(caller, on: loop, completion: completion) }
+        services.shared.users.ensure(caller.user, on: loop) { refusal in
             if let refusal { return completion(refusal) }
-            services.devices.checkSuspension(of: caller.user, on: loop, completion: completion)
+            services.shared.devices.checkSuspension(of: caller.user, on: loop, completion: completion)
         }
     }
 
@@ -140,19 +141,4 @@ extension Caller {
 extension String {
     /// The address of the WebSocket at an origin, as `ws://host:port/v1/ws` or `wss://host/chat/v1/ws`.
     var webSocketURL: String { "ws\(dropFirst("http".count))/v1/ws" }
-}
-
-/// The token of a request: `Authorization: Bearer`, or `?access_token=` for browsers. Other schemes, such as the
-/// `Basic` credentials for a proxy, are ignored.
-enum BearerToken {
-    static let missing = TokenVerifier.refusal(
-        "no token: send 'Authorization: Bearer <token>' or ?access_token=")
-
-    static func find(in head: HTTPRequestHead, _ uri: URI) -> String? {
-        for header in head.headers["authorization"] {
-            let parts = header.split(separator: " ")
-            if parts.count == 2, parts[0].lowercased() == "bearer" { return String(parts[1]) }
-        }
-        return uri.queryParameters["access_token"].map { String($0) }
-    }
 }

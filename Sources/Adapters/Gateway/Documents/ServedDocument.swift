@@ -1,4 +1,5 @@
 import CAPIDocuments
+import GatewayCore
 import NIOCore
 
 /// An interface document that the client port serves. Reading it needs no token.

@@ -100,7 +100,7 @@ paths:
       summary: Lists pinned conversations first, then the others by latest activity.
       parameters: [{$ref: '#/components/parameters/Cursor'}, {$ref: '#/components/parameters/Limit'}, {$ref: '#/components/parameters/ActingFor'}]
       responses:
-        '200': {description: A page, content: {application/json: {schema: {type: object, required: [conversations, next_cursor, has_more], properties: {conversations: {type: array, items: {$ref: '#/components/schemas/Conversation'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}, has_more: {type: boolean}, partial: {const: true, description: 'A partition did not respond, so encrypted and avatar may be missing from some conversations.'}}}}}}
+        '200': {description: A page, content: {application/json: {schema: {type: object, required: [conversations, next_cursor, has_more], properties: {conversations: {type: array, items: {$ref: '#/components/schemas/Conversation'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}, has_more: {type: boolean}, partial: {const: true, description: 'A partition did not respond, so encrypted and avatar may be missing from some conversations, and a title may be a user ID.'}}}}}}
         default: {$ref: '#/components/responses/Refusal'}
   /v1/conversations/{id}:
     parameters: [{$ref: '#/components/parameters/ConversationID'}]
@@ -739,7 +739,7 @@ paths:
       operationId: signUp
       summary: Creates an account and signs in its first device. Idempotent by request_id for one day. A user_id that is taken, in any letter case, gets 409.
       security: []
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [request_id, name], properties: {request_id: {type: string, minLength: 1, maxLength: 64}, name: {type: string, minLength: 1, maxLength: 64}, user_id: {type: string, pattern: '^[A-Za-z0-9._@-]{1,64}$'}, username: {type: string, description: Gets 409 if it is taken}, password: {type: string, maxLength: 1024}, invite: {type: string}, device_name: {type: string}}}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [request_id, name], properties: {request_id: {type: string, minLength: 1, maxLength: 64}, name: {type: string, minLength: 1, maxLength: 64}, user_id: {type: string, pattern: '^[A-Za-z0-9._@-]{1,64}$'}, username: {type: string, description: 'Stored before the 201. Gets 409 if it is taken; then send the same request_id with another one.'}, password: {type: string, maxLength: 1024}, invite: {type: string}, device_name: {type: string}}}}}}
       responses: &signedIn
         '201': {description: Signed in, content: {application/json: {schema: {$ref: '#/components/schemas/Session'}}}}
         default: {$ref: '#/components/responses/Refusal'}
@@ -1193,6 +1193,7 @@ components:
         encrypted: {type: boolean, description: Present if the conversation is end-to-end encrypted.}
         disappearing_ms: {type: integer, minimum: 0, description: Lifetime of new messages; 0 means unlimited. Omitted in lists.}
         pins: {type: array, maxItems: 3, items: {$ref: '#/components/schemas/ID'}, description: The pinned messages. Omitted in lists.}
+        partial: {const: true, description: 'The peer''s name could not be read, so title is the user ID. All other fields are right. Omitted in lists.'}
     Bytes: {type: string, minLength: 1, description: Base64. Responses use the URL alphabet without padding.}
     KeyListing: {type: object, required: [user_id, devices], properties: {user_id: {$ref: '#/components/schemas/UserID'}, account_key: {$ref: '#/components/schemas/Bytes'}, backup: {$ref: '#/components/schemas/Bytes'}, devices: {type: array, items: {type: object, required: [device_id], properties: {device_id: {$ref: '#/components/schemas/DeviceID'}, signed_out: {type: boolean, description: 'The session has ended, but the device keeps its keys. Listed after the signed-in devices.'}, lasting: {type: boolean, description: 'Only the owner receives it.'}, signature_key: {$ref: '#/components/schemas/Bytes', description: 'Absent for a client without MLS.'}, certificate: {$ref: '#/components/schemas/Bytes'}, temporary: {type: boolean}, key_packages: {type: integer, minimum: 0, description: 'Only for the owner.'}}}}}}
     Encryption:

@@ -1,5 +1,6 @@
 import ClientProtocol
 import Codec
+import GatewayCore
 
 /// Finds the JSON in a request to an incoming webhook. The body decides, not the content type: `curl -d` labels JSON as
 /// a form, and some senders set no type.

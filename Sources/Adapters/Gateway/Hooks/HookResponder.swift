@@ -1,8 +1,10 @@
 import ClientProtocol
 import ClientSession
+import GatewayCore
 import Model
 import NIOCore
 import NIOHTTP1
+import Requests
 import Sealing
 import Vocabulary
 
@@ -32,7 +34,7 @@ struct HookResponder: Sendable {
     /// Responds with `ok` once the whole text is durable.
     func answer(_ request: RestRequest) async -> HTTPAnswer {
         guard let key = key(in: request.head.uri) else { return Self.noService }
-        let (buckets, now) = (services.buckets, GatewayClock.tick)
+        let (buckets, now) = (services.shared.buckets, GatewayClock.tick)
         let cost = ClientSession.cost(ofBytes: request.body.readableBytes)
         if let refusal = buckets.refusalOfSend(key.hook.bot, now: now)
             ?? buckets.refusalOfRequest(key.hook.bot, cost: cost, now: now)
@@ -53,7 +55,7 @@ struct HookResponder: Sendable {
                 400, "msg_too_long", "text needs more than \(Self.partsMax) messages", .messageTooLong)
         }
         do {
-            let cluster = RestCluster(services: services, loop: request.loop)
+            let cluster = RestCluster(services: services.shared, loop: request.loop)
             try await post(parts, cluster.members(payload.mentions, of: key), key, cluster)
             return Self.text(200, "ok")
         } catch {
@@ -77,7 +79,7 @@ struct HookResponder: Sendable {
                 mentions: number == 0 ? mentions : [])
             // The group's rate limit must not cut a text short.
             send.isUnlimited = number > 0
-            guard case .sent = try await cluster.perform(.send(send)) else { throw RestCluster.wrongKind }
+            _ = try await cluster.request(.send(send))
         }
     }
 

@@ -1,5 +1,8 @@
+import Accounts
 import ClientProtocol
+import GatewayCore
 import Model
+import Requests
 import Sealing
 import Vocabulary
 
@@ -34,19 +37,16 @@ extension RestCluster {
     private func members(of key: HookKey) async throws(Refusal) -> [UserID] {
         var members: [UserID] = []
         while true {
-            let subject = GroupQuery.Subject.members(after: members.last, limit: Self.everyoneMax)
-            let result: OperationResult
             do {
-                result = try await perform(
-                    .groupQuery(GroupQuery(group: key.group, actor: key.hook.bot, subject: subject)))
+                let page = try await request(
+                    .members(of: key.group, for: key.hook.bot, after: members.last, limit: Self.everyoneMax))
+                members += page.members.map(\.user)
+                if !page.hasMore { return members }
             } catch {
                 // Leaders of earlier releases tell hooks nothing. If the hook is gone, the send reports that.
                 if [.notMember, .notFound].contains(error.code) { return members }
                 throw error
             }
-            guard case .groupAnswer(.members(let page, let hasMore)) = result else { throw Self.wrongKind }
-            members += page.map(\.user)
-            if !hasMore { return members }
         }
     }
 }

@@ -111,9 +111,3 @@ extension BodyStream.State {
         return waiter
     }
 }
-
-/// The body of an answer that is produced while the client reads it.
-protocol AnswerSource: Sendable {
-    /// The next bytes; `nil` after the last ones.
-    func next() async throws(Refusal) -> ByteBuffer?
-}

@@ -1,6 +1,8 @@
 import Codec
+import GatewayCore
 import Model
 import NIOCore
+import Requests
 import Sealing
 import Vocabulary
 
@@ -70,7 +72,7 @@ extension MediaDesk {
     }
 
     func terminate(_ media: MediaID) async throws(Refusal) -> HTTPAnswer {
-        _ = try await cluster.perform(.media(.owner(user), .write(.remove(media, by: user))))
+        try await cluster.perform(.media(.owner(user), .write(.remove(media, by: user))))
         return Self.answer(204, [])
     }
 
@@ -78,8 +80,7 @@ extension MediaDesk {
     private func own(
         _ media: MediaID, chunk: Int = 0
     ) async throws(Refusal) -> (MediaFile, [MediaChunk]) {
-        let (file, chunks) = try await cluster.file(
-            .file(media), .read(.find(media, chunk: chunk, limit: 1)))
+        let (file, chunks) = try await cluster.request(.file(media, chunk: chunk, limit: 1))
         guard file.owner == user else { throw Self.unknown }
         return (file, chunks)
     }

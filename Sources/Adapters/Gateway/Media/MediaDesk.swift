@@ -1,8 +1,10 @@
 import ClientProtocol
+import GatewayCore
 import HummingbirdCore
 import Model
 import NIOCore
 import NIOHTTP1
+import Requests
 import Sealing
 import Vocabulary
 
@@ -39,7 +41,7 @@ struct MediaDesk {
             return .json(201, RestAnswer.media(upload.file, hash: hash))
         } catch {
             // Otherwise the unfinished file would count towards the user's limit for a day.
-            _ = try? await cluster.perform(.media(.owner(user), .write(.remove(file.id, by: user))))
+            try? await cluster.perform(.media(.owner(user), .write(.remove(file.id, by: user))))
             throw error.code == .mediaTooLarge ? tooLong(max) : error
         }
     }
@@ -64,7 +66,7 @@ struct MediaDesk {
             owner: user, salt: generator.next(), size: size, type: ContentType.stored(type), name: name,
             bytesPerUser: limits.mediaBytesPerUser)
         file.isInBucket = store.uploadsToBucket
-        return try await cluster.file(.owner(user), .write(.begin(file))).0
+        return try await cluster.request(.beginFile(file))
     }
 
     /// The longest name that NTFS and APFS allow. The limit in bytes keeps `Content-Disposition` short.
@@ -139,16 +141,13 @@ struct MediaDesk {
     private func visible(
         _ media: MediaID, from chunk: Int = 0, limit: Int = 0
     ) async throws(Refusal) -> (MediaFile, [MediaChunk]) {
-        let (file, chunks) = try await cluster.file(
-            .file(media), .read(.find(media, chunk: chunk, limit: limit)))
+        let (file, chunks) = try await cluster.request(.file(media, chunk: chunk, limit: limit))
         guard file.isComplete else { throw Self.unknown }
         if file.owner == user { return (file, chunks) }
         switch file.use {
         case .profile: return (file, chunks)
         case .message(let message):
-            let question = MediaQuery.isShown(media, of: file.owner, in: message, to: user)
-            let place = MediaPlace.conversation(message.conversation)
-            if case .media(.isThere(true)) = try await cluster.perform(.media(place, .read(question))) {
+            if try await cluster.request(.isShown(file, in: message, to: user)) {
                 return (file, chunks)
             }
         case .nothing: break
@@ -159,7 +158,7 @@ struct MediaDesk {
     /// Creates a signed URL, for elements of a web page that cannot send a token.
     func link(_ media: MediaID) async throws(Refusal) -> HTTPAnswer {
         _ = try await visible(media)
-        let tokens = try cluster.services.accounts.tokens()
+        let tokens = AccountTokens(key: try cluster.accountKey())
         // The URL stays the same for a while, so that browsers can use their cache.
         let (now, step) = (GatewayClock.wall.milliseconds, Self.linkStepMilliseconds)
         let expires = Timestamp((now + Self.linkMilliseconds + step - 1) / step * step)
@@ -194,11 +193,12 @@ struct MediaDesk {
             let part = MediaAppend(
                 id: copy.id, owner: user, offset: copy.received, chunks: chunks, hash: isEnd ? file.hash : nil
             )
-            copy = try await cluster.file(.owner(user), .write(.append(part))).0
+            copy = try await cluster.request(.append(part)).file
             guard copy.received == end else { throw MediaUpload.elsewhere(copy.received) }
-            let query = MediaQuery.find(
-                media, chunk: end / MediaChunk.sizeMax, limit: MediaDownload.pageChunks)
-            if !isEnd { chunks = try await cluster.file(.file(media), .read(query)).chunks }
+            if isEnd { break }
+            let next = end / MediaChunk.sizeMax
+            chunks = try await cluster.request(.file(media, chunk: next, limit: MediaDownload.pageChunks))
+                .chunks
         }
         return .json(201, RestAnswer.media(copy, hash: copy.hash ?? file.hash))
     }

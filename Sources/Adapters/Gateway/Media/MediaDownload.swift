@@ -1,5 +1,7 @@
+import GatewayCore
 import Model
 import NIOCore
+import Requests
 import Vocabulary
 
 /// Produces the bytes of a file, or of a part of it, while the client reads them.
@@ -69,8 +71,7 @@ actor MediaDownload: AnswerSource {
     }
 
     private func lookUp(from number: Int) async throws(Refusal) {
-        let query = MediaQuery.find(file.id, chunk: number, limit: Self.pageChunks)
-        (file, chunks) = try await cluster.file(.file(file.id), .read(query))
+        (file, chunks) = try await cluster.request(.file(file.id, chunk: number, limit: Self.pageChunks))
         firstChunk = number
     }
 }

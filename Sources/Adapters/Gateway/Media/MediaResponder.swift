@@ -1,4 +1,5 @@
 import ClientProtocol
+import GatewayCore
 import HummingbirdCore
 import Model
 import NIOCore
@@ -57,13 +58,13 @@ struct MediaResponder: Sendable {
             return answer
         }
         if let refusal = exchange.head.encodingRefusal { return refusal }
-        let cluster = RestCluster(services: services, loop: exchange.loop, isAuthenticated: true)
+        let cluster = RestCluster(services: services.shared, loop: exchange.loop, isAuthenticated: true)
         let caller = exchange.caller
         if !caller.isAccount { try await cluster.ensure(caller.user) }
         try await cluster.admit(caller)
         let user = try await user(of: exchange, cluster)
         if !caller.isServer,
-            let refusal = services.buckets.refusalOfRequest(user, cost: 4, now: GatewayClock.tick)
+            let refusal = services.shared.buckets.refusalOfRequest(user, cost: 4, now: GatewayClock.tick)
         {
             throw refusal
         }

@@ -1,5 +1,7 @@
+import GatewayCore
 import Model
 import NIOCore
+import Requests
 import Sealing
 import Vocabulary
 
@@ -86,7 +88,7 @@ struct MediaUpload {
 
     private func waste(_ bytes: Int) async throws(Refusal) {
         let change = MediaChange.waste(file.id, by: file.owner, bytes: bytes, bytesPerUser: bytesPerUser)
-        _ = try await cluster.perform(.media(.owner(file.owner), .write(change)))
+        try await cluster.perform(.media(.owner(file.owner), .write(change)))
     }
 
     /// - Returns: false if the connection broke.
@@ -146,7 +148,7 @@ struct MediaUpload {
             id: file.id, owner: file.owner, offset: file.received, chunks: kept, isEnd: isEnd, hash: hash)
         let start = file.received / MediaChunk.sizeMax * MediaChunk.sizeMax
         let end = kept.isEmpty ? file.received : start + kept.reduce(0) { $0 + $1.size }
-        let (now, chunks) = try await cluster.file(.owner(file.owner), .write(.append(part)))
+        let (now, chunks) = try await cluster.request(.append(part))
         // Another request has continued this upload meanwhile.
         guard now.received == end, chunks.last == kept.last || kept.isEmpty else {
             throw Self.elsewhere(now.received)
@@ -172,16 +174,4 @@ struct MediaUpload {
 
 extension Checksum {
     fileprivate func update(_ bytes: ByteBuffer) { bytes.withUnsafeReadableBytes { update($0) } }
-}
-
-extension RestCluster {
-    /// Carries out an operation whose answer is a file.
-    func file(
-        _ place: MediaPlace, _ request: FileRequest
-    ) async throws(Refusal) -> (MediaFile, chunks: [MediaChunk]) {
-        guard case .media(.file(let file, let chunks)) = try await perform(.media(place, request)) else {
-            throw Self.wrongKind
-        }
-        return (file, chunks)
-    }
 }

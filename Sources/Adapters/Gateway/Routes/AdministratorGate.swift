@@ -1,3 +1,5 @@
+import Accounts
+import GatewayCore
 import HTTPTypes
 import Hummingbird
 import HummingbirdCore
@@ -5,6 +7,7 @@ import Model
 import NIOCore
 import NIOHTTP1
 import NodeConfig
+import Requests
 import Vocabulary
 
 /// Responds to an administrator's request, whose path is that of the admin port. Gets the user and their IP address.
@@ -31,7 +34,7 @@ struct AdministratorGate: Sendable {
         guard let token = BearerToken.find(in: head, URI("/")) else {
             return .answer(.refusal(TokenVerifier.refusal("no token: send 'Authorization: Bearer <token>'")))
         }
-        return services.tokens.remembered(token).map { .caller($0) } ?? .token(token)
+        return services.shared.tokens.remembered(token).map { .caller($0) } ?? .token(token)
     }
 
     func respond(to request: RestRequest, caller: Caller) async throws(Refusal) -> Response {
@@ -51,26 +54,16 @@ struct AdministratorGate: Sendable {
     }
 
     private func admit(_ caller: Caller, on loop: any EventLoop) async throws(Refusal) {
-        let cluster = RestCluster(services: services, loop: loop)
+        let cluster = RestCluster(services: services.shared, loop: loop)
         // A backend's or a provider's token can name any user.
         guard caller.isAccount, !caller.isServer, let device = caller.device, cluster.allows(.release4) else {
             throw Self.notAdministrator
         }
-        if let refusal = services.buckets.refusalOfRequest(caller.user, now: GatewayClock.tick) {
+        if let refusal = services.shared.buckets.refusalOfRequest(caller.user, now: GatewayClock.tick) {
             throw refusal
         }
-        let access = try await cluster.access(of: caller.user, on: device)
+        let access = try await cluster.request(.access(of: caller.user, on: device))
         guard access.isAdministrator else { throw Self.notAdministrator }
         guard access.isSecured(hasProvider: services.accounts.provider != nil) else { throw Self.notSecured }
-    }
-}
-
-extension RestCluster {
-    /// Needs `Feature.release4`.
-    func access(of user: UserID, on device: DeviceID? = nil) async throws(Refusal) -> UserAccess {
-        guard case .admin(.access(let access)) = try await perform(.access(of: user, on: device)) else {
-            throw Self.wrongKind
-        }
-        return access
     }
 }

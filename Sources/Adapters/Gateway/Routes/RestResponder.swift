@@ -1,5 +1,7 @@
+import Accounts
 import ClientProtocol
 import ClientSession
+import GatewayCore
 import HTTPTypes
 import Hummingbird
 import HummingbirdCore
@@ -8,16 +10,8 @@ import Model
 import NIOCore
 import NIOHTTP1
 import NodeConfig
+import Previews
 import Vocabulary
-
-/// One HTTP request, collected.
-struct RestRequest: Sendable {
-    let head: HTTPRequestHead
-    let body: ByteBuffer
-    let loop: any EventLoop
-    /// Whom limits count it for; `nil` when its address is not known.
-    let customer: IPAddress?
-}
 
 /// Everything on the client port that is no WebSocket: who asks, may it ask now, then the router.
 /// It is a class so that all connections share it: a copy takes several kilobytes.
@@ -44,7 +38,7 @@ final class RestResponder: Sendable {
         self.address = address
         self.services = services
         self.logger = logger
-        signIns = SignInRoutes(services: services)
+        signIns = SignInRoutes(services: services.shared, accounts: services.accounts)
         hooks = HookResponder(services: services)
         media = MediaResponder(services: services, address: address)
         router = RestRoutes(services: services).router.buildResponder()
@@ -127,7 +121,7 @@ final class RestResponder: Sendable {
             }
             // Earlier releases cannot store a preview.
             description.hasPreviews =
-                services.previews != nil && Feature.release4.isEnabled(at: services.cluster.featureLevel)
+                services.previews.isEnabled && Feature.release4.isEnabled(at: services.cluster.featureLevel)
             description.hasCalls =
                 services.rules.calls != nil && Feature.release4.isEnabled(at: services.cluster.featureLevel)
             description.hasCallRelay = services.rules.calls?.hasTURN == true
@@ -144,7 +138,7 @@ final class RestResponder: Sendable {
                 .unavailable, "this node is not ready yet", retryAfterMilliseconds: 1_000)
             return .answer(.refusal(refusal))
         }
-        if SignInRoutes.Route(head.method, uri.path) != nil { return .newcomer }
+        if SignInRoutes.handles(head.method, uri.path) { return .newcomer }
         do throws(Refusal) {
             let key = services.cluster.accountKey
             if let holder = try MediaResponder.holder(head, uri, key: key) { return .caller(holder) }
@@ -154,7 +148,7 @@ final class RestResponder: Sendable {
         guard let token = BearerToken.find(in: head, uri) else {
             return .answer(.refusal(BearerToken.missing))
         }
-        return services.tokens.remembered(token).map { .caller($0) } ?? .token(token)
+        return services.shared.tokens.remembered(token).map { .caller($0) } ?? .token(token)
     }
 
     func answer(_ request: RestRequest, caller: Caller) async -> HTTPAnswer {
@@ -179,13 +173,12 @@ final class RestResponder: Sendable {
     }
 
     private func route(_ request: RestRequest, caller: Caller) async throws(Refusal) -> HTTPAnswer {
-        let cluster = RestCluster(services: services, loop: request.loop, isAuthenticated: true)
+        let cluster = RestCluster(services: services.shared, loop: request.loop, isAuthenticated: true)
         if !caller.isAccount { try await cluster.ensure(caller.user) }
         try await cluster.admit(caller)
         let context = RestContext(
             source: RestContext.Origin(
-                logger: logger, caller: caller, body: request.body, customer: request.customer,
-                cost: Self.cost(of: request),
+                logger: logger, caller: caller, request: request, cost: Self.cost(of: request),
                 cluster: cluster,
                 baseURL: { self.address.base(for: request.head, cluster: self.services.cluster) }))
         return try await respond(to: request, context: context)
@@ -214,7 +207,7 @@ final class RestResponder: Sendable {
         let caller = context.caller
         if !caller.isServer {
             let cost = ClientSession.cost(ofAnswerBytes: answer.body.readableBytes)
-            services.buckets.spend(cost, of: caller.user, now: GatewayClock.tick)
+            services.shared.buckets.spend(cost, of: caller.user, now: GatewayClock.tick)
         }
         return answer
     }

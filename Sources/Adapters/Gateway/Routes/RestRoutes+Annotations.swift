@@ -1,8 +1,10 @@
 import ClientProtocol
+import GatewayCore
 import HTTPTypes
 import Hummingbird
 import HummingbirdCore
 import Model
+import Requests
 import Vocabulary
 
 /// Writing annotations, and listing one's own.
@@ -29,22 +31,19 @@ extension RestRoutes {
         var query = AnnotationQuery(
             user: try await context.own(request, more: Self.annotationListCost),
             kind: try context.annotationKind(),
-            limit: try Self.limit(request, standard: limits.historyPageDefault, max: limits.historyPageMax))
+            limit: try request.limit(standard: limits.historyPageDefault, max: limits.historyPageMax))
         query.conversation = try request.parameter("conversation_id", "a conversation ID") {
             ConversationID($0)
         }
         if request.uri.queryParameters["cursor"] != "" {
-            query.before = try Self.cursor(request, CursorText.search)
+            query.before = try request.cursor(CursorText.search)
         }
         // There are none yet, and a read must not end the rollback window by raising the level.
         guard context.cluster.allows(.release4) else {
-            return Self.json(.ok, RestAnswer.search(SearchHits(), isPartial: false))
+            return Response.json(.ok, RestAnswer.search(.whole(SearchHits())))
         }
-        let survey = try await context.cluster.survey(.annotated(query), patienceMilliseconds: 1_000)
-        var page = SearchHits(
-            merging: survey.findings.compactMap { if case .messages(let hits) = $0 { hits } else { nil } })
-        page.truncate(to: query.limit)
-        return Self.json(.ok, RestAnswer.search(page, isPartial: survey.isPartial))
+        let page = try await context.cluster.survey(.annotated(query), patienceMilliseconds: 1_000)
+        return Response.json(.ok, RestAnswer.search(page))
     }
 }
 

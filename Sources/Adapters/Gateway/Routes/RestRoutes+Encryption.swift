@@ -1,8 +1,10 @@
 import ClientProtocol
+import GatewayCore
 import HTTPTypes
 import Hummingbird
 import HummingbirdCore
 import Model
+import Requests
 import Vocabulary
 
 /// The delivery service of end-to-end encryption. It stores and orders MLS messages without reading them.
@@ -51,7 +53,7 @@ extension RestRoutes {
             let (id, after): (ConversationID, UInt64?) = try (
                 context.identity("id"), request.position("after")
             )
-            let withMembers = try Self.flag("members", request)
+            let withMembers = try request.flag("members")
             let user = try await context.own(request, more: withMembers ? 4 : 0)
             return try await context.respond(
                 to: .read(.log(id, by: user, after: after, withMembers: withMembers)), for: user)
@@ -133,36 +135,24 @@ extension RestRoutes {
             let users = try context.object().listedUsers()
             let viewer = try await context.own(request, more: users.count / 2)
             let cluster = context.cluster
-            let listings = try await Self.collect(users) { user in
-                try await cluster.keyListing(of: user).map { [$0] } ?? []
-            }
-            return Self.json(.ok, RestAnswer.keyListings(listings, for: viewer))
+            // A partial response would leave readers out, so any failure fails all.
+            let listings = try await users.concurrentMap { try await cluster.keyListing(of: $0) }.compactMap(
+                \.self)
+            return Response.json(.ok, RestAnswer.keyListings(listings, for: viewer))
         }
         router.post("/v1/encryption/key-packages") { request, context in
             let claims = try context.object().claimedDevices()
             let person = try await context.own(request, more: claims.count)
             let (cluster, limited) = (context.cluster, context.caller.isServer ? nil : person)
-            let packages = try await Self.collect(claims.keys.sorted()) { user in
-                let result = try await cluster.encryption(
-                    .write(.claim(user, claims[user] ?? [], by: limited)))
-                guard case .packages(let packages) = result else { throw RestCluster.wrongKind }
+            let packages = try await claims.keys.sorted().concurrentMap { user in
+                let packages = try await cluster.request(
+                    .claimPackages(of: user, claims[user] ?? [], by: limited))
                 return packages.map { (user, $0) }
-            }
-            return Self.json(.ok, RestAnswer.keyPackages(packages))
+            }.flatMap(\.self)
+            return Response.json(.ok, RestAnswer.keyPackages(packages))
         }
     }
 
-    /// Asks the users' partitions concurrently. A partial answer would leave readers out, so any failure fails all.
-    static func collect<Element: Sendable>(
-        _ users: [UserID], _ ask: @escaping @Sendable (UserID) async throws -> [Element]
-    ) async throws -> [Element] {
-        try await withThrowingTaskGroup(of: (Int, [Element]).self) { tasks in
-            for (index, user) in users.enumerated() { tasks.addTask { (index, try await ask(user)) } }
-            var results = [[Element]](repeating: [], count: users.count)
-            for try await (index, elements) in tasks { results[index] = elements }
-            return results.flatMap(\.self)
-        }
-    }
 }
 
 extension RestCluster {
@@ -178,23 +168,13 @@ extension RestCluster {
                 throw Refusal(.notFound, "nothing is encrypted yet")
             }
         }
-        guard case .encryption(let result) = try await perform(.encryption(request)) else {
-            throw Self.wrongKind
-        }
-        return result
+        return try await self.request(.encryption(request))
     }
 
-    /// `nil` if the user does not exist, or no longer.
+    /// `nil` if the user is unknown or erased.
     fileprivate func keyListing(of user: UserID) async throws(Refusal) -> KeyListing? {
-        do throws(Refusal) {
-            guard case .keys(let listing) = try await encryption(.read(.keys(of: user))) else {
-                throw Self.wrongKind
-            }
-            return listing
-        } catch {
-            guard [.notFound, .recipientUnknown, .gone].contains(error.code) else { throw error }
-            return nil
-        }
+        guard allows(.release3) else { return KeyListing(user: user, account: nil, devices: []) }
+        return try await request(.keyListing(of: user))
     }
 }
 
@@ -202,7 +182,7 @@ extension RestContext {
     fileprivate func respond(to request: EncryptionRequest, for user: UserID) async throws(Refusal)
         -> Response
     {
-        RestRoutes.json(.ok, RestAnswer.encryption(try await cluster.encryption(request), for: user))
+        Response.json(.ok, RestAnswer.encryption(try await cluster.encryption(request), for: user))
     }
 }
 

@@ -1,7 +1,9 @@
 import ClientProtocol
+import GatewayCore
 import Hummingbird
 import HummingbirdCore
 import Model
+import Requests
 import Vocabulary
 
 extension RestRoutes {
@@ -33,18 +35,14 @@ extension RestRoutes {
             .mediaUnknown, "avatar must be the ID of a file that you have uploaded and not used yet",
             details: [.init("field", .text("avatar"))])
         guard let media = MediaID(text) else { throw unknown }
-        let named = try fields.optionalUser(.senderID)
-        let owner = named == nil ? try await context.actor(request) : try await context.actor(named)
+        let owner = try await context.actor(request, fields)
         try context.admit(owner)
         let message = GroupPictureClaim(media: media).message(in: try context.identity("id"))
-        let result: OperationResult
         do throws(Refusal) {
-            result = try await context.cluster.perform(
-                .media(.owner(owner), .write(.claim([media], by: owner, for: message))))
+            let number = try await context.cluster.request(.claimFile(media, of: owner, for: message))
+            return GroupPictureClaim(media: media, claim: number)
         } catch {
             throw error.code == .mediaUnknown ? unknown : error
         }
-        guard case .media(.claimed(let number)) = result else { throw RestCluster.wrongKind }
-        return GroupPictureClaim(media: media, claim: number)
     }
 }

@@ -1,9 +1,12 @@
+import Accounts
 import ClientProtocol
+import GatewayCore
 import HTTPTypes
 import Hummingbird
 import HummingbirdCore
 import Model
 import NIOCore
+import Requests
 import Vocabulary
 
 extension RestRoutes {
@@ -11,33 +14,33 @@ extension RestRoutes {
         router.post("/v1/groups") { _, context in try await create(context) }
         router.get("/v1/groups/:id") { request, context in try await describe(request, context) }
         router.patch("/v1/groups/:id") { request, context in
-            Self.json(.ok, RestAnswer.group(try await editGroup(request, context)))
+            Response.json(.ok, RestAnswer.group(try await editGroup(request, context)))
         }
         router.delete("/v1/groups/:id") { request, context in
-            Self.json(.ok, RestAnswer.group(try await change(request, context, .close)))
+            Response.json(.ok, RestAnswer.group(try await change(request, context, .close)))
         }
         router.post("/v1/groups/:id/members") { request, context in
             let fields = try context.fields()
             let users = try fields.users(.userIDs, max: limits.groupMembersMax)
             let group = try await change(request, context, .add(users), fields)
-            return Self.json(.ok, RestAnswer.group(group, showsMembers: true))
+            return Response.json(.ok, RestAnswer.group(group, showsMembers: true))
         }
         router.get("/v1/groups/:id/members") { request, context in try await members(request, context) }
         router.delete("/v1/groups/:id/members/:user") { request, context in
             let user = try context.user("user")
             let isOwn = try await context.actor(request) == user
             let group = try await change(request, context, isOwn ? .leave : .remove(user))
-            return Self.json(.ok, RestAnswer.group(group))
+            return Response.json(.ok, RestAnswer.group(group))
         }
         router.put("/v1/groups/:id/members/:user/role") { request, context in
             let fields = try context.fields()
             let user = try context.user("user")
             let role = try fields.groupRole()
-            return Self.json(
+            return Response.json(
                 .ok, RestAnswer.group(try await change(request, context, .setRole(user, role), fields)))
         }
         router.post("/v1/groups/:id/leave") { request, context in
-            Self.json(.ok, RestAnswer.group(try await change(request, context, .leave)))
+            Response.json(.ok, RestAnswer.group(try await change(request, context, .leave)))
         }
     }
 
@@ -65,10 +68,8 @@ extension RestRoutes {
             id = .group(high: .random(in: 0...UInt64.max), low: .random(in: 0...UInt64.max))
         }
         let request = GroupRequest(group: id, actor: actor, change: .create(creation))
-        guard case .group(let group) = try await context.cluster.perform(.group(request)) else {
-            throw RestCluster.wrongKind
-        }
-        return Self.json(group.isFound ? .ok : .created, RestAnswer.group(group, showsMembers: true))
+        let group = try await context.cluster.request(.changeGroup(request))
+        return Response.json(group.isFound ? .ok : .created, RestAnswer.group(group, showsMembers: true))
     }
 
     private static func groupData(_ fields: ClientFields, _ body: BodyObject, _ context: RestContext)
@@ -94,21 +95,19 @@ extension RestRoutes {
     private static func cost(ofAdding members: [UserID]) -> Int { members.count / 2 }
 
     private func describe(_ request: Request, _ context: RestContext) async throws(Refusal) -> Response {
-        guard case .description(let group) = try await ask(request, context, .description) else {
-            throw RestCluster.wrongKind
-        }
-        let details = await context.cluster.details(of: [group.group], for: try await context.actor(request))
-        return Self.json(.ok, RestAnswer.description(group, details.found[group.group]))
+        let id: ConversationID = try context.identity("id")
+        let user = try await context.own(request)
+        let group = try await context.cluster.request(.description(of: id, for: user))
+        let details = try await context.cluster.details(of: id, for: user)
+        return Response.json(.ok, RestAnswer.description(group, details))
     }
 
     private func members(_ request: Request, _ context: RestContext) async throws(Refusal) -> Response {
-        let limit = try Self.limit(request, standard: limits.historyPageMax, max: limits.historyPageMax)
-        let after = try Self.cursor(request, CursorText.member)
-        guard
-            case .members(let members, let hasMore) = try await ask(
-                request, context, .members(after: after, limit: limit))
-        else { throw RestCluster.wrongKind }
-        return Self.json(.ok, RestAnswer.members(members, hasMore: hasMore))
+        let limit = try request.limit(standard: limits.historyPageMax, max: limits.historyPageMax)
+        let after = try request.cursor(CursorText.member)
+        let (members, hasMore) = try await context.cluster.request(
+            .members(of: context.identity("id"), for: context.own(request), after: after, limit: limit))
+        return Response.json(.ok, RestAnswer.members(members, hasMore: hasMore))
     }
 
     /// Changes the group in the path. The caller makes the change, or the user that a backend names.
@@ -123,20 +122,16 @@ extension RestRoutes {
         _ id: ConversationID, _ request: Request, _ context: RestContext, _ change: GroupChange,
         _ fields: ClientFields? = nil
     ) async throws(Refusal) -> GroupResult {
-        let named = try fields?.optionalUser(.senderID)
-        let actor = named == nil ? try await context.actor(request) : try await context.actor(named)
+        let actor = try await context.actor(request, fields)
         // This reaches as many people as a message to the group.
         try context.admit(actor, isSend: true)
         if case .add(let users) = change { try context.admit(actor, more: Self.cost(ofAdding: users)) }
         if change == .leave { await Succession(cluster: context.cluster).prepare(id, without: actor) }
-        let operation = Operation.group(GroupRequest(group: id, actor: actor, change: change))
+        let wanted = GroupRequest(group: id, actor: actor, change: change)
         var attempts = 0
         while true {
             do throws(Refusal) {
-                guard case .group(let group) = try await context.cluster.perform(operation) else {
-                    throw RestCluster.wrongKind
-                }
-                return group
+                return try await context.cluster.request(.changeGroup(wanted))
             } catch {
                 // The feature level has just been raised for this change, and the group's leader learns it shortly.
                 attempts += 1
@@ -147,16 +142,4 @@ extension RestRoutes {
         }
     }
 
-    func ask(
-        _ request: Request, _ context: RestContext, _ subject: GroupQuery.Subject
-    ) async throws(Refusal) -> GroupAnswer {
-        let id: ConversationID = try context.identity("id")
-        let actor = try await context.actor(request)
-        try context.admit(actor)
-        let query = GroupQuery(group: id, actor: actor, subject: subject)
-        guard case .groupAnswer(let answer) = try await context.cluster.perform(.groupQuery(query)) else {
-            throw RestCluster.wrongKind
-        }
-        return answer
-    }
 }

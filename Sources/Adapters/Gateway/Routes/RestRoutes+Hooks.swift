@@ -1,9 +1,11 @@
 import ClientProtocol
+import GatewayCore
 import HTTPTypes
 import Hummingbird
 import HummingbirdCore
 import Model
 import NIOCore
+import Requests
 import Sealing
 import Vocabulary
 
@@ -13,20 +15,17 @@ extension RestRoutes {
         router.post("/v1/groups/:id/hooks") { request, context in try await createHook(request, context) }
         router.get("/v1/groups/:id/hooks") { request, context in
             let group: ConversationID = try context.identity("id")
-            let actor = try await context.actor(request)
-            try context.admit(actor)
+            let actor = try await context.own(request)
             guard context.cluster.allows(.release3) else {
                 // No hook can exist yet, and opening a group's panel must not raise the feature level.
-                guard case .description(let description) = try await ask(request, context, .description)
-                else {
-                    throw RestCluster.wrongKind
-                }
+                let description = try await context.cluster.request(.description(of: group, for: actor))
                 guard description.role != .member else {
                     throw Refusal(.forbidden, "only an owner or admin may do this")
                 }
-                return Self.json(.ok, RestAnswer.hooks([]))
+                return Response.json(.ok, RestAnswer.hooks([]))
             }
-            return Self.json(.ok, RestAnswer.hooks(try await hooks(.read(.hooks(by: actor)), group, context)))
+            let hooks = try await context.cluster.request(.hooks(of: group, for: actor))
+            return Response.json(.ok, RestAnswer.hooks(hooks))
         }
         router.delete("/v1/groups/:id/hooks/:hook") { request, context in
             let (group, hook): (ConversationID, HookID) = try (
@@ -34,25 +33,22 @@ extension RestRoutes {
             )
             let actor = try await context.actor(request)
             try context.admit(actor, isSend: true)
-            _ = try await hooks(.write(.hook(.revoke(hook), by: actor)), group, context)
+            try await context.cluster.perform(.conversation(group, .write(.hook(.revoke(hook), by: actor))))
             return Response(status: .noContent)
         }
     }
 
     private func createHook(_ request: Request, _ context: RestContext) async throws(Refusal) -> Response {
         let group: ConversationID = try context.identity("id")
-        let body = try BodyObject(Array(context.body.readableBytesView))
+        let body = try context.object()
         let name = try body.personName()
         let requestID = try body.groupRequestID()
-        let named = try context.fields().optionalUser(.senderID)
-        let actor = named == nil ? try await context.actor(request) : try await context.actor(named)
+        let actor = try await context.actor(request, context.fields())
         try context.admit(actor, isSend: true)
-        let change = HookChange.create(seed: Self.seed(of: requestID, by: actor, in: group), name: name)
-        guard let hook = try await hooks(.write(.hook(change, by: actor)), group, context).first,
-            let accountKey = services.cluster.accountKey
-        else { throw RestCluster.wrongKind }
-        let key = HookKey(group: group, hook: hook.id).text(accountKey: accountKey)
-        return Self.json(
+        let seed = Self.seed(of: requestID, by: actor, in: group)
+        let hook = try await context.cluster.request(.createHook(name, seed: seed, in: group, by: actor))
+        let key = HookKey(group: group, hook: hook.id).text(accountKey: try context.cluster.accountKey())
+        return Response.json(
             .created, RestAnswer.createdHook(hook, url: context.baseURL() + HookResponder.prefix + key))
     }
 
@@ -66,12 +62,4 @@ extension RestRoutes {
         return HookID(high: high & ~0xF000 | 0x4000, low: low >> 3 | 1 << 63)
     }
 
-    private func hooks(_ request: ConversationRequest, _ group: ConversationID, _ context: RestContext)
-        async throws(Refusal) -> [Hook]
-    {
-        guard case .hooks(let hooks) = try await context.cluster.perform(.conversation(group, request)) else {
-            throw RestCluster.wrongKind
-        }
-        return hooks
-    }
 }

@@ -1,8 +1,10 @@
 import ClientProtocol
+import GatewayCore
 import HTTPTypes
 import Hummingbird
 import HummingbirdCore
 import Model
+import Requests
 import Vocabulary
 
 /// Invites to groups, joining with them, and people who wait to be accepted.
@@ -11,10 +13,8 @@ extension RestRoutes {
         router.post("/v1/groups/:id/invites") { request, context in try await invite(request, context) }
         router.get("/v1/groups/:id/invites") { request, context in
             let id: ConversationID = try context.identity("id")
-            guard case .invites(let invites) = try await ask(request, context, .invites) else {
-                throw RestCluster.wrongKind
-            }
-            return Self.json(.ok, RestAnswer.invites(invites, of: id))
+            let invites = try await context.cluster.request(.invites(of: id, for: context.own(request)))
+            return Response.json(.ok, RestAnswer.invites(invites, of: id))
         }
         router.delete("/v1/groups/:id/invites") { request, context in try await revoke(request, context) }
         router.post("/v1/invites/:code/join") { request, context in try await join(request, context) }
@@ -36,10 +36,10 @@ extension RestRoutes {
         let offer =
             try fields?.inviteOffer(secret)
             ?? InviteOffer(secret: secret, lastsMilliseconds: nil, usesMax: nil)
-        guard let invite = try await change(request, context, .invite(offer), fields).invite else {
-            throw RestCluster.wrongKind
-        }
-        return Self.json(.created, RestAnswer.invite(invite, of: id))
+        let actor = try await context.actor(request, fields)
+        try context.admit(actor, isSend: true)
+        let invite = try await context.cluster.request(.createInvite(offer, to: id, by: actor))
+        return Response.json(.created, RestAnswer.invite(invite, of: id))
     }
 
     private func join(_ request: Request, _ context: RestContext) async throws(Refusal) -> Response {
@@ -47,13 +47,13 @@ extension RestRoutes {
             throw Refusal(.notFound, "no such invite")
         }
         let group = try await change(code.group, request, context, .join(code.secret))
-        return Self.json(group.isPending ? .accepted : .ok, RestAnswer.joined(group))
+        return Response.json(group.isPending ? .accepted : .ok, RestAnswer.joined(group))
     }
 
     private func revoke(_ request: Request, _ context: RestContext) async throws(Refusal) -> Response {
         let secret = try revoked(request, context)
         let group = try await change(request, context, .revokeInvites(secret))
-        return Self.json(.ok, RestAnswer.group(group))
+        return Response.json(.ok, RestAnswer.group(group))
     }
 
     /// `{"code"}` or `?code=` names one invite. Without it, all invites are revoked.
@@ -69,13 +69,11 @@ extension RestRoutes {
     }
 
     private func requests(_ request: Request, _ context: RestContext) async throws(Refusal) -> Response {
-        let limit = try Self.limit(request, standard: limits.historyPageMax, max: limits.historyPageMax)
-        let after = try Self.cursor(request, CursorText.member)
-        guard
-            case .requests(let requests, let hasMore) = try await ask(
-                request, context, .requests(after: after, limit: limit))
-        else { throw RestCluster.wrongKind }
-        return Self.json(.ok, RestAnswer.requests(requests, hasMore: hasMore))
+        let limit = try request.limit(standard: limits.historyPageMax, max: limits.historyPageMax)
+        let after = try request.cursor(CursorText.member)
+        let (requests, hasMore) = try await context.cluster.request(
+            .joinRequests(of: context.identity("id"), for: context.own(request), after: after, limit: limit))
+        return Response.json(.ok, RestAnswer.requests(requests, hasMore: hasMore))
     }
 
     private func decide(
@@ -83,6 +81,6 @@ extension RestRoutes {
     ) async throws(Refusal) -> Response {
         let user = try context.user("user")
         let group = try await change(request, context, .decide(user, admits: admits))
-        return Self.json(.ok, RestAnswer.group(group))
+        return Response.json(.ok, RestAnswer.group(group))
     }
 }

@@ -1,9 +1,11 @@
 import ClientProtocol
 import Codec
+import GatewayCore
 import HTTPTypes
 import Hummingbird
 import HummingbirdCore
 import Model
+import Requests
 import Vocabulary
 
 /// Lets the members of a conversation ask each other for message keys, and pass them on. Clients do that in the
@@ -17,11 +19,12 @@ extension RestRoutes {
             guard context.cluster.allows(.release4) else {
                 throw Refusal(.notFound, "ranges are not available until the cluster's upgrade is complete")
             }
-            let ranges = try await context.cluster.ranges(in: id, of: other.map { [$0] } ?? [], for: user)
+            let others = other.map { [$0] } ?? []
+            let ranges = try await context.cluster.request(.ranges(in: id, of: others, for: user)).all
             guard let range = ranges.first(where: { $0.user == other ?? user }) else {
                 throw Refusal(.notFound, "user_id is not a member")
             }
-            return Self.json(.ok, RestAnswer.encryption(.ranges([range]), for: user))
+            return Response.json(.ok, RestAnswer.encryption(.ranges([range]), for: user))
         }
         router.post("/v1/conversations/:id/encryption/notes") { request, context in
             let id: ConversationID = try context.identity("id")
@@ -41,13 +44,11 @@ extension RestRoutes {
                     .unavailable, "notes cannot be left until the cluster's upgrade is complete; retry later",
                     retryAfterMilliseconds: 60_000)
             }
-            let ranges = try await cluster.ranges(in: id, of: recipients, for: user)
-            guard let sender = ranges.first else { throw RestCluster.wrongKind }
+            let (sender, ranges) = try await cluster.request(.ranges(in: id, of: recipients, for: user))
             let note = KeyNote(id: content.id, conversation: id, sender: sender, data: content.data)
-            let reached = try await Self.collect(ranges.map(\.user).filter { recipients.contains($0) }) {
-                try await cluster.leave(note, for: $0) ? [$0] : []
-            }
-            return Self.json(.ok, RestAnswer.noteRecipients(reached))
+            let reached = try await ranges.map(\.user).filter(recipients.contains)
+                .concurrentMap { try await cluster.leave(note, for: $0) ? $0 : nil }.compactMap(\.self)
+            return Response.json(.ok, RestAnswer.noteRecipients(reached))
         }
         router.get("/v1/users/me/notes") { request, context in
             let after = try request.noteID("after")
@@ -56,7 +57,7 @@ extension RestRoutes {
                 context.cluster.allows(.release4)
                 ? try await context.cluster.encryption(.read(.notes(of: user, after: after)))
                 : .notes([], hasMore: false)
-            return Self.json(.ok, RestAnswer.encryption(result, for: user))
+            return Response.json(.ok, RestAnswer.encryption(result, for: user))
         }
         router.post("/v1/users/me/notes/delete") { request, context in
             let ids = try context.object().archiveIDs()
@@ -70,14 +71,6 @@ extension RestRoutes {
 }
 
 extension RestCluster {
-    fileprivate func ranges(in id: ConversationID, of others: [UserID], for user: UserID)
-        async throws(Refusal) -> [MemberRange]
-    {
-        guard case .ranges(let ranges) = try await encryption(.read(.ranges(id, by: user, of: others))) else {
-            throw Self.wrongKind
-        }
-        return ranges
-    }
 
     /// False if the user has no room for the note, or is gone.
     fileprivate func leave(_ note: KeyNote, for user: UserID) async throws(Refusal) -> Bool {

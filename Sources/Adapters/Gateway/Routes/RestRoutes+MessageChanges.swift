@@ -1,9 +1,11 @@
 import ClientProtocol
 import Codec
+import GatewayCore
 import HTTPTypes
 import Hummingbird
 import HummingbirdCore
 import Model
+import Requests
 import Vocabulary
 
 /// Changes of messages after they were sent.
@@ -48,8 +50,7 @@ extension RestRoutes {
         _ fields: ClientFields? = nil, of pinned: MessageID? = nil
     ) async throws(Refusal) -> Response {
         let message: MessageID = if let pinned { pinned } else { try context.identity("id") }
-        let named = try fields?.optionalUser(.senderID)
-        let actor = named == nil ? try await context.actor(request) : try await context.actor(named)
+        let actor = try await context.actor(request, fields)
         try context.admit(actor, isSend: true)
         var wanted = MessageChangeRequest(message: message, actor: actor, change: change)
         switch change {
@@ -57,18 +58,17 @@ extension RestRoutes {
             wanted.mentions = try fields?.optionalUsers(.mentions, max: limits.mentionsMax)
         default: break
         }
-        let result: OperationResult
-        do { result = try await context.cluster.perform(.changeMessage(wanted)) } catch {
+        let event: UpdateEvent
+        do { event = try await context.cluster.request(.changeMessage(wanted)) } catch {
             // Earlier releases ignore an edit's mentions, and edits must keep working until all nodes are upgraded.
             guard wanted.mentions != nil, error.code == .unavailable, !context.cluster.allows(.release4)
             else {
                 throw error
             }
             wanted.mentions = nil
-            result = try await context.cluster.perform(.changeMessage(wanted))
+            event = try await context.cluster.request(.changeMessage(wanted))
         }
-        guard case .messageChanged(let event) = result else { throw RestCluster.wrongKind }
-        return Self.json(.ok, RestAnswer.update(event))
+        return Response.json(.ok, RestAnswer.update(event))
     }
 
     private static func deletion(_ request: Request) throws(Refusal) -> MessageChangeRequest.Change {
@@ -100,12 +100,8 @@ extension RestRoutes {
 
     private func info(_ request: Request, _ context: RestContext) async throws(Refusal) -> Response {
         let message: MessageID = try context.identity("id")
-        let user = try await context.actor(request)
-        try context.admit(user)
-        let operation = Operation.messageInfo(InfoQuery(message: message, user: user))
-        guard case .messageInfo(let info) = try await context.cluster.perform(operation) else {
-            throw RestCluster.wrongKind
-        }
-        return Self.json(.ok, RestAnswer.info(info))
+        let user = try await context.own(request)
+        let info = try await context.cluster.request(.messageInfo(InfoQuery(message: message, user: user)))
+        return Response.json(.ok, RestAnswer.info(info))
     }
 }

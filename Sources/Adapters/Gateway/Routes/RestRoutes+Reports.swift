@@ -1,9 +1,11 @@
 import ClientProtocol
 import Codec
+import GatewayCore
 import HTTPTypes
 import Hummingbird
 import HummingbirdCore
 import Model
+import Requests
 import Vocabulary
 
 /// Reporting a message to the operator.
@@ -17,18 +19,14 @@ extension RestRoutes {
         let body = try context.object()
         let reason = try body.text("reason", bytesMax: NewReport.reasonBytesMax)
         let text = try body.optionalText("text", bytesMax: NewReport.textBytesMax)
-        let named = try context.fields().optionalUser(.senderID)
-        let reporter = named == nil ? try await context.actor(request) : try await context.actor(named)
+        let reporter = try await context.actor(request, context.fields())
         try context.admit(reporter, isSend: true)
         let report = NewReport(message: message, reporter: reporter, reason: reason, disclosedText: text)
-        guard
-            case .admin(.reported(let id)) = try await context.cluster.perform(
-                .admin(.write(.report(report), nil)))
-        else { throw RestCluster.wrongKind }
+        let id = try await context.cluster.request(.report(report))
         var json = JSONWriter()
         json.beginObject()
         json.field("report_id", id)
         json.endObject()
-        return Self.json(.created, json.bytes)
+        return Response.json(.created, json.bytes)
     }
 }

@@ -1,8 +1,10 @@
 import ClientProtocol
+import GatewayCore
 import HTTPTypes
 import Hummingbird
 import HummingbirdCore
 import Model
+import Requests
 import Vocabulary
 
 /// Message search, and the list of a conversation's attachments.
@@ -33,51 +35,53 @@ extension RestRoutes {
                 details: [.init("field", .text("query"))])
         }
         if let id = try request.parameter("conversation_id", "a conversation ID", { ConversationID($0) }) {
-            return try await respond(to: search, in: [id], context)
+            return try await respond(to: search, in: .whole([id]), context)
         }
         let list = try await context.cluster.survey(
             .conversations(of: search.viewer), patienceMilliseconds: 1_000)
-        guard case .conversations(let ids, let hasMore)? = list.findings.first else {
-            return Self.json(.ok, RestAnswer.search(SearchHits(), isPartial: true))
-        }
-        return try await respond(to: search, in: ids, isPartial: hasMore, context)
+        return try await respond(
+            to: search, in: list.flatMap { Partial($0.ids, isPartial: $0.hasMore) }, context)
     }
 
     private func attachments(_ request: Request, _ context: RestContext) async throws(Refusal) -> Response {
         let id: ConversationID = try context.identity("id")
         var search = try await filters(request, context)
         if search.contents.isEmpty { search.contents = .attachment }
-        return try await respond(to: search, in: [id], context)
+        return try await respond(to: search, in: .whole([id]), context)
     }
 
     private func respond(
-        to search: MessageSearch, in conversations: [ConversationID], isPartial: Bool = false,
-        _ context: RestContext
+        to search: MessageSearch, in conversations: Partial<[ConversationID]>, _ context: RestContext
     ) async throws(Refusal) -> Response {
-        try await services.searches.pass(search.viewer) { () throws(Refusal) in
-            var (page, isPartial, rest) = (SearchHits(), isPartial, search)
-            let deadline = GatewayClock.tick + Self.searchMilliseconds
-            // A node stops early if it has to read many messages that are not indexed.
-            repeat {
-                let survey = try await context.cluster.survey(
-                    .messages(rest, in: conversations), patienceMilliseconds: 1_000)
-                var found = SearchHits(
-                    merging: survey.findings.compactMap {
-                        if case .messages(let hits) = $0 { hits } else { nil }
-                    })
-                found.truncate(to: rest.limit)
-                page = SearchHits(hits: page.hits + found.hits, resumeAt: found.resumeAt)
-                isPartial = isPartial || survey.isPartial
-                rest.before = found.resumeAt
-                rest.limit -= found.hits.count
-            } while rest.limit > 0 && page.resumeAt != nil && GatewayClock.tick < deadline
-            return Self.json(.ok, RestAnswer.search(page, isPartial: isPartial))
+        let page = try await services.searches.pass(search.viewer) { () throws(Refusal) in
+            try await conversations.then { ids throws(Refusal) in
+                try await hits(
+                    of: search, in: ids, until: GatewayClock.tick + Self.searchMilliseconds, context.cluster)
+            }
+        }
+        return Response.json(.ok, RestAnswer.search(page))
+    }
+
+    /// A node stops early if it has to read many messages that are not indexed. The search then resumes until the deadline.
+    private func hits(
+        of search: MessageSearch, in ids: [ConversationID], until deadline: Tick, _ cluster: RestCluster
+    ) async throws(Refusal) -> Partial<SearchHits> {
+        let first = try await cluster.survey(.messages(search, in: ids), patienceMilliseconds: 1_000)
+        return try await first.then { found throws(Refusal) in
+            var rest = search
+            rest.before = found.resumeAt
+            rest.limit -= found.hits.count
+            guard rest.limit > 0, found.resumeAt != nil, GatewayClock.tick < deadline else {
+                return .whole(found)
+            }
+            return try await hits(of: rest, in: ids, until: deadline, cluster)
+                .map { SearchHits(hits: found.hits + $0.hits, resumeAt: $0.resumeAt) }
         }
     }
 
     /// The parameters that both routes have.
     private func filters(_ request: Request, _ context: RestContext) async throws(Refusal) -> MessageSearch {
-        let limit = try Self.limit(request, standard: limits.historyPageDefault, max: limits.historyPageMax)
+        let limit = try request.limit(standard: limits.historyPageDefault, max: limits.historyPageMax)
         var search = MessageSearch(
             viewer: try await context.own(request, more: Self.searchCost), limit: limit)
         search.sender = try request.parameter("from", "a user ID") { UserID($0) }
@@ -89,7 +93,7 @@ extension RestRoutes {
             Int64($0).map { SearchPosition(time: Timestamp($0)) }
         }
         let cursor =
-            request.uri.queryParameters["cursor"] == "" ? nil : try Self.cursor(request, CursorText.search)
+            request.uri.queryParameters["cursor"] == "" ? nil : try request.cursor(CursorText.search)
         search.before = [before, cursor].compactMap { $0 }.min()
         return search
     }
@@ -111,19 +115,5 @@ extension RestRoutes {
                 details: [.init("field", .text("query")), .init("max", .number(Int64(queryScalarsMax)))])
         }
         return text.withoutOuterSpaces
-    }
-}
-
-extension Request {
-    /// A query parameter; `nil` if it is absent or empty, as in a form whose field was left blank.
-    func parameter<Value>(
-        _ name: String, _ expected: String, _ parse: (String) -> Value?
-    ) throws(Refusal) -> Value? {
-        guard let text = uri.queryParameters[name[...]], !text.isEmpty else { return nil }
-        guard let value = parse(String(text)) else {
-            throw Refusal(
-                .invalidRequest, "\(name) must be \(expected)", details: [.init("field", .text(name))])
-        }
-        return value
     }
 }

@@ -1,0 +1,115 @@
+import ClientProtocol
+import GatewayCore
+import Model
+import NodeConfig
+import Sealing
+import Synchronization
+import Vocabulary
+
+/// Passwords, tokens and limits for people who sign up and sign in.
+package final class AccountServices: Sendable {
+    let signUp: NodeConfiguration.AccountsSection.SignUp
+    /// Whether people can find each other by name.
+    package let hasDirectory: Bool
+    let allowsMemberInvites: Bool
+    package let allowsSelfRename: Bool
+    package let allowsSelfErase: Bool
+    private let passwordMin: Int
+    let passwords = PasswordHasher()
+    /// `nil` without single sign-on.
+    package let provider: IdentityProvider?
+    private let cluster: any ClusterAccess
+    /// By the customer of a provider: whoever has one IPv6 address has 2^64 of them.
+    private let guesses = Mutex(RecentAttempts<IPAddress?>(perMinute: 20, keysMax: 10_000))
+    private let newcomers = Mutex(RecentAttempts<IPAddress?>(perMinute: 30, keysMax: 10_000))
+    private let looks = Mutex(RecentAttempts<IPAddress?>(perMinute: 120, keysMax: 10_000))
+    private let invites = Mutex(RecentAttempts<UserID>(perMinute: 10, keysMax: 10_000))
+
+    private static let tokenMilliseconds: Int64 = 15 * 60_000
+
+    package init(
+        _ section: NodeConfiguration.AccountsSection, provider: IdentityProvider? = nil,
+        cluster: any ClusterAccess
+    ) {
+        self.provider = provider
+        signUp = section.signUp
+        hasDirectory = section.hasDirectory
+        allowsMemberInvites = section.allowsMemberInvites
+        allowsSelfRename = section.allowsSelfRename
+        allowsSelfErase = section.allowsSelfErase
+        passwordMin = section.passwordMin
+        self.cluster = cluster
+    }
+
+    package var allowsFriendInvites: Bool { signUp == .open || signUp == .invite && allowsMemberInvites }
+
+    func admitInvite(by user: UserID) throws(Refusal) {
+        guard let wait = invites.withLock({ $0.take(user, now: GatewayClock.tick) }) else { return }
+        throw Refusal(.rateLimited, "too many invites in one minute", retryAfterMilliseconds: wait)
+    }
+
+    /// Only a new password is checked, so raising the minimum locks nobody out.
+    func checkLength(ofNew password: String, field: String) throws(Refusal) {
+        guard password.unicodeScalars.count < passwordMin else { return }
+        throw Refusal(
+            .invalidRequest, "the password must have at least \(passwordMin) characters",
+            details: [.init("field", .text(field)), .init("min", .number(Int64(passwordMin)))])
+    }
+
+    func hash(_ password: String) async throws(Refusal) -> PasswordHash {
+        try await passwords.hash(password, normalizing: Feature.release3.isEnabled(at: cluster.featureLevel))
+    }
+
+    package func stop() async { await passwords.stop() }
+
+    func tokens() throws(Refusal) -> AccountTokens { AccountTokens(key: try key()) }
+
+    func key() throws(Refusal) -> [UInt8] { try cluster.requireAccountKey() }
+
+    /// The session that a signed-in device gets as its answer.
+    ///
+    /// - Parameter link: the code that the device was approved with.
+    func session(
+        of user: UserID, _ grant: SignInGrant, link: LinkCode? = nil
+    ) throws(Refusal) -> [UInt8] {
+        let tokens = try tokens()
+        let now = GatewayClock.wall
+        let expires = Timestamp(now.milliseconds + Self.tokenMilliseconds)
+        return RestAnswer.session(
+            user: user, device: grant.device,
+            token: tokens.text(
+                AccountTokens.Access(
+                    user: user, device: grant.device, issued: now, expires: expires, link: link?.text ?? "")),
+            expires: expires,
+            refreshToken: tokens.text(
+                AccountTokens.Refresh(user: user, device: grant.device, number: grant.used + 1)))
+    }
+
+    /// Counts an attempt to guess a password.
+    func admitGuess(from customer: IPAddress?) throws(Refusal) {
+        try admit(guesses.withLock { $0.take(customer, now: GatewayClock.tick) })
+    }
+
+    /// Counts a look at a link, which may wait for a minute and asks the cluster again and again.
+    func admitLook(from customer: IPAddress?) throws(Refusal) {
+        try admit(looks.withLock { $0.take(customer, now: GatewayClock.tick) })
+    }
+
+    /// Counts a request without a token that creates something, such as an account. This host itself has no
+    /// limit.
+    func admitNewcomer(from customer: IPAddress?) throws(Refusal) {
+        if customer?.isLoopback == true { return }
+        try admit(newcomers.withLock { $0.take(customer, now: GatewayClock.tick) })
+    }
+
+    private func admit(_ wait: UInt64?) throws(Refusal) {
+        guard let wait else { return }
+        throw Refusal(.rateLimited, "too many attempts from this address", retryAfterMilliseconds: wait)
+    }
+
+    /// The hash by which an account remembers where it was signed in from.
+    static func hash(of customer: IPAddress?) -> UInt64 {
+        let text = customer.map { "\($0.high) \($0.low)" } ?? ""
+        return SHA256.hash("martlet address\n\(text)".utf8).prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+    }
+}

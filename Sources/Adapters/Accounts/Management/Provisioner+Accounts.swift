@@ -1,0 +1,51 @@
+import GatewayCore
+import Model
+import Requests
+import Vocabulary
+
+/// What operators do to single accounts.
+extension Provisioner {
+    package var succession: Succession { Succession(cluster: cluster) }
+
+    /// - Parameter username: `nil` leaves it as it is, and `.some(nil)` removes it.
+    package func rename(_ user: UserID, name: String?, username: Username??, audit: AuditEntry)
+        async throws(Refusal) -> UserProfile
+    {
+        let before = try await cluster.profile(of: user)
+        if let username {
+            try await Usernames(cluster: cluster).set(
+                username, for: user, audit: audit.step("user.username", user.text, ""))
+        }
+        return try await cluster.change(before, ProfileChange(name: name), audit)
+    }
+
+    /// Names an administrator. That cancels the person's link, because another administrator may have it. So somebody who
+    /// has not signed in yet gets the same link back if only the operator has seen it, and otherwise a new one.
+    ///
+    /// Returns the URL of a new link.
+    package func nameAdministrator(_ user: UserID, base: String?, audit: AuditEntry) async throws(Refusal)
+        -> String?
+    {
+        let before = cluster.allows(.release4) ? try await cluster.request(.personStatus(user)) : nil
+        try await cluster.perform(.admin(.write(.setRole(user, .grant), audit)))
+        guard let before, let offer = before.offer, !before.isSuspended else { return nil }
+        let (key, now) = (try cluster.accountKey(), GatewayClock.wall)
+        let isKept =
+            now < offer.expires
+            && WelcomeLink(user: user, expires: offer.expires, key: key, isForOperator: true).digest
+                == offer.digest
+        let expires = isKept ? offer.expires : now.advanced(by: WelcomeLink.lifetimeMilliseconds)
+        let link = WelcomeLink(user: user, expires: expires, key: key, isForOperator: true)
+        let change = ProvisionChange.createPerson(
+            user, ProfileChange(), WelcomeOffer(digest: link.digest, expires: expires))
+        do throws(Refusal) {
+            let entry = isKept ? nil : audit.step("user.import", user.text, "new link")
+            try await cluster.perform(.provision(change, audit: entry))
+        } catch {
+            // The person has signed in meanwhile.
+            if error.code == .userExists { return nil }
+            throw error
+        }
+        return isKept ? nil : base.map(link.url)
+    }
+}

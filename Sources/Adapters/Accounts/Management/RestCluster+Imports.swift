@@ -1,0 +1,31 @@
+import GatewayCore
+import Model
+import Requests
+import Vocabulary
+
+extension RestCluster {
+    /// The groups whose other members would lose an imported history with this user's account. The user's files name them, so
+    /// they include groups that the user has left.
+    func groupsWithImports(by user: UserID) async throws(Refusal) -> [GroupSummary] {
+        guard Feature.release5.isEnabled(at: services.cluster.featureMax) else {
+            throw Refusal(
+                .unavailable, "some nodes of this cluster have not been upgraded yet; try again later",
+                retryAfterMilliseconds: 10_000)
+        }
+        var conversations: Set<ConversationID> = []
+        var after: MediaID?
+        repeat {
+            let (found, next) = try await request(.imports(of: user, after: after))
+            conversations.formUnion(found)
+            after = next
+        } while after != nil
+        var groups: [GroupSummary] = []
+        for id in conversations.sorted().prefix(Self.importsMax) {
+            guard let status = try await find(.groupStatus(id)) else { continue }
+            if status.summary.memberCount > (status.owner == user ? 1 : 0) { groups.append(status.summary) }
+        }
+        return groups
+    }
+
+    private static let importsMax = 1_000
+}

@@ -1,0 +1,62 @@
+import GatewayCore
+import Model
+import Registration
+import Requests
+import Sealing
+import Vocabulary
+
+extension RestCluster {
+
+    package func members(of group: ConversationID) async throws(Refusal) -> [GroupMember] {
+        var members: [GroupMember] = []
+        while true {
+            let page = try await request(
+                .detail(of: group, after: members.last?.user, limit: ListQuery.limitMax))
+            members += page.members
+            if !page.hasMoreMembers { return members }
+        }
+    }
+
+    package func listing(of user: UserID) async throws(Refusal) -> ImportListing? {
+        allows(.release5) ? try await request(.listing(of: user)) : nil
+    }
+
+    package func importRecord(of user: UserID) async throws(Refusal) -> ImportRecord? {
+        allows(.release6) ? try await request(.importRecord(of: user)) : nil
+    }
+
+    /// Like `imported`, unless a later import has given the identity to another account.
+    package func holder(of identity: String) async throws(Refusal) -> (user: UserID, status: PersonStatus) {
+        guard let user = try await assignee(of: identity) else { return try await imported(identity) }
+        let status = try await request(.personStatus(user))
+        if status.profile != nil { return (user, status) }
+        // An erasure must not give the identity back to its previous holder.
+        return try await imported(identity, isNew: true)
+    }
+
+    /// The account that an import has given this identity to. It may not exist.
+    package func assignee(of identity: String) async throws(Refusal) -> UserID? {
+        guard allows(.release3) else { return nil }
+        return try await request(.claim(to: ImportMarks(key: accountKey()).alias(identity)))?.user
+    }
+
+    /// The account that an import has made for this identity, or else the free ID that it would get.
+    ///
+    /// The ID is derived from the identity and the cluster's account key. So nothing has to store an e-mail address, and
+    /// concurrent imports make one account.
+    ///
+    /// - Parameter isNew: skips the accounts of people who had the identity before.
+    package func imported(_ identity: String, isNew: Bool = false) async throws(Refusal) -> (
+        user: UserID, status: PersonStatus
+    ) {
+        let key = try accountKey()
+        var generation = 0
+        while true {
+            let message = Array("martlet import\n\(generation)\n\(identity)".utf8)
+            let user = UserID(opaque: HMACSHA256.code(for: message, key: key))
+            let status = try await request(.personStatus(user))
+            if status.profile == nil ? !status.isTaken : !isNew { return (user, status) }
+            generation += 1
+        }
+    }
+}

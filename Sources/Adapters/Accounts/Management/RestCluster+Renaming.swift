@@ -1,0 +1,39 @@
+import GatewayCore
+import Model
+import Registration
+import Requests
+import Vocabulary
+
+extension RestCluster {
+    func profile(of user: UserID) async throws(Refusal) -> UserProfile {
+        guard let profile = try await request(.profiles(of: [user])).first else {
+            throw Refusal(.notFound, "no such user")
+        }
+        return profile
+    }
+
+    /// The change with the keys under which its name is found.
+    func indexed(_ change: ProfileChange) -> ProfileChange {
+        var change = change
+        if let name = change.name, !allows(.release3) { change.words = LegacyNameKeys.words(of: name) }
+        return change.indexed
+    }
+
+    /// Changes a profile, and returns it. A new name commits together with `entry`.
+    func change(_ before: UserProfile, _ change: ProfileChange, _ entry: AuditEntry) async throws(Refusal)
+        -> UserProfile
+    {
+        var operation = Operation.account(before.user, .setProfile(indexed(change)))
+        if let name = change.name, name != before.name {
+            operation = audited(
+                .setProfile(indexed(change)), of: before.user, entry,
+                names: AuditEntry.change(from: before.name, to: name))
+        }
+        return try await profile(of: before.user, after: operation)
+    }
+
+    func profile(of user: UserID, after operation: Operation) async throws(Refusal) -> UserProfile {
+        if let profile = try await request(.profile(after: operation)) { return profile }
+        return try await profile(of: user)
+    }
+}

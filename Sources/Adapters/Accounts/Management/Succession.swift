@@ -1,0 +1,92 @@
+import GatewayCore
+import Model
+import Requests
+import Vocabulary
+
+/// Who gets a group whose owner leaves, is removed or is erased.
+///
+/// A group's partition does not know who is suspended or has never signed in, so its own rule may choose a member who
+/// cannot manage the group. Such a group is handed over just before. The departure itself never depends on that.
+package struct Succession: Sendable {
+    private enum Fitness: Comparable {
+        case able, awaited, bot, suspended, erased
+    }
+
+    /// The first in line is usually able, so few are asked at a time.
+    private static let askedAtOnce = 16
+
+    private let cluster: RestCluster
+
+    package init(cluster: RestCluster) { self.cluster = cluster }
+
+    private var isSupported: Bool { Feature.release4.isEnabled(at: cluster.services.cluster.featureMax) }
+
+    package func heir(of status: GroupStatus) async -> UserID? {
+        var line = status.heirs
+        if line.count == GroupStatus.heirsMax {
+            let known = Set(line)
+            let members = (try? await cluster.members(of: status.summary.group)) ?? []
+            line += members.map(\.user).filter { $0 != status.owner && !known.contains($0) }
+        }
+        return await fittest(in: line)
+    }
+
+    /// The first who can manage a group, or else the first who may do so later.
+    package func fittest(in line: [UserID]) async -> UserID? {
+        var best: (user: UserID, fitness: Fitness)?
+        for start in stride(from: 0, to: line.count, by: Self.askedAtOnce) where best?.fitness != .able {
+            let users = Array(line[start...].prefix(Self.askedAtOnce))
+            let found = (try? await users.concurrentMap { await fitness(of: $0) }) ?? []
+            for (user, fitness) in zip(users, found) where best.map({ fitness < $0.fitness }) ?? true {
+                best = (user, fitness)
+            }
+        }
+        return best?.user
+    }
+
+    /// The open groups that the user owns.
+    package func groups(ownedBy user: UserDetail) async throws -> [GroupStatus] {
+        try await user.groups.concurrentMap { try await cluster.find(.groupStatus($0.group)) }.compactMap(
+            \.self
+        )
+        .filter { $0.owner == user.summary.profile.user && !$0.summary.isClosed }
+    }
+
+    /// Call before an erasure.
+    ///
+    /// - Parameter audit: the pattern for the entries of an operator's change. Without it, the owner hands over.
+    package func prepare(groupsOf user: UserID, audit: AuditEntry? = nil) async {
+        guard isSupported, let detail = try? await cluster.find(.detail(of: user)) else { return }
+        for status in (try? await groups(ownedBy: detail)) ?? [] { await handOver(status, audit) }
+    }
+
+    /// Call before the user leaves the group or is removed.
+    package func prepare(_ group: ConversationID, without user: UserID, audit: AuditEntry? = nil) async {
+        guard isSupported, let status = try? await cluster.find(.groupStatus(group)), status.owner == user
+        else {
+            return
+        }
+        await handOver(status, audit)
+    }
+
+    private func handOver(_ status: GroupStatus, _ audit: AuditEntry?) async {
+        guard let owner = status.owner, let heir = await heir(of: status), heir != status.heirs.first else {
+            return
+        }
+        let group = status.summary.group
+        var operation = Operation.group(
+            GroupRequest(group: group, actor: owner, change: .setRole(heir, .owner)))
+        if let entry = audit?.step("group.owner", group.description, heir.text) {
+            operation = .admin(.write(.setOwner(group, heir), entry))
+        }
+        try? await cluster.perform(operation)
+    }
+
+    /// Somebody whose partition does not respond keeps their place.
+    private func fitness(of user: UserID) async -> Fitness {
+        guard let status = try? await cluster.request(.personStatus(user)) else { return .able }
+        if status.profile == nil { return .erased }
+        if status.isSuspended { return .suspended }
+        return user.isBot ? .bot : status.offer == nil ? .able : .awaited
+    }
+}

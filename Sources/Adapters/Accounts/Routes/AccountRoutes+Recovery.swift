@@ -1,0 +1,103 @@
+import ClientProtocol
+import Codec
+import GatewayCore
+import HTTPTypes
+import Hummingbird
+import HummingbirdCore
+import Model
+import Requests
+import Vocabulary
+
+/// Managing passkeys, and letting the recovery code find its account.
+extension AccountRoutes {
+    func addRecovery(to router: Router<RestContext>) {
+        router.get("/v1/users/me/passkeys") { _, context in
+            let user = try owner(context)
+            // The page reads this at every start, so it must not raise the feature level.
+            let state =
+                context.cluster.allows(.release4)
+                ? try await context.cluster.request(.recoveryState(of: user)) : RecoveryState()
+            return Response.json(.ok, RestAnswer.passkeys(state))
+        }
+        router.post("/v1/users/me/passkeys") { _, context in
+            Response.json(.created, try await addPasskey(context))
+        }
+        router.delete("/v1/users/me/passkeys/:id") { _, context in
+            let user = try owner(context)
+            try await context.cluster.perform(
+                .account(user, .login(.recovery(.removePasskey(id: context.passkeyID())))))
+            return Response(status: .noContent)
+        }
+        router.put("/v1/users/me/passkeys/:id/secret") { _, context in
+            let user = try owner(context)
+            let change = try RecoveryChange.seal(id: context.passkeyID(), context.object().sealedSecret())
+            try await context.cluster.perform(.account(user, .login(.recovery(change))))
+            return Response(status: .noContent)
+        }
+        router.put("/v1/users/me/recovery-lookup") { _, context in
+            try await setRecoveryAlias(context)
+            return Response(status: .noContent)
+        }
+    }
+
+    private func addPasskey(_ context: RestContext) async throws(Refusal) -> [UInt8] {
+        let user = try owner(context)
+        let body = try context.object()
+        let name = try body.optionalText("name", bytesMax: limits.deviceNameBytesMax) ?? ""
+        let client = try ClientData(body, type: "webauthn.create")
+        _ = try Challenges(key: accounts.key()).check(client.challenge, at: GatewayClock.wall)
+        let passkey = try Passkey.created(body, client, name: name)
+        try await context.cluster.perform(.account(user, .login(.recovery(.addPasskey(passkey)))))
+        let state = try await context.cluster.request(.recoveryState(of: user))
+        guard let stored = state.passkeys.first(where: { $0.id == passkey.id }) else {
+            throw Refusal(.gone, "another device has just removed this passkey")
+        }
+        return RestAnswer.passkey(stored, accountKey: state.accountKey)
+    }
+
+    /// Clients call this at every connection, so it writes only what is missing. As with a username, the claim comes
+    /// first and counts once the user's record agrees.
+    private func setRecoveryAlias(_ context: RestContext) async throws(Refusal) {
+        let user = try owner(context)
+        let cluster = context.cluster
+        let body = try context.object()
+        let alias = try body.recoveryAlias()
+        let key = try body.binary("account_key", count: 32...32)
+        // A request in the background must not end the window for a rollback.
+        guard cluster.allows(.release4) else {
+            throw Refusal(
+                .unavailable,
+                "a recovery code cannot be registered until the cluster's upgrade is complete; retry later",
+                retryAfterMilliseconds: 60_000)
+        }
+        let state = try await cluster.request(.recoveryState(of: user))
+        guard state.accountKey == key else {
+            throw Refusal(
+                .duplicateMismatch,
+                "account_key is not the account's present key; get the present secret first")
+        }
+        var claim = try await cluster.request(.claim(to: alias))
+        if claim == nil {
+            claim = try await cluster.request(
+                .swap(alias, from: nil, to: AliasClaim(user: user, at: GatewayClock.wall)))
+        }
+        guard claim?.user == user else {
+            throw Refusal(.duplicateMismatch, "this lookup belongs to another account")
+        }
+        if state.alias == alias, state.isAliasCurrent { return }
+        try await context.cluster.perform(
+            .account(user, .login(.recovery(.setAlias(alias, accountKey: key)))))
+        if let old = state.alias, old != alias, let stale = try? await cluster.request(.claim(to: old)) {
+            _ = try? await cluster.request(.swap(old, from: stale, to: nil))
+        }
+    }
+}
+
+extension RestContext {
+    fileprivate func passkeyID() throws(Refusal) -> [UInt8] {
+        guard let id = Base64.decode(canonicalURL: coreContext.parameters.get("id") ?? ""),
+            id.count <= Passkey.idBytesMax
+        else { throw Refusal(.notFound, "no such passkey") }
+        return id
+    }
+}

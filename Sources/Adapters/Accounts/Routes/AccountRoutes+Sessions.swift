@@ -1,0 +1,113 @@
+import ClientProtocol
+import GatewayCore
+import HTTPTypes
+import Hummingbird
+import HummingbirdCore
+import Model
+import Requests
+import Vocabulary
+
+/// Signing out, changing the password and approving a new device.
+extension AccountRoutes {
+    func addSessions(to router: Router<RestContext>) {
+        router.delete("/v1/sessions/current") { _, context in
+            guard let device = context.caller.device else {
+                throw Refusal(.forbidden, "the token names no device that could be signed out")
+            }
+            try await context.cluster.perform(.account(context.caller.user, .revokeDevice(device)))
+            services.devices.forget(context.caller)
+            return Response(status: .noContent)
+        }
+        router.get("/v1/users/me/account") { _, context in
+            let user = try owner(context)
+            let state = try await loginState(of: user, context)
+            var access = UserAccess()
+            if context.cluster.allows(.release4) {
+                access = try await context.cluster.request(.access(of: user))
+            }
+            return Response.json(
+                .ok,
+                RestAnswer.login(
+                    state, user: user, device: context.caller.device, isAdministrator: access.isAdministrator)
+            )
+        }
+        router.put("/v1/users/me/password") { _, context in
+            try await setPassword(context)
+            return Response(status: .noContent)
+        }
+        router.post("/v1/links/:code/approve") { _, context in
+            try await approve(context)
+            return Response(status: .noContent)
+        }
+    }
+
+    /// Devices and passwords belong to people who signed up here; a backend's users have their own.
+    func owner(_ context: RestContext) throws(Refusal) -> UserID {
+        guard context.caller.isAccount else {
+            throw Refusal(.forbidden, "only people who signed up here have usernames, passwords and links")
+        }
+        try context.authorizeForAllDevices()
+        try context.admit(context.caller.user)
+        return context.caller.user
+    }
+
+    private func setPassword(_ context: RestContext) async throws(Refusal) {
+        let user = try owner(context)
+        let body = try context.object()
+        let new = try body.text("new", bytesMax: BodyObject.passwordBytesMax)
+        try accounts.checkLength(ofNew: new, field: "new")
+        let old = try body.optionalPassword("old")
+        let cluster = context.cluster
+        // A signed-in device can replace a forgotten password: it could also add devices or delete the account.
+        let stored =
+            old == nil && cluster.allows(.release3)
+            ? nil : try await cluster.credentials(of: user, from: context.customer)
+        if stored != nil, let old {
+            try accounts.admitGuess(from: context.customer)
+            guard try await accounts.passwords.isValid(old, for: stored) else {
+                throw Refusal(.wrongCredentials, "the old password is wrong")
+            }
+        }
+        let hash = try await accounts.hash(new)
+        // Telling the other devices needs the new feature level. Only a forgotten password is worth raising it for.
+        let tellsOthers = cluster.allows(.release3) || stored != nil && old == nil
+        try await context.cluster.perform(
+            .account(
+                user,
+                tellsOthers
+                    ? .login(.setPassword(hash, by: context.caller.device))
+                    : .setPassword(hash, replacing: stored)))
+    }
+
+    /// The page reads this at every start, so it must not raise the feature level.
+    private func loginState(of user: UserID, _ context: RestContext) async throws(Refusal) -> LoginState {
+        if context.cluster.allows(.release3) {
+            return try await context.cluster.request(.loginState(of: user))
+        }
+        var state = LoginState()
+        state.hasPassword = try await context.cluster.credentials(of: user, from: context.customer) != nil
+        return state
+    }
+
+    /// Signs the device in before the link counts as approved, so that the new device's first request
+    /// succeeds.
+    private func approve(_ context: RestContext) async throws(Refusal) {
+        let user = try owner(context)
+        guard let code = LinkCode(percentDecoded(context.coreContext.parameters.get("code") ?? ""))
+        else { throw Refusal(.notFound, "no device is waiting with this link code") }
+        let link = try await context.cluster.request(.link(.look(code)))
+        if let owner = link.user {
+            if owner == user { return }
+            throw Refusal(.gone, "another user has already approved this device")
+        }
+        let device = NewDevice(id: .random(), name: link.name, devicesMax: limits.devicesMax, address: 0)
+        try await context.cluster.perform(
+            .account(user, context.cluster.allows(.release4) ? .approveLink(device) : .signIn(device)))
+        do throws(Refusal) {
+            try await context.cluster.perform(.link(.approve(code, user, device.id)))
+        } catch {
+            try? await context.cluster.perform(.account(user, .revokeDevice(device.id)))
+            throw error
+        }
+    }
+}

@@ -1,0 +1,62 @@
+import ClientProtocol
+import GatewayCore
+import HTTPTypes
+import Hummingbird
+import HummingbirdCore
+import Model
+import Requests
+import Vocabulary
+
+extension AccountRoutes {
+    func addUsers(to router: Router<RestContext>) {
+        router.put("/v1/users/:id") { _, context in try await create(context) }
+        router.get("/v1/users/:id/presence") { request, context in
+            let user = try context.user("id")
+            let states = try await presence(of: [user], viewer: try await context.actor(request), context)
+            guard let state = states.first else { throw Refusal(.notFound, "no such user") }
+            // A user whose presence is visible exists. Otherwise this must be checked, because the user may only hide
+            // it.
+            if !state.online, state.lastSeen == nil, try await !context.cluster.request(.exists(user)) {
+                throw Refusal(.notFound, "no such user")
+            }
+            return Response.json(.ok, RestAnswer.presence(state))
+        }
+        router.post("/v1/presence") { _, context in
+            let fields = try context.fields()
+            let users = try fields.users(.userIDs, max: limits.presenceQueryMax)
+            let viewer = try await context.actor(try fields.optionalUser(.senderID))
+            return Response.json(
+                .ok, RestAnswer.presence(try await presence(of: users, viewer: viewer, context)))
+        }
+    }
+
+    /// Only a backend can create a user this way. All others exist since their first request.
+    private func create(_ context: RestContext) async throws(Refusal) -> Response {
+        let user = try context.user("id")
+        guard context.caller.isServer || user == context.caller.user else {
+            throw Refusal(.forbidden, "only a backend may create users")
+        }
+        // Programs written for releases that ignored the body may send anything, such as `null`.
+        let isObject = context.body.readableBytesView.contains(UInt8(ascii: "{"))
+        let body = isObject ? try context.object() : nil
+        let hasName = try body?.optionalText("name", bytesMax: .max)?.isEmpty == false
+        let name = hasName ? try body?.personName() : nil
+        // A user who signed up exists already, and must not become a user of the backend.
+        if !context.caller.isAccount { try await context.cluster.ensure(user) }
+        if let name {
+            try context.admit(user)
+            _ = try await OwnAccount(context: context, accounts: accounts)
+                .changeProfile(of: user, ProfileChange(name: name))
+        }
+        return Response.json(.ok, RestAnswer.user(user))
+    }
+
+    private func presence(
+        of users: [UserID], viewer: UserID, _ context: RestContext
+    ) async throws(Refusal) -> [PresenceState] {
+        // Each user may be on another partition.
+        try context.admit(viewer, more: users.count / 4)
+        guard !users.isEmpty else { return [] }
+        return try await context.cluster.request(.presence(of: users, for: viewer))
+    }
+}

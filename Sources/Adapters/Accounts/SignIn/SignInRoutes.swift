@@ -1,0 +1,209 @@
+import ClientProtocol
+import Codec
+import GatewayCore
+import HummingbirdCore
+import Model
+import NIOCore
+import NIOHTTP1
+import NodeConfig
+import Registration
+import Requests
+import Sealing
+import Vocabulary
+
+/// Requests of people who have no token yet: signing up, signing in, staying signed in, and adding a device.
+package struct SignInRoutes: Sendable {
+    let services: SharedServices
+    let accounts: AccountServices
+
+    package init(services: SharedServices, accounts: AccountServices) {
+        self.services = services
+        self.accounts = accounts
+    }
+
+    /// The requests that need no token, as they are made to get one.
+    private enum Route {
+        case signUp, signIn, refresh, reset, openLink
+        case readLink(LinkID?)
+        case readInvite(String)
+        case signOn(SignOnRoutes.Route)
+        case recovery(RecoveryRoutes.Route)
+
+        /// `nil` when the request is for somebody who is signed in.
+        init?(_ method: HTTPMethod, _ path: String) {
+            switch (method, path) {
+            case (.POST, "/v1/accounts"): self = .signUp
+            case (.POST, "/v1/sessions"): self = .signIn
+            case (.POST, "/v1/sessions/refresh"): self = .refresh
+            case (.POST, "/v1/sessions/reset"): self = .reset
+            case (.POST, "/v1/links"): self = .openLink
+            case (.GET, let path) where path.hasPrefix("/v1/links/"):
+                self = .readLink(LinkID(String(path.dropFirst("/v1/links/".count))))
+            case (.GET, let path) where path.hasPrefix("/v1/invites/"):
+                self = .readInvite(String(path.dropFirst("/v1/invites/".count)))
+            default:
+                if let route = RecoveryRoutes.Route(method, path) {
+                    self = .recovery(route)
+                } else if let route = SignOnRoutes.Route(method, path) {
+                    self = .signOn(route)
+                } else {
+                    return nil
+                }
+            }
+        }
+    }
+
+    package static func handles(_ method: HTTPMethod, _ path: String) -> Bool { Route(method, path) != nil }
+
+    package func answer(_ request: RestRequest) async throws(Refusal) -> HTTPAnswer {
+        let uri = URI(request.head.uri)
+        let cluster = RestCluster(services: services, loop: request.loop)
+        switch Route(request.head.method, uri.path) {
+        case .signUp: return .json(201, try await signUp(request, cluster))
+        case .signIn: return .json(201, try await signIn(request, cluster))
+        case .refresh: return .json(200, try await refresh(request, cluster))
+        case .reset: return .json(201, try await reset(request, cluster))
+        case .openLink: return .json(201, try await openLink(request, cluster))
+        case .readLink(let id):
+            try accounts.admitLook(from: request.customer)
+            return .json(200, try await readLink(id, try Self.wait(uri), cluster))
+        case .readInvite(let code):
+            try accounts.admitLook(from: request.customer)
+            return .json(200, try await cluster.describe(invite: code))
+        case .signOn(let route):
+            return try await SignOnRoutes(services: services, accounts: accounts).answer(route, request)
+        case .recovery(let route):
+            return try await RecoveryRoutes(services: services, accounts: accounts, request: request).answer(
+                route)
+        case nil: throw Refusal(.notFound, "no such resource")
+        }
+    }
+
+    // MARK: Signing in
+
+    private func signIn(_ request: RestRequest, _ cluster: RestCluster) async throws(Refusal) -> [UInt8] {
+        let body = try request.object()
+        let typed = try body.typedLogin()
+        let password = try body.text("password", bytesMax: BodyObject.passwordBytesMax)
+        var device = try request.device(body, limits: services.limits)
+        let requestID = try body.optionalText("request_id", bytesMax: 64) ?? ""
+        let user = try await check(password, of: typed, from: request.customer, cluster)
+        if !requestID.isEmpty {
+            let message = Array("martlet sign-in\0\(user.text)\0\(requestID)".utf8)
+            device.id = DeviceID(hash: HMACSHA256.code(for: message, key: try accounts.key()))
+        }
+        // A password must not let in somebody whom the identity provider has disabled.
+        if accounts.provider != nil, cluster.allows(.release3),
+            try await cluster.request(.loginState(of: user)).isLapsed
+        {
+            throw .signOnEnded
+        }
+        return try accounts.session(of: user, try await cluster.request(.signIn(device, of: user)))
+    }
+
+    /// Returns the account that `typed` means, or throws `wrong_credentials` unless this is its password. Hashes the
+    /// password also for a user who does not exist.
+    private func check(
+        _ password: String, of typed: TypedLogin, from customer: IPAddress?, _ cluster: RestCluster
+    ) async throws(Refusal)
+        -> UserID
+    {
+        try accounts.admitGuess(from: customer)
+        let found = try await cluster.account(for: typed)
+        // All spellings share one rate limit, whether or not the account exists.
+        let user = found ?? typed.id?.lowercased ?? PeopleQuery.nobody
+        let stored = try await cluster.credentials(of: user, from: customer)
+        guard try await accounts.passwords.isValid(password, for: stored) else {
+            throw Refusal(.wrongCredentials, "the user id or the password is wrong")
+        }
+        return user
+    }
+
+    private func reset(_ request: RestRequest, _ cluster: RestCluster) async throws(Refusal) -> [UInt8] {
+        let body = try request.object()
+        let code = try body.text("code", bytesMax: 256)
+        if let link = WelcomeLink(code: code) { return try await welcome(link, body, request, cluster) }
+        guard let link = ResetLink(code: code) else {
+            throw body.bad("code", "is not the code of a reset link; check that the link is complete")
+        }
+        var device = try request.device(body, limits: services.limits)
+        if let requestID = try body.optionalText("request_id", bytesMax: 64), !requestID.isEmpty {
+            device.id = link.device(for: requestID)
+        }
+        try accounts.admitNewcomer(from: request.customer)
+        // Issuing a link raises the feature level, so there is none below it.
+        guard cluster.allows(.release3) else { throw .resetLinkOver }
+        do throws(Refusal) {
+            let grant = try await cluster.request(.useReset(device, of: link.user, digest: link.digest))
+            return try accounts.session(of: link.user, grant)
+        } catch {
+            // A made-up code must not reveal which users exist.
+            throw error.meansNoAccount ? .resetLinkOver : error
+        }
+    }
+
+    private func welcome(
+        _ link: WelcomeLink, _ body: BodyObject, _ request: RestRequest, _ cluster: RestCluster
+    ) async throws(Refusal) -> [UInt8] {
+        guard accounts.provider == nil else {
+            throw Refusal(.forbidden, "this link needs single sign-on; open it in a browser")
+        }
+        var device = try request.device(body, limits: services.limits)
+        if let requestID = try body.optionalText("request_id", bytesMax: 64), !requestID.isEmpty {
+            device.id = link.device(for: requestID)
+        }
+        try accounts.admitNewcomer(from: request.customer)
+        let granted = try await cluster.welcome(link.user, digest: link.digest, device)
+        return try accounts.session(of: link.user, granted)
+    }
+
+    private func refresh(_ request: RestRequest, _ cluster: RestCluster) async throws(Refusal) -> [UInt8] {
+        let text = try request.object().text("refresh_token", bytesMax: 1_024)
+        guard let token = try accounts.tokens().refresh(text) else {
+            throw TokenVerifier.refusal("the refresh token is not valid")
+        }
+        let grant = try await cluster.request(.refresh(token.device, of: token.user, number: token.number))
+        return try accounts.session(of: token.user, grant)
+    }
+
+}
+
+extension RestRequest {
+
+    /// The device that this request signs in.
+    func device(_ body: BodyObject, limits: Limits) throws(Refusal) -> NewDevice {
+        NewDevice(
+            id: .random(),
+            name: try body.optionalText("device_name", bytesMax: limits.deviceNameBytesMax) ?? "",
+            devicesMax: limits.devicesMax, address: AccountServices.hash(of: customer))
+    }
+}
+
+extension RestCluster {
+
+    /// The account with this user ID, or else with this username.
+    func account(for typed: TypedLogin) async throws(Refusal) -> UserID? {
+        try await run { replay throws(Refusal) in
+            try SpellingProcedures(cluster: replay).account(id: typed.id, username: typed.username)
+        }
+    }
+
+    func credentials(of user: UserID, from customer: IPAddress?) async throws(Refusal) -> PasswordHash? {
+        try await request(.password(of: user, address: AccountServices.hash(of: customer)))
+    }
+}
+
+extension DeviceID {
+    static func random() -> DeviceID {
+        var random = SystemRandomNumberGenerator()
+        let bits = UInt128ID(high: random.next(), low: random.next())
+        return DeviceID(unchecked: String(bits.description.filter { $0 != "-" }.prefix(20)))
+    }
+
+    /// For an idempotent sign-in. A retry must not leave a second device behind: it would never publish keys, so
+    /// contacts would take it for a client without encryption.
+    init(hash: [UInt8]) {
+        let digits = hash.prefix(10).map { String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }
+        self.init(unchecked: digits.joined())
+    }
+}

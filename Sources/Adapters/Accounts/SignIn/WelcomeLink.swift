@@ -1,0 +1,65 @@
+import Codec
+import GatewayCore
+import Model
+import Registration
+import Requests
+import Sealing
+import Vocabulary
+
+/// The link with which an imported person signs in for the first time.
+///
+/// Its secret is derived from the cluster's account key, so that a repeated import prints the same link without
+/// replacing it. Clients treat it as a reset link.
+package struct WelcomeLink: Sendable {
+    package static let lifetimeMilliseconds: UInt64 = 30 * 24 * 3_600_000
+    private static let prefix = "welcome."
+    private static let secretByteCount = 24
+
+    package let user: UserID
+    private let secret: [UInt8]
+
+    /// - Parameter isForOperator: no administrator gets to see it. That is not known of the links of earlier releases,
+    ///   so these are the ones without a mark.
+    package init(user: UserID, expires: Timestamp, key: [UInt8], isForOperator: Bool) {
+        self.user = user
+        let suffix = isForOperator ? "\noperator" : ""
+        let message = Array("martlet welcome\n\(user.text)\n\(expires.milliseconds)\(suffix)".utf8)
+        secret = Array(HMACSHA256.code(for: message, key: key).prefix(Self.secretByteCount))
+    }
+
+    package init?(code: String) {
+        guard code.hasPrefix(Self.prefix),
+            let bytes = Base64.decode(canonicalURL: String(code.dropFirst(Self.prefix.count))),
+            let user = UserID(String(decoding: bytes.dropFirst(Self.secretByteCount), as: UTF8.self))
+        else { return nil }
+        self.user = user
+        secret = Array(bytes.prefix(Self.secretByteCount))
+    }
+
+    /// Differs from a reset link's, so that removing the prefix does not bypass single sign-on.
+    package var digest: [UInt8] { SHA256.hash(Array(Self.prefix.utf8) + secret) }
+
+    /// - Parameter base: the address of the web chat, without a trailing slash.
+    package func url(base: String) -> String {
+        "\(base)/#reset=\(Self.prefix)\(Base64.url(secret + Array(user.text.utf8)))"
+    }
+
+    /// The same device for each retry of one request.
+    func device(for requestID: String) -> DeviceID {
+        let code = HMACSHA256.code(for: Array(requestID.utf8), key: secret)
+        return DeviceID(unchecked: UserID(opaque: code).text)
+    }
+}
+
+extension RestCluster {
+    /// Signs in the first device of an imported person.
+    ///
+    /// - Parameter digest: of the link; `nil` if the identity provider has confirmed the e-mail address.
+    func welcome(
+        _ user: UserID, digest: [UInt8]?, _ device: NewDevice, proof: SignOnProof? = nil, name: String? = nil
+    ) async throws(Refusal) -> SignInGrant {
+        // An import raises the feature level, so there is no link below it.
+        guard allows(.release4) else { throw .resetLinkOver }
+        return try await request(.welcome(device, of: user, digest: digest, proof: proof, name: name))
+    }
+}

@@ -1,0 +1,151 @@
+import GatewayCore
+import Logging
+import Model
+import NIOCore
+import NodeConfig
+import Registration
+import Requests
+import Sealing
+import Vocabulary
+
+/// Asks the identity provider regularly whether it still accepts each user, and signs out those whom it rejects.
+///
+/// This runs in the background because a socket outlives its token, and a closed app still gets notifications. Each node
+/// serves the partitions that it leads. A lease in the log keeps two nodes from using one refresh token, which
+/// providers that rotate tokens would treat as theft.
+package struct SignOnRenewals: Sendable {
+    private struct Attempt: Sendable {
+        /// `nil` if the provider gave no clear response.
+        var renewal: TokenRenewal?
+        var renewAt: Timestamp
+    }
+
+    /// Users whose renewals are in flight on one node.
+    private static let batchMax = 8
+    private static let retryMilliseconds: UInt64 = 60_000
+    private static let storeAttemptsMax = 8
+
+    private let provider: IdentityProvider
+    private let cluster: any ClusterAccess
+    private let loop: any EventLoop
+
+    package init(provider: IdentityProvider, cluster: any ClusterAccess, loop: any EventLoop) {
+        self.provider = provider
+        self.cluster = cluster
+        self.loop = loop
+    }
+
+    /// Renews the users of a partition who are due now.
+    package func renew(_ partition: PartitionID) async {
+        guard Feature.release3.isEnabled(at: cluster.featureLevel), let key = cluster.accountKey else {
+            return
+        }
+        let box = provider.tokenBox(key: key)
+        let request: ClusterRequest = .renewals(
+            in: partition, before: GatewayClock.wall, limit: Self.batchMax)
+        while !Task.isCancelled, let due = try? await cluster.request(request, on: loop), !due.isEmpty {
+            let progress = await withTaskGroup(of: Bool.self) { tasks in
+                for profile in due { tasks.addTask { await renew(profile.user, box) } }
+                return await tasks.reduce(into: []) { $0.append($1) }
+            }
+            guard progress.contains(true) else { return }
+        }
+    }
+
+    /// Returns false if this node did not get the lease.
+    private func renew(_ user: UserID, _ box: SecretBox) async -> Bool {
+        guard Feature.release4.isEnabled(at: cluster.featureLevel) else {
+            return await renewSingleToken(of: user, box)
+        }
+        let ageMax = provider.settings.sessionMillisecondsMax
+        guard
+            let (lease, tokens) = try? await cluster.request(
+                .takeRenewals(of: user, ageMax: ageMax), on: loop)
+        else { return false }
+        // All at once, so that they finish within the lease.
+        let results = await withTaskGroup(of: Attempt.self) { tasks in
+            for token in tokens { tasks.addTask { await attempt(token, of: user, box, isMarked: true) } }
+            return await tasks.reduce(into: [Attempt]()) { $0.append($1) }
+        }
+        let renewAt = results.map(\.renewAt).min() ?? nextRenewal
+        await store(
+            .sessions(.settle(lease: lease, results.compactMap(\.renewal), renewAt: renewAt)), of: user)
+        return true
+    }
+
+    /// Until an upgrade is complete, an account has one token for all of its devices.
+    private func renewSingleToken(of user: UserID, _ box: SecretBox) async -> Bool {
+        let ageMax = provider.settings.sessionMillisecondsMax
+        guard
+            let (lease, token) = try? await cluster.request(.takeRenewal(of: user, ageMax: ageMax), on: loop)
+        else { return false }
+        // Without a refresh token, only the session's maximum age applies.
+        var result = Attempt(renewAt: nextRenewal)
+        if let token { result = await attempt(token, of: user, box, isMarked: false) }
+        let change: LoginChange =
+            switch result.renewal?.verdict {
+            case .renewed(let next): .renewed(lease: lease, token: next, renewAt: result.renewAt)
+            case .foreign, nil: .renewed(lease: lease, token: nil, renewAt: result.renewAt)
+            case .ended, .replaced, .excluded: .lapse(lease: lease)
+            }
+        await store(change, of: user)
+        return true
+    }
+
+    private func attempt(_ token: [UInt8], of user: UserID, _ box: SecretBox, isMarked: Bool) async -> Attempt
+    {
+        func result(_ verdict: TokenRenewal.Verdict, renewAt: Timestamp? = nil) -> Attempt {
+            Attempt(renewal: TokenRenewal(token: token, verdict: verdict), renewAt: renewAt ?? nextRenewal)
+        }
+        // The token may be production's. A provider that rotates tokens would end the session there.
+        if cluster.isRehearsal { return Attempt(renewAt: nextRenewal) }
+        guard let earlier = ProviderGrant(opening: token, with: box, now: GatewayClock.wall) else {
+            provider.warnOnce(
+                """
+                some refresh tokens belong to an earlier accounts.oidc.issuer or client_id, so leavers who have only \
+                those stay signed in until accounts.oidc.session_max_ms; suspend them
+                """)
+            return result(.foreign)
+        }
+        do throws(ProviderFailure) {
+            switch try await provider.renew(earlier) {
+            case .granted(let grant):
+                let next = grant.token(sealedWith: box, isMarked: isMarked) ?? token
+                return result(.renewed(token: next), renewAt: grant.renewAt)
+            case .rejected(let rejection, let reason):
+                let effect =
+                    rejection == .ended
+                    ? "signing out its devices, or all devices if it was the last session"
+                    : "signing out all devices unless a later sign-in has replaced it"
+                provider.logger.notice(
+                    "the identity provider has ended a user's session; \(effect)",
+                    metadata: ["user.id": "\(user)", "error": "\(reason)"])
+                return result(rejection == .ended ? .ended : .replaced)
+            case .leftGroup(let reason):
+                provider.logger.notice(
+                    "a user has left accounts.oidc.required_group; signing out all of the user's devices",
+                    metadata: ["user.id": "\(user)", "oidc.groups": "\(reason)"])
+                return result(.excluded)
+            }
+        } catch {
+            provider.logger.warning(
+                "cannot renew a single sign-on; the user stays signed in",
+                metadata: ["user.id": "\(user)", "error": "\(error)"])
+            return Attempt(renewAt: min(nextRenewal, GatewayClock.wall.advanced(by: Self.retryMilliseconds)))
+        }
+    }
+
+    private var nextRenewal: Timestamp { GatewayClock.wall.advanced(by: provider.settings.renewMilliseconds) }
+
+    /// Retries through a change of leader: if a rotated token were lost, the next renewal would sign the user out.
+    private func store(_ change: LoginChange, of user: UserID) async {
+        for _ in 0..<Self.storeAttemptsMax {
+            do throws(Refusal) {
+                return try await cluster.request(.perform(.login(user, change)), on: loop)
+            } catch {
+                guard !error.meansNoAccount, (try? await Task.sleep(for: .seconds(1))) != nil else { return }
+            }
+        }
+    }
+
+}

@@ -1,0 +1,37 @@
+import GatewayCore
+import Model
+import Registration
+import Requests
+import Vocabulary
+
+/// The shell of `RegistrationMachine`.
+extension RestCluster {
+    func run<Value: Sendable>(_ procedure: @escaping RegistrationMachine<Value>.Procedure)
+        async throws(Refusal) -> Value
+    {
+        var machine = RegistrationMachine(seed: .random(in: 0...UInt64.max), procedure)
+        while true {
+            switch machine.next(now: GatewayClock.wall, featureLevel: services.cluster.featureLevel) {
+            case .perform(let operation): machine.performed(await result(of: operation))
+            case .search(let query): machine.searched(await result(of: query))
+            case .finish(let result): return try result.get()
+            }
+        }
+    }
+
+    private func result(of operation: Operation) async -> OperationResult {
+        do { try checkFeatureLevel(for: operation) } catch { return .refused(error) }
+        return await withCheckedContinuation { continuation in
+            services.cluster.perform(operation, on: loop) { continuation.resume(returning: $0) }
+        }
+    }
+
+    private func result(of query: PeopleQuery) async -> Result<Partial<[UserProfile]>, Refusal> {
+        do {
+            if query.mayLack { return .success(try await survey(.people(query))) }
+            return .success(.whole(try await completeSurvey(.people(query))))
+        } catch {
+            return .failure(error)
+        }
+    }
+}

@@ -1,0 +1,125 @@
+import ClientSession
+import GatewayCore
+import NIOCore
+import Vocabulary
+
+/// Gives all connections of one event loop a common timer, and one flush for each turn of the loop.
+///
+/// Used only on its event loop, which makes it safe to send.
+final class LoopSchedule: @unchecked Sendable {
+    /// Has its own copy of the time, so that the timer touches only connections that are due.
+    private struct Appointment {
+        let due: Tick
+        let connection: ClientConnection
+    }
+
+    let loop: any EventLoop
+    private var connections: [ObjectIdentifier: ClientConnection] = [:]
+    private var unflushed: [ClientConnection] = []
+    /// Connections with a deadline within the next second.
+    private var soon: [Appointment] = []
+    private var isSweepArmed = false
+    private var isTimerArmed = false
+    /// A buffer for unmasking frames, shared by all connections of the loop.
+    var scratch: [UInt8] = []
+
+    private static let sweepMilliseconds: UInt64 = 1_000
+    private static let timerMilliseconds: Int64 = 20
+
+    init(loop: any EventLoop) { self.loop = loop }
+
+    func add(_ connection: ClientConnection) {
+        loop.preconditionInEventLoop()
+        connections[ObjectIdentifier(connection)] = connection
+        armSweep()
+    }
+
+    func remove(_ connection: ClientConnection) {
+        loop.preconditionInEventLoop()
+        connections[ObjectIdentifier(connection)] = nil
+    }
+
+    /// Flushes the connection at the end of this turn of the loop.
+    func needsFlush(_ connection: ClientConnection) {
+        unflushed.append(connection)
+        guard unflushed.count == 1 else { return }
+        loop.assumeIsolated().execute { [self] in
+            let dirty = exchange(&unflushed, with: [])
+            unflushed.reserveCapacity(min(dirty.count, 64))
+            for connection in dirty { connection.assumeIsolated { $0.flush() } }
+        }
+    }
+
+    /// The connection has a deadline soon, so the fine timer checks it.
+    func needsTick(_ connection: ClientConnection, at due: Tick) {
+        soon.append(Appointment(due: due, connection: connection))
+        armTimer()
+    }
+
+    private func armTimer() {
+        guard !isTimerArmed else { return }
+        isTimerArmed = true
+        loop.assumeIsolated().scheduleTask(in: .milliseconds(Self.timerMilliseconds)) { [self] in
+            isTimerArmed = false
+            let now = GatewayClock.tick
+            let first = soon.partition { $0.due <= now }
+            let due = Array(soon[first...])
+            soon.removeLast(due.count)
+            for each in due { each.connection.assumeIsolated { $0.timerFired(due: each.due, now: now) } }
+            if !soon.isEmpty { armTimer() }
+        }
+    }
+
+    private func armSweep() {
+        guard !isSweepArmed, !connections.isEmpty else { return }
+        isSweepArmed = true
+        loop.assumeIsolated().scheduleTask(in: .milliseconds(Int64(Self.sweepMilliseconds))) { [self] in
+            isSweepArmed = false
+            let horizon = GatewayClock.tick + Self.sweepMilliseconds
+            // Connections may close during this loop. Visiting them does no harm.
+            for connection in connections.values { connection.assumeIsolated { $0.sweep(horizon: horizon) } }
+            armSweep()
+        }
+    }
+
+    /// Asks all clients to reconnect elsewhere, in small groups. If all came at once, the handshakes and catch-ups
+    /// would overload the other nodes. Ends early if the node stays in service.
+    func drain(_ drain: DrainState, deadlineMilliseconds: UInt64, reconnectTo: [String]) {
+        let waves = DrainWaves(connections: connections.count, deadlineMilliseconds: deadlineMilliseconds)
+        tell(
+            connections.values.map { $0 }[...], waves: waves, by: GatewayClock.tick + deadlineMilliseconds,
+            drain, reconnectTo)
+    }
+
+    private func tell(
+        _ waiting: ArraySlice<ClientConnection>, waves: DrainWaves, by deadline: Tick, _ drain: DrainState,
+        _ reconnectTo: [String]
+    ) {
+        guard drain.isDraining else { return }
+        let left = deadline.since(GatewayClock.tick)
+        for connection in waiting.prefix(waves.size) {
+            connection.assumeIsolated { $0.drain(deadlineMilliseconds: left, reconnectTo: reconnectTo) }
+        }
+        let rest = waiting.dropFirst(waves.size)
+        if rest.isEmpty { return }
+        loop.assumeIsolated().scheduleTask(in: .milliseconds(DrainWaves.spacingMilliseconds)) { [self] in
+            tell(rest, waves: waves, by: deadline, drain, reconnectTo)
+        }
+    }
+
+    /// Closes every connection once its sends have been answered.
+    func finishAll(code: UInt16, reason: String) {
+        for connection in Array(connections.values) {
+            connection.assumeIsolated { $0.finish(code: code, reason: reason) }
+        }
+    }
+
+    func closeAll(code: UInt16, reason: String) {
+        for connection in Array(connections.values) {
+            connection.assumeIsolated { $0.end(code: code, reason: reason) }
+        }
+    }
+
+    /// Deadlines within this many milliseconds are checked by the fine timer.
+    static var horizonMilliseconds: UInt64 { sweepMilliseconds }
+}

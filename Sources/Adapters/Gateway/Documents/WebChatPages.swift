@@ -1,0 +1,117 @@
+import GatewayCore
+import NIOCore
+import NIOHTTP1
+import NodeConfig
+import Sealing
+import WebChat
+
+/// Serves the files of the web chat, which are compiled into the binary. They need no token, and a node
+/// serves them even before it has joined the cluster. A request costs a lookup and no copy.
+struct WebChatPages: Sendable {
+    fileprivate struct Page: Sendable {
+        var type: String
+        var plain: ByteBuffer
+        /// `nil` if compression does not make the file smaller.
+        var compressed: ByteBuffer?
+        var tag: String
+        var policy: String
+    }
+
+    /// The service worker takes what another app shares. A browser that has lost its worker posts it here instead.
+    /// The body is discarded, and the page explains what happened.
+    private static var missedShare: HTTPAnswer {
+        HTTPAnswer(status: 303, headers: [("location", "./?share=missed")], body: ByteBuffer())
+    }
+
+    private let pages: [String: Page]
+
+    init(branding: Branding) {
+        var pages: [String: Page] = [:]
+        for file in WebChatFile.all {
+            pages["/" + file.name] = Page(file, rewritten: branding.rewritten(file.name, file.bytes))
+        }
+        if let logo = branding.logo {
+            // An SVG file can contain scripts, which must not run with the page's origin.
+            pages["/" + Branding.logoName] = Page(
+                logo.bytes, gzipped: nil, type: logo.type,
+                policy: "sandbox; default-src 'none'; style-src 'unsafe-inline'; img-src data:")
+        }
+        pages[AdministratorGate.page] = pages["/console.html"]
+        pages["/"] = pages["/index.html"]
+        self.pages = pages
+    }
+
+    /// The file for a request; `nil` if there is none. Ignores the query, which scripts in the page read.
+    func answer(to head: HTTPRequestHead) -> HTTPAnswer? {
+        if head.method == .POST, head.uri == "/share" { return Self.missedShare }
+        guard head.method == .GET || head.method == .HEAD else { return nil }
+        let path = head.uri.prefix { $0 != "?" && $0 != "#" }
+        guard let page = pages[String(path)] else { return nil }
+        let takesGzip = head.headers[canonicalForm: "accept-encoding"].contains { coding in
+            let parts = coding.lowercased().split(whereSeparator: { $0 == ";" || $0 == " " })
+            return parts.first == "gzip" && parts.last != "q=0"
+        }
+        return page.answer(
+            compressed: takesGzip, isHead: head.method == .HEAD, known: head.headers["if-none-match"])
+    }
+}
+
+extension WebChatPages.Page {
+    fileprivate init(_ file: WebChatFile, rewritten: [UInt8]?) {
+        self.init(
+            rewritten ?? file.bytes, gzipped: rewritten == nil ? file.gzipped : nil,
+            type: Self.type(of: file.name), policy: Self.pagePolicy)
+    }
+
+    fileprivate init(_ bytes: [UInt8], gzipped: [UInt8]?, type: String, policy: String) {
+        self.type = type
+        self.policy = policy
+        plain = ByteBuffer(bytes: bytes)
+        compressed = gzipped.map { ByteBuffer(bytes: $0) }
+        // Twelve bytes of the hash are enough to tell versions apart.
+        tag = SHA256.hash(bytes).prefix(12).map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+    }
+
+    /// Must be correct, because `nosniff` forbids browsers to guess the type.
+    private static func type(of name: String) -> String {
+        switch name.split(separator: ".").last {
+        case "html": "text/html; charset=utf-8"
+        case "js", "mjs": "text/javascript; charset=utf-8"
+        case "css": "text/css; charset=utf-8"
+        case "json", "map": "application/json"
+        case "webmanifest": "application/manifest+json"
+        case "svg": "image/svg+xml"
+        case "png": "image/png"
+        case "ico": "image/x-icon"
+        case "webp": "image/webp"
+        case "woff2": "font/woff2"
+        case "txt", "md": "text/plain; charset=utf-8"
+        default: "application/octet-stream"
+        }
+    }
+
+    fileprivate func answer(compressed wantsCompressed: Bool, isHead: Bool, known: [String]) -> HTTPAnswer {
+        let packed = wantsCompressed ? compressed : nil
+        let body = packed ?? plain
+        let mark = packed == nil ? "\"\(tag)\"" : "\"\(tag)-gzip\""
+        var headers = [
+            ("content-type", type), ("etag", mark), ("vary", "accept-encoding"),
+            // Browsers must revalidate every file, so that no page mixes old and new files after an upgrade.
+            ("cache-control", "no-cache"), ("content-security-policy", policy),
+            ("x-content-type-options", "nosniff"), ("referrer-policy", "no-referrer"), HTTPAnswer.anyOrigin,
+        ]
+        if packed != nil { headers.append(("content-encoding", "gzip")) }
+        let isKnown = known.contains { $0.contains(tag) || $0 == "*" }
+        var answer = HTTPAnswer(status: isKnown ? 304 : 200, headers: headers, body: body)
+        if isHead || isKnown {
+            answer.bytesLeftOut = body.readableBytes
+            answer.body = ByteBuffer()
+        }
+        return answer
+    }
+
+    private static let pagePolicy =
+        "default-src 'self'; connect-src 'self' http: https: ws: wss:; "
+        + "img-src 'self' http: https: data: blob:; media-src 'self' http: https: blob:; "
+        + "frame-ancestors 'self'; base-uri 'none'; form-action 'none'"
+}

@@ -1,0 +1,51 @@
+import GatewayCore
+import Model
+import NIOCore
+import Requests
+import Vocabulary
+
+/// What a row of the conversation list needs from other partitions than its user's.
+extension RestCluster {
+    /// `nil` unless the user is a member, and until the cluster is upgraded.
+    func details(of id: ConversationID, for user: UserID) async throws(Refusal) -> ConversationDetails? {
+        allows(.release3) ? try await completeSurvey(.details(of: [id], for: user))[id] : nil
+    }
+
+    /// For a list, which does not wait for a partition without a leader, and does not show blocks.
+    func listedDetails(of ids: [ConversationID], for user: UserID) async -> Partial<
+        [ConversationID: ConversationDetails]
+    > {
+        guard !ids.isEmpty, allows(.release3) else { return .whole([:]) }
+        guard let found = try? await survey(.details(of: ids, for: user)) else { return .part([:]) }
+        return found.map { details in
+            var details = details
+            for id in details.keys { details[id]?.isBlocked = false }
+            return details
+        }
+    }
+
+    /// Adds the other user's name to rows of direct conversations.
+    func titled(_ rows: [InboxRow]) async -> Partial<[InboxRow]> {
+        let peers = Set(rows.filter { $0.kind == .direct && $0.title.isEmpty }.compactMap(\.peer))
+        if peers.isEmpty { return .whole(rows) }
+        return await profiles(of: peers).map { profiles in
+            let names = Dictionary(profiles.map { ($0.user, $0.name) }) { first, _ in first }
+            return rows.map { row in
+                var row = row
+                if row.title.isEmpty, let name = row.peer.flatMap({ names[$0] }) { row.title = name }
+                return row
+            }
+        }
+    }
+
+    /// The quick lookup leaves out erased and unreachable users alike. A second one, with a timeout, tells them apart.
+    private func profiles(of users: Set<UserID>) async -> Partial<[UserProfile]> {
+        guard let quick = try? await request(.reachableProfiles(of: users)) else { return .part([]) }
+        guard case .part(let found) = quick else { return quick }
+        let missing = users.subtracting(found.map(\.user)).sorted()
+        let rest = loop.makePromise(of: [UserProfile]?.self)
+        loop.scheduleTask(in: .milliseconds(500)) { rest.succeed(nil) }
+        rest.completeWithTask { try await request(.profiles(of: missing)) }
+        return (try? await rest.futureResult.get()).map { .whole(found + $0) } ?? quick
+    }
+}

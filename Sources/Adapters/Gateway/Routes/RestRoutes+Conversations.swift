@@ -1,0 +1,69 @@
+import ClientProtocol
+import GatewayCore
+import HTTPTypes
+import Hummingbird
+import HummingbirdCore
+import Model
+import Requests
+import Vocabulary
+
+/// One row of the conversation list, and its settings.
+extension RestRoutes {
+    func addConversationSettings(to router: Router<RestContext>) {
+        router.get("/v1/conversations/:id") { request, context in
+            let id: ConversationID = try context.identity("id")
+            let user = try await context.own(request)
+            return try await conversation(id, of: user, .row(id, of: user), context.cluster)
+        }
+        router.delete("/v1/conversations/:id") { request, context in
+            let id: ConversationID = try context.identity("id")
+            let upTo = try request.upToSeq()
+            let user = try await context.own(request)
+            let clear = ClearRequest(conversation: id, user: user, upTo: upTo)
+            try await context.cluster.perform(.clear(clear))
+            return Response.json(.ok, RestAnswer.cleared(id))
+        }
+        router.patch("/v1/conversations/:id/settings") { request, context in
+            let id: ConversationID = try context.identity("id")
+            let object = try context.object()
+            let change = try object.rowSettings()
+            let disappearing = try object.disappearing()
+            guard !change.isEmpty || disappearing != nil else {
+                throw Refusal(
+                    .invalidRequest,
+                    "give muted_until, pinned, archived, marked_unread or disappearing_ms")
+            }
+            let user = try await context.own(request)
+            if let disappearing {
+                // This setting belongs to the conversation and applies to all of its members.
+                let request = DisappearingRequest(conversation: id, actor: user, milliseconds: disappearing)
+                try await context.cluster.perform(.setDisappearing(request))
+            }
+            let row: ClusterRequest<InboxRow> =
+                change.isEmpty ? .row(id, of: user) : .changeRow(id, of: user, change)
+            return try await conversation(id, of: user, row, context.cluster)
+        }
+    }
+
+    /// The row, with what only the conversation's partition knows. Without that partition the request fails, because
+    /// clients take a missing `encrypted` for false. It is read first, so that such a failure leaves the row unchanged.
+    private func conversation(
+        _ id: ConversationID, of user: UserID, _ row: ClusterRequest<InboxRow>, _ cluster: RestCluster
+    ) async throws(Refusal) -> Response {
+        let hasSettings = Feature.release2.isEnabled(at: services.cluster.featureMax)
+        let settings = hasSettings ? try await cluster.request(.settings(of: id, for: user)) : nil
+        let details = try await cluster.details(of: id, for: user)
+        let titled = await cluster.titled([try await cluster.request(row)]).map { $0[0] }
+        return Response.json(.ok, RestAnswer.conversation(titled, settings, details))
+    }
+}
+
+extension Request {
+    /// `?up_to_seq=`, if present.
+    fileprivate func upToSeq() throws(Refusal) -> Seq? {
+        guard let text = uri.queryParameters["up_to_seq"] else { return nil }
+        let seq = try ClientFields.seq(text, of: .upToSeq)
+        guard seq > .zero else { throw ClientFields.bad(.upToSeq, "must be a seq") }
+        return seq
+    }
+}

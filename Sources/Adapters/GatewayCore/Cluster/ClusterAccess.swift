@@ -1,0 +1,152 @@
+import ClientProtocol
+import Model
+import NIOCore
+import Requests
+import Vocabulary
+
+/// The client port's interface to the cluster, implemented by the node.
+///
+/// All members may be used from any thread. Operations from one event loop on one conversation are carried out in the
+/// order of the calls. So the pipelined sends of a connection keep their order.
+package protocol ClusterAccess: AnyObject, Sendable {
+    var nodeID: NodeID { get }
+
+    /// Changes only when the cluster is restored from a backup.
+    var clusterID: ClusterID { get }
+
+    /// The name that the cluster was formed with; `nil` until this node has learned it.
+    var clusterName: String? { get }
+
+    /// Whether `martlet restore --rehearsal` created the cluster.
+    var isRehearsal: Bool { get }
+
+    /// False until every partition that this node leads is ready. New connections and requests then get 503
+    /// `unavailable`.
+    var isReady: Bool { get }
+
+    /// True while the node goes out of service. New upgrades then get 503 `draining`.
+    var isDraining: Bool { get }
+
+    /// The addresses of all nodes that accept clients: `http://` or `https://` with host and port.
+    var clientOrigins: [String] { get }
+
+    /// The same addresses without this node, for its clients when it goes out of service.
+    var otherOrigins: [String] { get }
+
+    /// The key that signs the tokens of users who signed up; `nil` if the cluster has no accounts.
+    var accountKey: [UInt8]? { get }
+
+    /// The feature level that the cluster has committed. Reading it does not raise it.
+    var featureLevel: UInt32 { get }
+
+    /// The highest feature level that every node supports.
+    var featureMax: UInt32 { get }
+
+    /// Whether `perform` would have to raise the feature level for this operation.
+    func raisesFeatureLevel(_ operation: Operation) -> Bool
+
+    /// A number that no session of this node has had before: the boot epoch in the upper bits, a counter in the lower
+    /// ones.
+    func nextSessionNumber() -> UInt64
+
+    /// Sends an operation to the leader of its partition. Waits and tries again for up to `sendHoldMilliseconds`.
+    ///
+    /// Calls `completion` exactly once, on `loop`, with the result or with `.refused`. If the caller is on `loop`,
+    /// that may happen before this call returns.
+    func perform(
+        _ operation: Operation, on loop: any EventLoop,
+        completion: @escaping @Sendable (OperationResult) -> Void)
+
+    /// Asks many partitions with one request to each node. Waits up to `patienceMilliseconds` for partitions without a
+    /// leader, and then reports them as missing.
+    func survey(_ question: SurveyQuestion, patienceMilliseconds: UInt64, on loop: any EventLoop) async
+        -> Survey
+
+    /// Delivers pushes for this session to its sink. Call this before its `.openSession`. The node then sends
+    /// `.refreshSessions` regularly, so that the leader of the user's partition keeps the session.
+    func attach(_ registration: SessionRegistration)
+
+    /// Tells whether the session is in the foreground and its client responds. When this changes, the node informs
+    /// the leader at once, so that the user's presence is current.
+    func update(session: UInt64, foreground: Bool)
+
+    /// Call this after `.closeSession`, when the session's socket is closed.
+    func detach(session: UInt64)
+}
+
+extension ClusterAccess {
+    package var featureMax: UInt32 { featureLevel }
+
+    package var clusterName: String? { nil }
+
+    package var isRehearsal: Bool { false }
+
+    package func request<Response>(_ request: ClusterRequest<Response>, on loop: any EventLoop)
+        async throws(Refusal)
+        -> Response
+    {
+        let result = await withCheckedContinuation { continuation in
+            perform(request.operation, on: loop) { continuation.resume(returning: $0) }
+        }
+        return try request.response(from: result)
+    }
+
+    package func requireAccountKey() throws(Refusal) -> [UInt8] {
+        guard let key = accountKey else {
+            throw Refusal(
+                .unavailable,
+                "accounts are not available yet because the cluster is starting or being upgraded",
+                retryAfterMilliseconds: 500)
+        }
+        return key
+    }
+}
+
+/// What the node needs to refresh a session and to push to it.
+package struct SessionRegistration: Sendable {
+    package let user: UserID
+    package let device: DeviceID
+    package let session: SessionKey
+    /// The event loop on which all methods of the sink are called.
+    package let loop: any EventLoop
+    package let sink: any SessionSink
+
+    package init(
+        user: UserID, device: DeviceID, session: SessionKey, loop: any EventLoop, sink: any SessionSink
+    ) {
+        self.user = user
+        self.device = device
+        self.session = session
+        self.loop = loop
+        self.sink = sink
+    }
+}
+
+/// Receives the pushes for one session. Every method is called on the sink's event loop and returns at once.
+package protocol SessionSink: AnyObject, Sendable {
+    /// Delivers events in the order in which they were pushed.
+    func receive(_ pushes: [SessionDelivery])
+
+    /// The user's partition has a new leader, or its leader does not know this session. The session must be opened
+    /// again, with `isRenewal` and its current cursor.
+    func renew()
+
+    /// Asks the client to connect to one of these nodes, and keeps serving it.
+    func redirect(to origins: [String])
+
+    /// Ends the session with a close code of the client protocol.
+    func close(code: UInt16, reason: String)
+}
+
+/// One event for one session.
+package struct SessionDelivery: Sendable {
+    /// `SessionPush.Addressee.position` of this session.
+    package let position: ConversationPosition
+    /// Encoded once and shared by all sessions of this node.
+    package let event: PushedEvent
+
+    package init(position: ConversationPosition, event: PushedEvent) {
+        self.position = position
+        self.event = event
+    }
+}

@@ -1,0 +1,96 @@
+import Model
+import NIOCore
+import Requests
+import Vocabulary
+
+/// The cluster as a route sees it: typed requests with `await`.
+package struct RestCluster: Sendable {
+    package let services: SharedServices
+    package let loop: any EventLoop
+    /// Raising the feature level ends the rollback window, so only a caller whose token was verified may cause it.
+    let isAuthenticated: Bool
+
+    package init(services: SharedServices, loop: any EventLoop, isAuthenticated: Bool = false) {
+        self.services = services
+        self.loop = loop
+        self.isAuthenticated = isAuthenticated
+    }
+
+    package func request<Response>(_ request: ClusterRequest<Response>) async throws(Refusal) -> Response {
+        try checkFeatureLevel(for: request.operation)
+        guard case .conversation(_, .read(.history(let query))) = request.operation else {
+            return try await services.cluster.request(request, on: loop)
+        }
+        return try await services.pages.pass(query.user) { () throws(Refusal) in
+            try await services.cluster.request(request, on: loop)
+        }
+    }
+
+    /// `nil` if the response is `not_found`.
+    package func find<Response>(_ request: ClusterRequest<Response>) async throws(Refusal) -> Response? {
+        try await self.request(request.absent(on: .notFound))
+    }
+
+    /// For an operation that only succeeds or fails.
+    package func perform(_ operation: Operation) async throws(Refusal) {
+        try await request(.perform(operation))
+    }
+
+    /// Asks many partitions at once.
+    ///
+    /// - Parameter patienceMilliseconds: how long to wait for partitions without a leader.
+    package func survey<Value>(_ survey: ClusterSurvey<Value>, patienceMilliseconds: UInt64 = 500)
+        async throws(Refusal) -> Partial<Value>
+    {
+        if let read = survey.question.batchRead { try checkFeatureLevel(for: .batch(nil, .read(read))) }
+        return try await survey.response(
+            from: services.cluster.survey(
+                survey.question, patienceMilliseconds: patienceMilliseconds, on: loop))
+    }
+
+    /// Like `survey`, but waits as long as a request does, and fails unless every partition responds.
+    package func completeSurvey<Value>(_ survey: ClusterSurvey<Value>) async throws(Refusal) -> Value {
+        try await self.survey(survey, patienceMilliseconds: services.limits.sendHoldMilliseconds).complete()
+    }
+
+    /// Whether every node understands the feature. Asking does not raise the cluster's level.
+    package func allows(_ feature: Feature) -> Bool { feature.isEnabled(at: services.cluster.featureLevel) }
+
+    /// Anonymous requests must not end the window for a rollback.
+    package func checkFeatureLevel(for operation: Operation) throws(Refusal) {
+        guard isAuthenticated || !services.cluster.raisesFeatureLevel(operation) else {
+            throw Refusal(
+                .unavailable, "This is not available until the cluster's upgrade is complete.",
+                retryAfterMilliseconds: 10_000)
+        }
+    }
+
+    package func accountKey() throws(Refusal) -> [UInt8] { try services.cluster.requireAccountKey() }
+
+    package func ensure(_ user: UserID) async throws(Refusal) {
+        let refusal = await withCheckedContinuation { continuation in
+            services.users.ensure(user, on: loop) { continuation.resume(returning: $0) }
+        }
+        if let refusal { throw refusal }
+    }
+
+    /// A token ends with its device, and while its user is suspended.
+    package func admit(_ caller: Caller) async throws(Refusal) {
+        let refusal = await withCheckedContinuation { continuation in
+            services.devices.check(caller, on: loop) { continuation.resume(returning: $0) }
+        }
+        if let refusal { throw refusal }
+    }
+}
+
+extension Partial {
+    /// `flatMap` for a step that makes further requests.
+    package func then<Other>(_ step: (Value) async throws(Refusal) -> Partial<Other>) async throws(Refusal)
+        -> Partial<Other>
+    {
+        switch self {
+        case .whole(let value): try await step(value)
+        case .part(let value): try await step(value).asPart
+        }
+    }
+}

@@ -1,0 +1,37 @@
+import Model
+import NIOCore
+import Synchronization
+import Vocabulary
+
+/// Creates users when they first appear, and remembers which ones exist.
+package final class UserDirectory: Sendable {
+    private let cluster: any ClusterAccess
+    /// When each user was last checked. The check is repeated, because an account may have been deleted since.
+    private let known = Mutex(Generations<UserID, Tick>(limit: 200_000))
+    private static let knownMilliseconds: UInt64 = 60_000
+
+    init(cluster: any ClusterAccess) { self.cluster = cluster }
+
+    /// Calls `completion` on `loop`, immediately if the user is known. After a refusal, the user may not exist.
+    package func ensure(
+        _ user: UserID, on loop: any EventLoop, completion: @escaping @Sendable (Refusal?) -> Void
+    ) {
+        let now = GatewayClock.tick
+        if let asked = known.withLock({ $0[user] }), now.since(asked) < Self.knownMilliseconds {
+            return completion(nil)
+        }
+        cluster.perform(.user(user, .write(.ensure)), on: loop) { [self] result in
+            guard case .ok = result else { return completion(refusal(of: result)) }
+            known.withLock { $0[user] = now }
+            completion(nil)
+        }
+    }
+
+    /// Call this when the account is deleted here.
+    package func forget(_ user: UserID) { known.withLock { $0[user] = nil } }
+
+    private func refusal(of result: OperationResult) -> Refusal {
+        if case .refused(let refusal) = result { return refusal }
+        return Refusal(.unavailable, "the user could not be looked up")
+    }
+}

@@ -1,0 +1,83 @@
+import ClientProtocol
+import Hummingbird
+import Model
+import NIOCore
+
+/// One HTTP answer; all but the documents are JSON.
+package struct HTTPAnswer: Sendable {
+    package var status: Int
+    package var headers: [(String, String)]
+    package var body: ByteBuffer
+    package var refusalCode: RefusalCode?
+    /// The size of a body that is not sent, because the request was `HEAD` or the client already has it.
+    /// Those that `source` makes count as well.
+    package var bytesLeftOut: Int
+    /// Makes the rest of the body while the client reads.
+    package var source: (any AnswerSource)?
+
+    package init(status: Int, headers: [(String, String)], body: ByteBuffer, bytesLeftOut: Int = 0) {
+        self.status = status
+        self.headers = headers
+        self.body = body
+        self.bytesLeftOut = bytesLeftOut
+    }
+
+    /// Pages of any origin may ask: what they may see depends on a token that they must add themselves, never on
+    /// a cookie that a browser adds for them.
+    package static let anyOrigin = ("access-control-allow-origin", "*")
+
+    package static func json(_ status: Int, _ body: [UInt8]) -> HTTPAnswer {
+        HTTPAnswer(status: status, headers: jsonHeaders, body: ByteBuffer(bytes: body))
+    }
+
+    package static func refusal(_ refusal: Refusal) -> HTTPAnswer {
+        var answer = json(refusal.code.status, RestAnswer.error(refusal))
+        answer.refusalCode = refusal.code
+        if let wait = refusal.retryAfterMilliseconds {
+            answer.headers.append(("retry-after", String((wait + 999) / 1_000)))
+        }
+        return answer
+    }
+
+    /// An `invalid_request` error with a more specific HTTP status than 400.
+    package static func invalid(status: Int, _ reason: String) -> HTTPAnswer {
+        var answer = refusal(Refusal(.invalidRequest, reason))
+        answer.status = status
+        return answer
+    }
+
+    /// Turns this into the response to `HEAD`: the same headers, including the length, and no body.
+    package mutating func omitBody() {
+        bytesLeftOut += body.readableBytes
+        body = ByteBuffer()
+        source = nil
+    }
+
+    package static let jsonHeaders = [
+        ("content-type", "application/json"), ("cache-control", "no-store"), anyOrigin,
+    ]
+
+    /// The answer to a browser that asks before it asks (Fetch, 3.2.5).
+    package static let preflight = HTTPAnswer(
+        status: 204,
+        headers: [
+            anyOrigin, ("access-control-allow-methods", "GET, POST, PUT, PATCH, DELETE"),
+            ("access-control-allow-headers", "authorization, content-type, last-event-id"),
+            ("access-control-max-age", "86400"),
+        ],
+        body: ByteBuffer())
+}
+
+/// The body of an answer that is produced while the client reads it.
+package protocol AnswerSource: Sendable {
+    /// The next bytes; `nil` after the last ones.
+    func next() async throws(Refusal) -> ByteBuffer?
+}
+
+extension Response {
+    package static func json(_ status: HTTPResponse.Status = .ok, _ bytes: [UInt8]) -> Response {
+        Response(
+            status: status, headers: [.contentType: "application/json"],
+            body: ResponseBody(byteBuffer: ByteBuffer(bytes: bytes)))
+    }
+}

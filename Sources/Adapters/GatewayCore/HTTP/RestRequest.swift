@@ -1,0 +1,24 @@
+import ClientProtocol
+import Model
+import NIOCore
+import NIOHTTP1
+import NodeConfig
+
+/// One HTTP request, collected.
+package struct RestRequest: Sendable {
+    package let head: HTTPRequestHead
+    package let body: ByteBuffer
+    package let loop: any EventLoop
+    /// Whom limits count it for; `nil` when its address is not known.
+    package let customer: IPAddress?
+
+    package init(head: HTTPRequestHead, body: ByteBuffer, loop: any EventLoop, customer: IPAddress?) {
+        self.head = head
+        self.body = body
+        self.loop = loop
+        self.customer = customer
+    }
+
+    /// The body, which must be one JSON object.
+    package func object() throws(Refusal) -> BodyObject { try BodyObject(Array(body.readableBytesView)) }
+}

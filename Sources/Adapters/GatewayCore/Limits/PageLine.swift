@@ -1,0 +1,40 @@
+import Model
+import NIOConcurrencyHelpers
+import Vocabulary
+
+/// Reads a few pages of history at once for each user; further ones wait in line.
+///
+/// A page can be a megabyte, and takes several times as much on the conversation's leader until it is sent. A hundred
+/// requests at once cost that node 130 MB before this one could count the bytes of a single answer (rule H3).
+package final class PageLine: Sendable {
+    private struct Reader: Sendable {
+        let turnstile = Turnstile(PageLine.pagesMax)
+        var requests = 0
+    }
+
+    static let pagesMax = 8
+    private let readers = NIOLockedValueBox<[UserID: Reader]>([:])
+
+    package init() {}
+
+    /// Users with reads in progress.
+    var count: Int { readers.withLockedValue { $0.count } }
+
+    package func pass<Result: Sendable>(
+        _ user: UserID, _ read: () async throws(Refusal) -> Result
+    ) async throws(Refusal) -> Result {
+        let turnstile = readers.withLockedValue { readers in
+            var reader = readers[user] ?? Reader()
+            reader.requests += 1
+            readers[user] = reader
+            return reader.turnstile
+        }
+        defer {
+            readers.withLockedValue { readers in
+                readers[user]?.requests -= 1
+                if readers[user]?.requests == 0 { readers[user] = nil }
+            }
+        }
+        return try await turnstile.pass(read)
+    }
+}

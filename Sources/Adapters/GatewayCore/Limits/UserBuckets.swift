@@ -1,0 +1,106 @@
+import ClientSession
+import Model
+import Synchronization
+import Vocabulary
+
+/// The rate limits that all connections and requests of one user or device on this node share. Sends, edits, reactions
+/// and changes of groups count as sends; everything else is counted in work (rule H7). Each node counts for itself; a
+/// group's limit is kept by its leader.
+package final class UserBuckets: Sendable {
+    private struct Buckets: Sendable {
+        var sends: TokenBucket
+        var others: TokenBucket
+    }
+
+    private struct Device: Hashable, Sendable {
+        var user: UserID
+        var device: DeviceID
+    }
+
+    private let limits: Limits
+    private let users = Mutex(Generations<UserID, Buckets>(limit: 100_000))
+    private let devices = Mutex(Generations<Device, TokenBucket>(limit: 100_000))
+    /// Devices whose sessions this node has opened.
+    private let met = Mutex(Generations<Device, Bool>(limit: 100_000))
+    /// Users whose session was closed for abuse, and when they may open a new one.
+    private let banned = Mutex(Generations<UserID, Tick>(limit: 10_000))
+    private static let banMilliseconds: UInt64 = 10_000
+    /// The cost of opening a session. It is registered with the leader of the user's partition, and reads what the
+    /// device has missed. A new device is also written to the log, and may replace another one.
+    private static let sessionCost = 5
+    private static let deviceCost = 50
+
+    init(limits: Limits) { self.limits = limits }
+
+    /// Takes a token for a send. Returns the refusal if there is none.
+    ///
+    /// - Parameter device: the device that the request names, unless a connection counts for it already.
+    package func refusalOfSend(_ user: UserID, device: DeviceID? = nil, now: Tick) -> Refusal? {
+        if let device, let refusal = refusalOfSend(of: Device(user: user, device: device), now: now) {
+            return refusal
+        }
+        return take(user, now: now, perSecond: limits.sendRatePerSecond) { [limits] in
+            $0.sends.take(burst: limits.sendBurst, perSecond: limits.sendRatePerSecond, now: now)
+        }
+    }
+
+    private func refusalOfSend(of device: Device, now: Tick) -> Refusal? {
+        let (burst, rate) = (limits.sendBurst, limits.sendRatePerSecond)
+        let retryAfter = devices.withLock { devices in
+            var bucket = devices[device] ?? TokenBucket(burst: burst, now: now)
+            defer { devices[device] = bucket }
+            return bucket.take(burst: burst, perSecond: rate, now: now)
+        }
+        return retryAfter.map { ClientSession.rateLimited(retryAfter: $0, perSecond: rate) }
+    }
+
+    /// Takes tokens for any other request.
+    package func refusalOfRequest(_ user: UserID, cost: Int = 1, now: Tick) -> Refusal? {
+        take(user, now: now, perSecond: limits.frameRatePerSecond) { [limits] in
+            $0.others.take(cost, burst: limits.frameBurst, perSecond: limits.frameRatePerSecond, now: now)
+        }
+    }
+
+    /// Subtracts the cost of a long answer after the fact.
+    package func spend(_ cost: Int, of user: UserID, now: Tick) {
+        guard cost > 0 else { return }
+        _ = take(user, now: now, perSecond: limits.frameRatePerSecond) { buckets in
+            buckets.others.spend(cost)
+            return nil
+        }
+    }
+
+    /// The same for a session: a WebSocket, an event stream or one long poll.
+    package func refusalOfSession(_ user: UserID, device: DeviceID, now: Tick) -> Refusal? {
+        if let end = banned.withLock({ $0[user] }), now < end {
+            return ClientSession.rateLimited(
+                retryAfter: end.since(now), perSecond: limits.frameRatePerSecond)
+        }
+        let device = Device(user: user, device: device)
+        let isMet = met.withLock { $0[device] != nil }
+        let refusal = refusalOfRequest(user, cost: isMet ? Self.sessionCost : Self.deviceCost, now: now)
+        if refusal == nil, !isMet { met.withLock { $0[device] = true } }
+        return refusal
+    }
+
+    /// Call this when a session is closed for abuse. Without a pause, the next session would start with a full
+    /// bucket.
+    package func abused(_ user: UserID, now: Tick) {
+        banned.withLock { $0[user] = now + Self.banMilliseconds }
+    }
+
+    private func take(
+        _ user: UserID, now: Tick, perSecond: Int, _ bucket: (inout Buckets) -> UInt64?
+    ) -> Refusal? {
+        let retryAfter = users.withLock { users in
+            var buckets =
+                users[user]
+                ?? Buckets(
+                    sends: TokenBucket(burst: limits.sendBurst, now: now),
+                    others: TokenBucket(burst: limits.frameBurst, now: now))
+            defer { users[user] = buckets }
+            return bucket(&buckets)
+        }
+        return retryAfter.map { ClientSession.rateLimited(retryAfter: $0, perSecond: perSecond) }
+    }
+}

@@ -1,0 +1,24 @@
+import Vocabulary
+
+/// What the routes of every subject need: the cluster, the callers' tokens and their rate limits. One for each server.
+package final class SharedServices: Sendable {
+    package let limits: Limits
+    package let cluster: any ClusterAccess
+    package let tokens: TokenVerifier
+    package let users: UserDirectory
+    package let devices: DeviceTokens
+    package let buckets: UserBuckets
+    let pages = PageLine()
+    /// For the audit log.
+    package let nodeName: String
+
+    package init(limits: Limits, cluster: any ClusterAccess, tokens: TokenVerifier, nodeName: String) {
+        self.limits = limits
+        self.cluster = cluster
+        self.tokens = tokens
+        self.nodeName = nodeName
+        users = UserDirectory(cluster: cluster)
+        devices = DeviceTokens(cluster: cluster)
+        buckets = UserBuckets(limits: limits)
+    }
+}

@@ -1,0 +1,34 @@
+import Model
+import Vocabulary
+
+/// The user, device or backend that a token belongs to.
+package struct Caller: Hashable, Sendable {
+    package var user: UserID
+    /// The device that the token is bound to.
+    package var device: DeviceID?
+    /// When the token was issued. If it does not say so, a time long ago.
+    package var issued: Timestamp
+    /// A trusted backend.
+    package var isServer: Bool
+    package var expires: Timestamp
+    /// The user signed up here, so the token was issued by this cluster and not by a backend.
+    package var isAccount = false
+    /// The code of the link by which the device was signed in. Only the device's first tokens have it.
+    package var link: LinkCode?
+    /// Whether `device` is an owner device; only accounts that signed up here have any.
+    package var isOwnerDevice = false
+
+    package init(user: UserID, device: DeviceID? = nil, issued: Timestamp, isServer: Bool, expires: Timestamp)
+    {
+        self.user = user
+        self.device = device
+        self.issued = issued
+        self.isServer = isServer
+        self.expires = expires
+    }
+
+    /// A trusted backend can act for any user.
+    package var authority: DeviceAuthority {
+        DeviceAuthority(tokenDevice: isServer ? nil : device, isOwnerDevice: isOwnerDevice)
+    }
+}

@@ -1,0 +1,131 @@
+import Model
+import NIOCore
+import Requests
+import Synchronization
+import Vocabulary
+
+/// Checks whether a token is still valid: signing its device out or suspending its user ends it within a second on every
+/// node. Sockets are closed by a message from the leader of the user's partition. Requests ask that leader;
+/// each node reuses the answer for half a second.
+package final class DeviceTokens: Sendable {
+    private struct Key: Hashable, Sendable {
+        var user: UserID
+        var device: DeviceID?
+        var issued: Timestamp
+        var isAccount: Bool
+
+        init(_ caller: Caller) {
+            user = caller.user
+            device = caller.device
+            issued = caller.issued
+            isAccount = caller.isAccount
+        }
+    }
+
+    private let cluster: any ClusterAccess
+    /// When each token was last known to be valid.
+    private let known = Mutex(Generations<Key, Tick>(limit: 65_536))
+    private static let freshMilliseconds: UInt64 = 500
+    /// If the leader does not answer, earlier answers are used for this long. A partition without a leader cannot
+    /// revoke anything, and should not stop requests to other partitions.
+    private static let staleMilliseconds: UInt64 = 30_000
+    private static let patience = TimeAmount.milliseconds(400)
+
+    init(cluster: any ClusterAccess) { self.cluster = cluster }
+
+    /// Calls `completion` once, on `loop`. A refusal means that the token is no longer valid.
+    package func check(
+        _ caller: Caller, on loop: any EventLoop, completion: @escaping @Sendable (Refusal?) -> Void
+    ) {
+        guard let question = caller.question(at: cluster.featureLevel) else { return completion(nil) }
+        let key = Key(caller)
+        let now = GatewayClock.tick
+        let asked = known.withLock { $0[key] }
+        if let asked, now.since(asked) < Self.freshMilliseconds { return completion(nil) }
+        let isStaleEnough = asked.map { now.since($0) < Self.staleMilliseconds } ?? false
+        let once = Once(completion)
+        if isStaleEnough { loop.scheduleTask(in: Self.patience) { once(nil) } }
+        cluster.perform(question, on: loop) { [self] result in
+            switch result {
+            case .account:
+                known.withLock { $0[key] = now }
+                if asked == nil, let link = caller.link {
+                    cluster.perform(.link(.used(link)), on: loop) { _ in }
+                }
+                once(nil)
+            case .refused(let refusal) where refusal.code.isPassing && isStaleEnough: once(nil)
+            case .refused(let refusal) where refusal.code == .notFound && caller.device == nil:
+                claim(caller, on: loop) { once($0) }
+            case .refused(let refusal):
+                if !refusal.code.isPassing { known.withLock { $0[key] = nil } }
+                once(refusal)
+            default: once(.unexpectedResult)
+            }
+        }
+    }
+
+    /// Lets a suspended user's socket fail with 403. Waits only briefly, because the leader checks again when the session
+    /// opens.
+    package func checkSuspension(
+        of user: UserID, on loop: any EventLoop, completion: @escaping @Sendable (Refusal?) -> Void
+    ) {
+        let once = Once(completion)
+        let timeout = loop.scheduleTask(in: Self.patience) { once(nil) }
+        check(Caller(actingFor: user), on: loop) { refusal in
+            timeout.cancel()
+            once(refusal?.code == .suspended ? refusal : nil)
+        }
+    }
+
+    /// Creates the user of an operator's token if it does not exist yet.
+    private func claim(
+        _ caller: Caller, on loop: any EventLoop, completion: @escaping @Sendable (Refusal?) -> Void
+    ) {
+        cluster.perform(.account(caller.user, .claim), on: loop) { result in
+            if case .refused(let refusal) = result { return completion(refusal) }
+            completion(nil)
+        }
+    }
+
+    /// Call this when the device is signed out here.
+    package func forget(_ caller: Caller) { known.withLock { $0[Key(caller)] = nil } }
+
+    /// Lets only the first of several completions through.
+    private final class Once: Sendable {
+        private let completion: Mutex<(@Sendable (Refusal?) -> Void)?>
+
+        init(_ completion: @escaping @Sendable (Refusal?) -> Void) { self.completion = Mutex(completion) }
+
+        func callAsFunction(_ refusal: Refusal?) {
+            let taken = completion.withLock { completion in
+                defer { completion = nil }
+                return completion
+            }
+            taken?(refusal)
+        }
+    }
+}
+
+extension Caller {
+    /// The question for the leader of the user's partition; `nil` if the token can only expire.
+    fileprivate func question(at featureLevel: UInt32) -> Operation? {
+        if isAccount { return .account(user, .signedIn(device)) }
+        if let device { return .account(user, .deviceToken(device, issued: issued)) }
+        return Feature.release3.isEnabled(at: featureLevel) ? .standing(of: user) : nil
+    }
+
+    /// Stands for a user whom a backend acts for.
+    package init(actingFor user: UserID) {
+        self.init(user: user, device: nil, issued: .zero, isServer: false, expires: .zero)
+    }
+}
+
+extension RefusalCode {
+    /// The refusal is not about the token: the leader could not be asked at the moment.
+    fileprivate var isPassing: Bool {
+        switch self {
+        case .unavailable, .unknown, .overloaded, .draining: true
+        default: false
+        }
+    }
+}

@@ -1,0 +1,105 @@
+import Model
+import Sealing
+import Synchronization
+import Vocabulary
+
+/// Verifies the three kinds of tokens: a backend's (HS256), an identity provider's (JWKS) and those of Martlet's own
+/// accounts. Valid tokens are cached until they expire, so that many reconnects at once cost little.
+package final class TokenVerifier: Sendable {
+    private struct Verified: Sendable {
+        var caller: Caller
+        /// For a provider's token: the version of the key set that verified it.
+        var keysVersion: UInt64?
+    }
+
+    private let secrets: [[UInt8]]
+    private let rules: ClaimRules
+    private let provider: ProviderKeys?
+    private let accountKey: @Sendable () -> [UInt8]?
+    private let known = Mutex(Generations<String, Verified>(limit: 32_768))
+
+    /// - Parameters:
+    ///   - secrets: the HS256 keys; a token may be signed with any of them.
+    ///   - accountKey: the key that signs the tokens of users who signed up here.
+    package init(
+        secrets: [[UInt8]], rules: ClaimRules = ClaimRules(), provider: ProviderKeys? = nil,
+        accountKey: @escaping @Sendable () -> [UInt8]? = { nil }
+    ) {
+        self.secrets = secrets
+        self.rules = rules
+        self.provider = provider
+        self.accountKey = accountKey
+    }
+
+    package static func refusal(_ message: String) -> Refusal { Refusal(.unauthenticated, message) }
+
+    /// The caller of a token that was verified before, unless it has expired or the provider's keys have changed.
+    package func remembered(_ token: String) -> Caller? {
+        guard let verified = known.withLock({ $0[token] }), verified.caller.expires > GatewayClock.wall,
+            verified.keysVersion == nil || verified.keysVersion == provider?.version
+        else { return nil }
+        return verified.caller
+    }
+
+    /// - Throws: `unauthenticated`, naming the claim or check that failed; `unavailable` if the provider's keys have
+    ///   not been fetched yet.
+    package func verify(_ token: String) async throws(Refusal) -> Caller {
+        if let caller = remembered(token) { return caller }
+        let verified: Verified
+        if AccountTokens.isAccess(token) {
+            verified = Verified(caller: try accountCaller(token))
+        } else {
+            verified = try await verify(signed: try SignedToken(token))
+        }
+        known.withLock { $0[token] = verified }
+        return verified.caller
+    }
+
+    private func verify(signed token: SignedToken) async throws(Refusal) -> Verified {
+        if secrets.contains(where: { HMACSHA256.isValid(token.signature, for: token.signedBytes, key: $0) }) {
+            return Verified(
+                caller: try rules.caller(try token.claims(), from: .backend, now: GatewayClock.wall))
+        }
+        let algorithm = try token.algorithm()
+        if algorithm == "HS256" {
+            throw Self.refusal(
+                secrets.isEmpty
+                    ? "the token's 'alg' is HS256, but auth.hs256_secret_file is not set"
+                    : "the token's signature does not match the secret in auth.hs256_secret_file")
+        }
+        guard ProviderKey.algorithmNames.contains(algorithm) else {
+            let names = ProviderKey.algorithmNames.joined(separator: ", ")
+            throw Self.refusal("the token's 'alg' is not supported; use HS256, \(names)")
+        }
+        guard let provider else {
+            throw Self.refusal(
+                "the token's 'alg' is \(algorithm), but neither auth.jwks_url nor auth.jwks_file is set")
+        }
+        guard try token.header.value("crit") == nil else {
+            throw Self.refusal("the token's 'crit' header requires an extension that is not supported")
+        }
+        let version = try await provider.verify(
+            token, algorithm: algorithm, keyID: try token.header.string("kid"))
+        let caller = try rules.caller(try token.claims(), from: .provider, now: GatewayClock.wall)
+        return Verified(caller: caller, keysVersion: version)
+    }
+
+    private func accountCaller(_ token: String) throws(Refusal) -> Caller {
+        guard let access = accountKey().flatMap({ AccountTokens(key: $0).access(token) }) else {
+            throw Self.refusal(
+                "the token's signature does not match this cluster's account key; sign in again")
+        }
+        guard access.expires > GatewayClock.wall else {
+            throw Self.refusal("the token has expired; get a new one with the refresh token")
+        }
+        var caller = Caller(
+            user: access.user, device: access.device, issued: access.issued, isServer: false,
+            expires: access.expires)
+        // All devices of a user who signed up are owner devices: the first one, and those that were added with a
+        // password or a link.
+        caller.isOwnerDevice = true
+        caller.isAccount = true
+        caller.link = LinkCode(access.link)
+        return caller
+    }
+}

@@ -1,0 +1,199 @@
+import Accounts
+import Codec
+import GatewayCore
+import Model
+import Requests
+import Vocabulary
+
+/// What an import changes. Each step can be repeated, so the next run completes one that was interrupted.
+struct ImportPlan: Sendable {
+    struct Person: Sendable {
+        /// The raw value is the word in the response.
+        enum State: String, Sendable {
+            case new
+            /// Has not signed in yet.
+            case waiting
+            /// Has not signed in, and gets a new link because the last one is over.
+            case renewed
+            case active, suspended
+        }
+
+        var row: ImportRow
+        var user: UserID
+        var state: State
+        /// `nil` if there is no link to show.
+        var link: (secret: WelcomeLink, expires: Timestamp)?
+        /// A sync has suspended the person, who is listed again.
+        var returns = false
+        /// What earlier imports have stored, and what this one stores.
+        var listing: ImportListing?
+        var nextListing: ImportListing?
+        var record: ImportRecord?
+        var nextRecord: ImportRecord?
+        /// The index entries that must lead to this account.
+        var aliases: [UserID] = []
+        /// The groups of the row.
+        var listed: [ImportListing.Group] = []
+        var lacksUsername = false
+        var problem: String?
+
+        var getsLink: Bool { state == .new || state == .renewed }
+    }
+
+    struct Group: Sendable {
+        var id: ConversationID
+        var name: String
+        /// The first line that needs the group.
+        var line: Int
+        var isNew: Bool
+        /// No row names it: it adds every new person.
+        var isOptional = false
+        var isEncrypted = false
+        /// A sync has removed all members.
+        var isEmpty = false
+        /// Of an existing group. Any member can create a group of any name.
+        var creator: UserID?
+        /// Those to add. The first one owns a new group.
+        var members: [UserID] = []
+        /// Those whom a sync has taken out, and who are listed again.
+        var returning: [UserID] = []
+    }
+
+    static let membersPerRequest = 2_000
+
+    var people: [Person]
+    var groups: [Group]
+    /// `nil` unless this is a sync.
+    var departures: ImportDepartures?
+
+    func carryOut(_ cluster: RestCluster, usernames: Usernames, audit: AuditEntry, _ progress: ImportProgress)
+        async throws
+    {
+        do {
+            try await progress.map("saving accounts", people) {
+                try await Self.save($0, cluster, usernames, audit)
+            }
+            try await progress.map("filling groups", groups) { try await Self.fill($0, cluster, audit) }
+            try await departures?.carryOut(cluster, audit: audit, progress)
+            // Last, so that the next run still knows which groups an interrupted one has to follow.
+            try await progress.map("saving memberships", people) { person in
+                guard let next = person.nextListing, next != person.listing else { return }
+                // These entries tell a sync who has been imported.
+                let entry =
+                    person.listing == nil && !person.getsLink
+                    ? audit.step("user.import", person.user.text, "existing account") : nil
+                try await cluster.perform(.provision(.setListing(person.user, next), audit: entry))
+            }
+        } catch var refusal as Refusal {
+            refusal.message = "the import was interrupted; run it again to complete it: " + refusal.message
+            throw refusal
+        }
+    }
+
+    private static func save(
+        _ person: Person, _ cluster: RestCluster, _ usernames: Usernames, _ audit: AuditEntry
+    ) async throws {
+        // First, so that the next run finds the account.
+        for alias in person.aliases {
+            let claim = AliasClaim(user: person.user, at: GatewayClock.wall)
+            var current = try await cluster.request(.swap(alias, from: nil, to: claim))
+            if current?.user != person.user {
+                current = try await cluster.request(.swap(alias, from: current, to: claim))
+            }
+            guard current?.user == person.user else {
+                throw Refusal(.unavailable, "another import is running")
+            }
+        }
+        if person.returns {
+            let entry = audit.step("user.unsuspend", person.user.text, "listed in the import again")
+            try await cluster.perform(.admin(.write(.unsuspend(person.user), entry)))
+        }
+        if person.getsLink, let link = person.link {
+            let change = ProvisionChange.createPerson(
+                person.user, ProfileChange(name: person.row.name).indexed,
+                WelcomeOffer(digest: link.secret.digest, expires: link.expires))
+            let entry = audit.step(
+                "user.import", person.user.text, person.state == .renewed ? Provisioner.renewalDetail : "")
+            try await cluster.perform(.provision(change, audit: entry))
+        }
+        if let record = person.nextRecord, record != person.record {
+            try await cluster.perform(.provision(.setImportRecord(person.user, record), audit: nil))
+        }
+        if person.lacksUsername { try await usernames.set(person.row.username, for: person.user) }
+        // If the run stops after a removal, a corrected file must still bring the person back.
+        if var listing = person.listing, let next = person.nextListing {
+            let leaving = next.dropped.filter { !listing.dropped.contains($0) }
+            if leaving.isEmpty { return }
+            listing.dropped += leaving
+            try await cluster.perform(.provision(.setListing(person.user, listing), audit: nil))
+        }
+    }
+
+    private static func fill(_ group: Group, _ cluster: RestCluster, _ audit: AuditEntry) async throws {
+        var members = group.members
+        if group.isNew, !members.isEmpty {
+            let owner = members.removeFirst()
+            let change = ProvisionChange.createGroup(group.id, name: group.name, owner: owner)
+            let entry = audit.step("group.create", group.id.description, owner.text)
+            try await cluster.perform(.provision(change, audit: entry))
+        }
+        var returning = group.returning
+        if group.isEmpty {
+            // The first one becomes the owner.
+            let all = returning + members
+            let owner = await Succession(cluster: cluster).fittest(
+                in: all.filter { $0 == group.creator } + all)
+            (returning, members) = (all.filter { $0 == owner } + all.filter { $0 != owner }, [])
+        }
+        let additions =
+            members.batches(of: membersPerRequest).map { ($0, false) }
+            + returning.batches(of: membersPerRequest).map { ($0, true) }
+        for (users, readmits) in additions {
+            let change = ProvisionChange.addMembers(
+                group.id, users, readmits: readmits, membersMax: cluster.services.limits.groupMembersMax)
+            let entry = audit.step("group.add_members", group.id.description, "\(users.count) by import")
+            try await cluster.perform(.provision(change, audit: entry))
+        }
+    }
+
+    /// A dry run shows no links, and no IDs of what does not exist yet.
+    func json(base: String, isDryRun: Bool) -> [UInt8] {
+        var json = JSONWriter()
+        json.beginObject()
+        json.field("dry_run", isDryRun)
+        json.key("people")
+        json.beginArray()
+        for person in people {
+            json.beginObject()
+            json.field("line", person.row.line)
+            json.field("name", person.row.name)
+            if let username = person.row.username { json.field("username", username.text) }
+            if let email = person.row.email { json.field("email", email) }
+            if !isDryRun || person.state != .new { json.field("user_id", person.user) }
+            json.field("status", person.state.rawValue)
+            if person.returns { json.field("unsuspended", true) }
+            if !isDryRun, let link = person.link {
+                json.field("url", link.secret.url(base: base))
+                json.field("expires_at", link.expires)
+            }
+            json.endObject()
+        }
+        json.endArray()
+        json.key("groups")
+        json.beginArray()
+        for group in groups {
+            json.beginObject()
+            if !isDryRun || !group.isNew { json.field("group_id", group.id) }
+            json.field("name", group.name)
+            json.field("new", group.isNew)
+            if let creator = group.creator { json.field("created_by", creator) }
+            json.field("added", group.members.count + group.returning.count)
+            json.field("encrypted", group.isEncrypted)
+            json.endObject()
+        }
+        json.endArray()
+        departures?.write(into: &json)
+        json.endObject()
+        return json.bytes
+    }
+}

@@ -1,0 +1,29 @@
+import Accounts
+import Model
+import Vocabulary
+
+/// People's names before their first rename. It reads the audit log once, when a name is first needed.
+actor OriginalNames {
+    private let list: Provisioner.Lister
+    private var reading: Task<[String: String], any Error>?
+
+    init(list: @escaping Provisioner.Lister) { self.list = list }
+
+    func name(of user: UserID) async throws -> String? {
+        let task = reading ?? Task { [list] in Self.names(in: try await list(.audit, "user.rename") ?? []) }
+        reading = task
+        return try await task.value[user.text]
+    }
+
+    /// The newest entry comes first. `AuditEntry.change` has written the details.
+    private static func names(in items: [ListItem]) -> [String: String] {
+        let quoted = #/"((?:[^"]|"")*)" to /#
+        var names: [String: String] = [:]
+        for case .audit(let entry) in items where entry.action == "user.rename" {
+            names[entry.target] = entry.detail.prefixMatch(of: quoted).map {
+                String($0.1).replacing("\"\"", with: "\"")
+            }
+        }
+        return names
+    }
+}

@@ -1,0 +1,18 @@
+import Codec
+import Requests
+
+extension RestAnswer {
+    /// The only way from a `Partial` to a response, so that none lacks its mark.
+    ///
+    /// - Parameter statesWhole: writes `"partial": false` too.
+    static func object<Value>(
+        _ result: Partial<Value>, statesWhole: Bool = false, _ fields: (inout JSONWriter, Value) -> Void
+    ) -> [UInt8] {
+        object { json in
+            switch result {
+            case .whole(let value), .part(let value): fields(&json, value)
+            }
+            if result.isPartial || statesWhole { json.field("partial", result.isPartial) }
+        }
+    }
+}
