@@ -6,18 +6,19 @@
 # Clang checks system headers lazily, so a stale COPY.pch either fails a build or silently supplies old declarations.
 # It is therefore never reused, and a build during which a system header changed fails, to be repeated by with_repairs.
 with_header() {
-    # The flags must match those that SwiftPM compiles C++ with.
-    local clang=("$1" -O2 -fblocks -fPIC -std=c++17 -x c++-header) header=$2 copy=$3
+    # The flags must match those that SwiftPM compiles C++ with. The command sees these variables too.
+    local clang=("$1" -O2 -fblocks -fPIC -std=c++17 -x c++-header) header=$2 header_copy=$3
     shift 3
     # Writing the copy makes SwiftPM compile all C++ again. Writing COPY.pch does not.
-    if ! cmp -s "$header" "$copy" || { [ -f "$copy.sums" ] && ! sha256sum --check --status "$copy.sums"; }; then
-        cp "$header" "$copy" || return
+    if ! cmp -s "$header" "$header_copy" ||
+        { [ -f "$header_copy.sums" ] && ! sha256sum --check --status "$header_copy.sums"; }; then
+        cp "$header" "$header_copy" || return
     fi
     # The next command reports any error.
-    "${clang[@]}" -E -H "$copy" 2>&1 >/dev/null | sed -n 's/^\.\+ //p' | sort -u |
-        xargs -rd '\n' sha256sum >"$copy.sums.new" && mv "$copy.sums.new" "$copy.sums"
-    "${clang[@]}" -fpch-instantiate-templates "$copy" -o "$copy.pch" && "$@" || return
-    sha256sum --check --status "$copy.sums" && return
+    "${clang[@]}" -E -H "$header_copy" 2>&1 >/dev/null | sed -n 's/^\.\+ //p' | sort -u |
+        xargs -rd '\n' sha256sum >"$header_copy.sums.new" && mv "$header_copy.sums.new" "$header_copy.sums"
+    "${clang[@]}" -fpch-instantiate-templates "$header_copy" -o "$header_copy.pch" && "$@" || return
+    sha256sum --check --status "$header_copy.sums" && return
     echo "error: a system header has been modified since the build began"
     return 1
 }
