@@ -14,9 +14,9 @@ extension ClusterRequest {
         .init(.admin(.read(.user(user)))) { if case .admin(.user(let detail)) = $0 { detail } else { nil } }
     }
 
-    package static func detail(of group: ConversationID, after: UserID?, limit: Int) -> ClusterRequest<
-        GroupDetail
-    > {
+    package static func detail(of group: ConversationID, after: UserID?, limit: Int)
+        -> ClusterRequest<GroupDetail>
+    {
         .init(.admin(.read(.group(group, after: after, limit: limit)))) {
             if case .admin(.group(let detail)) = $0 { detail } else { nil }
         }
@@ -40,9 +40,9 @@ extension ClusterRequest {
         }
     }
 
-    package static func groupStatus(_ group: ConversationID, candidates: [UserID] = []) -> ClusterRequest<
-        GroupStatus
-    > {
+    package static func groupStatus(_ group: ConversationID, candidates: [UserID] = [])
+        -> ClusterRequest<GroupStatus>
+    {
         .init(.provision(.group(group, candidates: candidates))) {
             if case .admin(.provision(.group(let status))) = $0 { status } else { nil }
         }

@@ -47,9 +47,9 @@ extension ClusterRequest {
     }
 
     /// - Parameter person: `nil` for a backend, which has no limit.
-    package static func fetchKeys(of user: UserID, _ id: KeyFetchID, by person: UserID?) -> ClusterRequest<
-        [DeviceKeyBundle]
-    > {
+    package static func fetchKeys(of user: UserID, _ id: KeyFetchID, by person: UserID?)
+        -> ClusterRequest<[DeviceKeyBundle]>
+    {
         .init(.user(user, .write(person.map { .fetchKeys(id, by: $0) } ?? .account(.takeKeys(id))))) {
             if case .account(.keys(let bundles)) = $0 { bundles } else { nil }
         }

@@ -4,9 +4,9 @@ import Vocabulary
 /// Uploaded files.
 extension ClusterRequest {
     /// The file, and up to `limit` of its chunks from number `chunk` on.
-    package static func file(_ id: MediaID, chunk: Int, limit: Int) -> ClusterRequest<
-        (MediaFile, chunks: [MediaChunk])
-    > {
+    package static func file(_ id: MediaID, chunk: Int, limit: Int)
+        -> ClusterRequest<(MediaFile, chunks: [MediaChunk])>
+    {
         .init(.media(.file(id), .read(.find(id, chunk: chunk, limit: limit)))) {
             if case .media(.file(let file, let chunks)) = $0 { (file, chunks) } else { nil }
         }
@@ -45,9 +45,9 @@ extension ClusterRequest {
     }
 
     /// The conversations into which the user has imported a history.
-    package static func imports(of user: UserID, after: MediaID?) -> ClusterRequest<
-        ([ConversationID], next: MediaID?)
-    > {
+    package static func imports(of user: UserID, after: MediaID?)
+        -> ClusterRequest<([ConversationID], next: MediaID?)>
+    {
         .init(.media(.owner(user), .read(.imports(of: user, after: after)))) {
             if case .media(.imports(let ids, let next)) = $0 { (ids, next) } else { nil }
         }

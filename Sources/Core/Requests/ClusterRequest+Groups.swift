@@ -7,9 +7,9 @@ extension ClusterRequest {
         .init(.group(request)) { if case .group(let group) = $0 { group } else { nil } }
     }
 
-    package static func description(of group: ConversationID, for user: UserID) -> ClusterRequest<
-        GroupDescription
-    > {
+    package static func description(of group: ConversationID, for user: UserID)
+        -> ClusterRequest<GroupDescription>
+    {
         .init(.groupQuery(GroupQuery(group: group, actor: user, subject: .description))) {
             if case .groupAnswer(.description(let description)) = $0 { description } else { nil }
         }

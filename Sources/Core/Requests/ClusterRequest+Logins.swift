@@ -28,9 +28,9 @@ extension ClusterRequest {
     }
 
     /// A compare-and-swap. The response is the claim that holds afterwards.
-    package static func swap(_ alias: UserID, from old: AliasClaim?, to new: AliasClaim?) -> ClusterRequest<
-        AliasClaim?
-    > {
+    package static func swap(_ alias: UserID, from old: AliasClaim?, to new: AliasClaim?)
+        -> ClusterRequest<AliasClaim?>
+    {
         .init(.login(alias, .swapAlias(from: old, to: new))) {
             if case .account(.login(.alias(let claim))) = $0 { .some(claim) } else { nil }
         }
@@ -40,35 +40,35 @@ extension ClusterRequest {
         .init(.link(query)) { if case .link(let link) = $0 { link } else { nil } }
     }
 
-    package static func openLink(_ code: LinkCode, secret: UInt128ID, name: String) -> ClusterRequest<
-        LinkState
-    > {
+    package static func openLink(_ code: LinkCode, secret: UInt128ID, name: String)
+        -> ClusterRequest<LinkState>
+    {
         .init(.link(.open(code, secret: secret, name: name))) {
             if case .link(let link) = $0 { link } else { nil }
         }
     }
 
     /// The users whose single sign-on is due for renewal.
-    package static func renewals(in partition: PartitionID, before: Timestamp, limit: Int) -> ClusterRequest<
-        [UserProfile]
-    > {
+    package static func renewals(in partition: PartitionID, before: Timestamp, limit: Int)
+        -> ClusterRequest<[UserProfile]>
+    {
         .init(.batch(partition, .read(.people(.renewals(before: before, limit: limit))))) {
             if case .people(let people) = $0 { people } else { nil }
         }
     }
 
-    package static func takeRenewals(of user: UserID, ageMax: UInt64) -> ClusterRequest<
-        (lease: Timestamp, tokens: [[UInt8]])
-    > {
+    package static func takeRenewals(of user: UserID, ageMax: UInt64)
+        -> ClusterRequest<(lease: Timestamp, tokens: [[UInt8]])>
+    {
         .init(.login(user, .sessions(.takeRenewal(ageMaxMilliseconds: ageMax)))) {
             if case .account(.login(.renewals(let lease, let tokens))) = $0 { (lease, tokens) } else { nil }
         }
     }
 
     /// Before `Feature.release4`, an account has one token.
-    package static func takeRenewal(of user: UserID, ageMax: UInt64) -> ClusterRequest<
-        (lease: UInt64, token: [UInt8]?)
-    > {
+    package static func takeRenewal(of user: UserID, ageMax: UInt64)
+        -> ClusterRequest<(lease: UInt64, token: [UInt8]?)>
+    {
         .init(.login(user, .takeRenewal(ageMaxMilliseconds: ageMax))) {
             if case .account(.login(.renewal(let lease, let token))) = $0 { (lease, token) } else { nil }
         }

@@ -49,9 +49,9 @@ extension ClusterRequest {
     }
 
     /// The settings that all members share; `nil` unless the user is a member.
-    package static func settings(of id: ConversationID, for user: UserID) -> ClusterRequest<
-        ConversationSettings?
-    > {
+    package static func settings(of id: ConversationID, for user: UserID)
+        -> ClusterRequest<ConversationSettings?>
+    {
         ClusterRequest<ConversationSettings>(.conversation(id, .read(.settings(by: user)))) {
             if case .conversationSettings(let settings) = $0 { settings } else { nil }
         }.absent(on: .notMember, .notFound, .gone)

@@ -28,9 +28,9 @@ extension ClusterRequest {
         }
     }
 
-    package static func changePrivacy(of user: UserID, _ change: PrivacyChange) -> ClusterRequest<
-        UserSettings
-    > {
+    package static func changePrivacy(of user: UserID, _ change: PrivacyChange)
+        -> ClusterRequest<UserSettings>
+    {
         .init(.privacy(user, change)) {
             if case .privacy(.settings(let settings)) = $0 { settings } else { nil }
         }
@@ -75,9 +75,9 @@ extension ClusterRequest {
         }
     }
 
-    package static func devices(of user: UserID) -> ClusterRequest<
-        ([DeviceState], signedOut: [SignedOutDevice])
-    > {
+    package static func devices(of user: UserID)
+        -> ClusterRequest<([DeviceState], signedOut: [SignedOutDevice])>
+    {
         .init(.account(user, .devices)) {
             switch $0 {
             case .account(.devices(let devices)): (devices, [])

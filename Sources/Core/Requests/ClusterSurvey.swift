@@ -17,9 +17,9 @@ package struct ClusterSurvey<Value: Sendable>: Sendable {
     }
 
     /// The most recently active ones first.
-    package static func conversations(of user: UserID) -> ClusterSurvey<
-        (ids: [ConversationID], hasMore: Bool)
-    > {
+    package static func conversations(of user: UserID)
+        -> ClusterSurvey<(ids: [ConversationID], hasMore: Bool)>
+    {
         .init(question: .conversations(of: user)) {
             if case .conversations(let ids, let hasMore)? = $0.findings.first {
                 (ids, hasMore)
@@ -30,9 +30,9 @@ package struct ClusterSurvey<Value: Sendable>: Sendable {
     }
 
     /// Only for the conversations that the user is a member of.
-    package static func details(of ids: [ConversationID], for user: UserID) -> ClusterSurvey<
-        [ConversationID: ConversationDetails]
-    > {
+    package static func details(of ids: [ConversationID], for user: UserID)
+        -> ClusterSurvey<[ConversationID: ConversationDetails]>
+    {
         .init(question: .details(ids, for: user)) { survey in
             var details: [ConversationID: ConversationDetails] = [:]
             for case .details(let found) in survey.findings {
@@ -42,9 +42,9 @@ package struct ClusterSurvey<Value: Sendable>: Sendable {
         }
     }
 
-    package static func messages(_ search: MessageSearch, in ids: [ConversationID]) -> ClusterSurvey<
-        SearchHits
-    > {
+    package static func messages(_ search: MessageSearch, in ids: [ConversationID])
+        -> ClusterSurvey<SearchHits>
+    {
         .init(question: .messages(search, in: ids)) { $0.hits(limit: search.limit) }
     }
 

@@ -11,10 +11,18 @@ extension RestCluster {
         allows(.release3) ? try await completeSurvey(.details(of: [id], for: user))[id] : nil
     }
 
+    /// Empty unless the user is a member.
+    func sharedState(of id: ConversationID, for user: UserID) async throws(Refusal)
+        -> (settings: ConversationSettings?, details: ConversationDetails?)
+    {
+        guard Feature.release2.isEnabled(at: services.cluster.featureMax) else { return (nil, nil) }
+        return try await (request(.settings(of: id, for: user)), details(of: id, for: user))
+    }
+
     /// For a list, which does not wait for a partition without a leader, and does not show blocks.
-    func listedDetails(of ids: [ConversationID], for user: UserID) async -> Partial<
-        [ConversationID: ConversationDetails]
-    > {
+    func listedDetails(of ids: [ConversationID], for user: UserID) async
+        -> Partial<[ConversationID: ConversationDetails]>
+    {
         guard !ids.isEmpty, allows(.release3) else { return .whole([:]) }
         guard let found = try? await survey(.details(of: ids, for: user)) else { return .part([:]) }
         return found.map { details in

@@ -39,22 +39,24 @@ extension RestRoutes {
                 let request = DisappearingRequest(conversation: id, actor: user, milliseconds: disappearing)
                 try await context.cluster.perform(.setDisappearing(request))
             }
-            let row: ClusterRequest<InboxRow> =
-                change.isEmpty ? .row(id, of: user) : .changeRow(id, of: user, change)
-            return try await conversation(id, of: user, row, context.cluster)
+            if change.isEmpty {
+                return try await conversation(id, of: user, .row(id, of: user), context.cluster)
+            }
+            // If the response cannot be made, fail before the row is changed.
+            _ = try await context.cluster.sharedState(of: id, for: user)
+            return try await conversation(id, of: user, .changeRow(id, of: user, change), context.cluster)
         }
     }
 
     /// The row, with what only the conversation's partition knows. Without that partition the request fails, because
-    /// clients take a missing `encrypted` for false. It is read first, so that such a failure leaves the row unchanged.
+    /// clients take a missing `encrypted` for false.
     private func conversation(
-        _ id: ConversationID, of user: UserID, _ row: ClusterRequest<InboxRow>, _ cluster: RestCluster
+        _ id: ConversationID, of user: UserID, _ request: ClusterRequest<InboxRow>, _ cluster: RestCluster
     ) async throws(Refusal) -> Response {
-        let hasSettings = Feature.release2.isEnabled(at: services.cluster.featureMax)
-        let settings = hasSettings ? try await cluster.request(.settings(of: id, for: user)) : nil
-        let details = try await cluster.details(of: id, for: user)
-        let titled = await cluster.titled([try await cluster.request(row)]).map { $0[0] }
-        return Response.json(.ok, RestAnswer.conversation(titled, settings, details))
+        let row = try await cluster.request(request)
+        let shared = try await cluster.sharedState(of: id, for: user)
+        let titled = await cluster.titled([row]).map { $0[0] }
+        return Response.json(.ok, RestAnswer.conversation(titled, shared.settings, shared.details))
     }
 }
 
