@@ -3,6 +3,7 @@ import Vocabulary
 
 @testable import SimulationKit
 
+@Suite(.longSimulation)
 struct GrowthScenarioTests {
     @Test(arguments: LargeMoveScenario.allCases)
     func theMoveEndsAndLosesNothing(scenario: LargeMoveScenario) {

@@ -2,6 +2,7 @@ import Testing
 
 @testable import SimulationKit
 
+@Suite(.longSimulation)
 struct MediaScenarioTests {
     /// `martlet-simulate --scenario media-files` runs more of them.
     @Test(arguments: 1...8) func noFileIsLostAndNoneIsLeft(seed: UInt64) {

@@ -3,6 +3,7 @@
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 
@@ -147,6 +148,40 @@ def test_interrupted_slow_tests_resume_at_their_file_and_keep_their_failures(tmp
     (tmp_path / "again").touch()
     assert run() == (int(is_flaky), ["before", "cut"])
     assert run() == (int(is_flaky), [])
+
+
+def checkout_with(folder, scripts):
+    """A clean checkout with the real tools/test, whose steps run the given scripts. Returns a function to run it."""
+    shutil.copytree(ROOT / "tools" / "testing", folder / "tools" / "testing")
+    shutil.copy(ROOT / "tools" / "test", folder / "tools")
+    write(folder, {name: f"#!/bin/bash\n{script}\n" for name, script in scripts.items()} | {".gitignore": "*"})
+    for name in scripts:
+        (folder / name).chmod(0o755)
+    commit = "git -c user.name=Test -c user.email=test@example.org commit -q --allow-empty -m One"
+    subprocess.run(f"git init -q && {commit}", shell=True, cwd=folder, check=True)
+    command = ["bash", "-c", 'RUNNER=$$ exec tools/test "$@"', "-"]
+    return lambda *arguments: subprocess.run([*command, *arguments], cwd=folder, capture_output=True, text=True)
+
+
+def test_the_summary_lists_the_goals_that_workers_missed_before_an_interruption(tmp_path):
+    interrupted = f"touch again; '{sys.executable}' -m pytest -n 2 test_a.py; kill -TERM $RUNNER"
+    scripts = dict.fromkeys(["tools/install-packages", "tools/build", "tools/package"], "")
+    scripts["Tests/process/run"] = f"if [[ $* = *--progress* && ! -e again ]]; then {interrupted}; fi"
+    run = checkout_with(tmp_path, scripts)
+    test = "from checks import goal\ndef test_speed(): goal(True, 'small'); goal(False, 'fast', 7)"
+    write(tmp_path, {"test_a.py": test})
+    assert run("--all", "slow").returncode == 143
+    resumed = run("--all", "slow")
+    assert resumed.returncode == 0 and "build: passed before the interruption" in resumed.stdout, resumed
+    assert "Missed benchmark goals:\n  test_a.py::test_speed: fast; measured: 7\n\n" in resumed.stdout
+
+
+def test_the_quick_run_installs_nothing(tmp_path):
+    steps = {"tools/check-layers", "tools/test-target", "Tests/web/run"}
+    run = checkout_with(tmp_path, dict.fromkeys(steps | {"tools/install-packages"}, "echo $0 >>ran"))
+    assert run("--quick").returncode == 0
+    assert set((tmp_path / "ran").read_text().split()) == steps
+    assert run("--quick", "--all").returncode == 2
 
 
 def test_each_table_of_figures_has_one_place_in_the_manual():

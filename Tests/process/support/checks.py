@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import os
 import sys
 import time
 import traceback
@@ -32,7 +33,16 @@ def equal(found, expected, what):
 
 def goal(is_met, what, measured=None):
     """Reports a speed goal. A miss does not fail the test, because speed depends on the machine and its load."""
-    say(f"goal {'met' if is_met else 'MISSED'}: {what}" + ("" if is_met or measured is None else f"; measured: {measured!r}"))
+    if is_met:
+        say(f"goal met: {what}")
+        return
+    miss = what if measured is None else f"{what}; measured: {measured!r}"
+    say(f"goal MISSED: {miss}")
+    # For the summary of tools/test. Workers and scripts inherit both variables, and each appends whole lines.
+    if path := os.environ.get("MARTLET_TEST_MISSED_GOALS"):
+        test = os.environ.get("PYTEST_CURRENT_TEST", sys.argv[0]).removesuffix(" (call)")
+        with open(path, "a") as file:
+            file.write(" ".join(f"{test}: {miss}".split()) + "\n")
 
 
 def figures(test, **values):
