@@ -1,7 +1,7 @@
 /// A read-only view of ordered key-value state, as of one moment.
 ///
 /// Keys are compared as unsigned bytes. A key that was never written, or was removed, is absent.
-package protocol StateView {
+package protocol StateView: Sendable {
     /// The value of `key`, or `nil` when it is absent.
     func value(of key: [UInt8]) -> [UInt8]?
 

@@ -182,7 +182,7 @@ struct SearchIndexTests {
             for word in ["firstword", "deletedword", "lastword"] { try rig.say(word) }
             var (pauses, removals) = (0, Set<ConversationID>())
             rig.writer?.request([annBob])
-            try rig.writer?.update(from: LiveSource(rig: rig), messagesMax: 10) {
+            try rig.writer?.update(from: rig, messagesMax: 10) {
                 pauses += 1
                 guard pauses == moment else { return }
                 removals = (try? rig.removals(by: changing(2, by: ann, .deleteForEveryone))) ?? []

@@ -115,20 +115,3 @@ final class SearchRig: IndexSource {
         return found.hits.map(\.message.content)
     }
 }
-
-/// The rig's state as it is at each read, like that of a node that goes on applying entries.
-struct LiveSource: IndexSource, StateView {
-    let rig: SearchRig
-    let partitionCount = 1
-    let isIntact = true
-
-    var replicas: [PartitionID: ReplicaVersion] { rig.replicas }
-
-    func reader(of partition: PartitionID) -> ChatReader<Self>? { ChatReader(self) }
-
-    func value(of key: [UInt8]) -> [UInt8]? { rig.store.value(of: key) }
-
-    func pairs(from lower: [UInt8], to upper: [UInt8], limit: Int, reverse: Bool) -> [StatePair] {
-        rig.store.pairs(from: lower, to: upper, limit: limit, reverse: reverse)
-    }
-}

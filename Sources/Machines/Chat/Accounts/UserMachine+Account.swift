@@ -37,7 +37,7 @@ extension UserMachine {
     }
 
     /// Tells all sessions that the user has a new device or new keys. Older nodes could not decode the event.
-    func devicesChanged(now: Moment) -> [ChatDirective] {
+    package func devicesChanged(now: Moment) -> [ChatDirective] {
         now.allows(.release4) ? tell(.devicesChanged).merged : []
     }
 

@@ -16,7 +16,7 @@ extension UserPartition {
         }
         let machine = users[user]
         return reader.answer(query, of: user, pending: inbox.rows(of: user), at: now.wall) { devices in
-            machine?.read { $0.connected(devices, now: now.wall) } ?? devices
+            machine?.connected(devices, now: now.wall) ?? devices
         }
     }
 
@@ -56,6 +56,6 @@ extension UserPartition {
             reader: reader)
         let answer: [ChatDirective] =
             token.map { [.reply($0, OperationResult(outcome.result) { .account($0) })] } ?? []
-        return told + answer + lazily(users[outcome.user]?.change { $0.applied(outcome, now: now) } ?? [])
+        return told + answer + lazily(users[outcome.user]?.applied(outcome, now: now) ?? [])
     }
 }

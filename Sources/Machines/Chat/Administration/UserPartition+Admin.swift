@@ -82,7 +82,7 @@ extension UserPartition {
             of: user, after: nil, limit: Self.conversationsMax, pending: inbox.rows(of: user))
         let groups = page.rows.filter { $0.kind == .group && $0.isMember }
         return UserDetail(
-            summary: summary, devices: users[user]?.read { $0.connected(devices, now: now.wall) } ?? devices,
+            summary: summary, devices: users[user]?.connected(devices, now: now.wall) ?? devices,
             groups: groups.prefix(Self.groupsMax).map { UserGroup(group: $0.conversation, name: $0.title) },
             hasMoreGroups: page.hasMore || groups.count > Self.groupsMax,
             isSignOnLapsed: reader.view.login(user)?.signOn?.isLapsed)

@@ -3,7 +3,7 @@ import Vocabulary
 
 /// One active conversation on its leader. Proposes sends in the order in which they came, combines receipts, and
 /// gives a repeated send the answer of the first. Everything else is in the log, or is sent again by clients.
-package struct ConversationMachine: Sendable {
+package struct ConversationMachine: ActiveConversation {
     package let conversation: ConversationID
     /// Sends that are being committed.
     private var sends: [SendKey: PendingSend] = [:]
@@ -99,7 +99,7 @@ package struct ConversationMachine: Sendable {
     }
 
     /// Adds a receipt to the next flush. The request is answered when the receipt is committed.
-    package mutating func receipt(
+    package mutating func addReceipt(
         _ token: UInt64, user: UserID, status: ReceiptStatus, upTo seq: Seq, now: Moment
     ) -> [ChatDirective] {
         lastUsed = now.tick

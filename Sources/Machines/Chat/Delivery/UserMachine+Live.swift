@@ -27,8 +27,9 @@ extension UserMachine {
     ///
     /// - Parameter before: returns the user's row before this item, committed or not. Called once for each
     ///   conversation.
-    package mutating func receive(
-        _ item: FanoutItem, _ target: FanoutItem.Target, before: () -> InboxRow?, positions: Positions
+    package mutating func deliver(
+        _ item: FanoutItem, to target: FanoutItem.Target, before: @Sendable () -> InboxRow?,
+        positions: Positions
     ) -> [LivePush] {
         guard sessionCount > 0 else { return [] }
         var known =

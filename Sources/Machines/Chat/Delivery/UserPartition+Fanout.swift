@@ -31,18 +31,7 @@ extension UserPartition {
     private mutating func take<View: StateView>(
         _ item: FanoutItem, _ now: Moment, _ reader: ChatReader<View>, _ live: inout LiveBatch
     ) -> [ChatDirective] {
-        var pushes: [LivePush] = []
-        for target in item.targets {
-            // The closures are hardly ever called, so they must cost nothing to make.
-            pushes +=
-                users[target.user]?.change {
-                    $0.receive(
-                        item, target,
-                        before: { inbox.row(of: target.user, in: item.conversation, over: reader) },
-                        positions: { Self.positions(of: target.user, acks, reader)($0, $1) })
-                } ?? []
-        }
-        live.add(pushes, of: item)
+        live.add(deliver(item, reader), of: item)
         if !item.updates.isEmpty { noteReactions(item, now, reader) }
         inbox.merge(item, now: now.tick, isHeld: inbox.couldHold(item) && !isUrgent(item, reader))
         privacy.met(item, reader)
@@ -52,6 +41,23 @@ extension UserPartition {
             return [.acknowledge(ack)]
         }
         return []
+    }
+
+    private mutating func deliver<View: StateView>(_ item: FanoutItem, _ reader: ChatReader<View>)
+        -> [LivePush]
+    {
+        // These copies must be gone before the inbox changes, or that change would copy all its rows.
+        let (inbox, acks) = (inbox, acks)
+        var pushes: [LivePush] = []
+        for target in item.targets {
+            // The closures are hardly ever called, so they must cost nothing to make.
+            pushes +=
+                users[target.user]?.deliver(
+                    item, to: target,
+                    before: { inbox.row(of: target.user, in: item.conversation, over: reader) },
+                    positions: { Self.positions(of: target.user, acks, reader)($0, $1) }) ?? []
+        }
+        return pushes
     }
 
     /// Whether anything waits for the commit of the item's rows. Lists and unread counts do not: they see waiting rows.
@@ -80,7 +86,7 @@ extension UserPartition {
         item.targets.flatMap { user -> [LivePush] in
             guard let machine = users[user] else { return [] }
             if !Mutant.plants(.typingPastBlock), reader.isBlocked(item.event.user, by: user) { return [] }
-            return machine.read { $0.typing(item.event) }
+            return machine.typing(item.event)
         }.merged
     }
 }

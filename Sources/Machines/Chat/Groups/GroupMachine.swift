@@ -3,7 +3,7 @@ import Vocabulary
 
 /// One active group on its leader. Proposes and answers its changes, and keeps the list of members to send messages
 /// to. Permissions are checked when the log entry is applied.
-package struct GroupMachine: Sendable {
+package struct GroupMachine: ActiveGroup {
     package let group: ConversationID
     private let limits: Limits
     private var roster: GroupRoster?
@@ -81,13 +81,13 @@ package struct GroupMachine: Sendable {
     }
 
     /// A message or a receipt has changed the data of some members.
-    package mutating func update(_ change: ConversationChange) {
+    package mutating func updateRoster(_ change: ConversationChange) {
         if Mutant.plants(.rosterStale) { return }
         roster?.update(change.members, epoch: change.memberEpoch)
         if let receiver = change.receiver { roster?.update([receiver], epoch: change.memberEpoch) }
     }
 
-    /// The members. They are read once; `applied` and `update` then keep them current.
+    /// The members. They are read once; `applied` and `updateRoster` then keep them current.
     package mutating func roster<View: StateView>(
         reader: ChatReader<View>, partitionCount: Int, now: Tick
     ) -> GroupRoster {

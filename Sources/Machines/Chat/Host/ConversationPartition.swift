@@ -14,8 +14,8 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
     private let home: Home
     private let limits: Limits
     private let partitionCount: Int
-    private var conversations: [ConversationID: Home.Conversation] = [:]
-    private var groups: [ConversationID: Home.Group] = [:]
+    private(set) var conversations: [ConversationID: Home.Conversation] = [:]
+    private(set) var groups: [ConversationID: Home.Group] = [:]
     private var withReceipts: Set<ConversationID> = []
     private var lastReceipts: Tick?
     private var fanout: FanoutMachine
@@ -77,18 +77,16 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
     ) -> [ChatDirective] {
         switch request {
         case .send(let request):
-            let limits = limits
             let loop = events.loops.refusal(of: request, in: id, now: now)
             let correction =
                 conversations[id] == nil ? RedateMachine.correction(of: id, now: now, reader: reader) : []
             return correction
-                + withConversation(id, now.tick) {
-                    $0.send(token, request, refusalIfNew: loop, limits: limits, now: now, reader: reader)
-                }
+                + self[conversation: id, now].send(
+                    token, request, refusalIfNew: loop, limits: limits, now: now, reader: reader)
         case .receipt(let request): return receipt(token, request, now: now, reader: reader)
         case .group(let request):
             return RedateMachine.correction(of: id, now: now, reader: reader)
-                + withGroup(id, now.tick) { $0.handle(token, request, now: now, reader: reader) }
+                + self[group: id, now].handle(token, request, now: now, reader: reader)
         case .disappearing(let request):
             // It writes a message, and no message passes a block.
             if let record = reader.conversation(id), record.isBlocked,
@@ -96,7 +94,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
             {
                 return [.reply(token, .refused(.blocked))]
             }
-            return withConversation(id, now.tick) { $0.setDisappearing(token, request, now: now) }
+            return self[conversation: id, now].setDisappearing(token, request, now: now)
         case .typing(let request):
             let typing = typing
             return typing.handle(token, request, reader: reader) { roster(of: id, now, reader) }
@@ -130,8 +128,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
             if let loop = events.loops.refusal(of: request, in: id, now: now) {
                 return [.reply(token, .refused(loop))]
             }
-            let limits = limits
-            return withConversation(id, now.tick) { $0.change(token, request, limits: limits, now: now) }
+            return self[conversation: id, now].changeMessage(token, request, limits: limits, now: now)
         }
     }
 
@@ -146,10 +143,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
     mutating func roster<View: StateView>(
         of group: ConversationID, _ now: Moment, _ reader: ChatReader<View>
     ) -> GroupRoster {
-        let count = partitionCount
-        return withGroup(group, now.tick) {
-            $0.roster(reader: reader, partitionCount: count, now: now.tick)
-        }
+        self[group: group, now].roster(reader: reader, partitionCount: partitionCount, now: now.tick)
     }
 
     private mutating func receipt<View: StateView>(
@@ -165,9 +159,8 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
         }
         withReceipts.insert(place.0)
         events.loops.noteListener(request.user, in: place.0)
-        let directives = withConversation(place.0, now.tick) {
-            $0.receipt(token, user: request.user, status: request.status, upTo: place.1, now: now)
-        }
+        let directives = self[conversation: place.0, now].addReceipt(
+            token, user: request.user, status: request.status, upTo: place.1, now: now)
         // People watch for blue ticks: only those that follow closely wait and are merged.
         let isUrgent =
             request.status == .read && lastReceipts.map { now.tick >= $0 + Self.mergeMilliseconds } ?? true
@@ -188,14 +181,14 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
             let message = outcome.change?.message
             expiry.note(message)
             spread(outcome.change, now, reader)
-            conversations[outcome.conversation]?.change { $0.applied(outcome) }
+            conversations[outcome.conversation]?.applied(outcome)
             return reply(OperationResult(outcome.result))
                 + RedateMachine.correction(after: message, now: now)
         case .receipts(let outcomes):
             for outcome in outcomes { spread(outcome.change, now, reader) }
             return zip(tokens, outcomes).map { .reply($0, OperationResult($1.refusal)) }
         case .group(let outcome):
-            groups[outcome.command.group]?.change { $0.applied(outcome) }
+            groups[outcome.command.group]?.applied(outcome)
             spread(outcome.change, now, reader)
             return reply(OperationResult(outcome.result) { .group($0) })
                 + calls.review(outcome.command.group, now: now, reader: reader)
@@ -203,11 +196,11 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
             spread(
                 now.allows(.release4) ? outcome.change.map(reader.namingAuthors) : outcome.change, now, reader
             )
-            conversations[outcome.conversation]?.change { $0.ended(outcome.request) }
+            conversations[outcome.conversation]?.ended(outcome.request)
             return reply(OperationResult(outcome.result) { .messageChanged($0) })
         case .disappearingSet(let outcome):
             spread(outcome.change, now, reader)
-            conversations[outcome.request.conversation]?.change { $0.ended(outcome.request) }
+            conversations[outcome.request.conversation]?.ended(outcome.request)
             return reply(OperationResult(outcome.refusal))
         case .messagesExpired(let changes):
             expiry.done()
@@ -252,22 +245,19 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
         events.loops.committed(change, turnsMax: limits.botTurnsMax, now: now.tick)
         fanout.takeUpInherited(change.conversation, reader)
         guard change.kind == .group else { return fanout.committed(change, roster: nil) }
-        let count = partitionCount
-        let roster = withGroup(change.conversation, now.tick) { group in
-            group.update(change)
-            return group.roster(reader: reader, partitionCount: count, now: now.tick)
-        }
+        groups[change.conversation]?.updateRoster(change)
+        let roster = roster(of: change.conversation, now, reader)
         fanout.committed(change, roster: roster)
     }
 
     /// A command was not proposed after all; whoever waited for it is answered by the host.
     package mutating func refused(_ command: Command) {
         switch command {
-        case .sendMessage(let send): conversations[send.conversation]?.change { $0.refused(send) }
+        case .sendMessage(let send): conversations[send.conversation]?.refused(send)
         case .changeMessage(let change):
-            conversations[change.conversation]?.change { $0.ended(change.request) }
+            conversations[change.conversation]?.ended(change.request)
         case .setDisappearing(let request, _):
-            conversations[request.conversation]?.change { $0.ended(request) }
+            conversations[request.conversation]?.ended(request)
         case .expireMessages: expiry.done()
         case .retention: retention.done()
         case .webhook, .encryption, .call: break
@@ -292,10 +282,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
     package mutating func members<View: StateView>(
         _ query: MemberQuery, now: Moment, reader: ChatReader<View>
     ) -> MemberSnapshot? {
-        let count = partitionCount
-        return withGroup(query.conversation, now.tick) {
-            $0.roster(reader: reader, partitionCount: count, now: now.tick).snapshot(query)
-        }
+        roster(of: query.conversation, now, reader).snapshot(query)
     }
 
     /// What these users' partitions have not acknowledged may be lost. Returns whether the next tick sends anything again.
@@ -359,7 +346,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
         var marks: [(ReceiptMark, UInt64)] = []
         var directives: [ChatDirective] = []
         for id in withReceipts.sorted() {
-            guard let taken = conversations[id]?.change({ $0.takeReceipts(reader: reader) }) else { continue }
+            guard let taken = conversations[id]?.takeReceipts(reader: reader) else { continue }
             marks += taken.marks
             directives += taken.answers
         }
@@ -374,22 +361,25 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
 
     private mutating func evict(_ now: Tick) {
         let idle = limits.actorIdleMilliseconds
-        conversations = conversations.filter { !$0.value.read { $0.isIdle(now: now, after: idle) } }
-        groups = groups.filter { !$0.value.read { $0.isIdle(now: now, after: idle) } }
+        conversations = conversations.filter { !$0.value.isIdle(now: now, after: idle) }
+        groups = groups.filter { !$0.value.isIdle(now: now, after: idle) }
     }
 
-    private mutating func withConversation<Result: Sendable>(
-        _ id: ConversationID, _ now: Tick, _ body: (inout ConversationMachine) -> Result
-    ) -> Result {
-        let home = home
-        return conversations[id, default: home.house(ConversationMachine(conversation: id, now: now))].change(
-            body)
+    /// A mutating call activates the conversation if necessary.
+    private subscript(conversation id: ConversationID, now: Moment) -> Home.Conversation {
+        get { conversations[id, default: home.makeConversation(id, now: now.tick)] }
+        _modify {
+            let home = home
+            yield &conversations[id, default: home.makeConversation(id, now: now.tick)]
+        }
     }
 
-    private mutating func withGroup<Result: Sendable>(
-        _ id: ConversationID, _ now: Tick, _ body: (inout GroupMachine) -> Result
-    ) -> Result {
-        let (home, limits) = (home, limits)
-        return groups[id, default: home.house(GroupMachine(group: id, limits: limits, now: now))].change(body)
+    /// A mutating call activates the group if necessary.
+    private subscript(group id: ConversationID, now: Moment) -> Home.Group {
+        get { groups[id, default: home.makeGroup(id, limits: limits, now: now.tick)] }
+        _modify {
+            let (home, limits) = (home, limits)
+            yield &groups[id, default: home.makeGroup(id, limits: limits, now: now.tick)]
+        }
     }
 }

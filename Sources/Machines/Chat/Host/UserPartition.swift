@@ -73,7 +73,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
 
     package var userCount: Int { users.count }
     package var pushCount: Int { push.count }
-    package var sessionCount: Int { users.values.reduce(0) { $0 + $1.read { $0.sessionCount } } }
+    package var sessionCount: Int { users.values.reduce(0) { $0 + $1.sessionCount } }
 
     /// Takes a question of one user. It wants a state that is fresh enough (rule Q1).
     package mutating func handle<View: StateView>(
@@ -86,7 +86,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
             result = .conversations(reader.conversations(query, pending: inbox.rows(of: user)))
         case .devices:
             let known = reader.user(user)?.devices.map(\.id) ?? []
-            let connected = users[user]?.read { $0.devices(known: known) }
+            let connected = users[user]?.devices(known: known)
             result = .devices(connected ?? known.map { DeviceLocation(device: $0, node: nil) })
         case .account(let query): result = answer(query, of: user, now, reader)
         case .privacy(let query): result = .privacy(reader.answer(query, of: user))
@@ -102,7 +102,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
         switch request {
         case .ensure: return ensure(token, user, now, reader)
         case .closeSession(let session):
-            let directives = users[user]?.change { $0.close(session, now: now) } ?? []
+            let directives = users[user]?.closeSession(session, now: now) ?? []
             // The device may return without a cursor, and must then not get again what it has acknowledged.
             positionsWrite.hurry(now: now.tick)
             return [.reply(token, .ok)] + lazily(directives)
@@ -179,15 +179,13 @@ package struct UserPartition<Home: MachineHome>: Sendable {
             acks.forget(evicted, of: user)
             let pending = inbox.rows(of: user)
             let positions = positions(of: user, reader)
-            let directives = users[user]?.change {
-                $0.deviceRegistered(
-                    device, evicted: evicted, now: now, reader: reader, pending: pending,
-                    positions: positions)
-            }
+            let directives = users[user]?.deviceRegistered(
+                device, evicted: evicted, now: now, reader: reader, pending: pending,
+                positions: positions)
             return lazily(directives ?? [])
         case .inbox(let rows):
             erasure.rowsWritten()
-            let pushes = rows.flatMap { row in users[row.user]?.read { $0.committed(row) } ?? [] }
+            let pushes = rows.flatMap { row in users[row.user]?.committed(row) ?? [] }
             for row in rows {
                 privacy.owe(row.flagsDue)
                 push.note(
@@ -203,10 +201,10 @@ package struct UserPartition<Home: MachineHome>: Sendable {
                 + (outcome.profile.map { tell($0, reader) } ?? [])
         case .encryption(let outcome):
             if let user = outcome.userWithNewNote {
-                return (users[user]?.read { $0.tell(.keyNote) } ?? []).merged
+                return (users[user]?.tell(.keyNote) ?? []).merged
             }
             guard let user = outcome.userWithNewKeys else { return [] }
-            return users[user]?.read { $0.devicesChanged(now: now) } ?? []
+            return users[user]?.devicesChanged(now: now) ?? []
         case .admin(let result):
             names.ended(tokens)
             return tokens.map { .reply($0, result) }
@@ -228,7 +226,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
             outcome, for: token, pending: outcome.user.map { inbox.rows(of: $0) } ?? [], now: now)
         if outcome.isChange, let user = outcome.user {
             board.changed(user)
-            directives += (users[user]?.read { $0.tell(.privacyChanged) } ?? []).merged
+            directives += (users[user]?.tell(.privacyChanged) ?? []).merged
         }
         return directives
     }
@@ -239,7 +237,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
         switch command {
         case .ensureUsers(let users, _): for user in users { ensuring[user] = nil }
         case .registerDevice(let registration):
-            return users[registration.user]?.change { $0.refused(registration.device) } ?? []
+            return users[registration.user]?.refused(registration.device) ?? []
         case .inboxBatch: inbox.refused()
         case .deviceAcks(let batch): acks.refused(batch)
         case .lastSeen(let marks): for mark in marks { acks.see(mark) }

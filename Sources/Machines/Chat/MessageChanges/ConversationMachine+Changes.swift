@@ -3,7 +3,7 @@ import Vocabulary
 
 extension ConversationMachine {
     /// Takes a request to change a message. When it is applied, it is checked against the time stamped here.
-    package mutating func change(
+    package mutating func changeMessage(
         _ token: UInt64, _ request: MessageChangeRequest, limits: Limits, now: Moment
     ) -> [ChatDirective] {
         lastUsed = now.tick

@@ -5,7 +5,7 @@ extension UserPartition {
     /// Tells the user's own devices about a new profile, and also people who watch the user's presence and may see
     /// it.
     func tell<View: StateView>(_ profile: UserProfile, _ reader: ChatReader<View>) -> [ChatDirective] {
-        let own = users[profile.user]?.read { $0.sessionKeys } ?? []
+        let own = users[profile.user]?.registrations.map(\.session) ?? []
         let all = Set(own).union(board.watchers(of: profile.user, reader: reader)).sorted()
         var directives: [ChatDirective] = []
         for (node, sessions) in Dictionary(grouping: all, by: \.node).sorted(by: { $0.key < $1.key }) {
@@ -17,8 +17,4 @@ extension UserPartition {
         }
         return directives
     }
-}
-
-extension UserMachine {
-    var sessionKeys: [SessionKey] { sessions.map(\.key) }
 }

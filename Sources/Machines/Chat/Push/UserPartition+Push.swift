@@ -16,7 +16,7 @@ extension UserPartition {
             positions: { Self.positions(of: $0, acks, reader) }, isQuiet: isQuietNow)
         return messages
             + reactions.take(
-                now: now, reader: reader, foreground: { users[$0]?.read { $0.foregroundDevices } ?? [] },
+                now: now, reader: reader, foreground: { users[$0]?.foregroundDevices ?? [] },
                 isQuiet: isQuietNow)
     }
 
@@ -29,7 +29,7 @@ extension UserPartition {
                 update.rev > inbox.row(of: author, in: item.conversation, over: reader)?.rev ?? .zero
             else { continue }
             reactions.note(
-                update, foreground: users[author]?.read { $0.foregroundDevices } ?? [], now: now.tick)
+                update, foreground: users[author]?.foregroundDevices ?? [], now: now.tick)
         }
     }
 

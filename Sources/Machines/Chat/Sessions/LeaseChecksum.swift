@@ -19,7 +19,7 @@ enum LeaseChecksum {
 }
 
 /// For each node, the checksum of the sessions or watches that a leader has, and when its lease last confirmed them.
-struct LeasedSets: Sendable {
+package struct LeasedSets: Sendable {
     private var sets: [NodeID: (checksum: UInt64, confirmedAt: Tick)] = [:]
 
     /// Adds or removes a member.

@@ -20,14 +20,7 @@ extension PartitionHost {
     package func registrations(of group: RaftGroupID) -> Registrations {
         var result = Registrations()
         guard let partition = led[group]?.value.machines.users else { return result }
-        for (user, machine) in partition.users {
-            for session in machine.read({ $0.sessions }) {
-                result.sessions.insert(
-                    SessionRefresh(
-                        user: user, device: session.device, session: session.key,
-                        foreground: session.foreground))
-            }
-        }
+        result.sessions = Set(partition.users.values.flatMap { $0.registrations })
         result.watches = Set(partition.board.watches)
         return result
     }

@@ -3,7 +3,7 @@ import Vocabulary
 
 extension UserMachine {
     /// An event that does not change positions, for the live sessions of one device or of all.
-    package func tell(_ event: SessionPush.Event, on device: DeviceID? = nil) -> [LivePush] {
+    package func tell(_ event: SessionPush.Event, on device: DeviceID?) -> [LivePush] {
         sessions.filter { device == nil || $0.device == device }.map { session in
             LivePush(
                 node: session.key.node,

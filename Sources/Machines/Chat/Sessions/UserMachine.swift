@@ -5,7 +5,7 @@ import Vocabulary
 /// what the device has missed, and starts the live stream in the same step, so that nothing falls in between.
 ///
 /// Inbox rows and positions that are not committed yet are passed in as arguments.
-package struct UserMachine: Sendable {
+package struct UserMachine: ActiveUser {
     package let user: UserID
     private let limits: Limits
     private(set) var sessions: [Session] = []
@@ -54,21 +54,27 @@ package struct UserMachine: Sendable {
         }
     }
 
+    package var registrations: [SessionRefresh] {
+        sessions.map {
+            SessionRefresh(user: user, device: $0.device, session: $0.key, foreground: $0.foreground)
+        }
+    }
+
     package var sessionCount: Int { sessions.count }
     /// Whether at least one session is in the foreground.
     package var isOnline: Bool { sessions.contains(where: \.foreground) }
-    var foregroundDevices: Set<DeviceID> { Set(sessions.filter(\.foreground).map(\.device)) }
+    package var foregroundDevices: Set<DeviceID> { Set(sessions.filter(\.foreground).map(\.device)) }
     /// Whether the machine can be discarded.
     package var isIdle: Bool { sessions.isEmpty && opening.isEmpty }
 
     /// Returns a device's position, including changes that are not committed yet.
-    package typealias Positions = (DeviceID, ConversationID) -> ConversationPosition
+    package typealias Positions = @Sendable (DeviceID, ConversationID) -> ConversationPosition
 
     /// Opens a session. A new device is first registered in the log. Otherwise, later acknowledgements of other
     /// devices would count for this one, too.
     ///
     /// - Parameter pending: the user's rows that are not committed yet.
-    package mutating func open<View: StateView>(
+    package mutating func openSession<View: StateView>(
         _ token: UInt64, _ request: OpenSession, now: Moment, reader: ChatReader<View>, pending: [InboxRow],
         positions: Positions
     ) -> [ChatDirective] {
@@ -181,7 +187,7 @@ package struct UserMachine: Sendable {
     }
 
     /// Ends a session, also one that waits for its device to be registered.
-    package mutating func close(_ session: SessionKey, now: Moment) -> [ChatDirective] {
+    package mutating func closeSession(_ session: SessionKey, now: Moment) -> [ChatDirective] {
         let waiting = opening.filter { $0.request.session == session }
         opening.removeAll { $0.request.session == session }
         return waiting.map { .reply($0.token, .refused(Self.hungUp)) } + drop(now) { $0.key == session }
@@ -190,8 +196,9 @@ package struct UserMachine: Sendable {
     private static let hungUp = Refusal(.unavailable, "the session has ended")
 
     /// Keeps a session alive. Returns false if it is not known here.
-    package mutating func refresh(_ refresh: SessionRefresh, now: Moment) -> (isKnown: Bool, [ChatDirective])
-    {
+    package mutating func refreshSession(_ refresh: SessionRefresh, now: Moment) -> (
+        isKnown: Bool, [ChatDirective]
+    ) {
         guard let index = sessions.firstIndex(where: { $0.key == refresh.session }) else {
             return (false, [])
         }
@@ -217,7 +224,7 @@ package struct UserMachine: Sendable {
     private static let shownMilliseconds: UInt64 = 5_000
 
     /// Ends sessions that were not refreshed in time. A lease that has confirmed a session counts as a refresh.
-    mutating func expire(now: Moment, leased: LeasedSets) -> [ChatDirective] {
+    package mutating func expireSessions(now: Moment, leased: LeasedSets) -> [ChatDirective] {
         var directives: [ChatDirective] = []
         for index in sessions.indices {
             let confirmedAt = leased.confirmedAt(sessions[index].key.node)
@@ -230,7 +237,7 @@ package struct UserMachine: Sendable {
     }
 
     /// A node has failed, or pushes to it were lost. Its sessions must register again, with their positions.
-    package mutating func lost(_ node: NodeID, now: Moment) -> [ChatDirective] {
+    package mutating func dropSessions(on node: NodeID, now: Moment) -> [ChatDirective] {
         drop(now) { $0.key.node == node }
     }
 

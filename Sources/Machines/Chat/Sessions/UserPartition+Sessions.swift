@@ -12,9 +12,8 @@ extension UserPartition {
         let positions = positions(of: user, reader)
         let (home, limits) = (home, limits)
         if users[user] == nil { rounds.add(user) }
-        let directives = users[user, default: home.house(UserMachine(user: user, limits: limits))].change {
-            $0.open(token, request, now: now, reader: reader, pending: pending, positions: positions)
-        }
+        let directives = users[user, default: home.makeUser(user, limits: limits)].openSession(
+            token, request, now: now, reader: reader, pending: pending, positions: positions)
         return lazily(directives)
     }
 
@@ -23,7 +22,7 @@ extension UserPartition {
     ) -> [ChatDirective] {
         var unknown: [SessionKey] = []
         for refresh in refreshes {
-            let done = users[refresh.user]?.change { $0.refresh(refresh, now: now) }
+            let done = users[refresh.user]?.refreshSession(refresh, now: now)
             if done?.isKnown != true { unknown.append(refresh.session) }
             _ = lazily(done?.1 ?? [])
         }
@@ -46,7 +45,7 @@ extension UserPartition {
         guard now.allows(.release4) else { return marks.isEmpty ? nil : .lastSeen(marks) }
         var (online, offline) = ([LastSeenMark](), [LastSeenMark]())
         for mark in marks {
-            if users[mark.user]?.read({ $0.isOnline }) == true {
+            if users[mark.user]?.isOnline == true {
                 online.append(mark)
             } else {
                 offline.append(mark)
@@ -61,7 +60,7 @@ extension UserPartition {
         return { user in
             let committed = acks.lastSeen(user) ?? reader.lastSeen(user, under: since)
             var state =
-                users[user]?.read { $0.presence(lastSeen: committed) }
+                users[user]?.presence(lastSeen: committed)
                 ?? PresenceState(user: user, online: false, lastSeen: committed)
             // A leader that had to guess the time may have recorded one in the future (rule H11).
             if now.knowsFuture, state.lastSeen?.isWrong(at: now.wall) == true {
@@ -81,9 +80,9 @@ extension UserPartition {
     mutating func expireSome(_ now: Moment) -> [ChatDirective] {
         var directives: [ChatDirective] = []
         for user in rounds.next() {
-            let ended = users[user]?.change { [leased] in $0.expire(now: now, leased: leased) }
+            let ended = users[user]?.expireSessions(now: now, leased: leased)
             directives += lazily(ended ?? [])
-            guard users[user]?.read({ $0.isIdle }) == true else { continue }
+            guard users[user]?.isIdle == true else { continue }
             users[user] = nil
             rounds.remove(user)
         }
@@ -92,7 +91,7 @@ extension UserPartition {
 
     /// A node has failed, or pushes to it were lost. Its sessions must register again.
     package mutating func lost(_ node: NodeID, now: Moment) {
-        for user in rounds.all { _ = lazily(users[user]?.change { $0.lost(node, now: now) } ?? []) }
+        for user in rounds.all { _ = lazily(users[user]?.dropSessions(on: node, now: now) ?? []) }
         board.lost(node)
     }
 

@@ -4,7 +4,7 @@ import Vocabulary
 
 /// Answers questions from applied chat state. Whether that state is fresh enough (rule Q1) is its caller's
 /// duty.
-package struct ChatReader<View: StateView> {
+package struct ChatReader<View: StateView>: Sendable {
     let view: View
 
     package init(_ view: View) { self.view = view }
@@ -79,5 +79,3 @@ package struct ChatReader<View: StateView> {
         return view.pairs(in: range, limit: limit).compactMap { Tables.conversation(atEndOf: $0.key) }
     }
 }
-
-extension ChatReader: Sendable where View: Sendable {}

@@ -1,0 +1,136 @@
+import Model
+import NIOCore
+import NIOPosix
+import PeerFrames
+import PeerProtocol
+import Storage
+import Vocabulary
+
+@testable import Chat
+@testable import Node
+
+/// Leads a cluster's only partition with real actors, on a real event loop. It has a virtual clock, and a list instead of
+/// Raft.
+final class ActorRig {
+    private struct Log: PartitionLogs {
+        var entries: [(index: LogIndex, commands: [Command])] = []
+        var reads: [UInt64] = []
+        var last = LogIndex.zero
+
+        mutating func append(_ commands: [Command], to group: RaftGroupID) -> Result<LogIndex, NotAppended> {
+            last = last.next
+            entries.append((last, commands))
+            return .success(last)
+        }
+
+        mutating func confirm(_ read: UInt64, of group: RaftGroupID) -> Bool {
+            reads.append(read)
+            return true
+        }
+    }
+
+    static let node = NodeID(high: 0, low: 1)
+
+    private(set) var answers: [UInt64: PeerAnswer] = [:]
+    /// The texts that were pushed to live sessions.
+    private(set) var delivered: [String] = []
+    private let group = RaftGroupID(PartitionID(0))
+    private let store = InMemoryStateStore()
+    private var host: PartitionHost<ActorHome>
+    private var log = Log()
+    private var now = Moment(tick: Tick(10_000), wall: Timestamp(1_000_000))
+    private var lastRequest: UInt64 = 0
+
+    private init(loop: any EventLoop) {
+        host = PartitionHost(node: Self.node, limits: Limits(), push: .off, home: ActorHome(loop: loop))
+        startLeading(term: Term(1))
+    }
+
+    /// Runs the test on the loop, but within its own task, so that failures are attributed to it.
+    static func run(_ test: @Sendable (ActorRig) throws -> Void) async throws {
+        try await Runner().run(test)
+    }
+
+    private actor Runner {
+        let loop = MultiThreadedEventLoopGroup.singleton.next()
+        nonisolated var unownedExecutor: UnownedSerialExecutor { loop.executor.asUnownedSerialExecutor() }
+
+        func run(_ test: @Sendable (ActorRig) throws -> Void) throws { try test(ActorRig(loop: loop)) }
+    }
+
+    var machines: PartitionMachines<ActorHome>? { host.led[group]?.value.machines }
+
+    /// The counts that the admin port reports.
+    var counts: (conversations: Int, groups: Int, users: Int) {
+        host.figures(of: group).map { ($0.conversations, $0.groups, $0.users) } ?? (0, 0, 0)
+    }
+
+    private var state: PartitionState<InMemoryStateView> {
+        PartitionState(now: now, reader: ChatReader(store.view(group: group, generation: 0)))
+    }
+
+    func startLeading(term: Term) { host.startLeading(group, term: term, partitionCount: 1, state) }
+
+    /// Entries that are not committed are lost.
+    func stopLeading() {
+        log.entries = []
+        host.stopLeading(group)
+        exchangeOutput()
+    }
+
+    /// Submits an operation without committing anything. Returns its key in `answers`.
+    func submit(_ operation: Operation) -> UInt64 {
+        lastRequest += 1
+        host.take(
+            operation, group: group, from: Caller(node: Self.node, request: lastRequest),
+            at: StreamPlace(stream: lastRequest, position: 0), logs: &log
+        ) { _ in state }
+        while let read = log.reads.popLast() {
+            host.confirmed(read, isLeader: true, logs: &log) { _ in state }
+        }
+        exchangeOutput()
+        return lastRequest
+    }
+
+    @discardableResult
+    func perform(_ operation: Operation) throws -> PeerAnswer? {
+        let request = submit(operation)
+        try commit()
+        return answers[request]
+    }
+
+    func commit() throws {
+        while !log.entries.isEmpty {
+            let (index, commands) = log.entries.removeFirst()
+            var transaction = StateTransaction(base: state.reader.view)
+            let outcomes = commands.map { (index: index, outcome: ChatMachine().apply($0, in: &transaction)) }
+            try store.write(transaction.changes, group: group, generation: 0, applied: index)
+            host.applied(outcomes, group: group, state, logs: &log)
+            exchangeOutput()
+        }
+    }
+
+    /// Like a shard, this ticks the partition only when it asks for it.
+    func advance(milliseconds: UInt64, isCommitting: Bool = true) throws {
+        for _ in 0..<milliseconds / 50 {
+            now.tick = now.tick + 50
+            now.wall = Timestamp(now.wall.milliseconds + 50)
+            for due in host.takeDue(now: now.tick) { host.tick(due, state, logs: &log) { _, _ in false } }
+            exchangeOutput()
+            if isCommitting { try commit() }
+        }
+    }
+
+    private func exchangeOutput() {
+        while case let output = host.takeOutput(now: now.tick), !output.isEmpty {
+            for (caller, answer) in output.answers { answers[caller.request] = answer }
+            for push in output.pushes.shares.flatMap(\.items) {
+                if case .message(let message, _) = push.event, message.type == .text {
+                    delivered.append(message.content)
+                }
+            }
+            host.receive(output.fanout, logs: &log) { _ in state }
+            host.receive(output.acks.map(\.1))
+        }
+    }
+}
