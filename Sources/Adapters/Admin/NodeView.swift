@@ -88,7 +88,7 @@ package struct NodeView: Codable, Hashable, Sendable {
     package var uptimeMilliseconds: UInt64
     package var connections: Int
     package var sessions: Int
-    /// Active actors by kind: connections, conversations, groups, users, replicas.
+    /// Live actors by kind: connections, conversations, groups and users.
     package var actors: [String: Int]
     /// Per second over the last ten seconds: sent, delivered, committed.
     package var rates: [String: Double]

@@ -80,6 +80,8 @@ package struct NodeMetrics: Sendable {
     package let queueLimits = LabelledCounter()
 
     // The process.
+    /// Live actors, by kind.
+    package let actors = LabelledCounter()
     /// Microseconds of each turn of an event loop: CPU time of all of it, and elapsed time of its tasks.
     package let loopTurnCPU = Histogram.microseconds()
     package let loopTasks = Histogram.microseconds()
@@ -162,6 +164,8 @@ package struct NodeMetrics: Sendable {
     private func writeClients(_ text: inout PrometheusText) {
         text.gauge("connections", "Open client connections.", connections)
         text.gauge("sessions", "Live device sessions.", sessions)
+        text.gauges(
+            "actors", "Live actors: connections, conversations, groups or users.", label: "kind", actors)
         text.counters(
             "connections_refused_total",
             "Client connections closed for a limit: total, address, or slow (no token, body or reading in time).",

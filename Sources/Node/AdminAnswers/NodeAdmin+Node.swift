@@ -78,16 +78,12 @@ extension NodeAdmin {
         }
         let reports = await running.shardReports()
         let statistics = running.log.statistics
-        func total(_ value: (ShardReport) -> Int) -> Int { reports.reduce(0) { $0 + value($1) } }
         let sync = statistics.sync
         return NodeView(
             nodeID: running.node.description, name: name, version: SoftwareVersion.text,
             uptimeMilliseconds: clock.tick().raw, connections: Int(metrics.connections.value),
             sessions: running.ports.sessions.count,
-            actors: [
-                "connections": running.ports.sessions.count, "conversations": total(\.conversations),
-                "groups": total(\.groups), "users": total(\.users),
-            ],
+            actors: actors(running, reports),
             rates: currentRates(),
             latencies: [
                 "send_to_commit": latency(metrics.sendToCommit),
@@ -109,6 +105,14 @@ extension NodeAdmin {
 
     private func backupAgeSeconds(_ running: RunningNode) -> Int? {
         LastBackup(dataDirectory: running.configuration.dataDirectory).ageSeconds(now: clock.timestamp())
+    }
+
+    private func actors(_ running: RunningNode, _ reports: [ShardReport]) -> [String: Int] {
+        func total(_ value: (ShardReport) -> Int) -> Int { reports.reduce(0) { $0 + value($1) } }
+        return [
+            "connections": running.ports.sessions.count, "conversations": total(\.conversations),
+            "groups": total(\.groups), "users": total(\.users),
+        ]
     }
 
     private func queues(_ running: RunningNode, _ reports: [ShardReport]) -> [String: NodeView.Queue] {
@@ -158,6 +162,7 @@ extension NodeAdmin {
         let reports = await running.shardReports()
         let replicas = reports.flatMap(\.replicas)
         let led = replicas.filter { $0.status.role == .leader }
+        metrics.actors.replace(actors(running, reports).mapValues { UInt64($0) })
         metrics.leaders.set(led.count)
         metrics.replicas.set(replicas.count)
         let lag = led.flatMap { replica in

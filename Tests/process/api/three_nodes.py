@@ -9,6 +9,7 @@ then of all nodes at once under load.
 import asyncio
 import ctypes.util
 import os
+import re
 import resource
 import time
 
@@ -190,6 +191,11 @@ async def groups(cluster):
         await active_actors(cluster)
 
 
+async def actor_gauges(cluster, number):
+    text = (await cluster.http(cluster.admin_port(number), "GET", "/metrics")).text
+    return {kind: int(count) for kind, count in re.findall(r'(?m)^martlet_actors\{kind="(\w+)"\} (\d+)$', text)}
+
+
 async def active_actors(cluster):
     """Each kind of actor is at work somewhere: one per connection, active conversation, group and user."""
     totals = dict.fromkeys(("connections", "conversations", "groups", "users"), 0)
@@ -201,6 +207,11 @@ async def active_actors(cluster):
     check(totals["conversations"] >= 2, "each active conversation has its actor", totals)
     check(totals["groups"] >= 1, "each active group has its actor", totals)
     check(totals["users"] >= 4, "each connected user has its actor", totals)
+
+    async def gauges_agree():
+        return all([await actor_gauges(cluster, n) == (await cluster.admin(n, "/node"))["actors"]
+                    for n in cluster.numbers])
+    await poll("the metrics show the same actor counts", 30, gauges_agree)
 
 
 async def refused_upgrade(cluster, token):
@@ -333,7 +344,7 @@ async def everything_dies(cluster):
 
 
 async def idle_actors(cluster):
-    """Nobody is connected: actors of every kind but the replicas go away."""
+    """Nobody is connected: actors of every kind go away."""
     kinds = ("connections", "conversations", "groups", "users")
 
     async def probe():
@@ -346,6 +357,8 @@ async def idle_actors(cluster):
             raise Failed(f"{counts!r}")
         return True
     await poll("actor counts return to zero", 90, probe, every=1)
+    for number in cluster.numbers:
+        equal(await actor_gauges(cluster, number), dict.fromkeys(kinds, 0), "the metrics show no actors either")
     say("ok   actor counts have returned to zero on every node")
 
 
