@@ -227,10 +227,43 @@ struct HandshakeTests {
         }
     }
 
-    @Test func aLengthAboveTheLimitClosesTheSocket() async throws {
+    /// A valid frame whose body has exactly this length.
+    private func frame(ofBytes count: Int) -> PeerFrame {
+        func frame(padding: Int) -> PeerFrame {
+            let rows = PackedRows(plainCount: 0, bytes: [UInt8](repeating: 0, count: padding))
+            return .snapshot(.packed(transfer: 1, group: RaftGroupID(1), number: 0, rows: rows))
+        }
+        var writer = ByteWriter()
+        frame(padding: count).encode(into: &writer)
+        let overhead = writer.count - 4 - count
+        return frame(padding: count - overhead)
+    }
+
+    /// The handshake comes first, because a much lower limit applies until then.
+    @Test func aFrameAtTheLimitArrivesAndALongerOneClosesTheSocket() async throws {
+        let longest = frame(ofBytes: PeerProtocol.frameBytesMax)
         try await LinkRig.run { rig in
             let end = try await rig.listener(1)
             let peer = try await RawPeer.dial(end.address, on: rig.loop)
+            let hello = Hello(
+                cluster: LinkRig.cluster, node: NodeID(high: 0, low: 2), bootEpoch: 1, bootNonce: 1,
+                expected: end.node, challenge: PeerHandshake.freshChallenge())
+            peer.write(.hello(hello))
+            guard case .helloAnswer(let answer) = await peer.next() else {
+                Issue.record("no answer to the hello")
+                return
+            }
+            let proof = PeerHandshake.proof(
+                role: .dialling, key: LinkRig.key, hello: hello, answering: answer.node,
+                cluster: answer.cluster, answerChallenge: answer.challenge)
+            peer.write(.proof(proof))
+            try #require(await peer.next() == .accepted)
+
+            peer.write(longest)
+            // Compared outside the macro, which would print 16 MiB.
+            let hasArrived = await end.reports.next() == .frame(longest, from: hello.node)
+            #expect(hasArrived && peer.channel.isActive)
+
             var writer = ByteWriter()
             writer.u32(UInt32(PeerProtocol.frameBytesMax + 1))
             peer.write(writer.bytes)
