@@ -6,22 +6,25 @@
 /// can be rolled out node by node, and rolled back until then if the number of its data format is that of the release
 /// before. A level is never given to two features of different releases, and a feature whose level every supported
 /// release has is taken out of the table.
+///
+/// The raw value is the level. The number in a name such as `release4` is neither a level nor a version, so name new
+/// cases after what they enable.
 package enum Feature: UInt32, Hashable, Sendable, CaseIterable {
-    /// Everything of the first release.
+    /// Level 1: version 0.1.0.
     case base = 1
-    /// Everything that the second release adds.
+    /// Level 2: the additions of version 0.2.0.
     case release2 = 2
-    /// Heartbeats that speak for groups without naming them.
+    /// Level 3, in version 0.3.0: heartbeats that speak for groups without naming them.
     case quietGroups = 3
-    /// Sends in the log that say how far their leader has looked for an earlier one.
+    /// Level 4, in version 0.3.0: sends in the log that say how far their leader has looked for an earlier one.
     case checkedSends = 4
-    /// Everything that the third release adds.
+    /// Level 5: the earlier additions of version 0.3.0. No numbered version ends at this level.
     case release3 = 5
-    /// Everything that the fourth release adds.
+    /// Level 6: the remaining additions of version 0.3.0.
     case release4 = 6
-    /// Everything that the fifth release adds.
+    /// Level 7: the additions of version 0.4.0.
     case release5 = 7
-    /// Everything that the sixth release adds.
+    /// Level 8: the additions of the version after 0.4.0.
     case release6 = 8
 
     /// The cluster's level from which on it may be used.

@@ -2,8 +2,8 @@ import Vocabulary
 
 /// Decides when a node that should not serve tells a device to connect elsewhere (rule V4).
 ///
-/// The node never closes or refuses the connection, because the device may have nowhere else to go. One that keeps coming
-/// back is told after growing pauses.
+/// The node never closes or refuses the connection, because the device may have nowhere else to go. If a device keeps
+/// reconnecting to this node, the node waits longer before each further redirect.
 package struct ClientRedirects: Sendable {
     package struct Device: Hashable, Sendable {
         var user: UserID
@@ -18,7 +18,7 @@ package struct ClientRedirects: Sendable {
     /// The first pauses are short, because a load balancer may return a device by chance.
     private static let pauses: [UInt64] = [500, 500, 1_000, 2_000, 8_000, 30_000, 60_000]
     private static let forgetMilliseconds: UInt64 = 120_000
-    /// All clients are told within this many rounds, so that their handshakes do not reach the other nodes at once.
+    /// Redirects are spread over this many rounds, so that the clients do not all reconnect at once.
     private static let rounds = 8
 
     private var told: [Device: (count: Int, next: Tick)] = [:]

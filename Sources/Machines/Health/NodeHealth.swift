@@ -136,8 +136,8 @@ package struct NodeHealth: Sendable {
         reports[report.node] = (report, now, reports[report.node]?.since ?? now)
     }
 
-    /// A probation can be interrupted, for lack of room or of a coordinator. If the node is then back in service for more
-    /// than a moment, only a new fault sets it aside again.
+    /// A probation is interrupted if too many nodes would be set aside, or if the cluster has no coordinator. If the node
+    /// is then back in service for more than a moment, only a new fault sets it aside again.
     private static func aged(_ entry: SetAside, by milliseconds: UInt64) -> SetAside {
         entry.healthy(forAnother: milliseconds < validMilliseconds ? milliseconds : UInt64(UInt32.max))
     }

@@ -4,9 +4,11 @@ import Vocabulary
 /// Decides which event of an `EventJob` to send next. The shell sends `next` and reports the response, until `next` is
 /// `nil`.
 ///
-/// Normally the first failure ends the job. A job that `maySkip` goes on after a rejection, because a status does not
-/// say whether the event or the receiver is broken. If the receiver accepts a later event, it works: the rejected events
-/// get a last try, and are skipped if it rejects them again. So an outage loses nothing.
+/// Normally the first failure ends the job. If `maySkip` is set, the job tries the next event after a rejection,
+/// because an HTTP status does not say whether the event or the receiver is broken.
+///
+/// If the receiver accepts a later event, it works: the rejected events get a last try, and are skipped if it rejects
+/// them again. So an outage loses nothing.
 package struct EventAttempt: Sendable {
     private let job: EventJob
     /// Indexes of the events to send.
