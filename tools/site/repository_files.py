@@ -15,7 +15,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 LOGO = "Sources/Web/app/public/logo.svg"
 PICTURES = {".gif", ".jpg", ".png", ".svg", ".webp"}
 # The path in a relative Markdown link, or in an HTML picture.
-LINK = re.compile(r'(?:(?<=\]\()|(?<=src="))[\w./-]+(?=[)#"])')
+LINK = re.compile(r'(?:(?<=\]\()|(?<=src="))[\w./+-]+(?=[)#"])')
 
 
 def name(path: pathlib.Path) -> str:
