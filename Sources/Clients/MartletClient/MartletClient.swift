@@ -76,7 +76,8 @@ public final class MartletClient: Sendable {
             queue: queue, core: core, store: store, status: status, acknowledges: options.acknowledgesDelivery
         )
         let sender = OutboxSender(
-            core: core, api: api, status: status, uploader: Uploader(api: api, store: store))
+            core: core, api: api, status: status, uploader: Uploader(api: api, store: store),
+            checksEveryMessage: options.checksEncryption)
         outbox = Outbox(store: store, sender: sender, updates: queue)
         let stream = EventStream.Producer.makeSequence(
             backPressureStrategy: .init(lowWatermark: EventLimits.low, highWatermark: EventLimits.high),

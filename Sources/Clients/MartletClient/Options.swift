@@ -44,6 +44,9 @@ extension MartletClient {
         public var learnsNodes = true
         /// Whether ``MartletClient/updates`` marks messages as delivered once they are handled.
         public var acknowledgesDelivery = true
+        /// Whether the outbox checks ``MartletClient/isEncrypted(_:)`` before each plaintext message, so that the server
+        /// does not see one that it would refuse. It costs one request per message. Uploads are always checked.
+        public var checksEncryption = false
         /// How long one node may take from the first packet to its `welcome` before the next one is tried.
         package var attemptTimeout: TimeAmount = .seconds(15)
         /// How long `resume` waits for an open connection to respond.

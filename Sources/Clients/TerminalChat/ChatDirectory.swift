@@ -14,8 +14,16 @@ struct ChatDirectory: Sendable {
 
     /// Looks for an ID and then a username. Throws if the cluster does not respond.
     func userID(for text: String) async throws -> String? {
-        if let profile = try await unlessRefused({ try await client.profile(of: text) }) {
-            return profile.userID
+        do {
+            if let profile = try await unlessRefused({ try await client.profile(of: text) }) {
+                return profile.userID
+            }
+        } catch {
+            // An existing conversation proves that it is an ID, even while that user's partition is down.
+            guard client.state == .connected,
+                let row = try? await client.conversation(client.conversationID(with: .user(text)))
+            else { throw error }
+            return row.peerID
         }
         return try await unlessRefused { try await client.profile(username: text) }?.userID
     }
@@ -34,8 +42,12 @@ struct ChatDirectory: Sendable {
         if rows.count == 1 { return Match(rows[0]) }
         var ids = rows.map { $0.peerID ?? $0.conversationID }
         if ids.isEmpty {
-            let users = try await unlessRefused { try await client.searchUsers(text).items } ?? []
-            ids = users.filter { $0.name.lowercased() == name }.map(\.userID)
+            let found = try await unlessRefused { try await client.searchUsers(text) } ?? Page(items: [])
+            // Even one match proves nothing then, because the person who is meant may be missing.
+            if found.isPartial {
+                throw ClientError(.unavailable, "a part of the user directory did not respond")
+            }
+            ids = found.items.filter { $0.name.lowercased() == name }.map(\.userID)
         }
         return switch ids.count {
         case 0: .failure("no user or group is called '\(text)'")

@@ -86,14 +86,18 @@ struct ChatLines {
         }
         do {
             if request.group != true, userIDs[to] == nil {
-                userIDs[to] = try? await ChatDirectory(client: client).userID(for: to)
+                do {
+                    userIDs[to] = try await ChatDirectory(client: client).userID(for: to)
+                } catch {
+                    // Without a connection it is taken for an ID, so that a text can wait in the outbox.
+                    if client.state == .connected || request.file != nil { throw error }
+                }
             }
             let recipient: Recipient = request.group == true ? .group(to) : .user(userIDs[to] ?? to)
             var draft = Draft(content: request.text ?? "", clientMessageID: request.id)
             if let path = request.file {
                 draft = try ChatFiles.draft(path, caption: request.text, id: request.id)
-                let conversation = try? await client.conversation(client.conversationID(with: recipient))
-                if conversation?.isEncrypted == true {
+                if try await client.isEncrypted(recipient) {
                     return .failure("encryption_required", ChatScreen.encryptionRequired, id: request.id)
                 }
                 // Unlike the outbox, this gives up when no node responds, so a script always ends.

@@ -48,6 +48,7 @@ struct ChatScreen {
     var names: [String: String] = [:]
     /// The order of the list.
     var order: [String] = []
+    var isListPartial = false
     var open: String?
     /// Shown in place of the list, until a conversation or the list is opened.
     var found: ChatSearch?
@@ -58,6 +59,7 @@ struct ChatScreen {
 
     static let encryptionRequired =
         "encryption_required: this conversation is end-to-end encrypted; use the web chat"
+    static let lookupDelayed = "the name cannot be looked up right now; retrying"
     private static let entriesMax = 1_000
 
     init(user: String) { self.user = user }
@@ -194,6 +196,7 @@ struct ChatScreen {
     private func title(now: Int64) -> String {
         guard isConnected else { return " connecting ..." }
         guard let open, let talk = talks[open] else {
+            if isListPartial, found == nil { return " \(name(of: user)): the list is incomplete; retrying" }
             return " \(name(of: user)): Tab or /with NAME opens a conversation"
         }
         let others = talks.values.reduce(0) { $0 + $1.unread }

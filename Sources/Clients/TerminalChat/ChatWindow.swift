@@ -13,8 +13,9 @@ struct ChatWindow {
     private enum News: Sendable {
         case typed([UInt8])
         case heard(Event)
-        case listed([Conversation])
+        case listed([Conversation], isPartial: Bool)
         case loaded(String, [Message])
+        case notLoaded(String)
         case named([String: Profile])
         /// What the text after `/with` means.
         case matched(String, ChatDirectory.Match)
@@ -46,7 +47,7 @@ struct ChatWindow {
                 while (try? await Task.sleep(for: .seconds(1))) != nil { sink.yield(.tick) }
             },
             Task { await submitDrafts(sink) },
-            Task { sink.yield(.listed((try? await client.conversations().page().items) ?? [])) },
+            Task { await loadList(sink) },
         ]
         defer { for source in sources { source.cancel() } }
         var screen = ChatScreen(user: user)
@@ -70,7 +71,8 @@ struct ChatWindow {
             case .met(let row):
                 let key = screen.meet(row)
                 if key == screen.open { load(key, &screen, sink) }
-            case .listed(let rows):
+            case .listed(let rows, let isPartial):
+                screen.isListPartial = isPartial
                 for row in rows.reversed() {
                     let key = screen.meet(row)
                     screen.order.removeAll { $0 == key }
@@ -79,6 +81,11 @@ struct ChatWindow {
                 }
                 if let open = screen.open { load(open, &screen, sink) }
             case .loaded(let key, let entries): fill(key, entries, &screen)
+            case .notLoaded(let key):
+                screen.talks[key]?.isLoaded = false
+                if key == screen.open {
+                    screen.notice = "earlier messages could not be loaded; open the chat again"
+                }
             case .sent(let id, let key, let sent):
                 screen.talks[key]?.conversationID = sent.conversationID
                 screen.settle(id, in: key, seq: sent.seq, refusal: nil)
@@ -102,6 +109,17 @@ struct ChatWindow {
 
     private static var now: Int64 { Int64(Date().timeIntervalSince1970 * 1_000) }
 
+    /// Shows what is available, and retries until the list is complete.
+    private func loadList(_ sink: AsyncStream<News>.Continuation) async {
+        var hasRows = false
+        repeat {
+            let page = (try? await client.conversations().page()) ?? Page(items: [], isPartial: true)
+            if !page.isPartial || !hasRows { sink.yield(.listed(page.items, isPartial: page.isPartial)) }
+            guard page.isPartial else { return }
+            hasRows = hasRows || !page.items.isEmpty
+        } while (try? await Task.sleep(for: .seconds(2))) != nil
+    }
+
     private func loadNames(of users: Set<String>, _ sink: AsyncStream<News>.Continuation) {
         // What was typed after `/with` may be no ID, and one invalid ID would fail the whole request.
         let ids = users.filter {
@@ -123,8 +141,17 @@ struct ChatWindow {
         open(text, &screen, sink)
         guard !isKnown else { return }
         Task {
-            // Without a response it is taken for an ID, so that messages can wait in the outbox.
-            sink.yield(.matched(text, (try? await ChatDirectory(client: client).match(text)) ?? .user(text)))
+            // During a partial outage, messages are held until the name is resolved.
+            repeat {
+                if let match = try? await ChatDirectory(client: client).match(text) {
+                    sink.yield(.matched(text, match))
+                    return
+                }
+                sink.yield(.notice(ChatScreen.lookupDelayed))
+                try? await Task.sleep(for: .seconds(2))
+            } while client.state == .connected
+            // Without a connection it is taken for an ID, so that messages can wait in the outbox.
+            sink.yield(.matched(text, .user(text)))
         }
     }
 
@@ -134,6 +161,7 @@ struct ChatWindow {
         _ sink: AsyncStream<News>.Continuation
     ) {
         guard let held = screen.talks[typed]?.held else { return }
+        if screen.notice == ChatScreen.lookupDelayed { screen.notice = "" }
         let wasOpen = screen.open == typed
         screen.talks[typed]?.held = nil
         screen.talks[typed]?.entries.removeAll { $0.seq == nil }
@@ -223,8 +251,14 @@ struct ChatWindow {
         }
         screen.talks[key]?.isLoaded = true
         Task {
-            let page = try? await client.history(of: conversation, pageSize: 100).page()
-            sink.yield(.loaded(key, page?.items.reversed() ?? []))
+            do {
+                let page = try await client.history(of: conversation, pageSize: 100).page()
+                sink.yield(.loaded(key, page.items.reversed()))
+            } catch let error as ClientError where error.refusal?.code == "not_found" {
+                sink.yield(.loaded(key, []))
+            } catch {
+                sink.yield(.notLoaded(key))
+            }
         }
     }
 

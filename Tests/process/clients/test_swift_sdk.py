@@ -345,3 +345,22 @@ async def test_the_terminal_chat_signs_in_and_shows_names(shared_cluster, unique
     wrong, missing = await script(password="wrong"), await script()
     assert wrong.returncode == 1 and "wrong_credentials" in wrong.stderr, wrong
     assert missing.returncode == 2 and "--password-file" in missing.stderr, missing
+
+
+async def test_a_bot_connects_as_the_device_of_its_token(shared_cluster, unique):
+    bot = await operator(shared_cluster, "POST", "/bots", {"name": unique("Bot")})
+    async with driver(lambda: bot["token"]) as device:
+        assert await device.connect(url=address(shared_cluster), provider=True) == bot["user_id"]
+
+
+async def test_a_sign_up_continues_with_another_username(shared_cluster, unique, tmp_path):
+    options = {"url": address(shared_cluster), "name": "Ann"}
+    request_ids = set()
+    async with driver() as device:
+        for taken in unique("first."), unique("second."):
+            body = {"request_id": taken, "name": "Bob", "username": taken}
+            await shared_cluster.rest(1, "POST", "/v1/accounts", body)
+            assert await rejection(device.connect(**options, username=taken, store=str(tmp_path))) == "user_exists"
+            request_ids.add(json.loads(next(tmp_path.glob("sign*.json")).read_text())["requestID"])
+        await device.connect(**options, username=unique("free."), store=str(tmp_path))
+        assert len(request_ids) == 1 and await device.me() == unique("free.")

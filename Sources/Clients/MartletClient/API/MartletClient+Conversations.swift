@@ -21,6 +21,13 @@ extension MartletClient {
         try await api.call(.GET, "/v1/conversations/\(conversationID)").decoded()
     }
 
+    /// Whether the conversation with a user or group is end-to-end encrypted. False if it does not exist yet.
+    ///
+    /// Throws if the cluster cannot tell, so use this before you send or upload plaintext.
+    public func isEncrypted(_ recipient: Recipient) async throws -> Bool {
+        try await api.isEncrypted(conversationID(with: recipient))
+    }
+
     /// The ID of the conversation with a user or group, whether or not it exists yet.
     public func conversationID(with recipient: Recipient) -> String {
         recipient.conversationID(for: userID)

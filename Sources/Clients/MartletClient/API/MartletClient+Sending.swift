@@ -8,15 +8,16 @@ extension MartletClient {
     /// make the call idempotent across restarts of your program; without one a random ID is used. With `files`, the
     /// media IDs of uploads, it is a message of type `file`, and `text` is its metadata as JSON.
     ///
-    /// With ``Options/authentication`` or a ``Options/store``, this is the same as ``send(_:to:)``. Otherwise the message
-    /// bypasses the outbox: the client gives it up at the deadline, and a failure can reorder concurrent sends.
+    /// With ``Options/authentication``, a ``Options/store`` or ``Options/checksEncryption``, this is the same as
+    /// ``send(_:to:)``. Otherwise the message bypasses the outbox: the client gives it up at the deadline, and a failure
+    /// can reorder concurrent sends.
     ///
     /// Throws ``ClientError``: `refused` (nothing was written), `outcomeUnknown`, `closed`, `invalid`.
     @discardableResult
     public func send(
         to recipient: Recipient, text: String, files: [String] = [], clientMessageID: String? = nil
     ) async throws -> Sent {
-        if options.authentication != nil || options.store != nil {
+        if options.authentication != nil || options.store != nil || options.checksEncryption {
             let type = files.isEmpty ? "text" : "file"
             return try await send(
                 Draft(content: text, messageType: type, files: files, clientMessageID: clientMessageID),

@@ -1,7 +1,9 @@
 import Foundation
 
-/// A token, and what it says about itself. The claims of a JWT are read without verification.
+/// A token, and what it says about itself. Its claims are read without verification.
 struct AccessToken: Sendable {
+    private static let accountPrefix = "martlet_a_"
+
     let text: String
     /// The device that the token is bound to.
     private(set) var deviceID: String?
@@ -14,6 +16,14 @@ struct AccessToken: Sendable {
         self.text = text
         self.obtainedAt = obtainedAt
         let parts = text.split(separator: ".")
+        if text.hasPrefix(Self.accountPrefix) {
+            // The token of a built-in account or a bot has one field per line: the user, the device, and others.
+            let payload = Data(anyBase64: parts[0].dropFirst(Self.accountPrefix.count)) ?? Data()
+            let fields = String(decoding: payload, as: UTF8.self).split(
+                separator: "\n", omittingEmptySubsequences: false)
+            if fields.count > 1, !fields[1].isEmpty { deviceID = String(fields[1]) }
+            return
+        }
         guard parts.count == 3, let payload = Data(anyBase64: parts[1]),
             let claims = try? JSONDecoder().decode(JSONFields.self, from: payload).fields
         else { return }

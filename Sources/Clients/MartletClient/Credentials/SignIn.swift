@@ -22,6 +22,12 @@ struct SignIn {
     private struct PendingSignUp: Codable {
         var arguments: [String?]
         var requestID: String
+        /// The account may exist without a username then, and the same request ID completes it with another.
+        var isUsernameTaken: Bool?
+
+        func isContinued(by other: [String?]) -> Bool {
+            isUsernameTaken == true ? arguments.prefix(2) == other.prefix(2) : arguments == other
+        }
     }
 
     let transport: APITransport
@@ -89,16 +95,24 @@ struct SignIn {
         case .signUp(let name, let userID, let username, let password, let invite):
             let arguments = [name, userID] + (username.map { [$0] } ?? [])
             let previous: PendingSignUp? = try await store.value(for: .signUp)
-            let pending =
-                previous.flatMap { $0.arguments == arguments ? $0 : nil }
-                ?? PendingSignUp(arguments: arguments, requestID: randomID())
+            let requestID = previous.flatMap { $0.isContinued(by: arguments) ? $0.requestID : nil }
+            var pending = PendingSignUp(arguments: arguments, requestID: requestID ?? randomID())
             try await store.save(pending, for: .signUp)
-            return try await post(
-                "/v1/accounts",
-                [
-                    "request_id": pending.requestID, "name": name, "user_id": userID, "password": password,
-                    "username": username, "invite": invite, "device_name": deviceName,
-                ])
+            do {
+                return try await post(
+                    "/v1/accounts",
+                    [
+                        "request_id": pending.requestID, "name": name, "user_id": userID,
+                        "password": password,
+                        "username": username, "invite": invite, "device_name": deviceName,
+                    ])
+            } catch let error as ClientError
+                where error.refusal?.code == "user_exists" && error.refusal?.field == "username"
+            {
+                pending.isUsernameTaken = true
+                try await store.save(pending, for: .signUp)
+                throw error
+            }
         case .password(let login, let password):
             return try await post(
                 "/v1/sessions",

@@ -1,3 +1,4 @@
+import NIOCore
 import NIOHTTP1
 
 /// The REST API, called as the signed-in user.
@@ -22,11 +23,24 @@ struct API: Sendable {
         try await call(APIRequest(method, path, json: json))
     }
 
+    /// Reads the encryption state, not the user's row of the conversation. The row can be missing or late, and older
+    /// servers omit its `encrypted` during an outage.
+    func isEncrypted(_ conversationID: String) async throws -> Bool {
+        do {
+            return try await call(.GET, "/v1/conversations/\(conversationID)/encryption").read {
+                try $0["encrypted"]
+            }
+        } catch let error as ClientError where error.refusal?.code == "not_found" {
+            // The server is too old for encryption. A newer one responds even if the conversation does not exist.
+            return false
+        }
+    }
+
     /// A list whose pages hold their items in the field `name`.
     func paged<Item: Decodable>(
         _ name: FieldName, request: @escaping @Sendable (_ cursor: String?) -> APIRequest
     ) -> Paged<Item> {
-        Paged { cursor in
+        Paged(retryTime: .nanoseconds(transport.retryFor.nanoseconds)) { cursor in
             try await call(request(cursor)).read { fields in
                 Page(
                     items: try fields[name], nextCursor: try fields["next_cursor", default: nil],

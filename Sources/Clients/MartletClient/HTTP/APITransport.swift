@@ -8,7 +8,7 @@ final class APITransport: Sendable {
     typealias TokenSource = @Sendable (_ rejected: String?) async throws -> String
 
     let nodes: NodeList
-    private let retryFor: TimeAmount
+    let retryFor: TimeAmount
     private let overloadRetryFor: TimeAmount
     /// How long a node may take to respond before the client looks for another.
     private let patience: Duration

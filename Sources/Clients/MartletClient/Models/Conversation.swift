@@ -37,6 +37,8 @@ public struct Conversation: Codable, Hashable, Identifiable, Sendable {
     /// The user has cleared the messages up to this one.
     public var clearedSeq: UInt64?
     /// Whether the server accepts only MLS messages in it.
+    ///
+    /// For display only, because it can be false during an outage. Use ``MartletClient/isEncrypted(_:)`` before sending.
     public var isEncrypted: Bool
     /// Whether one of the two people has blocked the other. Always false in lists.
     public var isBlocked: Bool

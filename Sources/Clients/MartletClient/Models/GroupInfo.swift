@@ -23,6 +23,8 @@ public struct GroupInfo: Codable, Hashable, Identifiable, Sendable {
     /// Whether the owner deleted it, which makes it read-only.
     public var isDeleted: Bool
     /// Whether the server accepts only MLS messages in it.
+    ///
+    /// For display only, because it can be false during an outage. Use ``MartletClient/isEncrypted(_:)`` before sending.
     public var isEncrypted: Bool
 
     /// The same as ``groupID``.

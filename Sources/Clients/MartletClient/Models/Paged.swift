@@ -6,7 +6,7 @@ public struct Page<Item: Sendable>: Sendable {
     public var nextCursor: String?
     /// For history around a message: fetches the page on the other side, in the opposite order.
     public var previousCursor: String?
-    /// For searches: part of the cluster did not respond, so results may be missing.
+    /// Part of the cluster did not respond. Search results, or details of conversations, may be missing.
     public var isPartial: Bool
     /// For history: the conversation's latest sequence number.
     public var newestSeq: UInt64?
@@ -31,6 +31,9 @@ public struct Page<Item: Sendable>: Sendable {
 ///
 ///     for try await message in client.history(of: conversation) { ... }
 ///     let first = try await client.conversations().page()
+///
+/// The iteration and ``collect(limit:)`` retry a partial page for ``MartletClient/Options/requestRetryTime``, and then
+/// throw `unavailable`. To accept partial results, use ``pages`` or ``page(after:)`` and check ``Page/isPartial``.
 public struct Paged<Item: Sendable>: AsyncSequence, Sendable {
     /// The same list as a sequence of pages.
     public struct Pages: AsyncSequence, Sendable {
@@ -41,11 +44,13 @@ public struct Paged<Item: Sendable>: AsyncSequence, Sendable {
             fileprivate let list: Paged
             fileprivate var cursor: String?
             fileprivate var isAtEnd = false
+            fileprivate var acceptsPartial = true
 
             /// Returns the next page, or `nil` after the last.
             public mutating func next() async throws -> Page<Item>? {
                 if isAtEnd { return nil }
-                let page = try await list.page(after: cursor)
+                let page =
+                    try await acceptsPartial ? list.page(after: cursor) : list.completePage(after: cursor)
                 (cursor, isAtEnd) = (page.nextCursor, page.nextCursor == nil)
                 return page
             }
@@ -71,9 +76,15 @@ public struct Paged<Item: Sendable>: AsyncSequence, Sendable {
     }
 
     private let fetch: @Sendable (String?) async throws -> Page<Item>
+    private let retryTime: Duration
 
     /// Creates a list from a function that fetches the page at a cursor, or the first page for `nil`.
     public init(fetch: @escaping @Sendable (_ cursor: String?) async throws -> Page<Item>) {
+        self.init(retryTime: .zero, fetch: fetch)
+    }
+
+    init(retryTime: Duration, fetch: @escaping @Sendable (_ cursor: String?) async throws -> Page<Item>) {
+        self.retryTime = retryTime
         self.fetch = fetch
     }
 
@@ -92,5 +103,24 @@ public struct Paged<Item: Sendable>: AsyncSequence, Sendable {
     }
 
     /// Starts at the first item.
-    public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(pages: pages.makeAsyncIterator()) }
+    public func makeAsyncIterator() -> AsyncIterator {
+        AsyncIterator(pages: Pages.AsyncIterator(list: self, acceptsPartial: false))
+    }
+
+    private func completePage(after cursor: String?) async throws -> Page<Item> {
+        let deadline = ContinuousClock.now + retryTime
+        var pause = Duration.milliseconds(Int.random(in: 100...200))
+        while true {
+            let page = try await fetch(cursor)
+            guard page.isPartial else { return page }
+            guard ContinuousClock.now + pause < deadline else {
+                throw ClientError(
+                    .unavailable,
+                    "the server could read only part of the list; retry later, or use `pages` to accept partial results"
+                )
+            }
+            try await Task.sleep(for: pause)
+            pause = Swift.min(pause * 2, .seconds(4))
+        }
+    }
 }

@@ -163,8 +163,9 @@ actor Outbox {
             do {
                 try await uploadFiles(of: id)
                 try await sender.waitForConnection()
-                try Task.checkCancellation()
                 guard let record = entries[id]?.record else { return }
+                if sender.checksEveryMessage { try await sender.checkPlaintext(record) }
+                try Task.checkCancellation()
                 entries[id]?.wasAttempted = true
                 return await settle(id, .success(try await sender.send(record)))
             } catch let error as ClientError where error.isRejection {
@@ -179,12 +180,11 @@ actor Outbox {
     /// Stores each media ID before the message is sent, so that a repetition names the same files.
     private func uploadFiles(of id: String) async throws {
         guard let uploads = entries[id]?.record.draft.uploads, !uploads.isEmpty else { return }
-        try await sender.waitForConnection()
-        if let record = entries[id]?.record { try await sender.checkUploads(of: record) }
         let total = Double(max(uploads.reduce(0) { $0 + $1.size }, 1))
         var done = 0.0
         for file in uploads {
             try await sender.waitForConnection()
+            if let record = entries[id]?.record { try await sender.checkPlaintext(record) }
             let media = try await sender.uploader.upload(file, resumeID: "outbox \(id)") { [done] part in
                 await self.show(progress: (done + part * Double(file.size)) / total, of: id)
             }

@@ -11,18 +11,20 @@ struct OutboxSender: Sendable {
     let api: API
     let status: ClientStatus
     let uploader: Uploader
+    /// Whether messages need `checkPlaintext` too, and not only uploads.
+    let checksEveryMessage: Bool
 
     func waitForConnection() async throws {
         if status.state == .connected { return }
         guard await status.observe().contains(.connected) else { throw CancellationError() }
     }
 
-    /// The cluster would reject the message, but only after it has received the plaintext files.
-    func checkUploads(of record: OutboxRecord) async throws {
+    /// Throws unless the conversation is known to accept the record. The cluster would reject plaintext for an encrypted
+    /// conversation too, but only after it has received it.
+    func checkPlaintext(_ record: OutboxRecord) async throws {
         guard record.draft.messageType != "encrypted" else { return }
         let id = record.recipient.conversationID(for: record.senderID)
-        let conversation: Conversation? = try? await api.call(.GET, "/v1/conversations/\(id)").decoded()
-        if conversation?.isEncrypted == true { throw ClientError.encryptionRequired }
+        if try await api.isEncrypted(id) { throw ClientError.encryptionRequired }
     }
 
     func send(_ record: OutboxRecord) async throws -> Sent {
