@@ -89,6 +89,10 @@ export const facts = (entries) =>
 export const problem = (error) =>
   el("p", { className: "error", role: "alert" }, error instanceof Error ? error.message : String(error));
 
+/** For a response that is marked `partial`. */
+export const partialWarning = () =>
+  problem("Part of the cluster is not responding, so some names or settings are missing. Reload later.");
+
 /** @param {Blob} file @param {string} name */
 export function download(file, name) {
   const href = URL.createObjectURL(file);

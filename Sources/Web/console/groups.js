@@ -2,7 +2,19 @@
 
 import { get, path, request } from "./api.js";
 import { confirmButton } from "./dialogs.js";
-import { actions, el, facts, filledTable, groupLink, isolated, note, personLink, section, tag } from "./dom.js";
+import {
+  actions,
+  el,
+  facts,
+  filledTable,
+  groupLink,
+  isolated,
+  note,
+  partialWarning,
+  personLink,
+  section,
+  tag,
+} from "./dom.js";
 import { date } from "./format.js";
 import {
   addPeopleButton,
@@ -73,6 +85,7 @@ export async function groupPage(id) {
       "section",
       {},
       el("h2", { className: "name" }, isolated(group.name), status(group)),
+      group.partial && partialWarning(),
       group.description && el("p", { className: "text", dir: "auto" }, group.description),
       facts([
         ["ID", group.group_id],

@@ -2,7 +2,7 @@
 /** @import { Child } from "./dom.js" */
 
 import { get } from "./api.js";
-import { button, el, nodes, problem, table } from "./dom.js";
+import { button, el, nodes, partialWarning, problem, table } from "./dom.js";
 import { limitedField, QUERY_LIMIT } from "./field.js";
 
 const TYPING_PAUSE_MS = 150;
@@ -32,12 +32,15 @@ const searches = new Map();
  */
 export async function pagedList({ path, field, ifEmpty, search, view, sort = "", isByName, first }) {
   const footer = el("div", { className: "footer" });
+  const warning = el("div", { className: "partial" });
   let latest = 0;
 
   /** @param {string} cursor */
-  function fetchPage(cursor) {
+  async function fetchPage(cursor) {
     const limit = String(isByName && !cursor ? SORTED_MAX : PAGE);
-    return get(`${path}?${new URLSearchParams({ query: searches.get(path) ?? "", sort, cursor, limit })}`);
+    const page = await get(`${path}?${new URLSearchParams({ query: searches.get(path) ?? "", sort, cursor, limit })}`);
+    if (page.partial || !cursor) warning.replaceChildren(...nodes([page.partial && partialWarning()]));
+    return page;
   }
 
   /** @param {Json} page */
@@ -93,7 +96,7 @@ export async function pagedList({ path, field, ifEmpty, search, view, sort = "",
     timer = setTimeout(() => load(""), TYPING_PAUSE_MS);
   };
   showFirst(first ?? await fetchPage(""));
-  return el("div", { className: "list" }, input, tooLong, view.element, footer);
+  return el("div", { className: "list" }, input, tooLong, warning, view.element, footer);
 }
 
 /** Shows a list's items as rows. @param {string[]} columns @param {(item: Json) => Child[]} cells */

@@ -4,7 +4,7 @@
 
 import { get, path, request } from "./api.js";
 import { confirmButton } from "./dialogs.js";
-import { download, el, isolated, note, problem } from "./dom.js";
+import { download, el, isolated, note, partialWarning, problem } from "./dom.js";
 
 /** @param {Json} user */
 export const exportButton = (user) =>
@@ -81,10 +81,11 @@ export function eraseButton(user) {
     async content() {
       heirs.clear();
       imports = undefined;
-      const { groups, has_more_groups } = await get(path`/users/${user.user_id}/owned-groups`);
+      const { groups, has_more_groups, partial } = await get(path`/users/${user.user_id}/owned-groups`);
       const importsQuestion = await questionAboutImports().catch(problem);
       return [
         ...await Promise.all(groups.map(question)),
+        partial && partialWarning(),
         has_more_groups && note("This person has too many conversations to find every group that they own."),
         importsQuestion,
       ];

@@ -99,6 +99,7 @@ const ROW = object({ conversation_id, title: text, last_seq: count, last_message
   encrypted: flag,
   disappearing_ms: count,
   pins: names,
+  partial: flag,
 });
 
 const PAGE_FIELDS = object({}, {

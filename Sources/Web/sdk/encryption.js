@@ -225,7 +225,7 @@ export class Encryption {
 
   /** @param {Target} target @param {boolean} mayStart A first message may turn encryption on. @returns {Promise<Mode>} */
   async mode(target, mayStart = true) {
-    const { id } = target, { self, encrypted, request } = this.#parts;
+    const { id } = target, { self, encrypted } = this.#parts;
     if (!encrypted.has(id)) await this.#opening;
     if (encrypted.has(id) || this.#plain.has(id)) return encrypted.has(id) ? "encrypt" : "plain";
     const activation = this.#engine?.activation, engine = this.#engineState;
@@ -235,14 +235,38 @@ export class Encryption {
     const isAllowed = !!recalled?.isAllowed || isChosen && await encrypted.isAllowed(self.user_id, id);
     let { needsConsent, startsNew } = this.#policy(target);
     startsNew &&= mayStart;
-    // An engine that cannot be loaded must not stop the chats that were plain all along.
-    if (startsNew && !needsConsent && engine === "failing" && this.#problem.is_broken) {
-      startsNew = (await request("GET", `/v1/conversations/${segment(id)}/encryption`)).new !== false;
+    if (engine === "failing") {
+      const { is_broken } = this.#problem, view = await this.#readState(id);
+      // An engine that cannot be loaded must not stop the chats that were plain all along.
+      if (!needsConsent && is_broken) startsNew &&= view.new !== false;
     }
     const canStart = !!await activation?.canStart(target, { needsConsent, startsNew: startsNew && !isAllowed });
     const mode = modeOf({ needsConsent, startsNew, isAllowed, canStart, engine, isEncrypted: encrypted.has(id) });
     if (mode !== "ask" || !recalled || recalled.isComplete) return mode;
     throw failure("unavailable", "the account's consent could not be looked up; retry");
+  }
+
+  /** Learns without the engine whether a conversation is encrypted. Throws if the server cannot tell. @param {string} id */
+  async #readState(id) {
+    const view = await this.#parts.request("GET", `/v1/conversations/${segment(id)}/encryption`)
+      // Only a server that is too old for encryption responds with `not_found`.
+      .catch((error) =>
+        ["not_found", "not_member"].includes(error.code) ? { encrypted: false } : Promise.reject(error)
+      );
+    if (typeof view?.encrypted !== "boolean") throw failure("unavailable", "the server's response was invalid");
+    if (view.encrypted) this.#parts.encrypted.remember(id);
+    return view;
+  }
+
+  /**
+   * Like `engineForSend`. A client without MLS asks too, because the server stores a file before it refuses its message.
+   * @param {Target} target
+   * @param {boolean} [isRequired]
+   */
+  async engineForUpload(target, isRequired) {
+    await this.#opening;
+    if (!this.#engine && !this.isEncrypted(target.id)) await this.#readState(target.id);
+    return this.engineForSend(target, isRequired);
   }
 
   /**
@@ -296,7 +320,7 @@ export class Encryption {
     if (this.isEncrypted(target.id)) return false;
     const facts = { ...this.#policy(target), isEncrypted: false, isAllowed: false, canStart: false };
     return this.#plain.has(target.id) ||
-      !this.#opening && !this.#engine && modeOf({ ...facts, engine: this.#engineState }) === "plain";
+      !this.#opening && this.#engineState === "missing" && modeOf({ ...facts, engine: "missing" }) === "plain";
   }
 
   /** @param {string} id */
@@ -343,7 +367,8 @@ export class Encryption {
    */
   async change(message, encrypted, plain, hasContent = true) {
     const { places, request } = this.#parts, message_id = messageID(message), { needsConsent } = await this.policy();
-    if (!this.#engine && this.#parts.encrypted.isEmpty && !needsConsent) return plain();
+    const skipsCheck = hasContent ? this.#engineState === "missing" : !this.#engine;
+    if (skipsCheck && this.#parts.encrypted.isEmpty && !needsConsent) return plain();
     // The server is asked only about a message that this device has not seen encrypted.
     const known = /** @type {Json} */ (message).conversation_id ??
       await (await this.engineIfUsed())?.reading.conversationOf(message_id);

@@ -11,7 +11,7 @@ export function filesAPI(parts) {
   return {
     async upload(file, { to, require_encryption, ...options } = {}) {
       const engine = to
-        ? await encryption.engineForSend(await places.resolve(to), require_encryption)
+        ? await encryption.engineForUpload(await places.resolve(to), require_encryption)
         : require_encryption && await encryption.engine(true);
       if (engine) return engine.files.upload(file, options);
       const uploaded = await uploader.upload(file, options);

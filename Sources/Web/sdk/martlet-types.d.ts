@@ -517,6 +517,8 @@ export type Page<T> = T[] & {
   has_more?: boolean;
   newest_seq?: number;
   gone_up_to_seq?: number;
+  /** Part of the cluster did not respond, so conversations may be missing `encrypted`, `avatar` or the name in `title`. */
+  partial?: boolean;
 };
 
 export interface FileStream {

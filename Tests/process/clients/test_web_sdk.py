@@ -82,7 +82,8 @@ async def test_send_settles_if_the_server_names_no_frame(reaction):
             await socket.send(json.dumps({"type": "error", "code": "invalid_request", "message": "unreadable"}))
 
     stub_http = """(globalThis.fetch = async (url) => url.endsWith('/v1/messages')
-      ? Response.json({ error: { code: 'invalid_request', message: 'no' } }, { status: 400 }) : Response.json({}), 0)"""
+      ? Response.json({ error: { code: 'invalid_request', message: 'no' } }, { status: 400 })
+      : Response.json({ encrypted: false }), 0)"""
     async with serve(session, "127.0.0.1", 0) as server, Program() as program:
         await program.run(stub_http)
         await program.connect(url=f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}", token="opaque")

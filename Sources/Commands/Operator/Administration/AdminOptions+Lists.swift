@@ -81,6 +81,10 @@ extension AdminOptions {
             let text = try await send(.GET, path + "?" + parameters.joined(separator: "&"))
             if json { return print(text) }
             let page = try decode(Page<Item>.self, from: text)
+            if try decode(Completeness.self, from: text).partial == true {
+                StandardStream.error.write(
+                    "warning: a partition did not respond, so some names or settings are missing\n")
+            }
             items += page.items
             cursor = page.cursor
         } while cursor != nil && paging.limit == nil
@@ -96,6 +100,10 @@ extension AdminOptions {
         let text = try await send(method, path, fields)
         print(json ? text : done.printable)
     }
+}
+
+private struct Completeness: Decodable {
+    var partial: Bool?
 }
 
 /// Milliseconds since 1970, as the admin port reports them.

@@ -18,13 +18,14 @@ export const findWords = (text, query) => rules?.findWords(text, query) ?? [];
  * and checks the other words here.
  * @param {import("../../sdk/martlet-types.d.ts").Chat} chat
  * @param {string} query
- * @returns {Promise<import("../../sdk/martlet-types.d.ts").Person[]>} The server's best matches come first.
+ * @returns {Promise<{ people: import("../../sdk/martlet-types.d.ts").Person[], isPartial: boolean }>} Best matches first.
  */
 export async function findPeople(chat, query) {
   const [longest, ...others] = query.split(/\s+/).sort((a, b) => b.length - a.length);
   const [byPhrase, byWord] = await Promise.all([
     chat.people(query, { limit: 30 }),
-    others.length ? chat.people(longest, { limit: 100 }) : [],
+    others.length ? chat.people(longest, { limit: 100 }) : undefined,
   ]);
-  return [...new Set([...byPhrase, ...byWord.filter(({ name }) => matchesName(name, query))])];
+  const people = [...new Set([...byPhrase, ...byWord?.filter(({ name }) => matchesName(name, query)) ?? []])];
+  return { people, isPartial: !!(byPhrase.partial || byWord?.partial) };
 }

@@ -14,6 +14,7 @@ export const initialState = (me) => ({
     connection: "connecting",
     isCutOff: false,
     isListed: false,
+    isListPartial: false,
     limits: {},
     encryptsByDefault: false,
     hasPreviews: false,

@@ -37,6 +37,8 @@ export type Account = Readonly<{
   isCutOff: boolean;
   /** The whole list of conversations has been fetched. */
   isListed: boolean;
+  /** The last attempt to load the list failed, or some rows came without their details. */
+  isListPartial: boolean;
   limits: Readonly<Record<string, number>>;
   /** The server does so, or once did. */
   encryptsByDefault: boolean;

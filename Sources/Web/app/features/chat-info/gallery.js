@@ -81,8 +81,7 @@ export function Gallery({ session, talk, onShow, onClose }) {
         `
       )}
       ${!pages.isDone && html`<p class="empty late">${t("Loading…")}</p>`}
-      ${pages.isDone && !messages.length && !pages.hasFailed && !pages.cursor &&
-        html`<p class="empty">${t("Nothing here yet")}</p>`}
+      ${pages.isEmpty && html`<p class="empty">${t("Nothing here yet")}</p>`}
       <${PagesEnd} pages=${pages} />
     <//>
     ${viewed &&

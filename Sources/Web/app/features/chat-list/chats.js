@@ -57,7 +57,7 @@ export function Chats({ session, isArchive, onOpen, onHit, onPanel, onClose, ser
     else if (people.length) show(chatWith(session, people[0].user_id));
     else if (hits.isDone && hits.messages.length) onHit(hits.messages[0], text.trim());
   };
-  const isNothing = part && !talks.length && !people.length && found.isDone && hits.isDone && !hits.messages.length && !hits.hasFailed;
+  const isNothing = part && !talks.length && !people.length && found.isComplete && hits.isEmpty;
   useEffect(() => watchPresence(session, [conversations.get(openID)?.peer_id, ...shown.map((talk) => talk.peer_id)].filter(Boolean)));
   return html`
     <section class="side" onKeyDown=${walk}>
@@ -75,6 +75,7 @@ export function Chats({ session, isArchive, onOpen, onHit, onPanel, onClose, ser
         <${IconButton} icon="settings" label=${t("Settings")} onClick=${() => onPanel("settings")} />
       </header>
       ${session.account.isCutOff && html`<p class="cut-off" role="status">${t("Offline")}</p>`}
+      ${session.account.isListPartial && !session.account.isCutOff && html`<p class="cut-off" role="status">${t("Some chats couldn't be loaded fully. Retrying…")}</p>`}
       ${part && !openID && isNarrow() && html`<${Layer} onBack=${() => setText("")} />`}
       <${LostPhoneOffer} session=${session} />
       <${AccountNotices} session=${session} server=${server} />
@@ -97,6 +98,7 @@ export function Chats({ session, isArchive, onOpen, onHit, onPanel, onClose, ser
         </ul>
         ${shownPeople.length < people.length && html`
           <div class="pages-end"><button type="button" class="button quiet" onClick=${() => setExpanded(true)}>${t("Show more")}</button></div>`}
+        ${found.notice}
         ${part && html`<${Hits} session=${session} hits=${hits} query=${text.trim()} onPick=${onHit} />`}
         ${archived > 0 && html`<button type="button" class="archive" onClick=${() => onPanel("archive")}>${t("Archived")} <span>${formatNumber(archived)}</span></button>`}
         ${isNothing && html`<p class="empty">${t("No results")}</p>`}

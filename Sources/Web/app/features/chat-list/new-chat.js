@@ -24,7 +24,7 @@ export function NewChat({ session, server, onOpen, onPanel, onClose }) {
   const [text, setText] = useState("");
   const [isScanning, setScanning] = useState(false);
   const [isInviting, setInviting] = useState(false);
-  const { people, isDone, hasMore } = usePeople(session, text, server?.directory);
+  const { people, isComplete, notice, hasMore } = usePeople(session, text, server?.directory);
   // A backend's user has no account here, and cannot invite anybody.
   const [hasAccount] = useAnswer(() => session.chat.account.login().then(Boolean, ({ code }) => code !== "forbidden"));
   const pick = (/** @type {Person} */ person) => onOpen(chatWith(session, person.user_id));
@@ -61,8 +61,9 @@ export function NewChat({ session, server, onOpen, onPanel, onClose }) {
             html`<${PersonRow} key=${person.user_id} person=${person} among=${people} onPick=${pick} />`
           )}
         </ul>
-        ${(!people.length || hasMore) &&
-          html`<p class="empty">${text.trim() && isDone ? t("No results") : t("Search by name or username")}</p>`}
+        ${notice}
+        ${!notice && (!people.length || hasMore) &&
+          html`<p class="empty">${text.trim() && isComplete ? t("No results") : t("Search by name or username")}</p>`}
       </div>
       ${isInviting &&
         html`<${OnDemand} load=${loadInvite} view="InviteFriend" session=${session} onClose=${() =>

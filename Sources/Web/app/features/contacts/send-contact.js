@@ -42,7 +42,7 @@ const ActionRow = ({ label, icon, onClick }) =>
 function People({ session, onSend, children }) {
   const [text, setText] = useState("");
   const [chosen, setChosen] = useState(/** @type {Person | undefined} */ (undefined));
-  const { people, isDone } = usePeople(session, text);
+  const { people, isComplete, notice } = usePeople(session, text);
   const shown = [...people, ...[session.chat.me].filter(({ name }) => matchesName(name, text))];
   const send = () => chosen && onSend({ name: plain(chosen.name), user_id: chosen.user_id, phones: [], emails: [] });
   /** @param {Person} person */
@@ -58,7 +58,8 @@ function People({ session, onSend, children }) {
       <div class="rows">
         ${!text && children}
         <ul role="list" aria-label=${t("People")}>${shown.map(row)}</ul>
-        ${!shown.length && isDone && html`<p class="empty">${t("No results")}</p>`}
+        ${notice}
+        ${!shown.length && isComplete && html`<p class="empty">${t("No results")}</p>`}
       </div>
     </div>
     <footer><span>${plain(

@@ -18,7 +18,7 @@ const ROWS_MAX = 60;
 /** With `chosen`, the rows have check marks. @param {{ session: Session, chosen?: Talk[], onPick: (talk: Talk) => void }} props */
 export function ChatChoices({ session, chosen, onPick }) {
   const [text, setText] = useState("");
-  const { people, isDone } = usePeople(session, text);
+  const { people, isComplete, notice } = usePeople(session, text);
   const { conversations } = session.state;
   const chats = [...listed(conversations), ...listed(conversations, true), chatWith(session, session.me)]
     .filter((talk) => matchesName(session.title(talk), text));
@@ -47,7 +47,8 @@ export function ChatChoices({ session, chosen, onPick }) {
       <${SearchField} value=${text} onText=${setText} onEnter=${() => talks[0] && onPick(talks[0])} />
       <div class="rows">
         <ul role="list" aria-label=${t("Chats")}>${talks.map(row)}</ul>
-        ${!talks.length && isDone && html`<p class="empty">${t("No results")}</p>`}
+        ${notice}
+        ${!talks.length && isComplete && html`<p class="empty">${t("No results")}</p>`}
       </div>
     </div>
   `;

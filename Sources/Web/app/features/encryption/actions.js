@@ -90,8 +90,8 @@ export function setRecoveryCodeSeen(session, hasSeenRecoveryCode) {
 
 /** Somebody who has never needed a recovery code is not shown the new one. @param {Session} session */
 function codeReplaced(session) {
-  const { hasSeenRecoveryCode, isListed } = session.account;
-  if (hasSeenRecoveryCode || !isListed || hasEncryptedChats(session.state.conversations)) {
+  const { hasSeenRecoveryCode, isListed, isListPartial } = session.account;
+  if (hasSeenRecoveryCode || !isListed || isListPartial || hasEncryptedChats(session.state.conversations)) {
     session.dispatch(changeAccount, { replacedCode: signingOut.has(session) ? "signed_out" : "other" });
   }
   setRecoveryCodeSeen(session, false);

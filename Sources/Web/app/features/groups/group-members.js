@@ -79,7 +79,7 @@ export function JoinRequests({ session, talk }) {
 /** @param {{ session: Session, talk: Talk, group: Group }} props */
 export function AddPeople({ session, talk, group }) {
   const [text, setText] = useState("");
-  const { people, isDone } = usePeople(session, text);
+  const { people, isComplete, notice } = usePeople(session, text);
   const { act, isBusy, problem } = useGroupAction(session, talk);
   const isNew = (/** @type {Person} */ person) => !group.members.some(({ user_id }) => user_id === person.user_id);
   const found = text.trim() ? people.filter(isNew).slice(0, CANDIDATES_MAX) : [];
@@ -102,9 +102,10 @@ export function AddPeople({ session, talk, group }) {
   return html`
     <div class="add-people">
       <${SearchField} label=${t("Add people")} value=${text} onText=${setText} onEnter=${() =>
-        isDone && found.length === 1 && add(found[0])} />
+        isComplete && found.length === 1 && add(found[0])} />
       <ul class="lines">${found.map(row)}</ul>
-      ${text.trim() && isDone && !found.length && html`<p class="soft small">${t("No results")}</p>`}
+      ${notice}
+      ${text.trim() && isComplete && !found.length && html`<p class="soft small">${t("No results")}</p>`}
       ${problem}
     </div>
   `;

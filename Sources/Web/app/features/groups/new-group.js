@@ -84,6 +84,7 @@ export function NewGroup({ session, server, onOpen, onClose }) {
             `
           )}
         </ul>
+        ${found.notice}
       </div>
       <form class="group-form" onSubmit=${submitting(create)}>
         <${Field} type="text" aria-label=${t("Group name")} placeholder=${t(

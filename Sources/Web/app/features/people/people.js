@@ -4,6 +4,7 @@
 /** @import { Session } from "../../ui/session.js" */
 
 import { html, useEffect, useState } from "preact";
+import { t } from "../../lib/i18n.js";
 import { findPeople, loadMatching, matchesName } from "../../lib/matching.js";
 import { plain } from "../../lib/text.js";
 import { listed } from "../../state/conversations.js";
@@ -12,25 +13,34 @@ import { Check } from "../../ui/search-field.js";
 import { useSlice } from "../../ui/use-slice.js";
 
 const DEBOUNCE_MS = 80;
+const RETRY_MS = 3_000;
 const KNOWN_MAX = 200;
 const DIRECTORY_MAX = 50;
 
-/** @param {Session} session @param {string} query @returns {Promise<Person[]>} */
+/** Whether a failed lookup leaves open who exists. @param {any} error */
+const isOutage = (error) => !(error?.status < 429);
+
+/** @param {Session} session @param {string} query @returns {Promise<{ people: Person[], isPartial: boolean }>} */
 async function search(session, query) {
   await loadMatching();
   try {
-    if (!query) return (await session.chat.request("GET", `/v1/directory?limit=${DIRECTORY_MAX}`)).users;
-    return await findPeople(session.chat, query);
-  } catch {
+    if (query) return await findPeople(session.chat, query);
+    const { users, partial } = await session.chat.request("GET", `/v1/directory?limit=${DIRECTORY_MAX}`);
+    return { people: users, isPartial: !!partial };
+  } catch (error) {
+    const isPartial = isOutage(error);
     // An exact ID works where there is no directory.
-    if (!/^[\w.@|+:='~-]{1,64}$/.test(query)) return [];
-    return await session.chat.profile(query).then((person) => [person], () => []);
+    if (!/^[\w.@|+:='~-]{1,64}$/.test(query)) return { people: [], isPartial };
+    return await session.chat.profile(query).then(
+      (person) => ({ people: [person], isPartial }),
+      (error) => ({ people: [], isPartial: isPartial || isOutage(error) }),
+    );
   }
 }
 
 /**
  * The people who match a text while it is typed: those from the user's chats, then those from the server's directory.
- * Without a text, these are the people from the user's chats who are not blocked.
+ * Without a text, these are the people from the user's chats who are not blocked. Show `notice` below them.
  * @param {Session} session
  * @param {string} text
  * @param {boolean} [listsDirectory] Without a text, the first people of the directory follow.
@@ -39,14 +49,17 @@ async function search(session, query) {
 export function usePeople(session, text, listsDirectory = false, isWanted = true) {
   const { conversations } = useSlice(session, ({ conversations }) => ({ conversations }));
   const query = text.trim().replace(/^@/, "");
-  const [found, setFound] = useState({ query: "", people: /** @type {Person[]} */ ([]) });
+  const [found, setFound] = useState({ query: "", people: /** @type {Person[]} */ ([]), isPartial: false });
   useEffect(() => {
-    if (!query && !listsDirectory) return setFound({ query, people: [] });
+    if (!query && !listsDirectory) return setFound({ query, people: [], isPartial: false });
     let isCurrent = true;
-    const timer = setTimeout(
-      () => search(session, query).then((people) => isCurrent && setFound({ query, people })),
-      DEBOUNCE_MS,
-    );
+    const load = async () => {
+      const result = await search(session, query);
+      if (!isCurrent) return;
+      setFound({ query, ...result });
+      if (result.isPartial) timer = setTimeout(load, RETRY_MS);
+    };
+    let timer = setTimeout(load, DEBOUNCE_MS);
     return () => {
       isCurrent = false;
       clearTimeout(timer);
@@ -63,7 +76,13 @@ export function usePeople(session, text, listsDirectory = false, isWanted = true
   const people = [...new Map(all.map((person) => [person.user_id, person])).values()];
   return {
     people: people.filter(({ user_id, deleted }) => user_id !== session.me && !deleted && !isHook(user_id)),
-    isDone,
+    isComplete: isDone && !found.isPartial,
+    notice: isDone && found.isPartial &&
+      html`
+        <div class="pages-end">
+          <p class="soft small" role="status">${t("Some people may be missing. Retrying…")}</p>
+        </div>
+      `,
     hasMore: !query && found.people.length >= DIRECTORY_MAX,
   };
 }

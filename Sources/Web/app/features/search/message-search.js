@@ -29,7 +29,7 @@ const LEAD = 24, SNIPPET = 160;
 const lastWords = new WeakMap();
 
 /** @typedef {{ messages: Message[], cursor?: string | null, isPartial?: boolean, isIndexing?: boolean, hasFailed?: boolean }} Results */
-/** @typedef {Results & { isDone: boolean, more: () => void }} Pages */
+/** @typedef {Results & { isDone: boolean, isEmpty: boolean, more: () => void, restart: () => void }} Pages */
 
 /**
  * Loads pages of messages. A response to an earlier key is dropped, and so is a message that is deleted meanwhile.
@@ -73,7 +73,10 @@ export function usePages(session, key, request, delay = 0) {
   }, [key]);
   const isDone = !key || results.key === key;
   const more = () => void (isDone && !latest.current && (results.cursor || results.hasFailed) && load(results));
-  return { ...(key ? results : { messages: [] }), isDone, more };
+  const restart = () => void (latest.current || load({ messages: [] }));
+  const isEmpty = !key ||
+    isDone && !(results.messages.length || results.cursor || results.hasFailed || results.isPartial);
+  return { ...(key ? results : { messages: [] }), isDone, isEmpty, more, restart };
 }
 
 /** Imported messages come after all others. Among them, the cursor is a number. @param {Session} session @param {string} query @param {Talk | undefined} talk @param {any} cursor */
@@ -111,6 +114,8 @@ export const PagesEnd = ({ pages }) =>
             ? t("Older messages are still loading on this device, so results may be missing.")
             : t("Some chats couldn't be searched, so results may be missing.")
         }</p>`}
+      ${pages.isPartial && !pages.hasFailed &&
+        html`<button type="button" class="button quiet" onClick=${pages.restart}>${t("Retry")}</button>`}
       ${(pages.cursor || pages.hasFailed) &&
         html`<button type="button" class="button quiet" onClick=${pages.more}>${
           pages.hasFailed ? t("Retry") : t("Show more")
@@ -183,7 +188,6 @@ export function ChatSearch({ session, id, onHit, onClose }) {
     history.replaceState({ ...history.state, hasWords: true }, "");
     onHit(message, query);
   };
-  const isEmpty = hits.isDone && !hits.messages.length && !hits.hasFailed;
   return html`
     <section class="side" onKeyDown=${walk}>
       <header class="bar">
@@ -194,7 +198,7 @@ export function ChatSearch({ session, id, onHit, onClose }) {
         hits.isDone && hits.messages[0] && pick(hits.messages[0])} />
       <div class="rows">
         <${Hits} session=${session} hits=${hits} query=${query} isOneChat onPick=${pick} />
-        ${isEmpty &&
+        ${hits.isEmpty &&
           html`<p class="empty">${
             query ? t("No results") : t("Search for messages in {name}", { name: session.title(open) })
           }</p>`}

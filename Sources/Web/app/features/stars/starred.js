@@ -36,7 +36,6 @@ function useChanges({ chat }) {
 export function Starred({ session, onHit, onClose }) {
   const key = "starred " + useChanges(session);
   const pages = usePages(session, key, (cursor) => session.chat.starred({ cursor, limit: PAGE }));
-  const isEmpty = pages.isDone && !pages.messages.length && !pages.hasFailed && !pages.cursor;
   return html`
     <section class="side" onKeyDown=${walk}>
       <header class="bar">
@@ -46,7 +45,7 @@ export function Starred({ session, onHit, onClose }) {
       <div class="rows">
         <${Hits} session=${session} hits=${pages} query="" onPick=${onHit} />
         ${!pages.isDone && !pages.messages.length && html`<p class="empty late">${t("Loading…")}</p>`}
-        ${isEmpty &&
+        ${pages.isEmpty &&
           html`<p class="empty">${
             t("Choose “Star” in a message's menu to find it here. Others don't see your stars.")
           }</p>`}

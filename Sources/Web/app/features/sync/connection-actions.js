@@ -10,17 +10,43 @@ import { loadBlocks } from "./block-actions.js";
 import { applyRow, refresh } from "./list-actions.js";
 import { loadIfMissing, reload } from "./timeline-actions.js";
 
-const CUT_OFF_MS = 3_000;
+const CUT_OFF_MS = 3_000, RETRY_MS = 2_000, RETRY_MS_MAX = 30_000;
 
-/** Fetches the whole list once, and after that only its first page, because events tell the rest. @param {Session} session */
-export async function loadList(session) {
+/** @type {WeakMap<Session, ReturnType<typeof setTimeout>>} */
+const retries = new WeakMap();
+
+/** Loads the list, and retries in the background until it is complete. @param {Session} session */
+export async function loadList(session, pause = RETRY_MS) {
+  let isListPartial = true;
+  try {
+    isListPartial = !await fetchList(session);
+  } finally {
+    session.dispatch(changeAccount, { isListPartial });
+    clearTimeout(retries.get(session));
+    const retry = () =>
+      session.chat.state === "online" && loadList(session, Math.min(2 * pause, RETRY_MS_MAX)).catch(() => {});
+    if (isListPartial) retries.set(session, setTimeout(retry, pause * (0.5 + Math.random() / 2)));
+  }
+}
+
+/**
+ * Fetches the whole list once, and after that only its first page, because events tell the rest. False if it was partial.
+ * @param {Session} session
+ */
+async function fetchList(session) {
+  const needsAll = !session.account.isListed || session.account.isListPartial;
+  let isComplete = true;
   const unlisted = new Set(listed(session.state.conversations).map(({ conversation_id }) => conversation_id));
   /** @type {string | null | undefined} */
   let cursor;
   do {
     const rows = await session.chat.conversations({ limit: 100, cursor });
-    for (const row of rows) unlisted.delete(applyRow(session, row).conversation_id);
-    cursor = session.account.isListed ? undefined : rows.next_cursor;
+    if (rows.partial) isComplete = false;
+    for (const row of rows) {
+      if (rows.partial) row.avatar ??= session.state.conversations.get(row.conversation_id)?.avatar;
+      unlisted.delete(applyRow(session, row).conversation_id);
+    }
+    cursor = needsAll ? rows.next_cursor : undefined;
     if (rows.next_cursor && !cursor) unlisted.clear();
   } while (cursor);
   // A restore from a backup can lose a whole conversation that the page still has.
@@ -28,6 +54,7 @@ export async function loadList(session) {
     refresh(session, id).catch(({ code }) => code === "not_found" ? reload(session, id) : undefined);
   }
   session.dispatch(changeAccount, { isListed: true });
+  return isComplete;
 }
 
 /** @param {Session} session @param {{ limits?: Record<string, number>, encryption?: { default?: boolean }, previews?: boolean, calls?: Account["calls"] } | null} server The response of `/v1/server`. */

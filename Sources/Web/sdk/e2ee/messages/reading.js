@@ -47,7 +47,7 @@ export class Reading {
     this.#opener = opener;
     this.#sharing = sharing;
     this.indexer = new Indexer(parts, {
-      rows: async () => (await conversations.list()).rows,
+      list: () => conversations.list(),
       history: (id, options) => this.#history(id, options),
       expiryOf: (message) => this.expiryOf(message),
     });

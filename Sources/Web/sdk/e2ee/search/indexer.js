@@ -13,7 +13,7 @@ import { SearchIndex } from "./search-index.js";
 
 /**
  * @typedef {object} Sources
- * @property {() => Promise<Json[]>} rows The user's conversations.
+ * @property {() => Promise<{ rows: Json[], isPartial: boolean }>} list The user's conversations.
  * @property {(id: string, options: Json) => Promise<Json>} history A page that has passed the trust boundary.
  * @property {(message: Json) => number | undefined} expiryOf When the key of such a message is deleted.
  */
@@ -126,13 +126,13 @@ export class Indexer {
 
   /** The list of conversations. What it lacks was cleared, deleted or lost, and leaves the index. */
   async list() {
-    const before = await this.index.states(), rows = await this.#sources.rows();
+    const before = await this.index.states(), { rows, isPartial } = await this.#sources.list();
     const byID = new Map(rows.map((row) => [row.conversation_id, row]));
     for (const { id, floor } of before) {
       if (!byID.has(id)) await this.index.change(id, { kind: "drop" });
       else if (byID.get(id).cleared_seq > floor) await this.cut(id, byID.get(id).cleared_seq);
     }
-    return rows;
+    return { rows, isPartial };
   }
 
   /** Adds the page that ends at the top of a range. Resolves to false if it cannot. @param {string} id @param {Range} range */
@@ -214,8 +214,9 @@ export class Indexer {
       await this.#fill(id, isDue && await pause() ? await this.probe(id) : last_seq, pause);
       return true;
     };
-    let isDone = true;
-    for (const row of await this.list()) {
+    const { rows, isPartial } = await this.list();
+    let isDone = !isPartial;
+    for (const row of rows) {
       const failed = log.failed("indexing", { conversation: row.conversation_id });
       if (row.encrypted && !await fillRow(row).catch(failed)) isDone = false;
     }

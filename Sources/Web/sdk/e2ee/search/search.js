@@ -35,8 +35,8 @@ export class Search {
 
   /** Undefined if no conversation is encrypted. The words go to the server only if one is not. @param {Json} fields @param {(fields: Json) => Promise<Json>} onServer */
   async everywhere(fields, onServer) {
-    const rows = await this.#indexer.list(), encrypted = rows.filter((row) => row.encrypted);
-    if (rows.length && !encrypted.length) return undefined;
+    const { rows, isPartial } = await this.#indexer.list(), encrypted = rows.filter((row) => row.encrypted);
+    if (rows.length && !encrypted.length && !isPartial) return undefined;
     if (encrypted.length) this.#indexer.turnOn();
     await this.#probeGroups(encrypted);
     /** The operator may have turned the server's search off. @param {Json} asked */
@@ -44,7 +44,12 @@ export class Search {
       onServer(asked).catch((error) =>
         error.code === "forbidden" ? { messages: [], partial: true } : Promise.reject(error)
       );
-    return this.#find(encrypted, fields, encrypted.length < rows.length ? tolerant : undefined);
+    // A partial list can omit `encrypted`, so only a readable preview shows then that a conversation is plain.
+    const hasPlain = rows.some((row) =>
+      !row.encrypted && !(isPartial && ["", "[encrypted]"].includes(row.last_message_preview))
+    );
+    const page = await this.#find(encrypted, fields, hasPlain ? tolerant : undefined);
+    return { ...page, partial: page.partial || isPartial };
   }
 
   /**
