@@ -21,7 +21,7 @@ extension AdminRoutes {
         users.delete("/users/:id/admin") { _, context in
             let user = try context.user("id")
             let audit = administration.auditEntry("user.admin_revoke", user, context)
-            _ = try await administration.perform(.admin(.write(.setRole(user, .revoke), audit)))
+            try await administration.perform(.admin(.write(.setRole(user, .revoke), audit)))
             return AdminAnswer.object { $0.field("status", "done") }
         }
     }

@@ -8,7 +8,7 @@ extension AdministrationRoutes {
     func ownedGroups(_ context: AdminContext) async throws -> Response {
         let found = try await detail(of: try context.user("id"))
         let owned = try await source.ownedGroups(of: found)
-        let heirNames = await names(of: owned.compactMap(\.heir))
+        let (heirNames, isPartial) = await names(of: owned.compactMap(\.heir))
         return AdminAnswer.object { json in
             json.key("groups")
             json.beginArray()
@@ -23,6 +23,7 @@ extension AdministrationRoutes {
             }
             json.endArray()
             json.field("has_more_groups", found.hasMoreGroups)
+            if isPartial { json.field("partial", true) }
         }
     }
 }

@@ -5,6 +5,7 @@ import Hummingbird
 import HummingbirdCore
 import Model
 import NIOCore
+import Requests
 import Vocabulary
 
 /// Importing and exporting people, and setting groups up.
@@ -95,7 +96,7 @@ extension AdministrationRoutes {
         // First, because the list may be full. An entry without its group does no harm.
         if joinsEverybody { try await setAutoJoin(true, of: group, context) }
         let audit = source.auditEntry("group.create", group, detail: owner.text, context)
-        _ = try await source.perform(.provision(.createGroup(group, name: name, owner: owner), audit: audit))
+        try await source.perform(.provision(.createGroup(group, name: name, owner: owner), audit: audit))
         return AdminAnswer.object { json in
             json.field("group_id", group)
             json.field("encrypted", false)
@@ -118,7 +119,7 @@ extension AdministrationRoutes {
         let addition = ProvisionChange.addMembers(
             group, users, readmits: true, membersMax: limits.groupMembersMax)
         let audit = source.auditEntry("group.add_members", group, detail: listed, context)
-        _ = try await source.perform(.provision(addition, audit: audit))
+        try await source.perform(.provision(addition, audit: audit))
         return AdminAnswer.object { json in
             json.field("status", "done")
             json.field("encrypted", status.isEncrypted)
@@ -139,13 +140,13 @@ extension AdministrationRoutes {
         let status = try await source.groupStatus(group)
         if let name = edit.name {
             let audit = source.auditEntry("group.rename", group, detail: name, context)
-            _ = try await source.perform(.admin(.write(.editGroup(group, GroupEdit(name: name)), audit)))
+            try await source.perform(.admin(.write(.editGroup(group, GroupEdit(name: name)), audit)))
         }
         if let send = edit.settings.send {
             let audit = source.auditEntry(
                 "group.announcement_only", group, detail: send == .admins ? "on" : "off", context)
             let change = AdminChange.editGroup(group, GroupEdit(settings: edit.settings))
-            _ = try await source.perform(.admin(.write(change, audit)))
+            try await source.perform(.admin(.write(change, audit)))
         }
         if let joinsEverybody {
             if joinsEverybody, status.summary.isClosed { throw Refusal(.forbidden, "the group is closed") }
@@ -155,7 +156,7 @@ extension AdministrationRoutes {
             let text = period.map { $0 == 0 ? "forever" : "\($0) ms" } ?? "default"
             let audit = source.auditEntry("group.retention", group, detail: text, context)
             let setting = ProvisionChange.setRetention(group, milliseconds: period.map { UInt64($0) })
-            _ = try await source.perform(.provision(setting, audit: audit))
+            try await source.perform(.provision(setting, audit: audit))
         }
         return AdminAnswer.object { json in
             json.field("status", "done")
@@ -177,27 +178,18 @@ extension AdministrationRoutes {
     /// Only a member can read a group's settings, so this asks in the owner's name.
     private func settings(of status: GroupStatus?) async -> GroupSettings? {
         guard let status, let owner = status.owner else { return nil }
-        let query = GroupQuery(group: status.summary.group, actor: owner, subject: .description)
-        guard case .groupAnswer(.description(let group))? = try? await source.perform(.groupQuery(query))
-        else { return nil }
-        return group.settings
+        return try? await source.request(.description(of: status.summary.group, for: owner)).settings
     }
 
     private func setAutoJoin(_ isOn: Bool, of group: ConversationID, _ context: AdminContext) async throws {
         let audit = source.auditEntry("group.auto_join", group, detail: isOn ? "on" : "off", context)
-        _ = try await source.perform(.provision(.setAutoJoin(group, isOn), audit: audit))
+        try await source.perform(.provision(.setAutoJoin(group, isOn), audit: audit))
     }
 
     /// Throws unless all of these are the IDs of existing users.
     private func existing(_ texts: [String]) async throws -> [UserID] {
         let users = texts.compactMap { UserID($0) }
-        var known = Set<String>()
-        if !users.isEmpty {
-            let result = try await source.perform(
-                .batch(nil, .read(.people(.profiles(Set(users).sorted(), mayLack: false)))))
-            guard case .people(let people) = result else { throw Refusal.unexpectedResult }
-            known = Set(people.map { $0.user.text })
-        }
+        let known = Set(try await source.request(.profiles(of: Set(users).sorted())).map(\.user.text))
         guard let unknown = texts.first(where: { !known.contains($0) }) else { return users }
         var message = "no such user: '\(unknown.prefix(64))'"
         if let username = Username(unknown.withoutHandleSign),
@@ -209,11 +201,14 @@ extension AdministrationRoutes {
     }
 
     /// The fields that the operator sets. Those that cannot be read now, as during an upgrade, are left out.
-    func policy(of group: ConversationID) async -> @Sendable (inout JSONWriter) -> Void {
+    func policy(of group: ConversationID) async -> (
+        write: @Sendable (inout JSONWriter) -> Void, isPartial: Bool
+    ) {
+        guard (try? source.provisioningLimits()) != nil else { return ({ _ in }, false) }
         let status = try? await source.groupStatus(group)
         let groups = try? await source.autoJoinGroups()
         let settings = await settings(of: status)
-        return { json in
+        let write: @Sendable (inout JSONWriter) -> Void = { json in
             if let groups { json.field("auto_join", groups.contains(group)) }
             if let settings { json.field("announcement_only", settings.send == .admins) }
             guard let status else { return }
@@ -221,6 +216,8 @@ extension AdministrationRoutes {
             json.key("retention_ms")
             if let period = status.retentionMilliseconds { json.integer(period) } else { json.null() }
         }
+        let hasSettings = status?.owner != nil && status?.summary.isClosed == false
+        return (write, status == nil || groups == nil || hasSettings && settings == nil)
     }
 
     private static func answer(_ json: [UInt8]) -> Response {

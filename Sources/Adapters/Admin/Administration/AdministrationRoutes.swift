@@ -4,6 +4,7 @@ import HTTPTypes
 import Hummingbird
 import Model
 import NIOCore
+import Requests
 import Vocabulary
 
 /// Users, groups, invites, reports and the audit log. `AdminGuard` requires the token or the cookie for all of them.
@@ -114,16 +115,8 @@ struct AdministrationRoutes: Sendable {
     /// The table and the group. An administrator's invite has a group of its own.
     private static let inviteGroupKeyBytes = 17
 
-    private func read(_ query: AdminQuery) async throws(Refusal) -> AdminResult {
-        guard case .admin(let result) = try await source.perform(.admin(.read(query))) else {
-            throw .unexpectedResult
-        }
-        return result
-    }
-
     func detail(of user: UserID) async throws(Refusal) -> UserDetail {
-        guard case .user(let detail) = try await read(.user(user)) else { throw .unexpectedResult }
-        return detail
+        try await source.request(.detail(of: user))
     }
 
     private func list(
@@ -149,7 +142,7 @@ struct AdministrationRoutes: Sendable {
             page.frontier = Array(end.prefix(Self.inviteGroupKeyBytes)) + [UInt8](repeating: 255, count: 16)
         }
         page.rows.removeAll { !isShown($0.item) }
-        let names = await names(of: page.rows.flatMap(\.item.users))
+        let (names, isPartial) = await self.names(of: page.rows.flatMap(\.item.users))
         return AdminAnswer.object { json in
             var end = page.frontier
             json.key(name)
@@ -163,6 +156,7 @@ struct AdministrationRoutes: Sendable {
             }
             json.endArray()
             json.optional("next_cursor", end.map { Base64.url([kind.rawValue] + $0) })
+            if isPartial { json.field("partial", true) }
         }
     }
 
@@ -171,31 +165,35 @@ struct AdministrationRoutes: Sendable {
         var after: UserID?
         if let cursor { after = try CursorText.member(cursor) }
         let limit = try request.limit(default: ListQuery.limitMax)
-        guard case .group(let group) = try await read(.group(try context.group(), after: after, limit: limit))
-        else {
-            throw .unexpectedResult
-        }
-        let names = await names(of: group.members.map(\.user))
-        let writePolicy = await policy(of: group.summary.group)
+        let group = try await source.request(.detail(of: context.group(), after: after, limit: limit))
+        async let named = self.names(of: group.members.map(\.user))
+        let policy = await policy(of: group.summary.group)
+        let (names, isPartial) = await named
         return AdminAnswer.object { json in
             json.fields(of: group, names: names)
-            writePolicy(&json)
+            policy.write(&json)
+            if isPartial || policy.isPartial { json.field("partial", true) }
         }
     }
 
-    /// Users are left out if they are erased or their partition does not respond.
-    func names(of users: [UserID]) async -> [UserID: String] {
-        guard !users.isEmpty,
-            case .people(let people)? = try? await source.perform(
-                .batch(nil, .read(.people(.profiles(Set(users).sorted(), mayLack: true)))))
-        else { return [:] }
-        return Dictionary(people.map { ($0.user, $0.name) }) { first, _ in first }
+    /// Erased users are left out. With `isPartial`, so are users whose partition does not respond.
+    func names(of users: [UserID]) async -> (names: [UserID: String], isPartial: Bool) {
+        var people: [UserProfile] =
+            switch try? await source.request(.reachableProfiles(of: Set(users))) {
+            case .whole(let found), .part(let found): found
+            case nil: []
+            }
+        // Only a request that fails in an outage tells erased users from unreachable ones.
+        let missing = Set(users).subtracting(people.map(\.user)).sorted()
+        let rest = missing.isEmpty ? [] : try? await source.request(.profiles(of: missing))
+        people += rest ?? []
+        return (Dictionary(people.map { ($0.user, $0.name) }) { first, _ in first }, rest == nil)
     }
 
     // MARK: Changing
 
     private func change(_ change: AdminChange, _ audit: AuditEntry) async throws(Refusal) -> Response {
-        _ = try await source.perform(.admin(.write(change, audit)))
+        try await source.perform(.admin(.write(change, audit)))
         return AdminAnswer.object { $0.field("status", "done") }
     }
 
@@ -253,7 +251,7 @@ struct AdministrationRoutes: Sendable {
             throw body.bad("action", "must be dismiss, delete or suspend")
         }
         guard let id = ReportID(context.parameter("id")) else { throw Refusal(.notFound, "no such report") }
-        guard case .report(let report) = try await read(.report(id)) else { throw .unexpectedResult }
+        let report = try await source.request(.detail(of: id))
         let subject = "message \(report.request.message) by \(report.sender)"
         if action == "suspend", let hook = report.sender.hook {
             do throws(Refusal) {

@@ -1,12 +1,13 @@
 import Model
 import NIOCore
+import Requests
 import Vocabulary
 
 /// The admin port's access to the partitions, implemented by the node. All methods throw `unavailable` before the node has
 /// joined, and while some member runs a release without these operations.
 package protocol AdministrationSource: ProvisioningSource {
     /// Sends an operation to the leader of its partition.
-    func perform(_ operation: Operation) async throws(Refusal) -> OperationResult
+    func request<Response>(_ request: ClusterRequest<Response>) async throws(Refusal) -> Response
     /// One page of a list. Throws if any partition does not respond.
     func list(_ kind: ListKind, text: String, after: [UInt8], limit: Int) async throws(Refusal) -> ListPage
     /// Returns a single-use link that signs the user in.
@@ -28,6 +29,11 @@ extension AdminSource {
 }
 
 extension AdministrationSource {
+    /// For an operation that only succeeds or fails.
+    package func perform(_ operation: Operation) async throws(Refusal) {
+        try await request(.perform(operation))
+    }
+
     func auditEntry(
         _ action: String, _ target: some CustomStringConvertible, detail: String = "", _ context: AdminContext
     )
@@ -38,9 +44,4 @@ extension AdministrationSource {
         entry.actor = context.actor
         return entry
     }
-}
-
-extension Refusal {
-    package static let unexpectedResult = Refusal(
-        .unknown, "internal error: the cluster returned an unexpected result; retry the request")
 }

@@ -5,6 +5,7 @@ import HummingbirdCore
 import Logging
 import Model
 import NIOCore
+import Requests
 import Vocabulary
 
 /// The admin routes that administrators reach on the client port, which has checked who they are.
@@ -67,9 +68,7 @@ private struct AdministratorGuard: RouterMiddleware {
         if subject == "users", path.count > 2 || request.method != .get,
             let user = UserID(context.parameter("id")), user != context.actor
         {
-            guard case .admin(.access(let access)) = try await source.perform(.access(of: user)) else {
-                throw Refusal.unexpectedResult
-            }
+            let access = try await source.request(.access(of: user))
             if access.isAdministrator { throw Refusal.otherAdministrator }
         }
         return try await next(request, context)

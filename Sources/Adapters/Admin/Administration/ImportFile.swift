@@ -2,6 +2,7 @@ import ClientProtocol
 import Codec
 import Foundation
 import Model
+import Requests
 import Vocabulary
 
 /// An import whose request has a CSV file instead of rows, as the console sends it.

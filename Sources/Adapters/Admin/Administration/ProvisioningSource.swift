@@ -1,5 +1,6 @@
 import ClientProtocol
 import Model
+import Requests
 import Vocabulary
 
 package typealias ImportReporter = @Sendable (_ step: String, _ done: Int, _ total: Int) -> Void
@@ -46,15 +47,11 @@ extension AdministrationSource {
 
     func groupStatus(_ group: ConversationID) async throws(Refusal) -> GroupStatus {
         _ = try provisioningLimits()
-        let result = try await perform(.provision(ProvisionQuery.group(group, candidates: [])))
-        guard case .admin(.provision(.group(let status))) = result else { throw .unexpectedResult }
-        return status
+        return try await request(.groupStatus(group))
     }
 
     func autoJoinGroups() async throws(Refusal) -> [ConversationID] {
         _ = try provisioningLimits()
-        let result = try await perform(.provision(ProvisionQuery.autoJoinGroups))
-        guard case .admin(.provision(.groups(let groups))) = result else { throw .unexpectedResult }
-        return groups
+        return try await request(.autoJoinGroups)
     }
 }

@@ -3,6 +3,7 @@ import Codec
 import Hummingbird
 import Model
 import NodeConfig
+import Requests
 import Vocabulary
 
 /// Bot accounts. Only the operator manages them, because nodes send requests to a bot's URL.
@@ -121,7 +122,7 @@ struct BotRoutes: Sendable {
             for number in 0..<count {
                 if number >= Self.preparedAtOnce { try await tasks.next() }
                 let change = BotChange.prepare(PartitionID(UInt32(number)))
-                tasks.addTask { _ = try await source.perform(.admin(.write(.bot(change), nil))) }
+                tasks.addTask { try await source.perform(.admin(.write(.bot(change), nil))) }
             }
             try await tasks.waitForAll()
         }
@@ -159,7 +160,7 @@ struct BotRoutes: Sendable {
     {
         let host = bot.endpoint.url.flatMap { WebAddress($0)?.server.host }
         let audit = source.auditEntry(action, bot.user, detail: host ?? "", context)
-        _ = try await source.perform(.admin(.write(.bot(change), audit)))
+        try await source.perform(.admin(.write(.bot(change), audit)))
     }
 
     private func withCredentials(_ bot: BotSummary) throws(Refusal) -> Response {
