@@ -50,10 +50,12 @@ extension RestCluster {
     private func profiles(of users: Set<UserID>) async -> Partial<[UserProfile]> {
         guard let quick = try? await request(.reachableProfiles(of: users)) else { return .part([]) }
         guard case .part(let found) = quick else { return quick }
-        let missing = users.subtracting(found.map(\.user)).sorted()
+        let missing: ClusterRequest = .profiles(of: users.subtracting(found.map(\.user)).sorted())
         let rest = loop.makePromise(of: [UserProfile]?.self)
+        services.cluster.perform(missing.operation, on: loop) {
+            rest.succeed(try? missing.response(from: $0))
+        }
         loop.scheduleTask(in: .milliseconds(500)) { rest.succeed(nil) }
-        rest.completeWithTask { try await request(.profiles(of: missing)) }
         return (try? await rest.futureResult.get()).map { .whole(found + $0) } ?? quick
     }
 }
