@@ -59,7 +59,9 @@ struct ChatWindow {
         for await item in news {
             switch item {
             case .typed(let bytes):
-                for key in keys.keys(in: bytes) where !press(key, &screen, sink) { return }
+                for key in keys.keys(in: bytes) where !press(key, &screen, sink) {
+                    return try Self.reportHeldDrafts(of: screen)
+                }
             case .heard(.disconnected(let reason, true)): throw CommandFailure(.failed, reason)
             case .heard(let event):
                 // Profiles that changed or failed to load are requested again; the others come from the cache.
@@ -95,7 +97,7 @@ struct ChatWindow {
             case .found(let search):
                 (screen.open, screen.found, screen.notice) = (nil, search, search.summary)
             case .tick: break
-            case .ended: return
+            case .ended: return try Self.reportHeldDrafts(of: screen)
             }
             let unnamed = screen.visibleUsers.subtracting(requestedNames)
             requestedNames.formUnion(unnamed)
@@ -105,6 +107,16 @@ struct ChatWindow {
             if lines != drawn { TerminalMode.draw(lines) }
             drawn = lines
         }
+    }
+
+    /// Drafts whose recipient is not known yet are not in the outbox, so they end with the program.
+    private static func reportHeldDrafts(of screen: ChatScreen) throws {
+        let lines = screen.talks.flatMap { name, talk in
+            (talk.held ?? []).map { TerminalText.clean("\(name): \($0.content)") }
+        }
+        if lines.isEmpty { return }
+        throw CommandFailure(
+            .failed, "not sent, because the name was not resolved:\n" + lines.joined(separator: "\n"))
     }
 
     private static var now: Int64 { Int64(Date().timeIntervalSince1970 * 1_000) }
@@ -142,6 +154,7 @@ struct ChatWindow {
         guard !isKnown else { return }
         Task {
             // During a partial outage, messages are held until the name is resolved.
+            var isOutage = false
             repeat {
                 if let match = try? await ChatDirectory(client: client).match(text) {
                     sink.yield(.matched(text, match))
@@ -149,7 +162,8 @@ struct ChatWindow {
                 }
                 sink.yield(.notice(ChatScreen.lookupDelayed))
                 try? await Task.sleep(for: .seconds(2))
-            } while client.state == .connected
+                isOutage = isOutage || client.state == .connected
+            } while isOutage
             // Without a connection it is taken for an ID, so that messages can wait in the outbox.
             sink.yield(.matched(text, .user(text)))
         }

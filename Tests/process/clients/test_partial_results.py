@@ -162,6 +162,18 @@ async def test_the_terminal_holds_a_text_back(proxy, ann):
         terminal.stop()
 
 
+async def test_the_terminal_names_the_texts_that_it_drops(proxy, ann):
+    proxy.changes = {"/v1/users": partial(users=[])}
+    terminal = Terminal([BINARY, "chat", "--url", proxy.origin, "--token", ann.token])
+    try:
+        await terminal.shows("opens a conversation", 60)
+        terminal.type("/with somebody\rkumquat\r/quit\r")
+        await terminal.shows("somebody: kumquat", 60)
+        assert not proxy.has_seen_content
+    finally:
+        terminal.stop()
+
+
 @pytest.mark.parametrize(
     "options, changes, content",
     [

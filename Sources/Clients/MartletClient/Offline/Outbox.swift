@@ -164,7 +164,17 @@ actor Outbox {
                 try await uploadFiles(of: id)
                 try await sender.waitForConnection()
                 guard let record = entries[id]?.record else { return }
-                if sender.checksEveryMessage { try await sender.checkPlaintext(record) }
+                if sender.checksEveryMessage {
+                    do {
+                        try await sender.checkPlaintext(record)
+                    } catch var error as ClientError
+                        where error.isRejection && entries[id]?.wasAttempted == true
+                    {
+                        // The earlier attempt may have been stored before the conversation changed.
+                        error.code = .outcomeUnknown
+                        return await settle(id, .failure(error))
+                    }
+                }
                 try Task.checkCancellation()
                 entries[id]?.wasAttempted = true
                 return await settle(id, .success(try await sender.send(record)))

@@ -129,8 +129,7 @@ export class Activation {
     else await this.requireKeys(waitsForKeys && view.new && !target.peer ? [] : members, waitsForKeys);
     await this.#conversations.transact(target, async (session) => {
       if (!view.encrypted && !target.peer && !session.state && session.head.history === undefined) {
-        const { host } = this.#parts, failed = host.log.failed("reading the settings", { conversation: target.id });
-        const group = await host.request("GET", "/v1/groups/" + segment(target.id)).catch(failed);
+        const group = await this.#parts.host.request("GET", "/v1/groups/" + segment(target.id));
         session.amend({ history: historyAllowed(group?.settings ?? undefined) });
       }
       await prepare(session);
