@@ -104,7 +104,7 @@ final class DirectoryStorage: BackupStorage {
     private func create(_ file: String, _ bytes: [UInt8]) throws -> Int32 {
         if file.contains("/") { try Self.makeDirectory("\(path)/\(Self.folder(of: file))") }
         let aside = "\(path)/\(file).new"
-        let descriptor = open(aside, O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0o600)
+        let descriptor = open(aside, O_CREAT | O_TRUNC | O_WRONLY | O_NOFOLLOW | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { throw Self.failure("write", aside) }
         do { try Self.write(bytes, to: descriptor, aside) } catch {
             Glibc.close(descriptor)
@@ -142,7 +142,7 @@ final class DirectoryStorage: BackupStorage {
 
     func append(toJournal line: String) throws {
         let file = "\(path)/\(Self.journalFile)"
-        let descriptor = open(file, O_CREAT | O_APPEND | O_WRONLY | O_CLOEXEC, 0o600)
+        let descriptor = open(file, O_CREAT | O_APPEND | O_WRONLY | O_NOFOLLOW | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { throw Self.failure("write", file) }
         defer { Glibc.close(descriptor) }
         try Self.write(Array((line + "\n").utf8), to: descriptor, file)

@@ -10,6 +10,22 @@ package struct ConfiguredNode {
             file: file, environment: ProcessInfo.processInfo.environment)
     }
 
+    /// The configuration file of a command: the one on its command line, or else `MARTLET_CONFIG`.
+    ///
+    /// - Parameter explicit: an address or secret on the command line. It may be another cluster's, which must not get
+    ///   this node's token, so the variable is then ignored.
+    package static func file(_ option: String?, explicit: String? = nil) -> String? {
+        guard option == nil, explicit == nil else { return option }
+        return ProcessInfo.processInfo.environment["MARTLET_CONFIG"].flatMap { $0.isEmpty ? nil : $0 }
+    }
+
+    /// `nil` if neither the option nor the environment names a file.
+    package static func named(by option: String?, explicit: String?) throws -> ConfiguredNode? {
+        try file(option, explicit: explicit).map(ConfiguredNode.init)
+    }
+
+    package var dataDirectory: String { configuration.dataDirectory }
+
     package var adminURL: String {
         Self.url(configuration.listen.admin, configuration.advertise.admin, tls: configuration.tls.admin)
     }

@@ -43,17 +43,15 @@ extension Option where Value == String {
     package init(name: NameSpecification = .long, path: PathArgument, help: ArgumentHelp) {
         self.init(name: name, help: help, completion: path.completion, transform: path.resolve)
     }
-
-    package init(
-        wrappedValue: String, name: NameSpecification = .long, path: PathArgument, help: ArgumentHelp
-    ) {
-        self.init(
-            wrappedValue: wrappedValue, name: name, help: help, completion: path.completion,
-            transform: path.resolve)
-    }
 }
 
 extension Argument where Value == String {
+    package init(path: PathArgument, help: ArgumentHelp) {
+        self.init(help: help, completion: path.completion, transform: path.resolve)
+    }
+}
+
+extension Argument where Value == String? {
     package init(path: PathArgument, help: ArgumentHelp) {
         self.init(help: help, completion: path.completion, transform: path.resolve)
     }

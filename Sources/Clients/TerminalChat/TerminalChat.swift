@@ -59,7 +59,11 @@ package struct TerminalChat: AsyncParsableCommand {
     @Option(path: .file, help: "File containing the HS256 secret. (default: the local cluster's)")
     var secretFile: String?
 
-    @Option(path: .file, help: "A node's YAML file, which supplies the client port and the HS256 secret.")
+    @Option(
+        path: .file,
+        help:
+            "A node's YAML file, which supplies the client port and the HS256 secret. (default: $MARTLET_CONFIG)"
+    )
     var config: String?
 
     @Flag(help: "Read and write JSON lines.")
@@ -83,7 +87,7 @@ package struct TerminalChat: AsyncParsableCommand {
         guard json || isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1 else {
             throw CommandFailure(.usage, "standard input or output is not a terminal; use --json in scripts")
         }
-        let list = try url ?? config.map(ConfiguredNode.init)?.clientURL
+        let list = try url ?? ConfiguredNode.named(by: config, explicit: url ?? secretFile)?.clientURL
         let endpoints = try LocalCluster.endpoints(
             list, else: LocalCluster.clientEndpoints, authorityFile: ca)
         let client: MartletClient
@@ -94,6 +98,7 @@ package struct TerminalChat: AsyncParsableCommand {
             // Two terminals of one user must not throw each other out.
             if store == nil { options.device = "terminal-\(getppid())" }
             options.deviceName = "Terminal"
+            options.checksEncryption = true
             options.backoffLongest = .seconds(2)
             options.connectTimeout = .seconds(5)
             if json { options.offlineStartDelay = nil }
@@ -121,7 +126,8 @@ package struct TerminalChat: AsyncParsableCommand {
         if let token { return .token(token) }
         guard let user else { return .storedSession }
         let tokens = try BenchToken(
-            secretFile: secretFile ?? config.map(ConfiguredNode.init)?.secretFile ?? LocalCluster.secretFile)
+            secretFile: secretFile ?? ConfiguredNode.named(by: config, explicit: url ?? secretFile)?
+                .secretFile ?? LocalCluster.secretFile)
         return .tokenProvider { try await tokens.mint(user: user) }
     }
 

@@ -35,7 +35,10 @@ struct BenchIsolated: AsyncParsableCommand {
     func run() async throws {
         raiseFileLimit()
         let endpoints = try options.resolvedEndpoints()
-        let local = options.endpoints == nil && options.config == nil ? LocalCluster.adminEndpoints : []
+        let local =
+            options.endpoints == nil
+                && ConfiguredNode.file(options.config, explicit: options.secretFile) == nil
+            ? LocalCluster.adminEndpoints : []
         let (targets, templates) = try await options.pairs(pairs, across: endpoints, filling: .words)
         let plan = BenchDirectRun.Plan(
             pairs: pairs, rate: Double(pairs) / Self.intervalSeconds, window: 1, seconds: options.seconds,

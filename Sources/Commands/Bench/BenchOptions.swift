@@ -14,7 +14,11 @@ struct BenchOptions: ParsableArguments {
     @Option(path: .file, help: "File containing the HS256 secret. (default: the local cluster's)")
     var secretFile: String?
 
-    @Option(path: .file, help: "A node's YAML file, which supplies the client port and the HS256 secret.")
+    @Option(
+        path: .file,
+        help:
+            "A node's YAML file, which supplies the client port and the HS256 secret. (default: $MARTLET_CONFIG)"
+    )
     var config: String?
 
     @Option(help: "Duration of the measurement in seconds.")
@@ -54,13 +58,15 @@ struct BenchOptions: ParsableArguments {
     }
 
     func resolvedEndpoints() throws -> [Endpoint] {
-        let list = try endpoints ?? config.map(ConfiguredNode.init)?.clientURL
+        let list =
+            try endpoints ?? ConfiguredNode.named(by: config, explicit: endpoints ?? secretFile)?.clientURL
         return try LocalCluster.endpoints(list, else: LocalCluster.clientEndpoints, authorityFile: ca)
     }
 
     func tokens() throws -> BenchToken {
         try BenchToken(
-            secretFile: secretFile ?? config.map(ConfiguredNode.init)?.secretFile ?? LocalCluster.secretFile)
+            secretFile: secretFile ?? ConfiguredNode.named(by: config, explicit: endpoints ?? secretFile)?
+                .secretFile ?? LocalCluster.secretFile)
     }
 
     func nodeProcesses(_ endpoints: [Endpoint]) -> [BenchProcess] {

@@ -13,7 +13,10 @@ struct AdminOptions: ParsableArguments {
 
     @Option(
         name: [.short, .long],
-        path: .file, help: "A node's YAML file, which supplies the admin port, its token and its CA.")
+        path: .file,
+        help:
+            "A node's YAML file, which supplies the admin port, its token and its CA. (default: $MARTLET_CONFIG)"
+    )
     var config: String?
 
     @Option(path: .file, help: "File containing the admin bearer token, if the node requires one.")
@@ -29,11 +32,11 @@ struct AdminOptions: ParsableArguments {
     static let timeout = TimeAmount.seconds(15)
 
     func validate() throws {
-        if config == nil { _ = try endpoint() }
+        if ConfiguredNode.file(config, explicit: admin) == nil { _ = try endpoint() }
     }
 
     func endpoint() throws -> Endpoint {
-        let node = try config.map { try ConfiguredNode(file: $0) }
+        let node = try ConfiguredNode.named(by: config, explicit: self.admin)
         let admin = admin ?? node?.adminURL ?? "http://127.0.0.1:8412"
         guard var endpoint = Endpoint(admin) else {
             throw ValidationError("--admin must be http://host:port or https://host:port, not '\(admin)'")
@@ -108,7 +111,8 @@ struct AdminOptions: ParsableArguments {
 
     /// The token in `--token-file`, or in the configuration's `admin.token_file`.
     func readToken() throws -> String? {
-        guard let tokenFile = try tokenFile ?? config.flatMap({ try ConfiguredNode(file: $0).tokenFile })
+        guard
+            let tokenFile = try tokenFile ?? ConfiguredNode.named(by: config, explicit: self.admin)?.tokenFile
         else { return nil }
         do {
             return String(decoding: TextFile.secret(try TextFile.contents(of: tokenFile)), as: UTF8.self)

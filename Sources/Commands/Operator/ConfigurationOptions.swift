@@ -6,7 +6,7 @@ import NodeConfig
 
 /// Where a command takes its configuration from.
 struct ConfigurationOptions: ParsableArguments {
-    @Option(name: [.short, .long], path: .file, help: "The YAML file (also from MARTLET_CONFIG).")
+    @Option(name: [.short, .long], path: .file, help: "The YAML file. (default: $MARTLET_CONFIG)")
     var config: String?
 
     @Option(
@@ -30,7 +30,7 @@ struct ConfigurationOptions: ParsableArguments {
     {
         let environment = ProcessInfo.processInfo.environment
         return try NodeConfiguration.load(
-            file: config ?? environment["MARTLET_CONFIG"], environment: environment,
+            file: ConfiguredNode.file(config), environment: environment,
             flags: flags.merging(overrides) { $1 })
     }
 
@@ -50,8 +50,8 @@ struct CheckConfiguration: AsyncParsableCommand {
         commandName: "check-config", abstract: "Check a configuration file.",
         discussion: "Prints each problem with its file, key and reason, and exits with 78 if there is any.")
 
-    @Argument(path: .file, help: "The YAML file.")
-    var file: String
+    @Argument(path: .file, help: "The YAML file. (default: $MARTLET_CONFIG)")
+    var file: String?
 
     @Flag(
         help: "Also check data_dir, keys and certificates as a starting node does. Run it as the node's user."
@@ -59,6 +59,9 @@ struct CheckConfiguration: AsyncParsableCommand {
     var files = false
 
     func run() async throws {
+        guard let file = ConfiguredNode.file(file) else {
+            throw ValidationError("name the file to check, or set MARTLET_CONFIG")
+        }
         // Only what the file says: the environment of an operator's shell is not that of the service.
         let configuration = try NodeConfiguration.load(file: file)
         var warnings = configuration.warnings + configuration.omissions

@@ -33,7 +33,10 @@ struct MintToken: AsyncParsableCommand {
 
     @Option(
         name: [.short, .long],
-        path: .file, help: "A node's configuration file, to take the secret, audience and issuer from.")
+        path: .file,
+        help:
+            "A node's configuration file, to take the secret, audience and issuer from. (default: $MARTLET_CONFIG)"
+    )
     var config: String?
 
     @Flag(help: "Create a token for a built-in account.")
@@ -54,7 +57,8 @@ struct MintToken: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let node = try config.map { file throws(ConfigurationFailure) in
+        let node = try ConfiguredNode.file(config, explicit: secretFile).map {
+            file throws(ConfigurationFailure) in
             try NodeConfiguration.load(file: file)
         }
         if account { return print(try accountToken(node)) }

@@ -28,6 +28,7 @@ struct RunNode: AsyncParsableCommand {
         HeapSettings.apply()
         let configuration = try options.load(
             overriding: expectNodes.map { ["cluster.expect_nodes": "\($0)"] } ?? [:])
+        try DataOwner.refuseRoot(runningNodeIn: configuration.dataDirectory)
         LogOutput.start(configuration.log)
         LogOutput.writeInBackground(configuration.log)
         if untilInputEnds {

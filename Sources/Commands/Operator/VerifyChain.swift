@@ -16,7 +16,9 @@ struct VerifyChain: AsyncParsableCommand {
     @Option(help: "URL of a node's client port. (default: from --config, or http://127.0.0.1:8410)")
     var url: String?
 
-    @Option(name: [.short, .long], path: .file, help: "A node's YAML file, which supplies the client port.")
+    @Option(
+        name: [.short, .long], path: .file,
+        help: "A node's YAML file, which supplies the client port. (default: $MARTLET_CONFIG)")
     var config: String?
 
     @Option(help: "Conversation ID.")
@@ -51,7 +53,9 @@ struct VerifyChain: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let url = try url ?? config.map { try ConfiguredNode(file: $0).clientURL } ?? "http://127.0.0.1:8410"
+        let url =
+            try url ?? ConfiguredNode.named(by: config, explicit: self.url)?.clientURL
+            ?? "http://127.0.0.1:8410"
         let endpoint = try LocalCluster.endpoints(url, else: [], authorityFile: ca)[0]
         var verifier = ChainVerifier(conversationID: conversation.lowercased())
         do {

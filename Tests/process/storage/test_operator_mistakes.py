@@ -49,7 +49,25 @@ class Host:
     def run(self, *arguments: object, as_user: bool = False) -> subprocess.CompletedProcess[str]:
         user = {"user": USER.pw_uid, "group": USER.pw_gid, "extra_groups": []} if as_user else {}
         command = [self.program, *map(str, arguments)]
-        return subprocess.run(command, cwd=self.root, capture_output=True, text=True, timeout=60, **user)
+        return subprocess.run(command, cwd=self.root, input="", capture_output=True, text=True, timeout=60, **user)
+
+    def run_packaged(self, *arguments: object) -> subprocess.CompletedProcess[str]:
+        """Runs as root, in a mount namespace where the other user has the name of the package's user."""
+        if reason := privileges.missing("netns"):
+            pytest.skip(reason)
+        (self.root / "passwd").write_text(f"martlet:x:{USER.pw_uid}:{USER.pw_gid}::/:/bin/false\n")
+        script = 'mount --bind passwd /etc/passwd && exec "$0" "$@"'
+        command = ["unshare", "--mount", "sh", "-c", script, self.program, *map(str, arguments)]
+        return subprocess.run(command, cwd=self.root, input="", capture_output=True, text=True, timeout=60)
+
+    def folder(self, name: str, owner: int = USER.pw_uid) -> pathlib.Path:
+        (self.root / name).mkdir(mode=0o700)
+        os.chown(self.root / name, owner, USER.pw_gid)
+        return self.root / name
+
+
+def owners(folder: pathlib.Path) -> set[int]:
+    return {path.lstat().st_uid for path in folder.rglob("*")}
 
 
 @pytest.fixture
@@ -173,6 +191,54 @@ def test_root_may_use_an_open_volume_and_the_node_then_names_the_owner(host: Hos
         failure = host.run(*command, host.config, as_user=True)
         assert failure.returncode == 78 and "LOCK belongs to root" in failure.stderr, failure
     assert "chown" in result.stderr
+
+
+def test_root_does_not_run_the_packages_node_and_warns_about_any_other(host: Host) -> None:
+    assert host.run("init", "--config", host.config, as_user=True).returncode == 0
+    node = ("node", "--until-input-ends", "--config", host.config)
+    result = host.run_packaged(*node)
+    assert result.returncode == 1 and "sudo -u martlet" in result.stderr and owners(host.data) == {USER.pw_uid}, result
+    result = host.run(*node)
+    assert result.returncode == 0 and "chown" in result.stderr, result
+
+
+async def test_a_backup_by_root_belongs_to_the_service_and_to_no_other_user(host: Host, start_cluster) -> None:
+    cluster = await start_cluster(nodes=1, partitions=2)
+    admin = ("--admin", f"http://127.0.0.1:{cluster.admin_port(1)}")
+    key = host.root / "key"
+    key.touch(0o600)
+    key.write_text("k" * 32)
+    own = host.folder("own")
+    for _ in range(2):
+        result = host.run("backup", own, *admin, "--config", host.config, "--key-file", key, "--keep", 2)
+        assert result.returncode == 0 and owners(own) == {USER.pw_uid}, result
+    assert host.run("backup", "prune", own, "--key-file", key, "--keep", 1).returncode == 0
+    assert owners(own) == {USER.pw_uid}
+
+    foreign = host.folder("foreign", owner=1)
+    result = host.run("backup", foreign, *admin, "--config", host.config)
+    assert result.returncode == 0 and "chown" in result.stderr and owners(foreign) == {0}, result
+    # Root's earlier backups in the service's directory continue.
+    os.chown(foreign, USER.pw_uid, USER.pw_gid)
+    result = host.run("backup", foreign, *admin, "--config", host.config)
+    assert result.returncode == 0 and "chown" in result.stderr, result
+
+    result = host.run_packaged("restore", foreign, "--config", host.config, "--data-dir", "restored")
+    assert result.returncode == 0, result
+
+    linked = host.folder("linked")
+    (linked / "pieces").symlink_to(host.folder("private", owner=0))
+    os.lchown(linked / "pieces", USER.pw_uid, USER.pw_gid)
+    assert host.run_packaged("backup", linked, *admin).returncode != 0 and not owners(host.root / "private")
+
+    packaged = host.folder("packaged")
+    assert "readable copy" in host.run_packaged("backup", packaged, *admin, "--ca", key).stderr
+    result = host.run_packaged("backup", packaged / "new", *admin)
+    assert result.returncode == 0, result
+    for command in (("restore", packaged / "new", "--data-dir", "other"), ("init", "--data-dir", packaged / "data")):
+        result = host.run_packaged(*command, "--config", host.config)
+        assert result.returncode == 1 and "sudo -u martlet" in result.stderr, result
+    assert owners(packaged) == {USER.pw_uid}
 
 
 def test_a_used_directory_is_refused_with_a_next_step(host: Host) -> None:

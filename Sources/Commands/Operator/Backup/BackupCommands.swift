@@ -1,5 +1,6 @@
 import ArgumentParser
 import Backup
+import CommandKit
 import Foundation
 import MartletClient
 import NodeConfig
@@ -41,6 +42,10 @@ struct BackupCopy: AsyncParsableCommand {
         }
         let token = try options.readToken()
         let first = try await BackupNode(options.endpoint(), token: token)
+        try DataOwner.becomeOwner(
+            of: address,
+            dataDirectory: ConfiguredNode.named(by: options.config, explicit: options.admin)?.dataDirectory,
+            authorityFile: options.endpoint().authorityFile)
         let (summary, failure) = try await BackupFolder.open(address, for: .write) { folder in
             var run = try await BackupRun(
                 folder: folder, first: first, token: token, options: runOptions, isSilent: options.json)

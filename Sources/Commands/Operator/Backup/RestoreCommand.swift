@@ -88,6 +88,7 @@ struct RestoreCommand: AsyncParsableCommand {
         }
         try DataOwner.refuseRoot(in: configuration.dataDirectory)
         let address = try backup.address()
+        if !rehearsal { try DataOwner.refuseRoot(restoring: address) }
         var (repeated, undone): ([NewerGenerations.Item], [NewerGenerations.Item]) = ([], [])
         var lost: [Salvage.Loss] = []
         let access = BackupAccess.restoring(isRehearsal: rehearsal)

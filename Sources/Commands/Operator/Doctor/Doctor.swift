@@ -13,8 +13,10 @@ struct Doctor: AsyncParsableCommand {
             it signs a token for a temporary user, and erases that user afterward.
             """)
 
-    @Option(name: [.short, .long], path: .file, help: "The node's YAML file.")
-    var config = PackagedService.file
+    @Option(
+        name: [.short, .long], path: .file,
+        help: "The node's YAML file. (default: $MARTLET_CONFIG, or \(PackagedService.file))")
+    var config: String?
 
     @Option(
         path: .authority,
@@ -25,6 +27,7 @@ struct Doctor: AsyncParsableCommand {
     var json = false
 
     func run() async throws {
+        let config = ConfiguredNode.file(config) ?? PackagedService.file
         let service = try PackagedService(file: config)
         let host = HostChecks(service: service)
         var findings = [await host.readiness()]

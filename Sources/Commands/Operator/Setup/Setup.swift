@@ -65,6 +65,10 @@ struct Setup: AsyncParsableCommand {
 
     func run() async throws {
         let file = PackagedService.file
+        if let other = ConfiguredNode.file(nil), URL(fileURLWithPath: other).standardized.path != file {
+            StandardStream.error.write(
+                "warning: setup ignores MARTLET_CONFIG, because the service reads \(file)\n")
+        }
         guard geteuid() == 0 else { throw CommandFailure(.failed, "setup needs root; run it with sudo") }
         guard let group = getpwnam(PackagedService.user)?.pointee.pw_gid, access(file, F_OK) == 0 else {
             throw CommandFailure(
