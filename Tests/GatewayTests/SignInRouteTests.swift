@@ -113,6 +113,36 @@ import Vocabulary
         }
     }
 
+    @Test func duringAnOutageTheyAlsoGetTheSameAnswer() async throws {
+        let hasher = PasswordHasher()
+        let healthy = answers(try await hasher.hash("right"))
+        await hasher.stop()
+        try await GatewayRig.run(signUp: .open) { rig in
+            rig.cluster.state.withLockedValue { state in
+                state.answers = { operation in
+                    switch operation {
+                    case .batch(_, .read(.people(.find))): .refused(Refusal(.unavailable, "no leader"))
+                    case .user(let user, .read(.account(.signedIn))) where user.text != "kim":
+                        .refused(Refusal(.notFound, "no such user"))
+                    default: healthy(operation)
+                    }
+                }
+            }
+            try await RawClient.connect(rig.port) { client in
+                var bodies: Set<String> = []
+                for (user, password, status) in [
+                    ("kim", "right", 201), ("kim", "wrong", 503), ("lee", "right", 503),
+                ] {
+                    let body = #"{"user_id":"\#(user)","password":"\#(password)"}"#
+                    let answer = try await client.request("POST", "/v1/sessions", body: body)
+                    #expect(answer.status == status, "\(user) \(password)")
+                    if status == 503 { bodies.insert(answer.body) }
+                }
+                #expect(bodies.count == 1)
+            }
+        }
+    }
+
     /// Whoever has one IPv6 address has all that begin with the same 64 bits.
     @Test func anotherAddressOfTheSameCustomerIsNoNewOne() async throws {
         try await GatewayRig.run(signUp: .open, trustedProxies: ["127.0.0.0/8"]) { rig in

@@ -86,6 +86,17 @@ public enum Mutant: String, CaseIterable, Sendable {
     // Chat: accounts.
     case signUpForgotten = "SIGN_UP_FORGOTTEN"
     case refreshOnce = "REFRESH_ONCE"
+    // Sign-up and usernames.
+    case usernameErrorIgnored = "USERNAME_ERROR_IGNORED"
+    case accountBeforeClaim = "ACCOUNT_BEFORE_CLAIM"
+    case reservationIgnored = "RESERVATION_IGNORED"
+    case lostClaimIgnored = "LOST_CLAIM_IGNORED"
+    case spellingNotReserved = "SPELLING_NOT_RESERVED"
+    // Chat: bots.
+    case botKeepsToken = "BOT_KEEPS_TOKEN"
+    case botSignsIn = "BOT_SIGNS_IN"
+    case botMissesRemoval = "BOT_MISSES_REMOVAL"
+    case botLoopUnchecked = "BOT_LOOP_UNCHECKED"
     // Chat: notifications.
     case pushNotResumed = "PUSH_NOT_RESUMED"
     case pushToldForgotten = "PUSH_TOLD_FORGOTTEN"

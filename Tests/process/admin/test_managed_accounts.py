@@ -134,9 +134,10 @@ async def test_a_group_is_renamed_and_made_announcement_only(admin):
 
 async def test_a_repeated_sign_up_changes_no_username(admin):
     invite = (await admin.ok("POST", "/invites"))["code"]
-    for username in ("first.choice", "it-support"):
-        body = {"request_id": "once", "name": "Sly", "invite": invite, "username": username}
-        account = (await admin.cluster.rest(1, "POST", "/v1/accounts", body)).json
+    body = {"request_id": "once", "name": "Sly", "invite": invite, "username": "first.choice"}
+    account = (await admin.cluster.rest(1, "POST", "/v1/accounts", body)).json
+    other = await admin.cluster.rest(1, "POST", "/v1/accounts", body | {"username": "it-support"})
+    assert (other.status, other.code) == (409, "duplicate_mismatch")
     assert (await me(admin, account, "GET")).json["username"] == "first.choice"
 
 

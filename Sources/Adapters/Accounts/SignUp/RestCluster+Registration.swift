@@ -6,7 +6,10 @@ import Vocabulary
 
 /// The shell of `RegistrationMachine`.
 extension RestCluster {
-    func run<Value: Sendable>(_ procedure: @escaping RegistrationMachine<Value>.Procedure)
+    func run<Value: Sendable>(
+        _ procedure: @escaping RegistrationMachine<Value>.Procedure,
+        hashPassword: () async throws(Refusal) -> PasswordHash? = { nil }
+    )
         async throws(Refusal) -> Value
     {
         var machine = RegistrationMachine(seed: .random(in: 0...UInt64.max), procedure)
@@ -14,6 +17,10 @@ extension RestCluster {
             switch machine.next(now: GatewayClock.wall, featureLevel: services.cluster.featureLevel) {
             case .perform(let operation): machine.performed(await result(of: operation))
             case .search(let query): machine.searched(await result(of: query))
+            case .hashPassword:
+                do { machine.hashed(.success(try await hashPassword())) } catch {
+                    machine.hashed(.failure(error))
+                }
             case .finish(let result): return try result.get()
             }
         }

@@ -28,13 +28,15 @@ extension SignInRoutes {
             requestID: requestID, profile: cluster.indexed(ProfileChange(name: name)), device: device)
         (signUp.userID, signUp.username, signUp.invite) = (wanted, username, invite)
         signUp.origin = (request.customer?.text ?? "unknown", services.nodeName)
-        if let password { signUp.password = try await accounts.hash(password) }
         let policy = SignUpPolicy(
             allowsGroupLinks: accounts.signUp == .open || accounts.allowsMemberInvites,
             allowsFriendInvites: accounts.allowsFriendInvites, hasSingleSignOn: accounts.provider != nil,
             groupMembersMax: services.limits.groupMembersMax)
         let account = try await cluster.run { [signUp] replay throws(Refusal) in
             try SignUpProcedure(signUp, policy: policy, cluster: replay).run()
+        } hashPassword: { () async throws(Refusal) in
+            guard let password else { return nil }
+            return try await accounts.hash(password)
         }
         return try accounts.session(of: account.user, account.grant)
     }

@@ -1,0 +1,58 @@
+import Codec
+import Model
+import Sealing
+import Vocabulary
+
+/// The IDs for a sign-up that names none. Every retry derives the same ones.
+struct DerivedIDs {
+    /// The first one that is free is used.
+    let candidates: [UserID]
+    /// The ID that the release before would have given, if it differs. That release may have handled the first attempt.
+    let legacy: UserID?
+
+    init(for request: SignUpRequest, areOpaque: Bool) {
+        let name = request.profile.name ?? ""
+        let letters = SearchText.joined(SearchText(name).tokens)
+        candidates = (0..<4).map { attempt -> UserID in
+            areOpaque
+                ? UserID.opaque(name: letters, requestID: request.requestID, attempt: attempt)
+                : UserID(letters: letters, requestID: request.requestID, attempt: attempt)
+        }
+        let earlier = UserID(
+            letters: areOpaque ? letters : name.lowercased(), requestID: request.requestID, attempt: 0)
+        legacy = earlier == candidates[0] ? nil : earlier
+    }
+}
+
+/// IDs that say nothing about their owner. An ID outlives its account in other people's chats and in the audit log.
+extension UserID {
+    /// Twelve characters from a hash. Without vowels they spell no name, and a search for a name does not find an ID
+    /// that starts with a digit.
+    package init(opaque hash: [UInt8]) {
+        let digits = Array("23456789".utf8)
+        let alphabet = digits + Array("bcdfghjkmnpqrstvwxz".utf8)
+        var characters = [digits[Int(hash[0]) % digits.count]]
+        for byte in hash[1..<12] { characters.append(alphabet[Int(byte) % alphabet.count]) }
+        self.init(unchecked: String(decoding: characters, as: UTF8.self))
+    }
+
+    /// The same ID for each retry of one request. The name counts too, because clients may reuse a request ID.
+    package static func opaque(name: String, requestID: String, attempt: Int) -> UserID {
+        UserID(opaque: SHA256.hash("martlet opaque user\n\(attempt)\n\(name)\n\(requestID)".utf8))
+    }
+}
+
+extension UserID {
+    /// The small ASCII letters and digits of a text, or `user`, and four characters that the request decides.
+    package init(letters text: String, requestID: String, attempt: Int) {
+        let letters = text.utf8.filter { byte in
+            (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte)
+                || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte)
+        }
+        let alphabet = Array("abcdefghijklmnopqrstuvwxyz0123456789".utf8)
+        let hash = SHA256.hash("martlet user\n\(attempt)\n\(requestID)".utf8)
+        let start = letters.isEmpty ? Array("user".utf8) : Array(letters.prefix(60))
+        let end = hash.prefix(4).map { alphabet[Int($0) % alphabet.count] }
+        self.init(unchecked: String(decoding: start + end, as: UTF8.self))
+    }
+}

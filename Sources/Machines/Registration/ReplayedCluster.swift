@@ -1,0 +1,76 @@
+import Model
+import Requests
+import Vocabulary
+
+/// The cluster as a procedure sees it during one run of a `RegistrationMachine`.
+///
+/// The first call without a recorded response throws, and so do all later calls. Catching that error is harmless,
+/// because the machine discards the result of such a run.
+package final class ReplayedCluster {
+    struct Journal: Sendable {
+        var random: SeededGenerator
+        /// One for the start, and one for each response.
+        var moments: [(now: Timestamp, featureLevel: UInt32)] = []
+        var results: ArraySlice<OperationResult> = []
+        var searches: ArraySlice<Result<Partial<[UserProfile]>, Refusal>> = []
+        var hashes: ArraySlice<Result<PasswordHash?, Refusal>> = []
+    }
+
+    enum Call {
+        case perform(Operation)
+        case search(PeopleQuery)
+        case hashPassword
+    }
+
+    private var journal: Journal
+    private var responses = 0
+    private(set) var pending: Call?
+
+    init(_ journal: Journal) { self.journal = journal }
+
+    /// When the latest response arrived.
+    var now: Timestamp { journal.moments[responses].now }
+    var featureLevel: UInt32 { journal.moments[responses].featureLevel }
+
+    func allows(_ feature: Feature) -> Bool { feature.isEnabled(at: featureLevel) }
+
+    func nonce() -> UInt64 { journal.random.next() }
+
+    func ask<Response>(_ request: ClusterRequest<Response>) throws(Refusal) -> Response {
+        try request.response(from: replay(journal.results.popFirst(), of: .perform(request.operation)))
+    }
+
+    func perform(_ operation: Operation) throws(Refusal) { try ask(ClusterRequest<Void>.perform(operation)) }
+
+    /// Also finds suspended users.
+    ///
+    /// - Parameter mayLack: does not wait long for partitions without a leader.
+    func people(named text: String = "", id: String, mayLack: Bool) throws(Refusal) -> Partial<[UserProfile]>
+    {
+        var query = PeopleQuery(viewer: PeopleQuery.nobody, text: text, id: id, limit: 16)
+        query.mayLack = mayLack
+        return try replay(journal.searches.popFirst(), of: .search(query)).get()
+    }
+
+    func hashPassword() throws(Refusal) -> PasswordHash? {
+        try replay(journal.hashes.popFirst(), of: .hashPassword).get()
+    }
+
+    private func replay<Response>(_ recorded: Response?, of call: Call) throws(Refusal) -> Response {
+        guard let recorded else {
+            pending = pending ?? call
+            throw Refusal(.unavailable, "the response has not arrived yet")
+        }
+        responses += 1
+        return recorded
+    }
+}
+
+extension Partial {
+    /// The users that a lookup has found. Only `complete()` can show that somebody does not exist.
+    var hits: Value {
+        switch self {
+        case .whole(let found), .part(let found): found
+        }
+    }
+}

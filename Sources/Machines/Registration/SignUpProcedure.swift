@@ -1,0 +1,121 @@
+import Model
+import Requests
+import Vocabulary
+
+/// Creates an account. The account, its username and its invite are in different partitions, so the order matters:
+///
+/// 1. Choose the ID, and check everything that can be read.
+/// 2. Reserve the username. The loser of a race stops here, before anything permanent.
+/// 3. Spend the invite and create the account.
+/// 4. Store the username, join the groups that everybody joins, and grant the invite's role.
+///
+/// Each step is idempotent, so repeating the request completes an interrupted sign-up. None raises the feature level.
+package struct SignUpProcedure {
+    /// A sign-up changes the profile twice, for the name and the username.
+    private static let profileVersionAfterSignUp: UInt64 = 2
+
+    private let request: SignUpRequest
+    private let policy: SignUpPolicy
+    private let cluster: ReplayedCluster
+
+    private var usernames: UsernameProcedures { UsernameProcedures(cluster: cluster) }
+    private var spellings: SpellingProcedures { SpellingProcedures(cluster: cluster) }
+    private var invite: SignUpInvite? {
+        request.invite.flatMap { InviteCode($0) }.map {
+            SignUpInvite(code: $0, policy: policy, cluster: cluster)
+        }
+    }
+
+    package init(_ request: SignUpRequest, policy: SignUpPolicy, cluster: ReplayedCluster) {
+        self.request = request
+        self.policy = policy
+        self.cluster = cluster
+    }
+
+    package func run() throws(Refusal) -> NewAccount {
+        guard request.username == nil || cluster.allows(.release3) else { throw .usernamesNeedUpgrade }
+        let (user, earlier) = try chooseID()
+        let groups = AutoJoinGroups(readFrom: cluster, membersMax: policy.groupMembersMax)
+        let grant = if let earlier { earlier } else { try create(user, awaitsGroups: groups.areAwaited) }
+        if Mutant.plants(.usernameErrorIgnored) {
+            try? storeUsername(of: user, isRepeated: earlier != nil)
+        } else {
+            try storeUsername(of: user, isRepeated: earlier != nil)
+        }
+        groups.add(user, in: cluster)
+        try invite?.grantRole(to: user, origin: request.origin)
+        return NewAccount(user: user, grant: grant)
+    }
+
+    /// A free ID, or the ID and the session that an earlier attempt got.
+    private func chooseID() throws(Refusal) -> (UserID, earlier: SignInGrant?) {
+        if let user = request.userID {
+            // An abandoned claim to a username would block the ID.
+            if let lookalike = Username(user.text) { try usernames.release(lookalike) }
+            return (user, try cluster.ask(.earlierSignUp(request.id, of: user)))
+        }
+        // A retry may reach a node of the previous release, so IDs contain the name until the upgrade is complete.
+        let ids = DerivedIDs(for: request, areOpaque: cluster.allows(.release4))
+        if let legacy = ids.legacy, case .own(let grant) = try status(of: legacy) { return (legacy, grant) }
+        for user in ids.candidates {
+            switch try status(of: user) {
+            case .free: return (user, nil)
+            case .own(let grant): return (user, grant)
+            case .taken: continue
+            }
+        }
+        throw .userIDTaken
+    }
+
+    private enum IDStatus {
+        case free, taken
+        case own(SignInGrant)
+    }
+
+    private func status(of user: UserID) throws(Refusal) -> IDStatus {
+        do throws(Refusal) {
+            return try cluster.ask(.earlierSignUp(request.id, of: user)).map(IDStatus.own) ?? .free
+        } catch {
+            guard error.code == .userExists else { throw error }
+            return .taken
+        }
+    }
+
+    private func create(_ user: UserID, awaitsGroups: Bool) throws(Refusal) -> SignInGrant {
+        if request.invite != nil, invite == nil { throw Refusal(.notFound, "no such invite") }
+        if request.userID != nil { try spellings.checkUnused(user) }
+        if let username = request.username { try usernames.checkUnused(username, except: user) }
+        try invite?.check(for: user)
+        // After the checks, because it is expensive.
+        let password = try cluster.hashPassword()
+
+        if let username = request.username { try usernames.reserve(username, for: user) }
+        do throws(Refusal) {
+            try invite?.spend(on: user)
+            // As late as possible, because a spelling stays reserved forever.
+            try spellings.reserve(user)
+            let signUp = SignUp(
+                id: request.id, profile: request.profile, password: password, device: request.device)
+            return try cluster.ask(.signUp(signUp, of: user, awaitsGroups: awaitsGroups))
+        } catch {
+            // After an outage, the retry still needs the reservation.
+            if let username = request.username, !error.isTransient {
+                try? usernames.cancelReservation(of: username, for: user)
+            }
+            throw error.code == .userExists && request.userID == nil ? .derivedIDTaken : error
+        }
+    }
+
+    private func storeUsername(of user: UserID, isRepeated: Bool) throws(Refusal) {
+        guard let username = request.username else { return }
+        do throws(Refusal) {
+            if try usernames.setFirst(username, for: user, isChecked: !isRepeated) == username { return }
+        } catch {
+            // The reservation has expired, or a node of an earlier release has ignored it.
+            throw error.code == .userExists ? .usernameTakenAfterSignUp : error
+        }
+        // A repeated request never renames. It may only be replayed after the account has been edited.
+        let version = try cluster.ask(.profiles(of: [user])).first?.version ?? 0
+        guard version > Self.profileVersionAfterSignUp else { throw .signedUpWithAnotherUsername }
+    }
+}

@@ -1,0 +1,68 @@
+import Model
+import Requests
+import Vocabulary
+
+/// Makes the IDs of Martlet's own accounts case-insensitive. An ID is stored as it was typed at sign-up, and each
+/// spelling hashes to another partition. A backend's users stay case-sensitive.
+package struct SpellingProcedures {
+    private static let spellingsMax = 16
+
+    private let cluster: ReplayedCluster
+
+    package init(cluster: ReplayedCluster) { self.cluster = cluster }
+
+    /// The account with this ID in any spelling, or else with this username.
+    ///
+    /// It always searches, and the result is partial whenever the search is, even with an account. So callers can fail
+    /// alike, and in a similar time, for names that exist and names that do not.
+    package func account(id: UserID?, username: Username?) throws(Refusal) -> Partial<UserID?> {
+        let username = cluster.allows(.release3) ? username : nil
+        if id == nil, username == nil { return .whole(nil) }
+        let found = try cluster.people(
+            named: username.map { NameKeys.query($0.text) } ?? "", id: id?.lowercased.text ?? "",
+            mayLack: true)
+        if let id {
+            // Earlier releases allowed IDs that differ only in case: the exact one wins, then the one in lower case.
+            let preferred = id == id.lowercased ? [id] : [id, id.lowercased]
+            for user in preferred + spellings(of: id, in: found.hits, except: preferred) {
+                if try isAccount(user) { return Partial(user, isPartial: found.isPartial) }
+            }
+        }
+        guard let username else { return Partial(nil, isPartial: found.isPartial) }
+        let usernames = UsernameProcedures(cluster: cluster, everyone: [username.alias: found.hits])
+        return Partial(try usernames.holder(of: username), isPartial: found.isPartial)
+    }
+
+    /// Throws `user_exists` if an account has another spelling of this ID. This covers accounts of earlier releases,
+    /// which have no reservation.
+    func checkUnused(_ user: UserID) throws(Refusal) {
+        let people = try cluster.people(id: user.lowercased.text, mayLack: false).complete()
+        for other in spellings(of: user, in: people, except: [user]) {
+            if try isAccount(other) { throw .userIDTaken }
+        }
+    }
+
+    /// Decides between concurrent sign-ups, in the log of the lower-case ID. A sign-up in lower case goes through that
+    /// log anyway.
+    func reserve(_ user: UserID) throws(Refusal) {
+        guard user != user.lowercased, cluster.allows(.release3), !Mutant.plants(.spellingNotReserved) else {
+            return
+        }
+        try cluster.perform(.account(user.lowercased, .reserveSpelling(user)))
+    }
+
+    private func spellings(of user: UserID, in people: [UserProfile], except known: [UserID]) -> [UserID] {
+        let others = people.map(\.user).filter { $0.lowercased == user.lowercased && !known.contains($0) }
+        return Array(others.sorted().prefix(Self.spellingsMax))
+    }
+
+    private func isAccount(_ user: UserID) throws(Refusal) -> Bool {
+        do throws(Refusal) {
+            try cluster.perform(.account(user, .signedIn(nil)))
+            return true
+        } catch {
+            if error.isTransient { throw error }
+            return error.code == .suspended
+        }
+    }
+}
