@@ -26,11 +26,13 @@ package enum FaultKind: String, CaseIterable, Sendable {
 struct FaultPlan {
     /// Clusters of these seeds use every feature. The others stay at the first feature level, like a cluster during an
     /// upgrade. The seed does not draw this, so that the noted seeds keep their meaning.
-    static let seedsWithAllFeatures: Range<UInt64> = 1_000_000..<1_000_000_000_000
+    static let seedsWithAllFeatures: Range<UInt64> = 1_000_000..<2_000_000_000_000
     /// The even ones of these also have an operator who sets up people and a group. The noted seeds are outside this range.
-    static let seedsWithProvisioning: Range<UInt64> = 2_000_000..<1_000_000_000_000
+    static let seedsWithProvisioning: Range<UInt64> = 2_000_000..<2_000_000_000_000
     /// Clusters of these seeds build and maintain the cluster-wide indexes, and some have zones.
-    static let seedsWithIndexes: Range<UInt64> = 3_000_000..<1_000_000_000_000
+    static let seedsWithIndexes: Range<UInt64> = 3_000_000..<2_000_000_000_000
+    /// People sign up and change their usernames in these seeds, and the odd ones have bots.
+    static let seedsWithSignUps: Range<UInt64> = 1_000_000_000_000..<2_000_000_000_000
     /// Wrong clocks are survived from the second level on, where nodes compare them.
     var featureMax: UInt32 {
         get { max(chosenLevel, hasWrongClocks ? Feature.release2.level : 1) }
@@ -120,6 +122,9 @@ struct FaultPlan {
         chat.keepsImports = random.chance(percent: 50)
         chat.hasIndexes = Self.seedsWithIndexes.contains(seed) && random.chance(percent: 70)
         chat.sendsChanges = chat.sendsEvents && Self.seedsWithIndexes.contains(seed) && seed % 3 != 1
+        guard Self.seedsWithSignUps.contains(seed) else { return }
+        chat.signUps = random.split()
+        if seed % 2 == 1 { chat.bots = random.split() }
     }
 
     mutating func drawZones(seed: UInt64) {

@@ -37,6 +37,8 @@ package enum SimulationRun {
         if plan.chat.provisioning != nil {
             result.figures["auto_joined"] = simulation.chat.checker.ledger.provisions.newcomers.count
         }
+        result.figures.merge(simulation.chat.signUps?.figures ?? [:], uniquingKeysWith: max)
+        result.figures.merge(simulation.chat.bots?.figures ?? [:], uniquingKeysWith: max)
         return result
     }
 }

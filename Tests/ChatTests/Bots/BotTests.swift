@@ -120,7 +120,7 @@ struct BotTests {
         let offer = WelcomeOffer(digest: [1], expires: Timestamp(.max))
         for change in [
             AdminChange.account(desk, .login(.offerReset(digest: [1]))), .setRole(desk, .grant),
-            .provision(.createPerson(desk, ProfileChange(), offer)),
+            .setRole(desk, .grantByInvite), .provision(.createPerson(desk, ProfileChange(), offer)),
         ] { #expect(rig.cluster.administer(change)?.code == .forbidden) }
         #expect(!rig.store.isAwaited(desk))
     }

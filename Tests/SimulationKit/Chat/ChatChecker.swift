@@ -65,6 +65,8 @@ final class ChatChecker {
     /// Ends when a leader had to guess the time.
     var judgesTimes = true
     var presence = PresenceBook()
+    var registrations = RegistrationLedger()
+    var bots = BotLedger()
     /// Of the event that is being handled.
     var now: UInt64 = 0
     /// Milliseconds that messages are kept; zero: for ever.
@@ -89,6 +91,8 @@ final class ChatChecker {
         }
         for (command, outcome) in zip(commands, outcomes) {
             if let wrong = ledger.committed(command, outcome, at: entry.index) { fail(wrong) }
+            if let wrong = registrations.committed(command, outcome) { fail(wrong) }
+            if let wrong = bots.committed(outcome, in: entry.term) { fail(wrong) }
             if case .message(let sent) = outcome, let message = sent.change?.message {
                 storedAt[message.messageID] = now
             }

@@ -137,6 +137,7 @@ struct ChatLedger {
     ) -> String? {
         commands += 1
         defer { standing.committed(command, outcome, at: index, rows, commands) }
+        provisions.noteAccount(command, outcome)
         if case .admin(let admin) = command, let wrong = provisions.committed(admin, outcome) { return wrong }
         switch (command, outcome) {
         case (_, .message(let outcome)):

@@ -24,6 +24,7 @@ enum Completion {
     /// A led partition.
     case errand(Errand)
     case call(connection: UInt64, UInt64)
+    case gateway((OperationResult) -> Void)
     /// The messages of a push job.
     case push(UInt64)
     /// Whom the user of a push job has blocked, of those who wrote these messages.
@@ -175,6 +176,7 @@ extension ChatShell {
         case .session(let number, let token):
             step(number) { $0.finished(token, result, now: now.tick, out: &$1) }
         case .nobody: break
+        case .gateway(let respond): respond(result)
         case .push(let id): readForPush(id, result)
         case .pushSights(let id, let messages): sawForPush(id, messages, result)
         case .errand(let errand): tellShard(.answered(errand, result))

@@ -167,6 +167,9 @@ struct ChatPlan {
     var losesCloses = false
     /// Devices hold accounts of their own and stay signed in: chance of its own, `nil` where they do not.
     var accounts: SeededGenerator?
+    /// Generators for people who sign up through gateways, and for bots; `nil` in runs without them.
+    var signUps: SeededGenerator?
+    var bots: SeededGenerator?
     /// Milliseconds that messages are kept; zero: for ever.
     var retention: UInt64 = 0
     /// An operator imports people and sets up a group: chance of its own, `nil` where there is none.
@@ -204,6 +207,7 @@ struct ChatPlan {
         limits.missedRowsMax = 4
         limits.sendHoldMilliseconds = holdMilliseconds
         limits.retentionMilliseconds = retention
+        limits.botTurnsMax = BotLedger.turnsMax
         return limits
     }
 

@@ -28,6 +28,7 @@ enum ChatEvent {
     case moderate
     case provision
     case buildIndexes
+    case timer(() -> Void)
     case providerSaid(ProviderCall, PushJobResult.Ending, node: Int, boot: Int)
     case event(EventStep, node: Int, boot: Int)
 }
@@ -66,6 +67,8 @@ final class ChatSide {
     var moderator: SimulatedOperator?
     /// `nil` where no operator imports people and sets up a group.
     var provisioner: SimulatedProvisioner?
+    var signUps: SimulatedSignUps?
+    var bots: SimulatedBots?
     var lastTurn: Simulation.LastTurn = .none
     var receiver = EventReceiver()
 
@@ -97,6 +100,8 @@ extension Simulation {
         beginSuspensions()
         beginProvisioning()
         beginIndexes()
+        chat.signUps = chat.plan.signUps.map { SimulatedSignUps(self, random: $0) }
+        chat.bots = chat.plan.bots.map { SimulatedBots(self, random: $0) }
     }
 
     func run(_ event: ChatEvent) {
@@ -117,6 +122,7 @@ extension Simulation {
         case .moderate: moderate()
         case .provision: provision()
         case .buildIndexes: buildIndexes()
+        case .timer(let action): action()
         case .event(let step, let number, let boot): run(step, node: number, boot: boot)
         case .providerSaid(let call, let ending, let number, let boot):
             onNode(number, .chat(event), boot: boot) { providerSaid(ending, to: call, on: $0) }
@@ -224,6 +230,7 @@ extension Simulation {
         }
         if let missing = missingEvents() { return missing }
         if let missing = missingProvision() { return missing }
+        if let missing = chat.signUps?.missing ?? chat.bots?.missing { return missing }
         if let left = chat.checker.ledger.remembers() { return left }
         if plan.hasWrongClocks,
             let kept = chat.checker.isKeptTooLong(

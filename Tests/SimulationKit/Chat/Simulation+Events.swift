@@ -22,6 +22,7 @@ enum EventStep {
 
 extension Simulation {
     func start(_ job: EventJob, on node: SimulatedNode) {
+        if let bots = chat.bots, let bot = job.bot { return bots.deliver(job, to: bot, from: node) }
         schedule(.request(job, index: 0), node: node.number, boot: node.boots)
     }
 

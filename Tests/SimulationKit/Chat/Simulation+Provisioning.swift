@@ -10,15 +10,28 @@ struct ProvisionLedger {
     /// People who signed up and must join the operator's group.
     private(set) var newcomers: Set<UserID> = []
     private(set) var retentions: [ConversationID: UInt64] = [:]
+    private var hasAutoJoin = false
+    /// Accounts from before the group was set up, or from a gateway that had not seen it yet.
+    private var exempt: Set<UserID> = []
+
+    /// Call this for every command, before `committed`.
+    mutating func noteAccount(_ command: Command, _ outcome: CommandOutcome) {
+        guard case .account(let account) = outcome, case .success(.signedIn) = account.result else { return }
+        if case .admin = command, hasAutoJoin { return }
+        exempt.insert(account.user)
+    }
 
     mutating func committed(_ command: AdminCommand, _ outcome: CommandOutcome) -> String? {
         guard case .provision(let change) = command.change else { return nil }
         if case .admin(.refused(let refusal)) = outcome { return "\(change) was refused: \(refusal)" }
         if case .account(let account) = outcome, case .failure(let refusal) = account.result {
+            // Unlike the operator's people, those who sign up through a gateway compete for IDs.
+            if command.audit == nil, refusal.code == .userExists { return nil }
             return "\(change) was refused: \(refusal)"
         }
         if let audit = command.audit { nonces.insert(audit.nonce) }
-        if case .createNewcomer(let user, _) = change { newcomers.insert(user) }
+        if case .setAutoJoin = change { hasAutoJoin = true }
+        if case .createNewcomer(let user, _) = change, !exempt.contains(user) { newcomers.insert(user) }
         if case .setRetention(let group, let milliseconds) = change { retentions[group] = milliseconds }
         return nil
     }

@@ -15,7 +15,7 @@ struct BotTurns: Sendable {
     private struct Stop: Sendable {
         var since: Tick
         var until: Tick
-        /// One bot cannot form a loop, so this one may go on.
+        /// The bot that may keep writing during the stop. A loop needs two, so stopping the others is enough.
         var spared: UserID?
         var refused: Set<UserID> = []
     }
@@ -55,7 +55,7 @@ struct BotTurns: Sendable {
         guard var stop, now < stop.until, silences[bot] != nil else { return true }
         // Hooks are never refused, so the spared bot could continue a loop with one.
         let answersHook = last?.writer.hook != nil && listeners.contains(bot)
-        if bot == stop.spared, !answersHook { return true }
+        if bot == stop.spared && !answersHook || Mutant.plants(.botLoopUnchecked) { return true }
         stop.until = min(now + Self.stopMilliseconds, stop.since + Self.stopMillisecondsMax)
         stop.refused.insert(bot)
         self.stop = stop

@@ -23,9 +23,14 @@ extension ChatReader {
         case .account(let id, let change), .personal(let id, let change):
             view.bot(id) == nil ? nil : botRefusal(for: id, givesAccess: change.givesAccess)
         case .provision(.createNewcomer(let id, _)), .provision(.createPerson(let id, _, _)),
-            .provision(.welcome(let id, _, _, _, _)), .setRole(let id, .grant):
+            .provision(.welcome(let id, _, _, _, _)), .setRole(let id, .grant),
+            .setRole(let id, .grantByInvite):
             botRefusal(for: id, givesAccess: true)
-        default: nil
+        case .provision(.createGroup), .provision(.addMembers), .provision(.setAutoJoin),
+            .provision(.setRetention), .provision(.joined), .provision(.setListing),
+            .provision(.setImportRecord), .setRole(_, .revoke), .suspend, .unsuspend, .editGroup, .closeGroup,
+            .setOwner, .removeMember, .revokeInvite, .revokeHook, .bot, .report, .resolve, .audit:
+            nil
         }
     }
 
@@ -35,7 +40,7 @@ extension ChatReader {
         guard view.user(id)?.isTaken == true else {
             return Refusal(.forbidden, "this ID is reserved for a bot; create it with martlet bot create")
         }
-        guard givesAccess, view.bot(id) != nil else { return nil }
+        guard givesAccess, view.bot(id) != nil, !Mutant.plants(.botSignsIn) else { return nil }
         return Refusal(
             .forbidden, "a bot has only its token: no password, username, link, role or other device")
     }
@@ -45,7 +50,11 @@ extension AccountChange {
     fileprivate var givesAccess: Bool {
         switch self {
         case .signIn, .approveLink, .setPassword, .login: true
-        default: false
+        // These create an account, or need a device that is already approved.
+        case .signUp, .claim, .reserveSpelling, .completeLink, .refresh: false
+        case .renameDevice, .revokeDevice, .revokeTokens, .setPush, .removePush, .uploadKeys, .takeKeys,
+            .settings, .erase, .eraseKeepingImports, .forgotten, .setProfile:
+            false
         }
     }
 }

@@ -55,7 +55,7 @@ extension StateTransaction {
     {
         var outcome = AccountOutcome(user: id)
         let earlier = user(id)?.devices.map(\.id) ?? []
-        for device in earlier {
+        for device in earlier where !Mutant.plants(.botKeepsToken) {
             revoke(
                 device, AccountCommand(user: id, change: .revokeTokens(device), at: at), &outcome,
                 isLasting: true)

@@ -75,7 +75,7 @@ struct EventReceivers: Sendable {
         for bot in change.bots { committed(change, for: bot, reader) }
         for user in change.pair where user.isBotAccount { committed(change, for: user, reader) }
         for member in change.members where !member.isMember && member.user.isBotAccount {
-            committed(change, for: member.user, reader)
+            if !Mutant.plants(.botMissesRemoval) { committed(change, for: member.user, reader) }
         }
     }
 

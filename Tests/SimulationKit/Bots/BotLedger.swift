@@ -1,0 +1,28 @@
+import Chat
+import Model
+import Vocabulary
+
+/// Checks in the log that bots do not keep answering each other. Each leader counts for itself, and starts again when
+/// a person writes.
+struct BotLedger {
+    /// `limits.bot_turns_max` in simulations.
+    static let turnsMax = 4
+    /// First messages are free, the count decays, and some answers are in flight when the leader stops a loop.
+    private static let turnsTolerated = 4 * turnsMax
+
+    private var exchanges: [ConversationID: (term: Term, lastWriter: UserID, turns: Int)] = [:]
+
+    /// Returns the violation, if there is one.
+    mutating func committed(_ outcome: CommandOutcome, in term: Term) -> String? {
+        guard case .message(let sent) = outcome, let message = sent.change?.message else { return nil }
+        let id = message.conversation
+        let before = exchanges.removeValue(forKey: id)
+        guard message.sender.isBotAccount else { return nil }
+        var turns = 0
+        if let before, before.term == term {
+            turns = before.turns + (before.lastWriter == message.sender ? 0 : 1)
+        }
+        exchanges[id] = (term, message.sender, turns)
+        return turns > Self.turnsTolerated ? "bots have answered each other \(turns) times in \(id)" : nil
+    }
+}
