@@ -68,7 +68,7 @@ struct RecoveryRoutes {
         guard let typed else { throw .wrongRecoveryCode }
         try accounts.admitGuess(from: request.customer)
         // A stranger learns an ID only if its account cannot be recovered otherwise. Any other name is echoed.
-        if let user = try await cluster.account(for: typed) {
+        if let user = try await cluster.account(for: typed).complete() {
             let known = try await state(of: user)
             if known.accountKey != nil, try await !cluster.isFindable(user, known) { return user }
         }

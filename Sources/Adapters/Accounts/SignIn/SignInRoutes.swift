@@ -109,11 +109,17 @@ package struct SignInRoutes: Sendable {
         -> UserID
     {
         try accounts.admitGuess(from: customer)
-        let found = try await cluster.account(for: typed)
+        let lookup = try await cluster.account(for: typed)
+        let found =
+            switch lookup {
+            case .whole(let user), .part(let user): user
+            }
         // All spellings share one rate limit, whether or not the account exists.
         let user = found ?? typed.id?.lowercased ?? PeopleQuery.nobody
         let stored = try await cluster.credentials(of: user, from: customer)
         guard try await accounts.passwords.isValid(password, for: stored) else {
+            // The account may be in a partition that did not respond. A wrong password must look the same.
+            _ = try lookup.complete()
             throw Refusal(.wrongCredentials, "the user id or the password is wrong")
         }
         return user
@@ -182,7 +188,7 @@ extension RestRequest {
 extension RestCluster {
 
     /// The account with this user ID, or else with this username.
-    func account(for typed: TypedLogin) async throws(Refusal) -> UserID? {
+    func account(for typed: TypedLogin) async throws(Refusal) -> Partial<UserID?> {
         try await run { replay throws(Refusal) in
             try SpellingProcedures(cluster: replay).account(id: typed.id, username: typed.username)
         }
