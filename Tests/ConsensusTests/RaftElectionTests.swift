@@ -288,7 +288,7 @@ struct RaftElectionTests {
 
     /// All 64 patterns of one-way links between three voters, from each leader: a leader that can commit
     /// exists whenever two voters reach each other.
-    @Test func partialPartitions_twoVotersThatReachEachOtherSuffice() {
+    @Test(.slow) func partialPartitions_twoVotersThatReachEachOtherSuffice() {
         let links = [[1, 2], [2, 1], [1, 3], [3, 1], [2, 3], [3, 2]]
         for pattern in 0..<64 {
             for leader in 1...3 {

@@ -58,7 +58,7 @@ import Vocabulary
         #expect(times.last ?? .max <= 6_000, "\(times)")
     }
 
-    @Test("an hour with one datagram in five lost declares nobody dead")
+    @Test("an hour with one datagram in five lost declares nobody dead", .slow)
     func loss() {
         var network = GossipNetwork.cluster(of: 5, seed: 20)
         network.datagramLossPercent = 20
@@ -73,7 +73,7 @@ import Vocabulary
         #expect(network.allAgree(alive: Array(0..<5)))
     }
 
-    @Test("without TCP too, suspects object in time")
+    @Test("without TCP too, suspects object in time", .slow)
     func lossWithoutTCP() {
         var network = GossipNetwork.cluster(of: 5, seed: 21)
         network.datagramLossPercent = 20
@@ -135,7 +135,7 @@ import Vocabulary
     }
 
     @Test(
-        "of a node that stands still half of every second nobody healthy is ever declared dead",
+        "of a node that stands still half of every second nobody healthy is ever declared dead", .slow,
         arguments: [0, 20])
     func pauses(lossPercent: Int) {
         var network = GossipNetwork.cluster(of: 5, seed: 77)

@@ -78,7 +78,7 @@ import Vocabulary
             GossipDatagram.byteCountMax + GossipSealer.overheadByteCount == GossipDatagram.sealedByteCountMax)
     }
 
-    @Test("no bytes crash the readers, and what they accept is written back the same")
+    @Test("no bytes crash the readers, and what they accept is written back the same", .slow)
     func fuzz() throws {
         var chance = SeededGenerator(seed: 1)
         let valid = GossipDatagram(

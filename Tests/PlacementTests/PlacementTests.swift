@@ -105,7 +105,7 @@ func loads(_ sets: [[NodeID]]) -> [NodeID: Int] {
         #expect(sets.allSatisfy { Set($0).count == 3 })
     }
 
-    @Test func shortPlansAddUpToTheWholeOne() {
+    @Test(.slow) func shortPlansAddUpToTheWholeOne() {
         var sets = Placement.targetReplicaSets(
             members: members(3), partitionCount: 1_024, replicationFactor: 3)
         let whole = Placement.planMoves(current: sets, members: members(4), replicationFactor: 3)
@@ -140,7 +140,7 @@ func loads(_ sets: [[NodeID]]) -> [NodeID: Int] {
     }
 
     /// Rule H12. The size is exaggerated, so that a pass over all partitions for each move would take minutes on any machine.
-    @Test func aNodeThatComesBackGetsItsShareInLinearTime() {
+    @Test(.slow) func aNodeThatComesBackGetsItsShareInLinearTime() {
         let nodes = members(3).map(\.node)
         let current: [NodeID?] = (0..<150_000).map { nodes[$0 % 2] }
         let start = ContinuousClock.now

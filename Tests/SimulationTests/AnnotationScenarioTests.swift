@@ -1,7 +1,7 @@
 import SimulationKit
 import Testing
 
-@Suite(.longSimulation)
+@Suite(.slow)
 struct AnnotationScenarioTests {
     /// `ToldScenarioTests` runs the first seeds. This one shows that the scenario does what its name says.
     @Test func devicesAreToldOfManyAnnotations() {

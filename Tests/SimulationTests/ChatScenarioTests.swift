@@ -3,7 +3,7 @@ import Testing
 
 /// The failure cases of fan-out and sync, by name. Each run ends only when every screen, receipt
 /// and list is as the log says.
-@Suite(.longSimulation)
+@Suite(.slow)
 struct ChatScenarioTests {
     private func run(_ scenario: ChatScenario, seeds: ClosedRange<UInt64> = 1...3, atLeast: Int) {
         for seed in seeds {

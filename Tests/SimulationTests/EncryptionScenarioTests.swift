@@ -1,7 +1,7 @@
 import SimulationKit
 import Testing
 
-@Suite(.longSimulation)
+@Suite(.slow)
 struct EncryptionScenarioTests {
     @Test(arguments: [1, 2] as [UInt64])
     func racingCommitsAndCrashesLeaveOneOrderOfEpochs(seed: UInt64) {

@@ -2,7 +2,7 @@ import SimulationKit
 import Testing
 
 /// A run ends only when the receiver has every message, each conversation's in order.
-@Suite(.longSimulation)
+@Suite(.slow)
 struct EventScenarioTests {
     @Test(arguments: [1, 2] as [UInt64])
     func outagesOfTheReceiverAndOfLeadersLoseNoEvent(seed: UInt64) {

@@ -3,7 +3,7 @@ import Vocabulary
 
 @testable import SimulationKit
 
-@Suite(.longSimulation)
+@Suite(.slow)
 struct GrowthScenarioTests {
     @Test(arguments: LargeMoveScenario.allCases)
     func theMoveEndsAndLosesNothing(scenario: LargeMoveScenario) {

@@ -2,7 +2,7 @@ import Testing
 
 @testable import SimulationKit
 
-@Suite(.longSimulation)
+@Suite(.slow)
 struct MediaScenarioTests {
     /// `martlet-simulate --scenario media-files` runs more of them.
     @Test(arguments: 1...8) func noFileIsLostAndNoneIsLeft(seed: UInt64) {

@@ -6,7 +6,7 @@ import Vocabulary
 @testable import SimulationKit
 
 /// A fourth node joins, replicas move to it, and somebody dies at the exact moment.
-@Suite(.longSimulation)
+@Suite(.slow)
 struct MoveScenarioTests {
     enum Victim: CaseIterable {
         /// The leader of group 0, which coordinates.

@@ -1,7 +1,7 @@
 import SimulationKit
 import Testing
 
-@Suite(.longSimulation)
+@Suite(.slow)
 struct OverloadScenarioTests {
     /// Shows that the scenario does what its name says.
     @Test func sendsAreRefusedAndNobodyIsElected() {

@@ -3,7 +3,7 @@ import Testing
 
 /// Courses of events that a known mistake does not survive; `tools/mutants` plants the mistakes and runs the same
 /// stories.
-@Suite(.longSimulation)
+@Suite(.slow)
 struct ToldScenarioTests {
     private func tell(_ scenario: NamedScenario, seeds: ClosedRange<UInt64>) {
         var told = 0

@@ -6,7 +6,7 @@ import Vocabulary
 /// Three voters, every one of the 64 topologies of directed links, every leader to begin with: wherever two voters
 /// reach each other both ways there is a leader, it commits, and it is not deposed again (research 1.2, rule L2).
 struct TopologyTests {
-    @Test(.longSimulation, arguments: 0..<64)
+    @Test(.slow, arguments: 0..<64)
     func aLeaderCommitsWhereverTwoVotersReachEachOther(links: Int) {
         for leader in 0..<3 {
             var cluster = LinkedVoters()

@@ -217,7 +217,7 @@ extension TestCluster {
         #expect(device.updates.map(\.change) == [.deleted(.everyone)])
     }
 
-    @Test func openReportsAreLimited() {
+    @Test(.slow) func openReportsAreLimited() {
         for number in 0...ChatRules.reportsMax {
             _ = cluster.send(bob, to: .group(club), "m\(number)")
             guard case .refused(let refusal)? = report(UInt64(number + 2), by: cat) else { continue }

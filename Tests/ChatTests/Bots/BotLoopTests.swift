@@ -72,7 +72,7 @@ struct BotLoopTests {
         #expect(post(ann) && post(bots[1]))
     }
 
-    @Test func aBotMayPostManyMessagesEvenIfAnotherAnswersThem() {
+    @Test(.slow) func aBotMayPostManyMessagesEvenIfAnotherAnswersThem() {
         post(bots[1])
         answer(as: [bots[1]: bots[1]])
         for _ in 0..<300 {
@@ -83,7 +83,7 @@ struct BotLoopTests {
         #expect(rig.told(bots[2]).count == Int(head))
     }
 
-    @Test(arguments: [false, true]) func independentBotsMayAlternate(listen: Bool) {
+    @Test(.slow, arguments: [false, true]) func independentBotsMayAlternate(listen: Bool) {
         if !listen { rig.deaf = [bots[0], bots[1]] }
         for turn in 0..<300 {
             #expect(post(bots[turn % 2]))
@@ -116,7 +116,7 @@ struct BotLoopTests {
         expectTheEnd(within: 60...400)
     }
 
-    @Test(arguments: [(1, 1), (20, 1), (20, 7), (20, 10), (100, 5)] as [(Int, UInt64)])
+    @Test(.slow, arguments: [(1, 1), (20, 1), (20, 7), (20, 10), (100, 5)] as [(Int, UInt64)])
     func burstsOfAlertsAllArrive(size: Int, seconds: UInt64) {
         let hooks = [hook(1), hook(2)]
         for number in 1...300 {

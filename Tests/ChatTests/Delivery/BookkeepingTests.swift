@@ -29,7 +29,7 @@ struct BookkeepingTests {
 
     private var storedHead: Seq? { cluster.store(of: bob).reader.inboxRow(bob, annBob)?.head }
 
-    @Test(arguments: [false, true])
+    @Test(.slow, arguments: [false, true])
     func anIsolatedMessageTakesFourEntriesAndItsReadReceiptOneMore(isRead: Bool) {
         let before = cluster.logs.last
         for seq in 2...11 as ClosedRange<UInt64> {

@@ -10,7 +10,7 @@ struct ConvergenceTests {
     private let people = [ann, bob, cat, dan]
     private let groups = [club, ConversationID(high: 77, low: 1)]
 
-    @Test(arguments: Array(1...40) as [UInt64])
+    @Test(.slow, arguments: Array(1...40) as [UInt64])
     func everythingAgreesWhenFaultsStop(seed: UInt64) {
         let run = Run(seed: seed, people: people, groups: groups)
         run.play(steps: 250)
@@ -21,7 +21,7 @@ struct ConvergenceTests {
     }
 
     /// The same with groups whose members are not named.
-    @Test(arguments: Array(41...80) as [UInt64])
+    @Test(.slow, arguments: Array(41...80) as [UInt64])
     func everythingAgreesAlsoInLargeGroups(seed: UInt64) {
         var limits = Limits()
         limits.fanoutDirectMax = 0

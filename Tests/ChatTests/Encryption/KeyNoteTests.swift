@@ -48,7 +48,7 @@ struct KeyNoteTests {
         #expect(pages().map(\.count) == [14, 6])
     }
 
-    @Test func oneSenderCannotTakeAllTheRoom() {
+    @Test(.slow) func oneSenderCannotTakeAllTheRoom() {
         for number in 0..<EncryptionLimits.notesPerSenderMax { leave(note(number)) }
         #expect(leave(note(1_000)) == .storageFull)
         #expect(leave(note(1_000, from: cat)) == nil)

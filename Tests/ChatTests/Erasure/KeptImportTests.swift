@@ -88,7 +88,7 @@ struct KeptImportTests {
         #expect(isReleased(inGroup, by: club) && isReleased(inChat, by: annBob))
     }
 
-    @Test func importsAreFoundOnEveryPageOfFiles() throws {
+    @Test(.slow) func importsAreFoundOnEveryPageOfFiles() throws {
         _ = try send("photo", salt: 1, to: .user(bob))
         for salt in UInt64(2)...600 { _ = try upload(salt) }
         _ = try send("import-1-0", salt: 601)

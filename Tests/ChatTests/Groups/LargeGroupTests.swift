@@ -34,7 +34,7 @@ struct LargeGroupTests {
         #expect(try PeerFrame(body: writer.bytes.dropFirst(4)) == .fanout(items))
     }
 
-    @Test func everybodyHasItLiveOrAtReconnect() {
+    @Test(.slow) func everybodyHasItLiveOrAtReconnect() {
         let cluster = cluster()
         let live = users.prefix(40).map { cluster.connected($0) }
         let asked = cluster.queryCount
@@ -114,7 +114,7 @@ struct LargeGroupTests {
     }
 
     /// The leader dies when it has told some of the partitions: nothing is lost and nothing comes twice.
-    @Test(arguments: [0, 30, 60, 90])
+    @Test(.slow, arguments: [0, 30, 60, 90])
     func aLeadersDeathInTheMiddleLosesAndDoublesNothing(lossPercent: Double) {
         let cluster = cluster()
         let devices = users.prefix(80).map { cluster.connected($0) }

@@ -42,7 +42,7 @@ import Vocabulary
         store.write(transaction.changes)
     }
 
-    @Test(arguments: [5, 300] as [UInt64])
+    @Test(.slow, arguments: [5, 300] as [UInt64])
     func pagesAreTheSame(conversations: UInt64) {
         fill(conversations: conversations)
         let cluttered = ChatReader(Cluttered(store: store))

@@ -136,7 +136,7 @@ struct IndexTests {
         #expect(cluster.results[token] != nil)
     }
 
-    @Test(arguments: 1...5) func lostRepeatedAndReorderedDeliveriesConverge(seed: UInt64) throws {
+    @Test(.slow, arguments: 1...5) func lostRepeatedAndReorderedDeliveriesConverge(seed: UInt64) throws {
         build()
         cluster.chance = SeededGenerator(seed: seed)
         cluster.lossPercent = 30

@@ -57,7 +57,7 @@ import Vocabulary
         #expect(ledger.bytes == ["image": 500])
     }
 
-    @Test func filesThatChangeBetweenPagesCountOnce() throws {
+    @Test(.slow) func filesThatChangeBetweenPagesCountOnce() throws {
         let old = try upload(530).sorted()
         countPage()
         #expect(!ledger.isCounted)

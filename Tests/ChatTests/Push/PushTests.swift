@@ -289,7 +289,7 @@ import Vocabulary
     }
 
     /// Rule H12: however long the outbox is, nobody waits for its new leader.
-    @Test func ruleH12_aNewLeaderReadsTheOutboxInParts() throws {
+    @Test(.slow) func ruleH12_aNewLeaderReadsTheOutboxInParts() throws {
         let store = try store()
         let count = 3 * PushMachine.rowsRead + 1
         for number in 0..<count {

@@ -99,7 +99,7 @@ struct ReceiptCountsTests {
     }
 
     /// Members come, go and come back while they receive and read: the counts are those of `info`.
-    @Test(arguments: 1...5 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...5 as ClosedRange<UInt64>)
     func countsAreThoseOfInfo(seed: UInt64) throws {
         let cluster = cluster()
         var random = SeededGenerator(seed: seed)

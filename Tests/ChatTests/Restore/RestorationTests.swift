@@ -49,7 +49,7 @@ struct RestorationTests {
         #expect(lost.flatMap { reader.message($0.messageID, for: ann) } == nil)
     }
 
-    @Test func eachRecoveryCountsOnceAlsoAfterARestore() {
+    @Test(.slow) func eachRecoveryCountsOnceAlsoAfterARestore() {
         let new = restored(rows())
         #expect(new.recover(id: 7) == RestoreNumber(2))
         #expect(sent(new.send(ann, to: .user(bob), "new"))?.messageID.restore == RestoreNumber(2))

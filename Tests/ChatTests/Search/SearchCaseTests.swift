@@ -17,7 +17,7 @@ struct SearchCaseTests {
 
     private struct Cases: Decodable { var kinds: [Kind] }
 
-    @Test func kindsOfText() throws {
+    @Test(.slow) func kindsOfText() throws {
         let decoder = JSONDecoder()
         decoder.keyDecodingStrategy = .convertFromSnakeCase
         let file = URL(fileURLWithPath: "Tests/web/search-cases.json")

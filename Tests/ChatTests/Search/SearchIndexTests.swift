@@ -20,7 +20,7 @@ struct SearchIndexTests {
         #expect(try rig.find("hay").count == 80)
     }
 
-    @Test func theLimitOnReadsBoundsTheSearchForARareWord() throws {
+    @Test(.slow) func theLimitOnReadsBoundsTheSearchForARareWord() throws {
         let rig = try SearchRig()
         try rig.say("needle")
         for number in 0..<200 {
@@ -235,7 +235,7 @@ struct SearchIndexTests {
     }
 
     /// Long messages, so that a few hundred fill several segments.
-    @Test func segmentsAreSplitMergedAndEmptied() throws {
+    @Test(.slow) func segmentsAreSplitMergedAndEmptied() throws {
         var random = SeededGenerator(seed: 1)
         let rig = try SearchRig()
         func text(_ word: String, filler: Int) -> String {
@@ -269,7 +269,7 @@ struct SearchIndexTests {
     }
 
     /// SQLite leaves copies behind when it moves rows, which it does as their neighbours grow and shrink.
-    @Test func noCopyOfDeletedTextRemainsAmongManySmallConversations() throws {
+    @Test(.slow) func noCopyOfDeletedTextRemainsAmongManySmallConversations() throws {
         var random = SeededGenerator(seed: 2)
         let rig = try SearchRig()
         let peers = (0..<100).map { UserID(unchecked: "u\($0)") }

@@ -139,7 +139,7 @@ struct SearchMatchTests {
     }
 
     /// Random writes, with the index at a random distance behind. Pages of any size must add up to the same hits.
-    @Test(arguments: 1...3) func pagesAreCompleteAndOrdered(seed: UInt64) throws {
+    @Test(.slow, arguments: 1...3) func pagesAreCompleteAndOrdered(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         let rig = try SearchRig()
         let words = ["red", "green", "blue", "上海"]

@@ -54,7 +54,7 @@ struct LongPageTests {
     }
 
     /// Also the new texts of edited messages come a page at a time.
-    @Test(arguments: contents)
+    @Test(.slow, arguments: contents)
     func aDeviceCatchesUpPageByPage(content: String) throws {
         try fill("short")
         let short = try store.reader.catchUp(

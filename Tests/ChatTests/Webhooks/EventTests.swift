@@ -83,7 +83,7 @@ struct EventTests {
         #expect(rig.received.count == 2)
     }
 
-    @Test(arguments: [false, true]) func aBacklogLargerThanTheWindowIsWorkedOff(afterFailover: Bool) {
+    @Test(.slow, arguments: [false, true]) func aBacklogLargerThanTheWindowIsWorkedOff(afterFailover: Bool) {
         let count = EventMachine.windowMax + 70
         for user in users(count) { rig.send(1, to: user) }
         #expect(rig.cluster.host.eventBacklog.events == EventMachine.windowMax)
