@@ -48,7 +48,8 @@ def headline(results: Measurements) -> str:
     steady = results.last("sustained")["send_to_deliver_ms"]
     return textwrap.fill(
         f"Three nodes and the load generator, sharing {len(os.sched_getaffinity(0))} cores, sustain "
-        f"{figure(results.last('highest')['delivered_per_second'])} messages per second. At 2,000 per second, the "
+        f"{figure(results.last('highest')['delivered_per_second'])} direct messages per second for two minutes, "
+        "from 200 senders with up to eight messages in flight each. At 2,000 per second, the "
         f"median latency from send to delivery is {figure(steady['p50'])} ms, and the 99th percentile is "
         f"{figure(steady['p99'])} ms.",
         120,
