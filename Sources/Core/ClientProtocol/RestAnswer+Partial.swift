@@ -2,7 +2,7 @@ import Codec
 import Requests
 
 extension RestAnswer {
-    /// The only way from a `Partial` to a response, so that none lacks its mark.
+    /// Every `Partial` is encoded here, so that a partial response is always marked.
     ///
     /// - Parameter statesWhole: writes `"partial": false` too.
     static func object<Value>(

@@ -6,7 +6,7 @@ import Model
 /// that is marked `partial`.
 package enum Partial<Value: Sendable>: Sendable {
     case whole(Value)
-    /// What this value lacks may exist all the same.
+    /// Something that is missing from this value may still exist.
     case part(Value)
 
     package init(_ value: Value, isPartial: Bool) { self = isPartial ? .part(value) : .whole(value) }
