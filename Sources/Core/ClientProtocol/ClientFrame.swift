@@ -6,6 +6,7 @@ import Vocabulary
 package enum ClientFrame: Hashable, Sendable {
     case send(SendBody)
     case status(ReceiptStatus, ReceiptRequest.Target)
+    case confirm(SyncCursor)
     case ping
     case history(HistoryBody)
     case presenceSubscribe([UserID])
@@ -76,6 +77,7 @@ extension ClientFrame {
         switch try fields.string(.type) {
         case "send": self = .send(try SendBody(fields, limits: limits))
         case "status": self = .status(try fields.receiptStatus(), try Self.receiptTarget(fields))
+        case "confirm": self = .confirm(try CursorText.syncCursor(try fields.string(.cursor)))
         case "ping": self = .ping
         case "history": self = .history(try HistoryBody(fields, limits: limits))
         case "presence_subscribe":

@@ -18,6 +18,8 @@ package enum ServerFrame {
         package var nodes: [String]
         /// Every restore from a backup creates a cluster with a new ID.
         package var cluster: ClusterID?
+        /// Whether the client can send `confirm` frames on this connection.
+        package var acceptsConfirm = false
 
         package init(
             user: UserID, device: DeviceID, session: SessionKey, heartbeatMilliseconds: UInt64,
@@ -43,6 +45,7 @@ package enum ServerFrame {
             json.field("server_time", welcome.serverTime)
             json.texts("nodes", welcome.nodes)
             if let cluster = welcome.cluster { json.field("cluster_id", cluster) }
+            if welcome.acceptsConfirm { json.field("accepts_confirm", true) }
         }
     }
 

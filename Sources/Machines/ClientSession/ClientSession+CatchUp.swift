@@ -139,6 +139,7 @@ extension ClientSession {
         let wantsMore = page.hasMore || feed.isBehind
         feeds[conversation] = feed
         if !wantsMore {
+            acknowledgeKnownChanges(in: conversation, out: &out)
             unsynced.remove(conversation)
         } else if feed.fruitless == 0 {
             feeds[conversation]?.isCatchingUp = true
@@ -155,7 +156,8 @@ extension ClientSession {
         feed: inout ConversationFeed, out: inout [SessionDirective]
     ) {
         var frames: [(rev: Rev, bytes: [UInt8])] = []
-        for status in statuses where status.rev > rev && feed.takes(status) {
+        for status in statuses
+        where status.rev > rev && feed.takes(status, isOwn: status.user == identity.user) {
             frames.append((status.rev, ServerFrame.status(status)))
         }
         for update in updates where update.rev > rev && !feed.isWritten(update) && feed.takes(update) {

@@ -47,6 +47,7 @@ extension ClientSession {
         case .send: break
         case .ping: out.append(.write(ServerFrame.pong(ref: ref)))
         case .status(let status, let target): receipt(status, target, ref: ref, now: now, out: &out)
+        case .confirm(let cursor): confirm(cursor, ref: ref, out: &out)
         case .history(let body):
             perform(.history(body.query(by: identity.user)), .history(ref: ref), out: &out)
             updateReading(out: &out)

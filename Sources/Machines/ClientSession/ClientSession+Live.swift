@@ -12,9 +12,11 @@ extension ClientSession {
         case .message(let record, let rev):
             message(record, rev: rev, frame: pushed.frame, position: position, now: now, out: &out)
         case .status(let event):
+            let isOwn = event.user == identity.user
             change(
                 event.conversation, event.messageID, event.seq, event.rev, frame: pushed.frame,
-                position: position, isNews: { $0.takes(event) }, out: &out)
+                position: position, isNews: { $0.takes(event, isOwn: isOwn) }, out: &out)
+            if isOwn { acknowledgeKnownChanges(in: event.conversation, out: &out) }
         case .advanced(let conversation, let head):
             meet(conversation, at: position)
             fallBehind(conversation, head: head, out: &out)

@@ -19,7 +19,7 @@ extension ClientSession {
             let request = ReceiptRequest(user: identity.user, status: status, target: target)
             return perform(.receipt(request), .receipt(ref: ref, nil), out: &out)
         }
-        if feeds[receipt.conversation]?.acknowledge(receipt.seq) == true {
+        if feeds[receipt.conversation]?.acknowledge(receipt.seq, isRead: status == .read) == true {
             isCursorDirty = true
             noteAck(receipt.conversation)
         }
@@ -122,7 +122,7 @@ extension ClientSession {
     /// Messages keep coming, so acknowledgements wait and travel with the next `delivered` receipts.
     private var isLively: Bool { rules.mayHoldAcks && deliveredInARow == rules.livelyBatches }
 
-    private mutating func flushAcks(out: inout [SessionDirective]) {
+    mutating func flushAcks(out: inout [SessionDirective]) {
         let acks = unflushedAcks.compactMap { conversation in
             feeds[conversation].map {
                 DeviceAck(

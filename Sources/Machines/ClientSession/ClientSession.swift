@@ -56,6 +56,8 @@ package struct ClientSession: Sendable {
     var version = InboxVersion.zero
     /// The inbox version that the device has once it has caught up with all conversations.
     var nextVersion = InboxVersion.zero
+    /// The inbox version up to which the device has confirmed everything.
+    var confirmedVersion = InboxVersion.zero
     var openingCursor: SyncCursor?
     /// `nil` for a device without a cursor, because it has nothing to discard.
     var survivor: Survivor?
@@ -129,15 +131,15 @@ package struct ClientSession: Sendable {
     /// - Parameter nodes: where the client can connect if this node fails.
     package mutating func opened(
         now: Tick, serverTime: Timestamp, nodes: [String] = [], cluster: ClusterID? = nil,
+        takesFrames: Bool = true,
         out: inout [SessionDirective]
     ) {
-        out.append(
-            .write(
-                ServerFrame.welcome(
-                    ServerFrame.Welcome(
-                        user: identity.user, device: identity.device, session: identity.session,
-                        heartbeatMilliseconds: rules.limits.heartbeatMilliseconds, serverTime: serverTime,
-                        nodes: nodes, cluster: cluster))))
+        var welcome = ServerFrame.Welcome(
+            user: identity.user, device: identity.device, session: identity.session,
+            heartbeatMilliseconds: rules.limits.heartbeatMilliseconds, serverTime: serverTime,
+            nodes: nodes, cluster: cluster)
+        welcome.acceptsConfirm = takesFrames
+        out.append(.write(ServerFrame.welcome(welcome)))
         for mark in openingCursor?.marks ?? [] {
             // Positions that the device has never acknowledged come only from its cursor, so every later cursor must
             // repeat them.

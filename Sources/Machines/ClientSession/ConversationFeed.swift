@@ -31,6 +31,14 @@ struct ConversationFeed: Hashable, Sendable {
     /// The conversation's rev with the last message that was written. Acknowledging the message acknowledges this rev
     /// as well.
     private var messageRev: Rev
+    /// The rev of the last change that was news to the device.
+    private var newsRev: Rev
+    /// The last message that this session wrote.
+    private var lastWritten = Seq.zero
+    /// How far the device itself has reported `read` in this session.
+    private var readHere = Seq.zero
+    /// The seq in the last cursor that the device has confirmed.
+    private var confirmed = Seq.zero
     /// The device's own messages after `written`, ascending. They need not be written to close a gap.
     private var ahead: [Seq] = []
     /// The device's own messages after `acked`, ascending and merged. They count as acknowledged.
@@ -51,6 +59,7 @@ struct ConversationFeed: Hashable, Sendable {
         self.acked = acked
         target = position
         messageRev = position.rev
+        newsRev = position.rev
         metRev = position.rev
         isPositioned = true
     }
@@ -64,7 +73,11 @@ struct ConversationFeed: Hashable, Sendable {
     var isBehind: Bool { target.seq > written.seq || target.rev > written.rev }
     var hasGapBeforeOwn: Bool { isPositioned && !ahead.isEmpty }
     /// Whether the device has more than it has acknowledged. A cursor must then contain its position.
-    var needsMark: Bool { isPositioned && (written.seq > acked.seq || written.rev > acked.rev) }
+    var needsMark: Bool {
+        isPositioned && (written.seq > max(acked.seq, confirmed) || written.rev > acked.rev)
+    }
+    /// Whether this session wrote a message that the device has not acknowledged.
+    var awaitsDelivered: Bool { lastWritten > acked.seq }
 
     /// Sets the device's position if it was not known.
     mutating func meet(at position: ConversationPosition) {
@@ -93,6 +106,7 @@ struct ConversationFeed: Hashable, Sendable {
         let key = UpdateKey(event).onOneDevice
         guard event.rev > metRev, event.rev > updates[key] ?? .zero else { return false }
         updates[key] = event.rev
+        newsRev = max(newsRev, event.rev)
         if updates.count > Self.updatesMax, let oldest = updates.min(by: { $0.value < $1.value }) {
             updates[oldest.key] = nil
         }
@@ -100,10 +114,11 @@ struct ConversationFeed: Hashable, Sendable {
     }
 
     /// Whether a receipt goes further than the last one of that member. If so, it counts as written (guarantee G7).
-    mutating func takes(_ event: StatusEvent) -> Bool {
+    mutating func takes(_ event: StatusEvent, isOwn: Bool) -> Bool {
         let key = ReceiptKey(user: event.user, status: event.status)
         guard event.rev > metRev, event.seq > receipts[key] ?? .zero else { return false }
         receipts[key] = event.seq
+        if !isOwn || event.seq > readHere { newsRev = max(newsRev, event.rev) }
         return true
     }
 
@@ -111,6 +126,7 @@ struct ConversationFeed: Hashable, Sendable {
     mutating func takes(_ event: ReceiptCounts) -> Bool {
         guard event.rev > counts?.rev ?? metRev else { return false }
         defer { counts = event }
+        newsRev = max(newsRev, event.rev)
         return counts.map { !$0.says(event) } ?? true
     }
 
@@ -150,7 +166,7 @@ struct ConversationFeed: Hashable, Sendable {
 
     /// The next message was written, or was sent by this device. `isComplete`: no earlier change is missing.
     mutating func advance(to seq: Seq, rev: Rev, isOwn: Bool, isComplete: Bool = true) {
-        if isOwn { noteOwn(seq) }
+        if isOwn { noteOwn(seq) } else { lastWritten = seq }
         written.seq = seq
         // If receipts are still missing, a live message must not advance the rev past them.
         reach(rev, isComplete: isComplete && !isCatchingUp && target.rev <= written.rev)
@@ -240,8 +256,9 @@ struct ConversationFeed: Hashable, Sendable {
     }
 
     /// The device acknowledges everything up to `seq` that was written to it. Returns true if that was not known.
-    mutating func acknowledge(_ seq: Seq) -> Bool {
+    mutating func acknowledge(_ seq: Seq, isRead: Bool) -> Bool {
         let before = acked
+        if isRead { readHere = max(readHere, min(seq, written.seq)) }
         acked.seq = max(acked.seq, min(seq, written.seq))
         while let first = own.first, first.lowerBound <= acked.seq.next.raw {
             acked.seq = max(acked.seq, Seq(first.upperBound))
@@ -249,5 +266,22 @@ struct ConversationFeed: Hashable, Sendable {
         }
         if acked.seq >= written.seq { acked.rev = max(acked.rev, messageRev) }
         return acked != before
+    }
+
+    /// Acknowledges the written rev if the device has acknowledged all messages and news. Returns true if that moved it.
+    mutating func acknowledgeKnownChanges() -> Bool {
+        guard acked.seq >= written.seq, acked.rev >= newsRev, acked.rev < written.rev else { return false }
+        acked.rev = written.rev
+        return true
+    }
+
+    /// The device has stored everything up to a cursor's mark. Returns true if that was not known.
+    mutating func confirm(_ mark: ConversationPosition) -> Bool {
+        guard mark.seq <= written.seq, mark.rev <= written.rev, min(mark.seq, lastWritten) <= acked.seq,
+            mark.seq > max(acked.seq, confirmed) || mark.rev > acked.rev
+        else { return false }
+        confirmed = max(confirmed, mark.seq)
+        acked.rev = max(acked.rev, mark.rev)
+        return true
     }
 }

@@ -87,6 +87,8 @@ package final class SessionRules: Sendable {
     package let livelyBatches: UInt8 = 3
     /// False if a device could get a push notification for what it has acknowledged meanwhile.
     package let mayHoldAcks: Bool
+    /// Acknowledgements that are not urgent are sent when this many wait.
+    package let waitingAcksMax = 64
     /// The shortest time between two cursors. Acknowledgements by sending are collected for as long.
     package let cursorMilliseconds: UInt64 = 1_000
     /// A cursor that is due waits about so long for a message or a `sent`, whose write it can share.

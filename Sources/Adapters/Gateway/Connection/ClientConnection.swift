@@ -57,8 +57,11 @@ actor ClientConnection {
                 sink: self))
         let nodes = services.cluster.clientOrigins.map(\.webSocketURL)
         let cluster = services.cluster.clusterID
+        let takesFrames = if case .webSocket = outlet { true } else { false }
         step { machine, now, out in
-            machine.opened(now: now, serverTime: GatewayClock.wall, nodes: nodes, cluster: cluster, out: &out)
+            machine.opened(
+                now: now, serverTime: GatewayClock.wall, nodes: nodes, cluster: cluster,
+                takesFrames: takesFrames, out: &out)
         }
     }
 

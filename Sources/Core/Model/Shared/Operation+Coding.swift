@@ -20,6 +20,8 @@ extension Operation {
         case .user(_, .read(.conversations(let query))): writer.write(tag: 16, query)
         case .batch(_, .read(.presence(let viewer, let users))): writer.write(tag: 17, viewer, users)
         case .user(let user, .read(.devices)): writer.write(tag: 18, user)
+        case .user(let user, .write(.confirmVersion(let session, let version))):
+            writer.write(tag: 19, user, session, version)
         case .message(_, .write(.change(let request))): writer.write(tag: 40, request)
         case .message(_, .read(.info(let query))): writer.write(tag: 41, query)
         case .conversation(_, .write(.disappearing(let request))): writer.write(tag: 42, request)
@@ -94,6 +96,7 @@ extension Operation {
         case 16: self = try .conversations(reader.read())
         case 17: self = try .batch(partition, .read(.presence(viewer: reader.read(), users: reader.read())))
         case 18: self = try .user(reader.read(), .read(.devices))
+        case 19: self = try .user(reader.read(), .write(.confirmVersion(reader.read(), reader.read())))
         case 40: self = try .changeMessage(reader.read())
         case 41: self = try .messageInfo(reader.read())
         case 42: self = try .setDisappearing(reader.read())

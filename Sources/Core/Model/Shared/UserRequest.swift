@@ -23,6 +23,8 @@ package enum UserRequest: Hashable, Sendable {
         /// Advances the positions of the user's devices. Answered at once; the leader collects several before it
         /// commits them.
         case deviceAcks([DeviceAck])
+        /// The session's device needs nothing from inbox rows up to this version. Sent from `Feature.release6` on.
+        case confirmVersion(SessionKey, InboxVersion)
         case account(AccountChange)
         /// Like `AccountChange.takeKeys`, for a person who wants to write to the user. People who are blocked or have
         /// fetched too often get no one-time keys. Sent from `Feature.release2` on.

@@ -116,6 +116,8 @@ package struct NodeHost: Sendable {
         where !Feature.release2.isEnabled(at: view.featureLevel):
             // Uses the older operation, which every node of the cluster understands.
             route(client, .account(user, .takeKeys(id)), now, view)
+        case .user(_, .write(.confirmVersion)) where !Feature.release6.isEnabled(at: view.featureLevel):
+            out.append(.complete(client, .ok))
         case .user(let user, .write(.ensure)):
             if view.withUsers({ $0.ofBackends.contains(user, now: now) }) {
                 return out.append(.complete(client, .ok))

@@ -109,6 +109,12 @@ package struct UserPartition<Home: MachineHome>: Sendable {
         case .deviceAcks(let batch):
             for ack in batch { acks.acknowledge(ack) }
             return [.reply(token, .ok)]
+        case .confirmVersion(let session, let version):
+            // A session that has ended may belong to a removed device, whose name is in use again.
+            if let device = users[user]?.registrations.first(where: { $0.session == session })?.device {
+                acks.cover(DeviceVersion(user: user, device: device, version: version))
+            }
+            return [.reply(token, .ok)]
         case .account(let change):
             return reader.cancelResetLink(before: change, of: user, now: now)
                 + propose(token, change, of: user, now)

@@ -64,6 +64,8 @@ extension Operation {
             case .link: .release2
             // If a node does not support it yet, `takeKeys` is sent instead.
             case .fetchKeys: .base
+            // It only saves work, so it is dropped instead of raising the level.
+            case .confirmVersion: .base
             case .ensure, .closeSession, .deviceAcks, .privacy: .base
             }
         case .batch(_, .read(let read)):

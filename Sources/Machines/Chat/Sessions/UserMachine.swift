@@ -30,6 +30,8 @@ package struct UserMachine: ActiveUser {
         /// The device was sent everything up to this version when it connected. This is recorded after the session
         /// has lasted for a while.
         var shown: InboxVersion?
+        /// The device needed nothing up to this version when it connected.
+        var covered: InboxVersion?
 
         /// Reports that the session was added or removed.
         var toggled: ChatDirective {
@@ -150,12 +152,19 @@ package struct UserMachine: ActiveUser {
         opened.kept = kept
         var directives: [ChatDirective] = [.reply(token, .opened(opened))]
         let wasOnline = isOnline
+        // A long list is requested in parts. Each counts only if the parts before it left no gap.
+        let earlier = sessions.first { $0.key == request.session }
+        func continues(_ version: InboxVersion?) -> Bool {
+            request.cursor.map { $0.marks.isEmpty && $0.version == version } ?? true
+        }
         let session = Session(
             key: request.session, device: request.device, foreground: request.foreground,
             refreshedAt: now.tick, isFresh: !request.isRenewal, positions: marks, openedAt: now.tick,
-            shown: request.cursor == nil && !missed.settings.isEmpty ? missed.shownVersion : nil)
+            shown: continues(earlier?.shown) ? missed.shownVersion : earlier?.shown,
+            covered: continues(earlier?.covered) ? missed.coveredVersion : nil)
         directives += admit(session)
-        let covered = request.cursor == nil ? missed.coveredVersion : .zero
+        // Version zero records only that the device was used.
+        let covered = session.covered.flatMap { $0 > missed.listedAfter ? $0 : nil } ?? .zero
         directives.append(.covered(DeviceVersion(user: user, device: request.device, version: covered)))
         return directives + noteSeen(now, since: wasOnline)
     }
@@ -214,7 +223,7 @@ package struct UserMachine: ActiveUser {
     /// A device without a cursor cannot confirm that it got everything when it connected. If its connection still
     /// works after a while, that counts as a confirmation.
     private mutating func cover(_ index: Int, _ now: Moment) -> [ChatDirective] {
-        guard let shown = sessions[index].shown,
+        guard let shown = sessions[index].shown, shown != sessions[index].covered,
             now.tick.since(sessions[index].openedAt) >= Self.shownMilliseconds
         else { return [] }
         sessions[index].shown = nil

@@ -1,0 +1,37 @@
+import ClientProtocol
+import Model
+import Vocabulary
+
+/// Acknowledges the changes after a conversation's last message, which no `delivered` covers. Otherwise every connection
+/// without a cursor would fetch them again.
+extension ClientSession {
+    /// A `confirm` frame: the device has stored everything before the cursor. This acknowledges no message (guarantee G6).
+    mutating func confirm(_ cursor: SyncCursor, ref: String?, out: inout [SessionDirective]) {
+        if isSynced {
+            for mark in cursor.marks where feeds[mark.conversation]?.confirm(mark.position) == true {
+                isCursorDirty = true
+                noteAck(mark.conversation)
+            }
+            flushAcks(out: &out)
+            confirm(min(cursor.version, version), out: &out)
+        }
+        if let ref { out.append(.write(ServerFrame.ok(ref: ref))) }
+    }
+
+    /// Only a session that began without a cursor has seen all messages that the device has not acknowledged.
+    private mutating func confirm(_ version: InboxVersion, out: inout [SessionDirective]) {
+        guard survivor == nil, version > confirmedVersion, !feeds.values.contains(where: \.awaitsDelivered)
+        else { return }
+        confirmedVersion = version
+        out.append(
+            .performAndForget(.user(identity.user, .write(.confirmVersion(identity.session, version)))))
+    }
+
+    /// Acknowledges changes that were no news to the device, such as its own `read`. That waits for the next receipt or
+    /// the end of the session.
+    mutating func acknowledgeKnownChanges(in conversation: ConversationID, out: inout [SessionDirective]) {
+        guard feeds[conversation]?.acknowledgeKnownChanges() == true else { return }
+        noteAck(conversation)
+        if unflushedAcks.count >= rules.waitingAcksMax { flushAcks(out: &out) }
+    }
+}
