@@ -19,7 +19,7 @@ package enum ChangeReview {
     private static func adds(_ command: Command) -> Bool {
         switch command {
         case .sendMessage, .receipts, .fanoutProgress, .ensureUsers, .registerDevice, .deviceAcks, .lastSeen,
-            .attendance, .pushed, .memberFlags:
+            .attendance, .pushed, .countUnread, .memberFlags:
             return true
         case .index(.build), .index(.delivered): return true
         case .index(.store(let changes, _)): return changes.allSatisfy { $0.value != nil }

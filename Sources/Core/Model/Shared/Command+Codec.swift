@@ -53,6 +53,7 @@ extension Command: BinaryCodable {
             writer.write(
                 tag: (command.marksMember ? 93 : 91) + (command.request.keepsImports ? 1 : 0), command)
         case .pushed(let marks): writer.write(tag: 120, marks)
+        case .countUnread(let user, let at): writer.write(tag: 121, user, at)
         case .admin(let command): writer.write(tag: 140, command)
         case .webhook(let command): writer.write(tag: 160, command)
         case .encryption(let change, let at): writer.write(tag: 180, change, at)
@@ -110,6 +111,7 @@ extension Command: BinaryCodable {
             step.marksMember = tag >= 93
             self = .eraseMember(step)
         case 120: self = try .pushed(reader.read())
+        case 121: self = try .countUnread(reader.read(), at: reader.read())
         case 140: self = try .admin(reader.read())
         case 160: self = try .webhook(reader.read())
         case 180: self = try .encryption(reader.read(), at: reader.read())

@@ -45,4 +45,6 @@ package indirect enum Command: Hashable, Sendable {
     /// Proposed from `Feature.release5` on.
     case index(IndexCommand)
     case restore(RestoreStep)
+    /// Starts or continues a user's total of unread messages. Proposed from `Feature.release6` on.
+    case countUnread(UserID, at: Timestamp)
 }

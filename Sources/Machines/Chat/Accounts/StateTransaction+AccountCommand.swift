@@ -37,6 +37,7 @@ extension StateTransaction {
             outcome.result = changeDetails(command, device) { $0.push = registration }
             if case .success = outcome.result, var record = user(command.user), !record.hasPush {
                 record.hasPush = true
+                outcome.isFirstPush = true
                 put(command.user, record)
             }
         case .removePush(let device, let time):
@@ -94,6 +95,8 @@ package struct AccountOutcome: Hashable, Sendable {
     var hasNewDevice = false
     /// The account is new, and waits for the groups that everybody joins.
     var isNewcomer = false
+    /// The first of the user's devices has registered for push.
+    var isFirstPush = false
     /// Rows with new settings.
     package var changed: [InboxRow] = []
     /// The user's inbox version when a row changed.

@@ -51,6 +51,7 @@ extension UserPartition {
             erasure.noted()
             told = privacy.forget(outcome.user)
         }
+        if outcome.isFirstPush { told += push.countUnread(of: outcome.user, now: now) }
         push.note(
             outcome.pushes.map { PushKey(user: outcome.user, conversation: $0) }, now: now.tick,
             reader: reader)

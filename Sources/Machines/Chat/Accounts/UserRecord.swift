@@ -39,6 +39,8 @@ package struct UserRecord: Hashable, Sendable {
     private var othersRevokedUntil: Timestamp?
     /// A device has once registered for push, so the user has an outbox.
     package var hasPush = false
+    /// Kept for users with push, from `Feature.release6` on.
+    var unread: UnreadTotal?
 
     package struct Revocation: Hashable, Sendable {
         package var device: DeviceID
@@ -57,6 +59,7 @@ package struct UserRecord: Hashable, Sendable {
         revoked = []
         othersRevokedUntil = nil
         hasPush = false
+        unread = nil
     }
 
     package func device(_ id: DeviceID) -> Device? { devices.first { $0.id == id } }
@@ -109,11 +112,13 @@ extension UserRecord: BinaryCodable {
         }
         if let onlineUnder { writer.write(tag: Self.onlineMark, onlineUnder) }
         if keepsImports { writer.write(tag: Self.importsMark) }
+        if let unread { writer.write(tag: Self.unreadMark, unread) }
     }
 
     private static let revokedMark: UInt8 = 1
     private static let onlineMark: UInt8 = 2
     private static let importsMark: UInt8 = 3
+    private static let unreadMark: UInt8 = 4
 
     package init(from reader: inout ByteReader) throws(DecodingFailure) {
         created = try reader.read()
@@ -130,6 +135,7 @@ extension UserRecord: BinaryCodable {
                 for place in devices.indices { devices[place].revokedUntil = try reader.read() }
             case Self.onlineMark: onlineUnder = try reader.read(Timestamp.self)
             case Self.importsMark: keepsImports = true
+            case Self.unreadMark: unread = try reader.read(UnreadTotal.self)
             case let mark: throw .unknown(field: "user mark", value: UInt64(mark))
             }
         }

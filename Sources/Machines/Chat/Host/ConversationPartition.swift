@@ -232,7 +232,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
             retention.lookAgain()
             return []
         case .fanoutProgressed, .usersEnsured, .deviceRegistered, .inbox, .deviceAcks, .lastSeen,
-            .account, .privacy, .pushed, .media, .index, .restore:
+            .account, .privacy, .pushed, .unreadCounted, .media, .index, .restore:
             return []
         }
     }
@@ -263,7 +263,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
         case .webhook, .encryption, .call: break
         case .receipts, .eraseMember, .clear, .changeGroup, .memberFlags, .fanoutProgress, .redate,
             .ensureUsers, .registerDevice, .inboxBatch, .deviceAcks, .lastSeen, .account, .privacy, .pushed,
-            .attendance,
+            .attendance, .countUnread,
             .media, .admin, .index, .restore:
             break
         }

@@ -218,6 +218,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
         case .pushed(let marks, let left):
             push.applied(marks, left: left, now: now.tick, reader: reader)
             return []
+        case .unreadCounted(let user, let hasMore): return hasMore ? push.countUnread(of: user, now: now) : []
         case .message, .receipts, .group, .fanoutProgressed, .lastSeen, .messageChanged, .messagesExpired,
             .disappearingSet, .memberFlags, .memberErased, .cleared, .webhook, .forgotten, .redated, .media,
             .call, .index, .restore:
@@ -257,7 +258,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
         case .media, .sendMessage, .receipts, .changeGroup, .changeMessage, .setDisappearing,
             .memberFlags,
             .eraseMember, .clear, .webhook, .encryption, .expireMessages, .retention, .redate,
-            .fanoutProgress, .call, .index, .restore:
+            .fanoutProgress, .countUnread, .call, .index, .restore:
             break
         }
         return []

@@ -83,6 +83,7 @@ extension StateTransaction {
             if let place = before?.listedPlace { remove(Tables.activity(user, place)) }
             if let place = row.listedPlace { add(Tables.activity(user, place), []) }
         }
+        record.unread?.replace(before, by: row)
         put(user, row)
         put(user, record)
         stored = record

@@ -10,8 +10,15 @@ extension StateView {
     /// All rows of a user; `nil` if there are more than `count`.
     func inboxRows(of user: UserID, ifAtMost count: Int) -> [InboxRow]? {
         let pairs = pairs(in: Tables.inbox(user, after: nil), limit: count + 1)
-        guard pairs.count <= count else { return nil }
-        return pairs.map { pair in
+        return pairs.count <= count ? inboxRows(in: pairs) : nil
+    }
+
+    func inboxRows(of user: UserID, after conversation: ConversationID?, limit: Int) -> [InboxRow] {
+        inboxRows(in: pairs(in: Tables.inbox(user, after: conversation), limit: limit))
+    }
+
+    private func inboxRows(in pairs: [StatePair]) -> [InboxRow] {
+        pairs.map { pair in
             let stored: StoredRow = decoded(pair)
             return stored.row
         }

@@ -68,7 +68,7 @@ struct IndexFeed: Sendable {
         reader: ChatReader<View>
     ) -> [ChatDirective] {
         switch outcome {
-        case .message, .receipts, .fanoutProgressed, .inbox, .deviceAcks, .lastSeen, .pushed,
+        case .message, .receipts, .fanoutProgressed, .inbox, .deviceAcks, .lastSeen, .pushed, .unreadCounted,
             .index(.delivered):
             // These are frequent, and never queue a change.
             return directives

@@ -60,15 +60,23 @@ package struct PushMachine: Sendable {
     /// Rows of the outbox that are read in one turn (rule H12).
     package static let rowsRead = 256
 
-    /// The badges of one turn, one for each user, counted from conversation lists (rule H12).
+    /// The badges of one turn, one for each user (rule H12).
     private struct Badges {
         var rowsLeft = 1_000
+        /// Users without a valid total, whose conversation lists were read instead.
+        private(set) var uncounted: [UserID] = []
         private var known: [UserID: Int] = [:]
 
         mutating func count<View: StateView>(
             of user: UserID, pending: [InboxRow], at time: Timestamp, _ reader: ChatReader<View>
         ) -> Int {
             if let badge = known[user] { return badge }
+            if let badge = reader.storedBadge(of: user, pending: pending, at: time) {
+                rowsLeft -= pending.count
+                known[user] = badge
+                return badge
+            }
+            uncounted.append(user)
             let badge = reader.badge(of: user, pending: pending, at: time)
             rowsLeft -= badge.rows
             known[user] = badge.unread
@@ -171,7 +179,7 @@ package struct PushMachine: Sendable {
             let rows = pending(key.user)
             let job = job(
                 key, record, &entry, now: now, reader: reader, rows: rows, positions: positions(key.user),
-                isQuiet: isQuiet(key.user), badges: &badges)
+                isQuiet: isQuiet(key.user))
             if job == nil, let first = entry.firstRetry {
                 entry.dueAt = first
                 wait(entry, for: key)
@@ -179,7 +187,8 @@ package struct PushMachine: Sendable {
             }
             entry.ordered = job?.through ?? .zero
             inFlight[key] = entry
-            if let job {
+            if var job {
+                job.badge = badges.count(of: key.user, pending: rows, at: now.wall, reader)
                 directives.append(.notify(job))
             } else {
                 directives.append(
@@ -192,7 +201,12 @@ package struct PushMachine: Sendable {
                         ])))
             }
         }
-        return directives
+        return directives + badges.uncounted.flatMap { countUnread(of: $0, now: now) }
+    }
+
+    /// Proposes to count the user's unread messages, so that later badges need only one row.
+    func countUnread(of user: UserID, now: Moment) -> [ChatDirective] {
+        rules.isEnabled && now.allows(.release6) ? [.propose(.countUnread(user, at: now.wall))] : []
     }
 
     /// Whether a device with notifications has acknowledged that much. Then it is likely to acknowledge what came since.
@@ -205,8 +219,7 @@ package struct PushMachine: Sendable {
     /// `nil` when no device has to be told anything, or none now: then retries are left.
     private func job<View: StateView>(
         _ key: PushKey, _ record: PushOutboxRecord, _ entry: inout Waiting, now: Moment,
-        reader: ChatReader<View>, rows: [InboxRow], positions: UserMachine.Positions, isQuiet: Bool,
-        badges: inout Badges
+        reader: ChatReader<View>, rows: [InboxRow], positions: UserMachine.Positions, isQuiet: Bool
     ) -> PushJob? {
         let later = rows.first { $0.conversation == key.conversation }
         // Those that nothing is owed any more are forgotten.
@@ -216,10 +229,9 @@ package struct PushMachine: Sendable {
         if let later { row.merge(later) }
         let registrations = reader.pushRegistrations(of: key.user)
         let isClear = record.isClearDue || record.shown > .zero && row.read >= record.shown
-        let badge = badges.count(of: key.user, pending: rows, at: now.wall, reader)
         var job = PushJob(
             partition: partition, key: key, kind: row.kind, title: row.title, devices: [],
-            through: isClear ? min(record.shown, row.read) : record.through, badge: badge,
+            through: isClear ? min(record.shown, row.read) : record.through, badge: 0,
             isMuted: row.settings.isMuted(at: now.wall), isClear: isClear)
         if row.kind == .group {
             job.mayHaveBlocked = reader.hasBlocks(key.user)

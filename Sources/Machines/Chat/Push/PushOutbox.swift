@@ -147,15 +147,6 @@ extension ChatReader {
         return (keys, pairs.count < limit ? nil : last)
     }
 
-    /// Unread messages of conversations that are not muted: what an app's badge shows. The latest 1,000
-    /// conversations count. Also returns how many rows were read.
-    package func badge(of user: UserID, pending: [InboxRow], at time: Timestamp) -> (unread: Int, rows: Int) {
-        let page = conversations(
-            ConversationsQuery(user: user, before: nil, limit: 1_000), pending: pending)
-        let unread = page.rows.reduce(0) { $0 + ($1.settings.isMuted(at: time) ? 0 : $1.unread) }
-        return (unread, page.rows.count)
-    }
-
     /// How each device of the user is woken, without those that have no registration.
     package func pushRegistrations(
         of user: UserID

@@ -77,6 +77,8 @@ package struct Restoration: Sendable {
         let user = Tables.user(ofUser: key)
         guard var record = transaction.user(user) else { return }
         record.inboxVersion = max(record.inboxVersion, number.floor())
+        // Rows of lost conversations are about to be removed.
+        record.unread = nil
         transaction.put(user, record)
         // A conversation that had forgotten the user may be back from before that.
         guard let erased = record.erased, erased.since(settings.begun) > -Self.erasureMilliseconds else {

@@ -53,6 +53,8 @@ package struct ChatMachine: Sendable {
             let left = state.apply(marks)
             return .pushed(
                 marks.map { PushKey(user: $0.user, conversation: $0.conversation) }, left: left)
+        case .countUnread(let user, let at):
+            return .unreadCounted(user, hasMore: state.countUnread(of: user, at: at))
         case .lastSeen(let marks):
             for mark in marks { state.apply(mark) }
             return .lastSeen

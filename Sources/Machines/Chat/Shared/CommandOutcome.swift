@@ -21,6 +21,7 @@ package indirect enum CommandOutcome: Hashable, Sendable {
     case disappearingSet(DisappearingOutcome)
     /// Rows of the push outbox that were completed. `left` are those of them with further messages.
     case pushed([PushKey], left: [PushKey])
+    case unreadCounted(UserID, hasMore: Bool)
     case privacy(PrivacyOutcome)
     case memberFlags([MemberFlagsUpdate])
     case memberErased(MemberErasure)
