@@ -10,13 +10,19 @@ package enum NamedScenario: Hashable, Sendable {
     case threeZones
     case gossip
     case lastingFaults
+    case population(partitions: Int?)
+    case trace
 
     package static var all: [Self] {
         RaftScenario.allCases.map(Self.raft) + MoveScenario.allCases.map(Self.move)
             + SessionScenario.allCases.map(Self.session) + ChatScenario.allCases.map(Self.chat)
             + MediaScenario.allCases.map(Self.media) + FrequentScenario.allCases.map(Self.frequent)
-            + LargeMoveScenario.allCases.map(Self.largeMove) + [.threeZones, .gossip, .lastingFaults]
+            + LargeMoveScenario.allCases.map(Self.largeMove) + others
     }
+
+    private static let others: [Self] = [
+        .threeZones, .gossip, .lastingFaults, .population(partitions: nil), .trace,
+    ]
 
     package var name: String {
         switch self {
@@ -30,6 +36,8 @@ package enum NamedScenario: Hashable, Sendable {
         case .threeZones: "three-zones"
         case .gossip: "gossip"
         case .lastingFaults: "lasting-faults"
+        case .population: "population"
+        case .trace: "trace"
         }
     }
 
@@ -52,6 +60,10 @@ package enum NamedScenario: Hashable, Sendable {
         case .threeZones: return ThreeZones.run(seed: seed, nodes: nodes ?? ThreeZones.defaultNodes)
         case .lastingFaults: return (LastingFaults.run(seed: seed, nodes: nodes), true)
         case .gossip: return (LargeGossip.run(seed: seed, nodes: nodes ?? LargeGossip.defaultNodes), true)
+        case .population(let partitions):
+            let nodes = nodes ?? PopulationScenario.defaultNodes
+            return (PopulationScenario.run(seed: seed, nodes: nodes, partitions: partitions), true)
+        case .trace: return (TraceScenario.run(seed: seed), true)
         case .chat(let scenario):
             let (result, happened) = scenario.run(seed: seed)
             return (result, happened > 0)

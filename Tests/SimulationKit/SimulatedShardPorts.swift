@@ -62,13 +62,18 @@ final class SimulatedShardPorts: ShardPorts {
         return { call($0) }
     }
 
-    func append(_ items: [LogItem], sequence: UInt64) { effects.append(.append(items, sequence: sequence)) }
+    func append(_ items: [LogItem], sequence: UInt64) {
+        simulation.meter?.appended(items, on: id)
+        effects.append(.append(items, sequence: sequence))
+    }
+
     var logAge: UInt64 { node.disk.age(at: simulation.now) / 1_000 }
 
     // MARK: The state store
 
-    func view(of group: RaftGroupID, generation: UInt32) -> InMemoryStateView {
-        store.view(group: group, generation: generation)
+    func view(of group: RaftGroupID, generation: UInt32) -> MeteredStateView {
+        let base = store.view(group: group, generation: generation)
+        return MeteredStateView(base: base, meter: simulation.meter, node: id, group: group)
     }
 
     func mark(of group: RaftGroupID, generation: UInt32) -> StateMark {
@@ -82,7 +87,7 @@ final class SimulatedShardPorts: ShardPorts {
     }
 
     func write(
-        _ transaction: StateTransaction<InMemoryStateView>, of entries: [LogEntry], group: RaftGroupID,
+        _ transaction: StateTransaction<MeteredStateView>, of entries: [LogEntry], group: RaftGroupID,
         generation: UInt32
     ) -> StateDigest {
         var changes = transaction.changes
@@ -92,6 +97,7 @@ final class SimulatedShardPorts: ShardPorts {
             try store.write(
                 changes, group: group, generation: generation, applied: entries[entries.count - 1].index)
         }
+        simulation.meter?.wrote(changes, through: entries[entries.count - 1].index, in: group, on: id)
         let isWrong = isPlanted(group, generation: generation)
         effects.append(.applied(entries, group, after: before, digest: isWrong ? nil : changes.digest))
         return changes.digest

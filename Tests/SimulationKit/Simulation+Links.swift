@@ -22,6 +22,7 @@ extension Simulation {
     func send(_ frame: PeerFrame, from node: SimulatedNode, to other: NodeID) {
         let number = SimulatedNode.number(of: other)
         let frame = plan.usesCodec ? passed(frame) : frame
+        meter?.sent(frame, from: node.id, to: other)
         if !plan.isStreamed && liveness == nil && frame.needsNoLink {
             guard self.node(number).life != .gone else { return }
             for delay in network.delays(from: node.host, to: self.node(number).host) {
@@ -46,6 +47,7 @@ extension Simulation {
 
     /// A datagram.
     func post(_ frame: SimulatedFrame, from node: SimulatedNode, toHost host: Int) {
+        meter?.posted(frame, from: node.id)
         if case .datagram = frame, network.withoutUDP.contains(.init(from: node.host, to: host)) { return }
         for delay in network.delays(from: node.host, to: host) {
             schedule(.post(frame, fromHost: node.host, toHost: host), after: delay)

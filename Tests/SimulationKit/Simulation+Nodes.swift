@@ -10,6 +10,7 @@ import Vocabulary
 extension Simulation {
     func synced(_ node: SimulatedNode) {
         guard let write = node.disk.completeSync() else { return }
+        meter?.synced(on: node.id)
         for item in write.items { checker.persisted(item) }
         node.inputs.append(.persisted(sequence: write.sequence))
         guard !write.pinned.isEmpty else { return }

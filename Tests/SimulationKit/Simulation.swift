@@ -64,6 +64,8 @@ final class Simulation {
     let checker = InvariantChecker()
     var reference = ReferenceStates()
     var scenario: Scenario?
+    /// Set while costs are measured.
+    var meter: CostMeter?
     var faults: [FaultKind: Int] = [:]
     /// What an operator wants of members, until group 0 has it.
     var obligations: [NodeID: MemberState] = [:]
@@ -283,6 +285,8 @@ struct Scenario {
     var chatApplied: (Simulation, SimulatedNode, RaftGroupID, [CommandOutcome]) -> Void = { _, _, _, _ in }
     /// Whether a frame of the chat side leaves for a node.
     var chatSends: (Simulation, SimulatedNode, PeerFrame, NodeID) -> Bool = { _, _, _, _ in true }
+    /// A node's frames for devices and its calls to the push provider are about to leave.
+    var chatSettled: (ChatShell) -> Void = { _ in }
     /// A replica's burial is on the disk of the node's log.
     var buried: (Simulation, SimulatedNode) -> Void = { _, _ in }
     /// A node has won an election.

@@ -59,6 +59,7 @@ package struct SimulationCommand: Sendable {
             for _ in 0..<max(1, threads) { startNext() }
             while let result = await group.next() {
                 report.add(result)
+                for line in result.output { print(line) }
                 if !result.violations.isEmpty { printFailure(result) }
                 let isOver = minutes.map { (ContinuousClock.now - start) > .seconds($0 * 60) } ?? false
                 if isOver || (expectsViolation && !report.failedSeeds.isEmpty) {
@@ -89,7 +90,8 @@ package struct SimulationCommand: Sendable {
         if expectsViolation { return }
         let history = scenario == nil ? play(result.seed, withHistory: true).history : result.history
         for line in history.suffix(historyLines) { print("  \(line)") }
-        let name = scenario.map { " --scenario \($0.name)" } ?? ""
+        var name = scenario.map { " --scenario \($0.name)" } ?? ""
+        if case .population(let partitions?)? = scenario { name += " --partitions \(partitions)" }
         print("replay: tools/simulate\(name)\(nodes.map { " --nodes \($0)" } ?? "") --seed \(result.seed)")
         fflush(nil)
     }

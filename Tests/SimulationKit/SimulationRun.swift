@@ -15,6 +15,8 @@ package struct SimulationResult: Sendable {
     package var history: [String]
     /// What a scenario has measured. A report gives the highest value of all seeds.
     package var figures: [String: Int] = [:]
+    /// Lines that a scenario prints.
+    package var output: [String] = []
 }
 
 package enum SimulationRun {

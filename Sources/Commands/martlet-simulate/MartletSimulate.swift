@@ -24,6 +24,9 @@ struct MartletSimulate: AsyncParsableCommand {
     @Option(help: "Number of nodes in each cluster. (default: random, 1 to 7)")
     var nodes: Int?
 
+    @Option(help: "Number of partitions in the scenario population. (default: one or two per node)")
+    var partitions: Int?
+
     @Option(help: "Number of seeds to run in parallel. (default: one per core)")
     var threads: Int?
 
@@ -61,6 +64,22 @@ struct MartletSimulate: AsyncParsableCommand {
             throw ValidationError("--minutes must be between 0 and a year")
         }
         guard from ?? 0 < .max - 1 << 32 else { throw ValidationError("--from is too large") }
+        if let partitions {
+            guard scenario == "population" else {
+                throw ValidationError("--partitions needs --scenario population")
+            }
+            guard (1...4_096).contains(partitions), partitions.nonzeroBitCount == 1 else {
+                throw ValidationError("--partitions must be a power of two between 1 and 4096")
+            }
+        }
+        if let nodes {
+            if scenario == "population", nodes < 3 {
+                throw ValidationError("--scenario population needs at least three nodes")
+            }
+            if scenario == "trace", nodes != 3 {
+                throw ValidationError("--scenario trace always has three nodes; leave out --nodes")
+            }
+        }
     }
 
     func run() async throws {
@@ -84,7 +103,9 @@ struct MartletSimulate: AsyncParsableCommand {
             guard let named = NamedScenario(named: scenario) else {
                 throw ValidationError("scenarios: \(NamedScenario.all.map(\.name).joined(separator: " "))")
             }
-            command.scenario = named
+            command.scenario = partitions == nil ? named : NamedScenario.population(partitions: partitions)
+            // These print a table for each seed.
+            if ["population", "trace"].contains(scenario), seeds == nil, minutes == nil { command.seeds = 1 }
         }
         throw ExitCode(await command.run())
     }

@@ -200,11 +200,12 @@ struct ChatPlan {
     var makesCalls = false
     /// Groups with more members are fanned out by their epoch.
     var directMax = 100
+    var missedRowsMax = 4
 
     var limits: Limits {
         var limits = Limits()
         limits.fanoutDirectMax = directMax
-        limits.missedRowsMax = 4
+        limits.missedRowsMax = missedRowsMax
         limits.sendHoldMilliseconds = holdMilliseconds
         limits.retentionMilliseconds = retention
         limits.botTurnsMax = BotLedger.turnsMax

@@ -183,6 +183,7 @@ extension Simulation {
         for (to, frame) in frames where scenario?.chatSends(self, node, frame, to) ?? true {
             send(frame, from: node, to: to)
         }
+        scenario?.chatSettled(shell)
         let down = shell.toDevices
         shell.toDevices.removeAll(keepingCapacity: true)
         for (id, frame) in down { send(frame, down: id) }
