@@ -294,7 +294,7 @@ let package = Package(
             "Commands/Bench",
             [
                 "Codec", "CommandKit", "Consensus", "MartletClient", "NodeConfig", "Vocabulary", arguments,
-                .product(name: "Histogram", package: "hdrhistogram-swift"),
+                ssl, .product(name: "Histogram", package: "hdrhistogram-swift"),
             ] + nio + nioHTTP),
         cold(
             "Commands/DevCluster",

@@ -10,7 +10,7 @@ package struct Bench: AsyncParsableCommand {
             """,
         subcommands: [
             BenchDirect.self, BenchIsolated.self, BenchGroup.self, BenchIdle.self, BenchReconnect.self,
-            BenchFill.self,
+            BenchFill.self, BenchMix.self,
             BenchPlanner.self,
         ])
 

@@ -35,16 +35,12 @@ struct BenchIsolated: AsyncParsableCommand {
     func run() async throws {
         raiseFileLimit()
         let endpoints = try options.resolvedEndpoints()
-        let local =
-            options.endpoints == nil
-                && ConfiguredNode.file(options.config, explicit: options.secretFile) == nil
-            ? LocalCluster.adminEndpoints : []
         let (targets, templates) = try await options.pairs(pairs, across: endpoints, filling: .words)
         let plan = BenchDirectRun.Plan(
             pairs: pairs, rate: Double(pairs) / Self.intervalSeconds, window: 1, seconds: options.seconds,
             warmup: Self.intervalSeconds + options.warmup, targets: targets, templates: templates,
             nodes: options.nodeProcesses(endpoints), readsAfter: deliveredOnly ? nil : .seconds(1),
-            admins: try LocalCluster.endpoints(admin, else: local, authorityFile: options.ca))
+            admins: try options.adminEndpoints(admin))
         benchProgress("isolated: \(pairs) pairs over \(endpoints.map(\.description).joined(separator: ", "))")
         let outcome = try await runBench { eventLoop, done in
             BenchDirectRun(plan, on: eventLoop, done: done).run()

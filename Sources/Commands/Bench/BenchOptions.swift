@@ -63,6 +63,13 @@ struct BenchOptions: ParsableArguments {
         return try LocalCluster.endpoints(list, else: LocalCluster.clientEndpoints, authorityFile: ca)
     }
 
+    /// The listed admin addresses. Without a list, the local cluster's, unless another cluster is measured.
+    func adminEndpoints(_ list: String?) throws -> [Endpoint] {
+        let isLocal = endpoints == nil && ConfiguredNode.file(config, explicit: secretFile) == nil
+        return try LocalCluster.endpoints(
+            list, else: isLocal ? LocalCluster.adminEndpoints : [], authorityFile: ca)
+    }
+
     func tokens() throws -> BenchToken {
         try BenchToken(
             secretFile: secretFile ?? ConfiguredNode.named(by: config, explicit: endpoints ?? secretFile)?

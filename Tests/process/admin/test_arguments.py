@@ -26,7 +26,7 @@ pytestmark = pytest.mark.cluster(nodes=1, partitions=2)
 # An argument that is declared with `path:` is a path. Any other must be in one of these.
 NUMBERS = """--nodes --expect-nodes --seconds partition --ttl --uses --hours --limit period --keep --at --partitions
     --warmup --size --pids --pairs --rate --window --members --live --connections --ramp --pid --watch --devices
-    --missed --kill --within --probes --probe-rate --users --conversations --messages --from --zones""".split()
+    --missed --kill --within --probes --probe-rate --users --conversations --messages --from --zones --active""".split()
 ADDRESSES = "--admin --url --endpoints --roam-to".split()
 TEXTS = """--set --conversation --user --group node --to user --device --scope --cursor code query --sort --reason
     device --heir name --username group --owner users state hook --types bot report action --except --token --as
@@ -127,6 +127,7 @@ class Sweep:
         names = {"--config": "config", "file": "config", "--token-file": "token", "--ca": "ca", "--plan": "plan"}
         names |= {"--secret-file": "secret", "--key-file": "key", "--password-file": "key", "--cluster-tool": "tool"}
         names |= {"--data-dir": "empty", "--store": "empty", "--scratch": "empty", "survivors": "state"}
+        names |= {"--push-dir": "empty"}
         if argument.name in ("backup", "--from"):
             return self.stock / ("empty" if argument.command == "backup copy" else "backup")
         return self.stock / names[argument.name]
@@ -163,12 +164,14 @@ class Sweep:
             # Two chats of one user would throw each other out.
             return spare.parent.name if (name == "--username") == ("--password-file" in values) else None
         if command.startswith("bench") and name in BRIEF:
-            return BRIEF[name]
+            return "40" if str(argument) == "bench mix --users" else BRIEF[name]
         return REQUIRED.get(name, "ida") if argument.is_required else None
 
     def run(self, command: str, values: dict[str, Any], work: pathlib.Path) -> subprocess.CompletedProcess[str]:
         base = work.parents[1]
         flags = {"chat": ["--json"], "recover apply": ["--accept-data-loss"], "user import": ["--dry-run"]}
+        # Its shortest run takes many seconds.
+        flags["bench mix"] = ["--push-settings"]
         options = flags.get(command, [])
         positional = []
         for each in self.arguments:
