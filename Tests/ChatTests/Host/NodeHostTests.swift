@@ -81,6 +81,16 @@ struct NodeHostTests {
         #expect(end.sent.isEmpty && end.completed == [client: .refused(.inviterErased)])
     }
 
+    @Test mutating func aConfirmedVersionIsDroppedBelowItsFeatureLevel() {
+        let operation = Operation.user(ann, .write(.confirmVersion(session.key, InboxVersion(3))))
+        view.featureLevel = Feature.release5.level
+        _ = perform(operation)
+        #expect(take().sent.isEmpty && operation.feature == .base)
+        view.featureLevel = Feature.release6.level
+        _ = perform(operation)
+        #expect(take().sent.map(\.operation) == [operation])
+    }
+
     @Test mutating func olderNodesAreSentAPlainCreation() {
         var creation = GroupCreation(name: "g", members: [])
         let plain = Operation.group(GroupRequest(group: club, actor: ann, change: .create(creation)))

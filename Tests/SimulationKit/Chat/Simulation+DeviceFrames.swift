@@ -56,6 +56,10 @@ extension Simulation {
             chat.checker.status(key, seq: seq, in: conversation, to: viewer, on: id)
         case "sync_done", "cursor":
             chat.devices[number].cursor = object.text("cursor")
+            // The other devices behave like released clients.
+            if number % 2 == 1, let cursor = object.text("cursor") {
+                send(.text(Array(#"{"type":"confirm","cursor":"\#(cursor)"}"#.utf8)), up: id)
+            }
             scenario?.cursorTold(self, number)
             guard type == "sync_done" else { return }
             chat.devices[number].isSynced = true
