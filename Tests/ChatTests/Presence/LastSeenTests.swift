@@ -40,21 +40,21 @@ struct LastSeenTests {
         let right = cluster.now.wall
         cluster.now.wall = right.advanced(by: 40 * 86_400_000)
         node.disconnect(session)
-        node.pass(seconds: 5)
+        node.pass(seconds: 60)
         (cluster.now.wall, cluster.now.trust) = (right, .agreed)
         cluster.failover(0)
         #expect(lastSeen == nil)
         let second = node.connect(bob)
         node.pass(seconds: 5)
         node.disconnect(second)
-        node.pass(seconds: 5)
+        node.pass(seconds: 60)
         cluster.failover(0)
         #expect((0...10_000).contains(try #require(lastSeen).since(right)))
     }
 
     @Test func aGroupWithoutSessionsGetsNone() {
         node.disconnect(session)
-        node.pass(seconds: 5)
+        node.pass(seconds: 35)
         cluster.proposed = []
         node.pass(seconds: 120)
         #expect(cluster.proposed.isEmpty)

@@ -275,7 +275,7 @@ struct PresenceTests {
         #expect(board.watcherCount == 3)
     }
 
-    @Test func lastSeenIsWrittenAtMostOnceAMinute() {
+    @Test func lastSeenIsWrittenAtMostTwiceAMinute() {
         for _ in 0..<30 {
             let bobPhone = connected(bob)
             cluster.advance(500)

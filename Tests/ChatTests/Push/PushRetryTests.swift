@@ -27,7 +27,7 @@ extension PushTests {
                 ending: refused[device.id] == nil ? .done : .retry(afterMilliseconds: nil),
                 told: refused[device.id].map { Seq($0) } ?? job.through)
         }
-        return machine.finished(
+        return machine.finishedWithMarks(
             PushJobResult(key: key, through: job.through, isClear: false, devices: devices),
             now: Moment(tick: Tick(tick), wall: Timestamp(2_000)))
     }

@@ -17,7 +17,7 @@ import Vocabulary
             .account(
                 AccountCommand(
                     user: ann, change: .setPush(device, registration ?? self.registration), at: Timestamp(1),
-                    token: 0)))
+                    token: 0)), .countUnread(ann, at: Timestamp(1)))
         return store
     }
 
@@ -50,10 +50,11 @@ import Vocabulary
         _ machine: inout PushMachine, _ store: TestStore, at tick: UInt64, acked: UInt64 = 0,
         isQuiet: Bool = false, wall: Int64 = 2_000
     ) -> [ChatDirective] {
-        machine.take(
+        let directives = machine.take(
             now: Moment(tick: Tick(tick), wall: Timestamp(wall)), reader: store.reader, pending: { _ in [] },
             positions: { _ in { _, _ in ConversationPosition(seq: Seq(acked), rev: .zero) } },
             isQuiet: { _ in isQuiet })
+        return directives + machine.proposedMarks()
     }
 
     /// The work of the outbox after a command, as its leader hears of it.
@@ -88,7 +89,7 @@ import Vocabulary
         #expect(job.badge == 2)
         // While it is under way nothing else is ordered.
         #expect(take(&machine, store, at: 9_000).isEmpty)
-        let done = machine.finished(
+        let done = machine.finishedWithMarks(
             PushJobResult(
                 key: key, through: Seq(2), isClear: false,
                 devices: [.init(id: phone, registeredAt: Timestamp(1), ending: .done, told: Seq(2))]),
@@ -196,7 +197,7 @@ import Vocabulary
         var machine = machine()
         note(&machine, store, try store.apply(row(head: 2)), at: 0)
         #expect(ordered(take(&machine, store, at: 2_000)) != nil)
-        let done = machine.finished(
+        let done = machine.finishedWithMarks(
             PushJobResult(
                 key: key, through: Seq(2), isClear: false,
                 devices: [.init(id: phone, registeredAt: Timestamp(1), ending: .done, told: Seq(2))]),
@@ -218,7 +219,7 @@ import Vocabulary
                     id: $0.0.id, registeredAt: Timestamp(1), ending: $0.1,
                     told: $0.1 == .done ? Seq(told) : .zero)
             }
-            return machine.finished(
+            return machine.finishedWithMarks(
                 PushJobResult(key: key, through: job.through, isClear: job.isClear, devices: devices),
                 now: Moment(tick: Tick(3_000), wall: Timestamp(2_000)))
         }
@@ -303,7 +304,7 @@ import Vocabulary
             let before = machine.count
             for case .notify(let job) in take(&machine, store, at: 2_050 + 100 * turn) {
                 told.insert(job.key)
-                let done = machine.finished(
+                let done = machine.finishedWithMarks(
                     PushJobResult(
                         key: job.key, through: Seq(1), isClear: false,
                         devices: [.init(id: phone, registeredAt: Timestamp(1), ending: .done, told: Seq(1))]),
@@ -329,7 +330,7 @@ import Vocabulary
         note(&machine, store, try store.apply(row(head: 1)), at: 0)
         #expect(ordered(take(&machine, store, at: 2_000))?.devices.count == 2)
         let now = Moment(tick: Tick(2_500), wall: Timestamp(2_000))
-        let directives = machine.finished(
+        let directives = machine.finishedWithMarks(
             PushJobResult(
                 key: key, through: Seq(1), isClear: false,
                 devices: [
@@ -348,7 +349,7 @@ import Vocabulary
         var machine = machine()
         note(&machine, store, try store.apply(row(head: 1)), at: 0)
         _ = take(&machine, store, at: 2_000)
-        let directives = machine.finished(
+        let directives = machine.finishedWithMarks(
             PushJobResult(
                 key: key, through: Seq(1), isClear: false,
                 devices: [.init(id: phone, registeredAt: Timestamp(1), ending: .dead, told: .zero)]),
@@ -384,7 +385,7 @@ import Vocabulary
         note(&machine, store, try store.apply(row(head: 1, read: 1)), at: 0)
         let job = try #require(ordered(take(&machine, store, at: 2_000, acked: 1)))
         #expect(job.isClear && job.badge == 0)
-        let done = machine.finished(
+        let done = machine.finishedWithMarks(
             PushJobResult(
                 key: key, through: Seq(1), isClear: true,
                 devices: [.init(id: phone, registeredAt: Timestamp(1), ending: .done, told: .zero)]),

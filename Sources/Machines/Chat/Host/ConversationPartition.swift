@@ -290,6 +290,11 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
         fanout.resend(to: isConcerned)
     }
 
+    /// Call this with every tick.
+    mutating func isBookkeepingDue(now: Tick) -> Bool {
+        progress.isDue(now: now, isWaiting: !fanout.finished.isEmpty)
+    }
+
     /// Adds the marks of conversations whose fan-out is complete.
     mutating func takeBookkeeping(now: Tick, isForced: Bool, into commands: inout [Command]) {
         guard !fanout.finished.isEmpty, isForced || progress.mayJoin(now: now) else { return }
@@ -309,10 +314,6 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
         if now.tick >= nextAging {
             nextAging = now.tick + 1_000
             directives += takeAged(now, reader).map { .propose($0) }
-        }
-        if progress.isDue(now: now.tick, isWaiting: !fanout.finished.isEmpty) {
-            progress.written(now: now.tick)
-            directives.append(.propose(.fanoutProgress(fanout.takeProgress())))
         }
         if now.tick >= nextEviction {
             nextEviction = now.tick + 1_000

@@ -210,6 +210,9 @@ extension PartitionHost {
         let due = led[group]?.value.machines.tick(now: state.now, reader: state.reader, isQuiet: isQuiet)
         guard let due else { return }
         perform(due.directives, group, now: state.now, &logs)
+        if led[group]?.value.machines.isBookkeepingDue(now: state.now.tick) == true {
+            writeBookkeeping(of: group, now: state.now, isForced: false, logs: &logs)
+        }
         out.fanout += due.resends
         driveEvents(group, state, &logs)
         tellConversations(group, state)

@@ -247,12 +247,13 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
         append(commands, for: tokens, group, now: now.tick, &logs)
     }
 
-    /// Writes all bookkeeping that waits. Call this before the leadership is handed over, or the next leader would repeat
+    /// Writes the bookkeeping that waits. Force all of it before the leadership is handed over, or the next leader would repeat
     /// deliveries.
-    package mutating func writeBookkeeping(of group: RaftGroupID, now: Moment, logs: inout some PartitionLogs)
-    {
+    package mutating func writeBookkeeping(
+        of group: RaftGroupID, now: Moment, isForced: Bool = true, logs: inout some PartitionLogs
+    ) {
         var commands: [Command] = []
-        led[group]?.value.machines.takeBookkeeping(now: now, isForced: true, into: &commands)
+        led[group]?.value.machines.takeBookkeeping(now: now, isForced: isForced, into: &commands)
         if !commands.isEmpty { append(commands, for: [], group, now: now.tick, &logs) }
     }
 

@@ -112,6 +112,11 @@ package struct PartitionMachines<Home: MachineHome>: Sendable {
         return users.refused(command, now: now)
     }
 
+    /// Whether the bookkeeping can no longer wait for another entry. Call this after each tick's proposals.
+    mutating func isBookkeepingDue(now: Tick) -> Bool {
+        !isRestoring && (users.isBookkeepingDue(now: now) || conversations.isBookkeepingDue(now: now))
+    }
+
     /// Adds the commands that may wait, and would rather share an entry than have their own.
     ///
     /// - Parameter isForced: also those that would wait for more to merge with.

@@ -30,8 +30,8 @@ package struct UserPartition<Home: MachineHome>: Sendable {
     /// Attempts to sign users in from addresses that never did.
     var strangers = RecentAttempts<UserID>(perMinute: 5, keysMax: 10_000)
     var keys = KeyBudget()
-    private var positionsWrite = LazyWrite()
-    private var nextSeen: Tick = .zero
+    var positionsWrite = LazyWrite()
+    var seenWrite = LazyWrite()
     private var nextExpiry: Tick = .zero
     private var nextQueries: Tick = .zero
 
@@ -61,11 +61,11 @@ package struct UserPartition<Home: MachineHome>: Sendable {
 
     /// For how many milliseconds `tick` has nothing to do, unless something happens.
     func pause(now: Tick) -> UInt64 {
-        guard push.isIdle, privacy.isQuiet, erasure.isQuiet, autoJoins.isQuiet, names.isDone else { return 0 }
+        guard privacy.isQuiet, erasure.isQuiet, autoJoins.isQuiet, names.isDone else { return 0 }
         guard reactions.isIdle else { return 0 }
         let writes = min(inbox.pause(now: now), acks.hasPositions ? positionsWrite.pause(now: now) : .max)
         let isQuiet = snapshots.isEmpty && !attendance.isOwed && !acks.hasSeen
-        return min(writes, min(rounds.pause, board.pause), isQuiet ? .max : 1_000)
+        return min(writes, push.pause(now: now), min(rounds.pause, board.pause), isQuiet ? .max : 1_000)
     }
 
     /// Whether the end of another node would concern somebody here.
@@ -104,7 +104,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
         case .closeSession(let session):
             let directives = users[user]?.closeSession(session, now: now) ?? []
             // The device may return without a cursor, and must then not get again what it has acknowledged.
-            positionsWrite.hurry(now: now.tick)
+            if acks.hasAdvanced(user) { positionsWrite.hurry(by: now.tick + Self.closingMilliseconds) }
             return [.reply(token, .ok)] + lazily(directives)
         case .deviceAcks(let batch):
             for ack in batch { acks.acknowledge(ack) }
@@ -275,7 +275,6 @@ package struct UserPartition<Home: MachineHome>: Sendable {
             directives += board.tick(now: now.tick, states: states(now, reader), reader: reader)
         }
         directives += takePushes(now, reader, isQuiet)
-        if let updates = inbox.takeBatch(now: now.tick) { directives.append(.propose(.inboxBatch(updates))) }
         if now.tick >= nextQueries {
             nextQueries = now.tick + 1_000
             directives += snapshots.tick(now: now.tick).map { .askMembers($0) }
@@ -288,34 +287,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
             callPushes.expire(now: now.tick)
         }
         directives += names.take(now: now, reader: reader)
-        directives += expireSome(now)
-        if now.tick >= nextSeen {
-            nextSeen = now.tick + inbox.intervalMilliseconds
-            if let command = takeLastSeen(now) { directives.append(.propose(command)) }
-        }
-        if positionsWrite.isDue(now: now.tick, isWaiting: acks.hasUnwritten), let command = takePositions(now)
-        {
-            directives.append(.propose(command))
-        }
-        return directives
-    }
-
-    /// Adds inbox rows that have been held for half their time, and devices' positions.
-    mutating func takeBookkeeping(now: Moment, isForced: Bool, into commands: inout [Command]) {
-        let early = InboxMerger.holdMilliseconds / (isForced ? 1 : 2)
-        if let updates = inbox.takeBatch(now: now.tick, early: early) {
-            commands.append(.inboxBatch(updates))
-        }
-        if isForced || positionsWrite.mayJoin(now: now.tick), let command = takePositions(now) {
-            commands.append(command)
-        }
-    }
-
-    private mutating func takePositions(_ now: Moment) -> Command? {
-        guard let command = acks.takePositions(now: now.wall) else { return nil }
-        positionsWrite.written(now: now.tick)
-        if acks.isWaiting { positionsWrite.hurry(now: now.tick) }
-        return command
+        return directives + expireSome(now)
     }
 
     /// A conversation's answer to `ChatDirective.eraseMember`.

@@ -39,7 +39,8 @@ extension ChatReader {
         let after = open.cursor?.version ?? user.device(open.device)?.version ?? .zero
         var (candidates, last) = changedRows(of: open.user, after: after, limit: limit)
         let version = last ?? user.inboxVersion
-        var result = MissedRows(listedAfter: after, version: version, coveredVersion: version, hasMore: last != nil)
+        var result = MissedRows(
+            listedAfter: after, version: version, coveredVersion: version, hasMore: last != nil)
         let changed = Set(candidates.map(\.conversation))
         // A renewal may ask for the next part of a long list. Its cursor is then ahead of what the device has, and a row's
         // settings may have changed long before the row last did. The session leaves out those that the device has.

@@ -28,15 +28,18 @@ struct AttendanceMachine: Sendable {
         isOwed = previous.map { $0.until > since } ?? false
     }
 
+    /// Whether a command must be proposed even without marks.
+    func isDue(hasUsers: Bool, now: Tick) -> Bool { isOwed || hasUsers && now >= next }
+
     /// The command to propose now, if any.
     mutating func take(
         online: [LastSeenMark], offline: [LastSeenMark], hasUsers: Bool, now: Moment
     ) -> Attendance? {
-        guard isOwed || !online.isEmpty || !offline.isEmpty || hasUsers && now.tick >= next else {
+        guard !online.isEmpty || !offline.isEmpty || isDue(hasUsers: hasUsers, now: now.tick) else {
             return nil
         }
         let left = hasUsers ? interval - (now.tick.raw + offset) % interval : 0
-        next = now.tick + left
+        next = hasUsers ? now.tick + left : Tick(.max)
         isOwed = false
         var attendance = Attendance(
             since: since, until: now.wall.advanced(by: left), online: online, offline: offline)

@@ -29,7 +29,10 @@ package struct PushMachine: Sendable {
     private var waiting: [PushKey: Waiting] = [:]
     /// When to look at `waiting`.
     private var schedule = DueQueue<PushKey>()
+    /// Rows with a running job, or with a mark that is not applied yet.
     private var inFlight: [PushKey: Waiting] = [:]
+    private var running: Set<PushKey> = []
+    var marks = WaitingMarks()
 
     fileprivate struct Waiting: Hashable, Sendable {
         var dueAt: Tick
@@ -45,6 +48,8 @@ package struct PushMachine: Sendable {
         /// Where the job under way ends, and when what came since is due.
         var ordered = Seq.zero
         var newsDueAt: Tick?
+        /// The job under way removes notifications, and messages wait behind it.
+        var hasMessagesAfterClear = false
     }
 
     /// A device whose provider did not take what it was to be told.
@@ -104,6 +109,12 @@ package struct PushMachine: Sendable {
     package var isIdle: Bool { waiting.isEmpty && !hasLeftOut && unread == nil }
     package var count: Int { waiting.count + inFlight.count }
 
+    /// For how many milliseconds neither `take` nor the marks have anything due.
+    func pause(now: Tick) -> UInt64 {
+        if hasLeftOut || unread != nil { return 0 }
+        return min(marks.pause(now: now), waiting.isEmpty ? .max : schedule.next?.since(now) ?? 0)
+    }
+
     /// Begins as leader with what the outbox holds, some of it now and the rest with every `take`.
     package mutating func resume<View: StateView>(_ reader: ChatReader<View>, now: Tick) {
         if Mutant.plants(.pushNotResumed) { return }
@@ -126,6 +137,7 @@ package struct PushMachine: Sendable {
         for key in keys {
             if let entry = inFlight[key] {
                 inFlight[key]?.newsDueAt = entry.newsDueAt ?? now + rules.graceMilliseconds
+                if !running.contains(key) { marks.hurry() }
                 continue
             }
             if let entry = waiting[key] {
@@ -151,7 +163,7 @@ package struct PushMachine: Sendable {
         schedule.add(key, due: entry.dueAt)
     }
 
-    /// What is due now: jobs for the shell, and marks for what needs none.
+    /// What is due now: jobs for the shell. Rows that need none get a mark.
     ///
     /// - Parameter isQuiet: whether the user wants no notifications at this time.
     package mutating func take<View: StateView>(
@@ -161,7 +173,7 @@ package struct PushMachine: Sendable {
         if hasLeftOut, waiting.isEmpty { resume(reader, now: now.tick) }
         readOn(reader, now: now.tick)
         var directives: [ChatDirective] = []
-        var looks = Self.inFlightMax - inFlight.count
+        var looks = Self.inFlightMax - running.count
         var badges = Badges()
         while looks > 0, badges.rowsLeft > 0, let key = schedule.take(now: now.tick) {
             guard var entry = waiting[key], entry.dueAt <= now.tick else { continue }
@@ -186,19 +198,18 @@ package struct PushMachine: Sendable {
                 continue
             }
             entry.ordered = job?.through ?? .zero
+            entry.hasMessagesAfterClear = job?.isClear == true && record.isWaiting
             inFlight[key] = entry
             if var job {
                 job.badge = badges.count(of: key.user, pending: rows, at: now.wall, reader)
+                running.insert(key)
                 directives.append(.notify(job))
             } else {
-                directives.append(
-                    .propose(
-                        .pushed([
-                            PushedMark(
-                                user: key.user, conversation: key.conversation,
-                                through: max(record.through, record.from.previous),
-                                shown: entry.told.values.max() ?? .zero, isCleared: record.isClearDue)
-                        ])))
+                let mark = PushedMark(
+                    user: key.user, conversation: key.conversation,
+                    through: max(record.through, record.from.previous),
+                    shown: entry.told.values.max() ?? .zero, isCleared: record.isClearDue)
+                marks.add(mark, isUrgent: entry.newsDueAt != nil, now: now.tick)
             }
         }
         return directives + badges.uncounted.flatMap { countUnread(of: $0, now: now) }
@@ -265,7 +276,7 @@ package struct PushMachine: Sendable {
 
     /// A job has ended. What is done is written down; what is to be tried again waits.
     package mutating func finished(_ result: PushJobResult, now: Moment) -> [ChatDirective] {
-        guard var entry = inFlight[result.key] else { return [] }
+        guard running.remove(result.key) != nil, var entry = inFlight[result.key] else { return [] }
         var directives: [ChatDirective] = []
         var clearPause: UInt64?
         for device in result.devices {
@@ -307,7 +318,8 @@ package struct PushMachine: Sendable {
             let rest = result.through < entry.ordered ? now.tick : nil
             entry.dueAt = [first, entry.newsDueAt, rest].compactMap(\.self).min() ?? first
         } else {
-            return directives + [marked(result, entry)]
+            mark(result, entry, now: now.tick)
+            return directives
         }
         inFlight[result.key] = nil
         wait(entry, for: result.key)
@@ -315,14 +327,15 @@ package struct PushMachine: Sendable {
     }
 
     /// The job is done for all of its devices.
-    private mutating func marked(_ result: PushJobResult, _ entry: Waiting) -> ChatDirective {
+    private mutating func mark(_ result: PushJobResult, _ entry: Waiting, now: Tick) {
         // Should the mark not be proposed, what was told stays told.
         inFlight[result.key] = entry
         let shown = result.isClear ? .zero : entry.told.values.max() ?? .zero
         let mark = PushedMark(
             user: result.key.user, conversation: result.key.conversation,
             through: result.through, shown: shown, isCleared: result.isClear)
-        return .propose(.pushed([mark]))
+        let hasMore = entry.newsDueAt != nil || entry.hasMessagesAfterClear || result.through < entry.ordered
+        marks.add(mark, isUrgent: hasMore, now: now)
     }
 
     /// Marks were applied; what is left of them is looked at again.

@@ -66,7 +66,9 @@ extension ChatReader {
             return nil
         }
         return pending.reduce(Int(clamping: total.count)) { sum, update in
-            guard let stored = inboxRow(user, update.conversation) else { return sum + update.badge(at: time) }
+            guard let stored = inboxRow(user, update.conversation) else {
+                return sum + update.badge(at: time)
+            }
             return sum + stored.merged(with: update).badge(at: time) - stored.badge(at: time)
         }
     }

@@ -8,12 +8,13 @@ package struct AckMerger: Sendable {
     /// Proposed, but not committed yet. Queries already see them.
     private var inFlight: [Key: ConversationPosition]?
     private var versions: [VersionKey: InboxVersion] = [:]
-    /// Not proposed yet. For each user, this happens at most once a minute.
+    /// Not proposed yet. For each user, this happens at most twice a minute.
     private var seen: [UserID: Timestamp] = [:]
-    /// What was proposed within the last minute, and when.
+    /// What was proposed within the last `seenMilliseconds`, and when.
     private var seenProposed: [UserID: (mark: Timestamp, at: Timestamp)] = [:]
 
-    package static let seenMilliseconds: Int64 = 60_000
+    /// With the wait in `LazyWrite`, a time is proposed within a minute.
+    package static let seenMilliseconds: Int64 = 30_000
     /// The most positions or users in one command. It must fit into one frame, and be applied in one turn (rules H4
     /// and H12).
     package static let batchMax = 2_048
@@ -44,6 +45,12 @@ package struct AckMerger: Sendable {
 
     /// Whether more positions wait than fitted into the last command.
     var isWaiting: Bool { !positions.isEmpty }
+
+    /// Whether a position or version of the user's devices has advanced, and is not proposed yet.
+    func hasAdvanced(_ user: UserID) -> Bool {
+        positions.keys.contains { $0.user == user }
+            || versions.contains { $0.key.user == user && $0.value > .zero }
+    }
 
     package mutating func acknowledge(_ ack: DeviceAck) {
         let key = Key(user: ack.user, device: ack.device, conversation: ack.conversation)

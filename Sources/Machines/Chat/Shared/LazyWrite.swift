@@ -22,7 +22,11 @@ struct LazyWrite: Sendable {
     /// For how many milliseconds `isDue` need not be called while something waits.
     func pause(now: Tick) -> UInt64 { deadline?.since(now) ?? Self.spacingMilliseconds }
 
-    mutating func hurry(now: Tick) { deadline = now }
+    /// Joins the very next entry, and waits for one only until `latest`.
+    mutating func hurry(by latest: Tick) {
+        earliest = .zero
+        deadline = min(deadline ?? latest, latest)
+    }
 
     mutating func written(now: Tick) {
         earliest = now + Self.spacingMilliseconds

@@ -1,0 +1,35 @@
+import Model
+import Vocabulary
+
+/// Commands that no request waits for. They join the partition's other entries, or share one when the first is due.
+extension UserPartition {
+    /// How long the positions of a device that has disconnected wait for another entry.
+    static var closingMilliseconds: UInt64 { 150 }
+
+    /// Call this with every tick.
+    mutating func isBookkeepingDue(now: Tick) -> Bool {
+        let hasPositions = positionsWrite.isDue(now: now, isWaiting: acks.hasUnwritten)
+        let hasSeen = seenWrite.isDue(now: now, isWaiting: acks.hasSeen)
+        return hasPositions || hasSeen || inbox.pause(now: now) == 0 || push.marks.pause(now: now) == 0
+            || attendance.isDue(hasUsers: !users.isEmpty, now: now)
+    }
+
+    /// Adds push marks, inbox rows that have been held for half their time, devices' positions and last-seen times.
+    mutating func takeBookkeeping(now: Moment, isForced: Bool, into commands: inout [Command]) {
+        if let command = push.marks.take() { commands.append(command) }
+        let early = InboxMerger.holdMilliseconds / (isForced ? 1 : 2)
+        if let updates = inbox.takeBatch(now: now.tick, early: early) {
+            commands.append(.inboxBatch(updates))
+        }
+        if isForced || positionsWrite.mayJoin(now: now.tick), let command = acks.takePositions(now: now.wall)
+        {
+            commands.append(command)
+            positionsWrite.written(now: now.tick)
+            if acks.isWaiting { positionsWrite.hurry(by: now.tick) }
+        }
+        if isForced || seenWrite.mayJoin(now: now.tick) {
+            if let command = takeLastSeen(now) { commands.append(command) }
+            seenWrite.written(now: now.tick)
+        }
+    }
+}

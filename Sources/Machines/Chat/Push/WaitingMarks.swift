@@ -1,0 +1,27 @@
+import Model
+import Vocabulary
+
+/// Records of finished push jobs that are not proposed yet. They join the partition's next entry, or share one after a
+/// second. If they are lost, the next leader repeats the notifications under the same IDs.
+struct WaitingMarks: Sendable {
+    private static let patienceMilliseconds: UInt64 = 1_000
+
+    private var marks: [PushedMark] = []
+    private var dueAt = Tick(.max)
+
+    mutating func add(_ mark: PushedMark, isUrgent: Bool, now: Tick) {
+        marks.append(mark)
+        dueAt = min(dueAt, isUrgent ? now : now + Self.patienceMilliseconds)
+    }
+
+    /// A conversation's next notification waits for its mark.
+    mutating func hurry() { if !marks.isEmpty { dueAt = .zero } }
+
+    func pause(now: Tick) -> UInt64 { dueAt.since(now) }
+
+    mutating func take() -> Command? {
+        if marks.isEmpty { return nil }
+        defer { self = WaitingMarks() }
+        return .pushed(marks)
+    }
+}

@@ -1,0 +1,53 @@
+import Model
+import Testing
+import Vocabulary
+
+@testable import Chat
+
+struct PushMarkTests {
+    private let rig = PushTests()
+    private let now = Moment(tick: Tick(2_000), wall: Timestamp(2_000))
+
+    /// Finishes the jobs that are due, and returns their number.
+    private func run(_ machine: inout PushMachine, _ store: TestStore) -> Int {
+        let directives = machine.take(
+            now: now, reader: store.reader, pending: { _ in [] }, positions: { _ in { _, _ in .start } },
+            isQuiet: { _ in false })
+        for case .notify(let job) in directives {
+            let device = PushJobResult.Device(
+                id: phone, registeredAt: Timestamp(1), ending: .done, told: job.through)
+            let result = PushJobResult(key: job.key, through: job.through, isClear: false, devices: [device])
+            #expect(machine.finished(result, now: now).isEmpty)
+        }
+        return directives.count
+    }
+
+    @Test func marksShareOneCommandAndOccupyNoSlot() throws {
+        let store = try rig.store()
+        var machine = rig.machine()
+        let rows = (0..<40).map { rig.row(head: 1, with: UserID(unchecked: "peer\($0)")) }
+        rig.note(&machine, store, try store.apply(all: rows), at: 0)
+        #expect((0..<3).map { _ in run(&machine, store) } == [16, 16, 8])
+        #expect(machine.pause(now: now.tick) == 1_000)
+        let command = machine.marks.take()
+        try store.apply(try #require(command))
+        #expect(store.reader.pushOutbox(after: nil, limit: 100).keys.isEmpty)
+    }
+
+    @Test func aWaitingMarkDoesNotDelayTheNextMessage() throws {
+        let store = try rig.store()
+        var machine = rig.machine()
+        rig.note(&machine, store, try store.apply(rig.row(head: 1)), at: 0)
+        #expect(run(&machine, store) == 1)
+        rig.note(&machine, store, try store.apply(rig.row(head: 2)), at: 2_000)
+        #expect(machine.pause(now: now.tick) == 0)
+    }
+}
+
+extension PushMachine {
+    mutating func proposedMarks() -> [ChatDirective] { marks.take().map { [.propose($0)] } ?? [] }
+
+    mutating func finishedWithMarks(_ result: PushJobResult, now: Moment) -> [ChatDirective] {
+        finished(result, now: now) + proposedMarks()
+    }
+}

@@ -1,0 +1,90 @@
+import Codec
+import GoldenKit
+import Model
+import Testing
+import Vocabulary
+
+@testable import Chat
+
+struct ConnectionCostTests {
+    private let cluster: TestCluster
+    private let device: TestDevice
+
+    /// Ann's phone has ten chats, which a leader lists in parts of four.
+    init() {
+        var limits = Limits()
+        limits.missedRowsMax = 4
+        cluster = TestCluster(partitions: 1, limits: limits)
+        device = TestDevice(cluster, ann, phone)
+        device.connect()
+        cluster.advance(100)
+    }
+
+    private func receive(skipping skipped: Int? = nil) {
+        for number in 0..<10 {
+            device.acknowledges = number != skipped
+            _ = cluster.send(UserID(unchecked: "peer\(number)"), to: .user(ann), "m")
+            cluster.advance(1_000)
+        }
+        device.disconnect()
+        cluster.rest()
+    }
+
+    /// Connects without a cursor and leaves. Returns the number of parts and of conversations to catch up with.
+    @discardableResult
+    private func load() -> (parts: Int, missed: Int) {
+        let session = SessionKey(node: cluster.node, number: cluster.number())
+        var (parts, missed, cursor) = (0, 0, SyncCursor?.none)
+        repeat {
+            let open = OpenSession(
+                user: ann, device: phone, session: session, cursor: cursor, isRenewal: cursor != nil,
+                foreground: true,
+                boundSince: nil)
+            guard case .opened(let opened)? = cluster.call(.openSession(open)) else { break }
+            (parts, missed) = (parts + 1, missed + opened.missed.count)
+            cursor = opened.hasMore ? SyncCursor(version: opened.version, marks: []) : nil
+        } while cursor != nil
+        cluster.ask(.user(ann, .write(.closeSession(session))))
+        cluster.advance(500)
+        return (parts, missed)
+    }
+
+    @Test func aListInPartsIsReadOnlyOnce() {
+        receive()
+        #expect(load() == (3, 0))
+        #expect(load() == (1, 0))
+    }
+
+    @Test(arguments: [1, 5, 9]) func aLaterPartDoesNotCoverAnUnacknowledgedMessage(chat: Int) {
+        receive(skipping: chat)
+        for _ in 0..<3 { #expect(load().missed == 1) }
+    }
+
+    @Test func connectionsWithoutNewsShareTheirEntries() {
+        receive()
+        load()
+        let before = cluster.logs.last.raw
+        for _ in 0..<60 { load() }
+        #expect(cluster.logs.last.raw - before <= 3)
+    }
+
+    @Test func onlyALiveSessionConfirmsAVersion() throws {
+        let session = try #require(device.session)
+        cluster.ask(.user(ann, .write(.confirmVersion(session, InboxVersion(3)))))
+        device.disconnect()
+        cluster.ask(.user(ann, .write(.confirmVersion(session, InboxVersion(9)))))
+        cluster.advance(500)
+        #expect(cluster.store(of: ann).user(ann)?.device(phone)?.version == InboxVersion(3))
+    }
+
+    @Test func theEncodingNeverChanges() throws {
+        let operation = Operation.user(
+            ann, .write(.confirmVersion(SessionKey(node: cluster.node, number: 7), InboxVersion(3))))
+        var writer = ByteWriter()
+        operation.write(into: &writer)
+        var reader = ByteReader(writer.bytes)
+        #expect(try Operation(for: PartitionID(0), from: &reader) == operation)
+        let file = GoldenFile("confirmed-versions", of: "feature level", Int(Feature.release6.level))
+        #expect(file.differences([("operation", writer.bytes)]) == [])
+    }
+}
