@@ -27,6 +27,8 @@ final class RocksDatabase: @unchecked Sendable {
             rocksdb_cache_destroy(cache)
             throw error
         }
+        // The database has copied the options. From here on they serve table writers, which use this compression.
+        rocksdb_options_set_bottommost_compression(options, TableCompression.fast)
     }
 
     deinit {
@@ -125,7 +127,8 @@ final class RocksDatabase: @unchecked Sendable {
         rocksdb_options_set_memtable_whole_key_filtering(options, 1)
         // All tables stay open: opening one reads its whole filter and index, while the event loop waits.
         rocksdb_options_set_max_open_files(options, -1)
-        rocksdb_options_set_compression(options, Int32(rocksdb_lz4_compression))
+        rocksdb_options_set_compression(options, TableCompression.fast)
+        rocksdb_options_set_bottommost_compression(options, TableCompression.dense)
         // In small pieces: the log's next sync waits for whatever the disk has in hand.
         rocksdb_options_set_writable_file_max_buffer_size(options, 128 << 10)
         rocksdb_options_set_bytes_per_sync(options, 256 << 10)

@@ -5,6 +5,7 @@ import pathlib
 
 from checks import poll
 from window import Window
+from zstandard_blocks import zstandard_blocks
 
 MARKER = "zq7marker"
 
@@ -79,8 +80,13 @@ def urls(cluster):
 
 
 def files_with(text, *folders):
+    def has_text(path):
+        content = path.read_bytes()
+        blocks = zstandard_blocks(content) if path.suffix == ".sst" else []
+        return any(text.encode() in part for part in [content, *blocks])
+
     paths = [path for folder in folders for path in pathlib.Path(folder).rglob("*") if path.is_file()]
-    return [str(path) for path in paths if path.exists() and text.encode() in path.read_bytes()]
+    return [str(path) for path in paths if path.exists() and has_text(path)]
 
 
 async def browser_clients(browser, cluster, context=None):
