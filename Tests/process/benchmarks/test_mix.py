@@ -8,20 +8,21 @@ MARTLET_TEST_BENCH names the program that makes the load, if MARTLET_BINARY is a
 """
 
 import asyncio
-import dataclasses
+import contextlib
 import json
 import os
 import pathlib
 import shlex
 import subprocess
-from collections.abc import Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable
 from typing import Any
 
 import pytest
 
-from bench_process import bench
+from bench_process import BenchProcess
 from checks import figures, goal
 from cluster import BINARY, Cluster
+from peer_traffic import bytes_per_second
 
 BENCH = os.environ.get("MARTLET_TEST_BENCH", BINARY)
 BUDGETS = {"entries": 8, "reads": 565, "writes": 376, "peer_frames": 128, "pushes": 11}
@@ -44,39 +45,49 @@ async def start(start_cluster: StartCluster, partitions: int, environment: dict[
     return await start_cluster(3, partitions, config=config, environment=environment)
 
 
-@dataclasses.dataclass
-class Run:
-    report: dict[str, Any]
-    progress: str
-
-    def record(self, name: str) -> dict[str, float]:
-        """Prints the figures of a run with push, and returns its counts per message."""
-        report, latency = self.report, self.report["send_to_deliver_ms"]
-        assert report["push"], self.progress[-1000:]
-        more = ("users", "active", "messages_per_second", "within_second_percent", "elections", "resident_mb")
-        cost = report["per_message"]
-        figures(name, **cost, p50_ms=latency["p50"], p99_ms=latency["p99"], **{key: report[key] for key in more})
-        return cost
-
-
-async def mix(cluster: Cluster, push: pathlib.Path, *arguments: object) -> Run:
-    """Runs the benchmark as a user of tools/cluster would, without addresses."""
+@contextlib.asynccontextmanager
+async def mix(cluster: Cluster, push: pathlib.Path, *arguments: object) -> AsyncIterator[BenchProcess]:
+    """Starts the benchmark as a user of tools/cluster would, without addresses."""
     local = {"MARTLET_CLUSTER_DIR": str(cluster.directory), "MARTLET_BASE_PORT": str(cluster.base_port)}
-    command = [BENCH, "bench", "mix", "--json", "--push-dir", push, *map(str, arguments)]
-    environment = os.environ | local | {"MARTLET_CONFIG": ""}
-    result = await asyncio.to_thread(subprocess.run, command, env=environment, capture_output=True, text=True)
-    assert result.returncode == 0, result.stderr[-2000:] + result.stdout
-    return Run(json.loads(result.stdout), result.stderr)
+    process = await asyncio.create_subprocess_exec(
+        *(BENCH, "bench", "mix", "--json", "--push-dir", push, *map(str, arguments)),
+        env=os.environ | local | {"MARTLET_CONFIG": ""},
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+    )
+    try:
+        yield BenchProcess(process)
+    finally:
+        with contextlib.suppress(ProcessLookupError):
+            process.kill()
+        await process.wait()
+
+
+async def result(load: BenchProcess) -> tuple[dict[str, Any], str]:
+    """Waits for a successful end, and returns the report and the progress lines."""
+    output, progress = (each.decode() for each in await load.process.communicate())
+    assert load.process.returncode == 0, progress[-2000:] + output
+    return json.loads(output), progress
+
+
+def record(name: str, report: dict[str, Any], **more: float) -> dict[str, float]:
+    """Prints the figures of a run with push, and returns its counts per message."""
+    assert report["push"], "the nodes did not reach the push receiver"
+    cost, latency = report["per_message"], report["send_to_deliver_ms"]
+    keys = ("users", "active", "messages_per_second", "within_second_percent", "elections", "resident_mb")
+    figures(name, **cost, **more, p50_ms=latency["p50"], p99_ms=latency["p99"], **{key: report[key] for key in keys})
+    return cost
 
 
 async def test_the_mix_stays_within_its_budgets(start_cluster: StartCluster, tmp_path: pathlib.Path) -> None:
     partitions = 6
     cluster = await start(start_cluster, partitions, push_settings(tmp_path))
-    load = ("--users", 80, "--rate", RATE_PER_PARTITION * partitions, "--warmup", 2, "--seconds", 15)
+    options = ("--users", 80, "--rate", RATE_PER_PARTITION * partitions, "--warmup", 2, "--seconds", 15)
     # An election or a stall moves work into the measurement. Such a run is not judged, whatever its counts.
     for _ in range(3):
-        run = await mix(cluster, tmp_path, *load)
-        report, cost = run.report, run.record("mix")
+        async with mix(cluster, tmp_path, *options) as load:
+            report, _ = await result(load)
+        cost = record("mix", report)
         if report["counts_complete"] and not report["elections"]:
             break
     else:
@@ -91,14 +102,19 @@ async def test_the_mix_stays_within_its_budgets(start_cluster: StartCluster, tmp
 
 
 @pytest.mark.slow
+@pytest.mark.packages("iproute2")
 @pytest.mark.timeout(1200)
 @pytest.mark.parametrize("users", [10_000, 100_000])
 async def test_a_population(start_cluster: StartCluster, tmp_path: pathlib.Path, users: int) -> None:
     # The default 640 active users give each of 16 partitions its rate. Last-seen times are written once a minute.
     cluster = await start(start_cluster, 16, push_settings(tmp_path))
-    run = await mix(cluster, tmp_path, "--users", users, "--seconds", 60)
-    assert run.report["counts_complete"], run.report
-    cost = run.record(f"mix_{users}")
+    async with mix(cluster, tmp_path, "--users", users, "--seconds", 60) as load:
+        # No metric has the bytes between nodes. The measurement begins after a round of 44 seconds and a warm-up of 5.
+        await load.reach(50)
+        traffic = await bytes_per_second(cluster, 58)
+        report, _ = await result(load)
+    assert report["counts_complete"], report
+    cost = record(f"mix_{users}", report, peer_bytes=round(traffic / report["messages_per_second"]))
     goal(cost["entries"] <= 8, "a message takes at most 8 Raft entries", cost["entries"])
 
 
@@ -106,16 +122,16 @@ async def test_a_population(start_cluster: StartCluster, tmp_path: pathlib.Path,
 async def test_a_run_without_push_says_so(start_cluster: StartCluster, tmp_path: pathlib.Path) -> None:
     settings = push_settings(tmp_path)
     cluster = await start(start_cluster, 4, {})
-    run = await mix(cluster, tmp_path, *BRIEF, "--seconds", 3)
-    assert not run.report["push"] and "pushes" not in run.report["per_message"]
-    assert "NOT include push" in run.progress and all(value in run.progress for value in settings.values())
+    async with mix(cluster, tmp_path, *BRIEF, "--seconds", 3) as load:
+        report, progress = await result(load)
+    assert not report["push"] and "pushes" not in report["per_message"]
+    assert "NOT include push" in progress and all(value in progress for value in settings.values())
 
 
 @pytest.mark.slow
 async def test_a_crash_loses_nothing(start_cluster: StartCluster, tmp_path: pathlib.Path) -> None:
     cluster = await start(start_cluster, 4, push_settings(tmp_path))
-    admins = ",".join(f"127.0.0.1:{cluster.admin_port(number)}" for number in cluster.numbers)
-    async with bench(cluster, "mix", *BRIEF, "--seconds", 3600, "--push-dir", tmp_path, "--admin", admins) as load:
+    async with mix(cluster, tmp_path, *BRIEF, "--seconds", 3600) as load:
         await load.reach(11)
         await cluster.kill(1)
         await load.reach(17)
