@@ -1,6 +1,6 @@
 package main
 
-// An AMQP 0-9-1 client that publishes to a quorum queue and waits for each confirm.
+// An AMQP 0-9-1 client that publishes to a quorum queue and reads the confirms.
 
 import (
 	"bufio"
@@ -16,7 +16,7 @@ const (
 	timeout = 30 * time.Second
 )
 
-// publisher is one connection. It has one message in flight.
+// publisher is one connection. One goroutine may publish while another reads confirms.
 type publisher struct {
 	socket net.Conn
 	reader *bufio.Reader
@@ -125,7 +125,7 @@ func connect(address string) (*publisher, error) {
 	return p, nil
 }
 
-// publish returns when a majority of the nodes has the message on disk.
+// publish sends a persistent message. RabbitMQ numbers the messages of a connection from 1.
 func (p *publisher) publish(text []byte) error {
 	b := frame(p.frames[:0], 1, 1, func(b []byte) []byte {
 		return append(short(short(append(b, 0, 60, 0, 40, 0, 0), ""), queue), 0)
@@ -136,8 +136,15 @@ func (p *publisher) publish(text []byte) error {
 	})
 	p.frames = frame(b, 3, 1, func(b []byte) []byte { return append(b, text...) })
 	p.socket.SetDeadline(time.Now().Add(timeout))
-	if _, err := p.socket.Write(p.frames); err != nil {
-		return err
+	_, err := p.socket.Write(p.frames)
+	return err
+}
+
+// confirm waits until a majority of the nodes has another message on disk. It returns that message's number, and whether
+// all earlier messages are confirmed with it.
+func (p *publisher) confirm() (tag uint64, multiple bool, err error) {
+	if err := p.expect(60, 80); err != nil {
+		return 0, false, err
 	}
-	return p.expect(60, 80)
+	return binary.BigEndian.Uint64(p.answer[4:]), p.answer[12]&1 == 1, nil
 }

@@ -1,6 +1,7 @@
 """Keeps and summarizes the measurements of tools/compare.
 
 report.py add LOG WORKLOAD SYSTEM [RATE]   appends the JSON lines of a load generator from standard input
+report.py share LOG PERCENT                prints that share of RabbitMQ's latest highest rate with one in flight
 report.py summary LOG                      prints the medians, what each system stores, and the ratios as JSON
 """
 
@@ -13,7 +14,9 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 
 WORKLOADS = {
-    "queue": "200 senders; Martlet until delivery, RabbitMQ until its confirm",
+    "queue": "200 senders, with one message in flight each for `most`; Martlet until delivery, RabbitMQ until confirm",
+    "queue_percent": "the same senders at a share of RabbitMQ's highest rate",
+    "queue_eight": "the same senders with eight messages in flight each",
     "chat": "50 pairs with at most one message in flight each, until delivery",
     "isolated": "one message every five seconds in each conversation, with a `delivered` receipt",
     "isolated_read": "one message every five seconds in each conversation, with `delivered` and `read` receipts",
@@ -40,7 +43,7 @@ STORED = {
 class Row:
     workload: str
     system: str
-    load: int  # Messages offered per second, or 0 for as many as the system takes.
+    load: int  # Messages offered per second, or 0 for as many as the system takes. In queue_percent, a percentage.
     rate: float
     p50: float
     p99: float
@@ -50,11 +53,12 @@ class Row:
     entries: float | None = None
 
     def __str__(self) -> str:
-        name = f"{self.system} {self.load or 'most'}"
+        mark = {"queue_percent": "%", "queue_eight": " x8"}.get(self.workload, "")
+        name = f"{self.system} {self.load or 'most'}{mark}"
         latency = "cannot keep up" if self.overloaded else f"p50 {self.p50:7.2f} ms   p99 {self.p99:7.2f} ms"
         cpu = f"   CPU {self.cpu_us:5.0f} µs" if self.cpu_us else ""
         entries = f"   {self.entries:5.2f} entries" if self.entries else ""
-        return f"{name:<14} {self.rate:6.0f}/s   {latency}{cpu}{entries}"
+        return f"{name:<16} {self.rate:6.0f}/s   {latency}{cpu}{entries}"
 
 
 def add(log: Path, workload: str, system: str, load: str | None = None) -> None:
@@ -71,6 +75,16 @@ def add(log: Path, workload: str, system: str, load: str | None = None) -> None:
         with log.open("a") as file:
             print(json.dumps(asdict(row)), file=file)
         print(row, flush=True)
+
+
+def read(log: Path) -> list[Row]:
+    return [Row(**json.loads(line)) for line in log.read_text().splitlines()]
+
+
+def share(rows: list[Row], percent: int) -> int:
+    highest = [row.rate for row in rows if (row.workload, row.system, row.load) == ("queue", "rabbitmq", 0)]
+    # To a load generator, 0 would mean the highest rate.
+    return max(1, round(highest[-1] * percent / 100))
 
 
 def median_if_known(values: list[float | None]) -> float | None:
@@ -110,20 +124,21 @@ def ratios(rows: list[Row]) -> dict[str, float]:
             continue
         ours = martlet[row.load]
         prefix = {"rabbitmq": "", "other": f"other_{row.workload}_"}.get(row.system, f"{row.system}_")
+        suffix = row.workload.removeprefix("queue") if row.system == "rabbitmq" else ""
         if ours.cpu_us and row.cpu_us:
             result[f"{prefix}cpu_at_{row.load or 'most'}"] = ratio(ours.cpu_us, row.cpu_us)
         if ours.entries and row.entries:
             result[f"{prefix}entries"] = ratio(ours.entries, row.entries)
         if row.load:
-            result[f"{prefix}p50_at_{row.load}"] = ratio(ours.p50, row.p50)
-            result[f"{prefix}p99_at_{row.load}"] = ratio(ours.p99, row.p99)
+            result[f"{prefix}p50_at_{row.load}{suffix}"] = ratio(ours.p50, row.p50)
+            result[f"{prefix}p99_at_{row.load}{suffix}"] = ratio(ours.p99, row.p99)
         else:
-            result[f"{prefix}rate"] = ratio(ours.rate, row.rate)
+            result[f"{prefix}rate{suffix}"] = ratio(ours.rate, row.rate)
     return result
 
 
 def summary(log: Path) -> None:
-    rows = [Row(**json.loads(line)) for line in log.read_text().splitlines()]
+    rows = read(log)
     all_ratios: dict[str, float] = {}
     for workload in dict.fromkeys(row.workload for row in rows):
         middle = medians([row for row in rows if row.workload == workload])
@@ -139,6 +154,8 @@ if __name__ == "__main__":
     match sys.argv[1:]:
         case ["add", log, workload, system, *load]:
             add(Path(log), workload, system, *load)
+        case ["share", log, percent]:
+            print(share(read(Path(log)), int(percent)))
         case ["summary", log]:
             summary(Path(log))
         case _:
