@@ -21,7 +21,7 @@ import time
 from tusclient.client import TusClient
 from tusclient.uploader import Uploader
 
-from checks import Failed, check, equal, figures, goal, main, poll, say
+from checks import Failed, check, check_slowdown, equal, figures, goal, main, poll, say
 from client import Client, fresh_id
 from cluster import Cluster, martlet
 from load import Texts
@@ -342,6 +342,7 @@ async def texts(cluster, files):
     alone, beside = map(statistics.median, each)
     figures("media_texts", p99_ms_alone=alone, p99_ms_beside_uploads=beside, uploads_mb_per_second=round(rate, 1), each=each)
     goal(beside <= 1.5 * alone, f"p99 of texts: {beside} ms beside uploads, {alone} ms without")
+    check_slowdown("p99 of texts beside uploads, in the median round", beside, alone)
 
 
 async def moves(cluster, files):

@@ -6,6 +6,7 @@ Under load node 3 is killed and comes back after `--seconds`; then it is killed 
 they have dropped entries that it lacks. Both times it must come to the content of the others, nothing acknowledged may
 be missing, and sends must be acknowledged throughout. As a benchmark, it reports whether the 99th percentile of a send's
 latency at most doubles: while the node is away (once its leaderships have passed on) and while it catches up.
+It fails if the median or the 90th percentile of a phase grows more than eightfold, or the rate falls as much.
 The clients pause between sends, so that latency is measured and not saturation.
 """
 
@@ -13,7 +14,7 @@ import argparse
 import asyncio
 import time
 
-from checks import check, equal, figures, goal, main, poll, quantile, say
+from checks import SLOWDOWN_MAX, check, check_slowdown, equal, figures, goal, main, poll, quantile, say
 from client import Client, Sender, verify
 from cluster import Cluster
 
@@ -43,10 +44,10 @@ class Timed(Sender):
         return client
 
 
-def p99(senders, since, until):
+def measured(senders, since, until):
     found = [ms for sender in senders for began, ms in sender.latencies if since <= began < until]
     check(found, f"{len(found)} sends were acknowledged meanwhile")
-    return round(quantile(found, 0.99), 1)
+    return found
 
 
 async def test():
@@ -62,16 +63,16 @@ async def test():
         await asyncio.sleep(5)
         latencies, rates, since = {}, {}, time.monotonic()
         rates["usual"] = await rate(senders, 15)
-        latencies["usual"] = p99(senders, since, time.monotonic())
+        latencies["usual"] = measured(senders, since, time.monotonic())
 
         await cluster.kill(3)
         since = time.monotonic() + HANDOVER_SECONDS
         await asyncio.sleep(max(options.seconds, HANDOVER_SECONDS + 5))
-        latencies["away"] = p99(senders, since, time.monotonic())
+        latencies["away"] = measured(senders, since, time.monotonic())
         await cluster.start(3)
         since = time.monotonic()
         rates["catching_up"], _ = await asyncio.gather(rate(senders, 5), caught_up(cluster))
-        latencies["catching_up"] = p99(senders, since, max(time.monotonic(), since + 5))
+        latencies["catching_up"] = measured(senders, since, max(time.monotonic(), since + 5))
         say(f"ok   node 3 caught up after {options.seconds} s away, {time.monotonic() - since:.1f} s after its start")
 
         for sender in senders:
@@ -84,13 +85,20 @@ async def test():
         judge(latencies | by_snapshot, rates)
 
 
-def judge(latencies, rates):
+def judge(phases, rates):
+    latencies = {name: round(quantile(found, 0.99), 1) for name, found in phases.items()}
     figures("lagging", seconds_away=options.seconds, p99_ms=latencies,
             sends_per_second={name: round(value) for name, value in rates.items()})
     goal(rates["catching_up"] > rates["usual"] / 2, "sends go on at no less than half their rate", rates)
     limit = max(options.floor_ms, options.max_factor * latencies["usual"])
     for name, value in latencies.items():
         goal(value <= limit, f"p99 of a send {name.replace('_', ' ')}: {value} ms, at most {limit:.1f} ms")
+    check(rates["catching_up"] >= rates["usual"] / SLOWDOWN_MAX, "the rate of sends stays above its hard limit", rates)
+    # A stall delays only one send of each client, so it does not decide these percentiles.
+    for name in sorted(phases.keys() - {"usual"}):
+        for percent in (50, 90):
+            slow, usual = (quantile(phases[each], percent / 100) for each in (name, "usual"))
+            check_slowdown(f"p{percent} of a send {name.replace('_', ' ')}", slow, usual)
 
 
 async def past_truncation(cluster, people):
@@ -120,7 +128,7 @@ async def past_truncation(cluster, people):
     since = time.monotonic()
     await cluster.start(3)
     await asyncio.gather(caught_up(cluster), asyncio.sleep(3))
-    by_snapshot = p99(senders, since, time.monotonic())
+    by_snapshot = measured(senders, since, time.monotonic())
     for each in senders:
         each.stop()
     await asyncio.gather(*tasks)

@@ -7,6 +7,7 @@ what is lost, doubled, refused or out of order. As a benchmark, it reports wheth
 over all operations is at most twice that of the time before them;
 each operation's own is printed. Left out are the seconds after node 3 is killed, whose
 disk is lost: how long conversations wait for another leader is what `failover` judges; it is printed too.
+It fails if the 99th percentile of the median second grows more than eightfold.
 """
 
 import argparse
@@ -17,10 +18,11 @@ import os
 import pathlib
 import re
 import signal
+import statistics
 import subprocess
 import time
 
-from checks import Failed, check, equal, figures, goal, main, poll, say
+from checks import Failed, check, check_slowdown, equal, figures, goal, main, poll, say
 from cluster import BINARY, Cluster
 from topology import Operator, decommission, join, replace, rolling_restart
 
@@ -109,6 +111,12 @@ def p99_ms(seconds, since, until, but=(0, 0)):
     return None
 
 
+def median_p99_ms(seconds, since, until, but=(0, 0)):
+    """The median of each second's own 99th percentile, which a few stalls of the machine do not change."""
+    each = (p99_ms([second], since, until, but) for second in seconds)
+    return statistics.median(ms for ms in each if ms is not None)
+
+
 async def read_back(cluster, load, numbers, total):
     """Every message that was issued is stored once: in number for all conversations, one by one for some."""
     stored = 0
@@ -186,6 +194,8 @@ def judge(report, seconds, phases, operator):
     factor = latencies["all_operations"] / latencies["before"]
     goal(factor <= options.max_factor, f"the 99th percentile is {factor:.2f} times that of before, "
           f"at most {options.max_factor:g}", latencies)
+    slow, usual = (median_p99_ms(seconds, *span, but=crash) for span in (operations, phases["before"]))
+    check_slowdown("p99 during the operations, in the median second", slow, usual)
 
 
 if __name__ == "__main__":

@@ -7,7 +7,8 @@ An attack is an async function in a file `hostile_*.py`; `hostile` finds it ther
         await scene.apart(flood, scene.cluster.client_port(1))
 
 While it runs, other users send on every node. Afterwards every node must be the same process and ready, its memory
-near that of before, and every send of the others acknowledged. The latency of those sends is only reported.
+near that of before, and every send of the others acknowledged. On each node, their median latency may grow
+eightfold, or up to the attack's `latency_ms`. With `--no-timing`, it may reach ten times `latency_ms`.
 """
 
 import asyncio
@@ -21,7 +22,7 @@ import sys
 import tempfile
 import time
 
-from checks import Failed, check, figures, goal, poll, quantile, say
+from checks import Failed, check, check_slowdown, figures, goal, poll, quantile, say
 
 ATTACKS = []
 
@@ -129,16 +130,18 @@ class Witness:
         self.process.wait()
         self.output.close()
 
-    def latencies(self, since, until):
+    def latencies(self, since, until, node=None):
         """Milliseconds of the sends that began between two moments; one without an answer took as long as it waited."""
-        return [float(milliseconds) for began, milliseconds, _ in self._sends() if since <= float(began) < until]
+        return [
+            float(milliseconds) for began, milliseconds, number, _ in self._sends()
+            if since <= float(began) < until and node in (None, int(number))]
 
     def failures(self, since):
         """The errors of the sends that began after a moment."""
-        return [outcome for began, _, outcome in self._sends() if float(began) >= since and outcome != "sent"]
+        return [outcome for began, _, _, outcome in self._sends() if float(began) >= since and outcome != "sent"]
 
     def _sends(self):
-        return [line.split(" ", 2) for line in pathlib.Path(self.output.name).read_text().split("\n")[:-1]]
+        return [line.split(" ", 3) for line in pathlib.Path(self.output.name).read_text().split("\n")[:-1]]
 
     async def quiet(self, seconds):
         """What sends take without an attack."""
@@ -171,10 +174,11 @@ async def run(attack, cluster, seconds, is_timed=True):
             watch.cancel()
             with contextlib.suppress(asyncio.CancelledError):
                 await watch
-        # Some attacks are over before anybody else has sent anything.
+        # Some attacks are over before anybody else has sent anything. With five sends, one stall decides no median.
         async def others_sent():
-            return len(witness.latencies(since, time.monotonic())) >= cluster.count
-        await poll("the other users send on", 30, others_sent)
+            found = {number: witness.latencies(since, time.monotonic(), number) for number in pids}
+            return all(len(each) >= 5 for each in found.values()) and found
+        by_node = await poll("the other users send on", 30, others_sent)
         during, lost = witness.latencies(since, time.monotonic()), witness.failures(since)
     await healthy(cluster, pids)
     grown = {n: round(peak[n] - memory[n]) for n in pids}
@@ -187,6 +191,10 @@ async def run(attack, cluster, seconds, is_timed=True):
     # A machine that is busy with other things is slow without any attack.
     bar = max(attack.latency_ms, 2 * usual)
     goal(slow is not None and slow <= bar, f"others' sends took less than {bar:.0f} ms", slow)
+    # Most attacks aim at one node, whose slow sends would be a minority of all. Other work may start after the baseline.
+    check_slowdown(
+        "the median send on the slowest node", max(quantile(each, 0.5) for each in by_node.values()),
+        quantile(before, 0.5) or 0, floor_ms=attack.latency_ms * (1 if is_timed else 10))
 
 
 async def _watch(pids, peak):

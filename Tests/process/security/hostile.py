@@ -22,7 +22,7 @@ for module in sorted(pathlib.Path(__file__).parent.glob("hostile_*.py")):
 parser = argparse.ArgumentParser()
 parser.add_argument("attacks", nargs="*", help="names of attacks or rules; without any: all")
 parser.add_argument("--seconds", type=float, default=5)
-parser.add_argument("--no-timing", action="store_true", help="do not check how soon a failing node exits; for a machine with other work")
+parser.add_argument("--no-timing", action="store_true", help="do not check how soon a failing node exits, and allow slower sends; for a machine with other work")
 parser.add_argument("--list", action="store_true")
 
 

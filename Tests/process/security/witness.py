@@ -2,7 +2,8 @@
 
     witness.py DIRECTORY BASE_PORT NODES
 
-Started by `attacks.Witness`. Lines are `BEGAN MILLISECONDS OUTCOME`, the first on the clock that all processes share.
+Started by `attacks.Witness`. Lines are `BEGAN MILLISECONDS NODE OUTCOME`, the first on the clock that all
+processes share.
 """
 
 import asyncio
@@ -32,7 +33,7 @@ async def send(cluster, node):
             client.frames.clear()
         except (OSError, Failed, TimeoutError, EOFError, WebSocketException) as error:
             client, outcome = None, f"node {node}: {error!r}"
-        print(began, 1000 * (time.monotonic() - began), outcome, flush=True)
+        print(began, 1000 * (time.monotonic() - began), node, outcome, flush=True)
         await asyncio.sleep(PAUSE)
 
 

@@ -8,6 +8,8 @@ import time
 import traceback
 
 STARTED = time.monotonic()
+# Far above the goals, which allow a factor of two, but low enough that a tenfold regression fails.
+SLOWDOWN_MAX = 8
 
 
 class Failed(Exception):
@@ -43,6 +45,12 @@ def goal(is_met, what, measured=None):
         test = os.environ.get("PYTEST_CURRENT_TEST", sys.argv[0]).removesuffix(" (call)")
         with open(path, "a") as file:
             file.write(" ".join(f"{test}: {miss}".split()) + "\n")
+
+
+def check_slowdown(what: str, ms: float, usual_ms: float, floor_ms: float = 0) -> None:
+    """A hard limit on a latency, relative to the same run's baseline. Pass a statistic that one stall cannot decide."""
+    limit = max(floor_ms, SLOWDOWN_MAX * usual_ms)
+    check(ms <= limit, f"{what}: {ms:.1f} ms, usually {usual_ms:.1f} ms; the hard limit is {limit:.1f} ms")
 
 
 def figures(test, **values):
