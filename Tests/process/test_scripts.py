@@ -63,6 +63,7 @@ SCRIPTS = [
         accounts api_fuzz backup big_group corruption crash_all death dev devices failover groups guards hostile_values
         idle_cpu join lagging many_partitions media messages monitoring operations privacy reconnect_storm recover
         retention sdk terminal_chat topology_load""".split()),
+    slow("active_connections"),
     slow("admin_lists"),
     slow("backup_reads --messages 50000"),
     slow("call_speed", browser),
