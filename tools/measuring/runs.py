@@ -31,7 +31,11 @@ COMMANDS = {
     "group": bench("group"),
     "idle": bench("idle --connections 9000"),
     "overload": f"{RUN} overload twice",
-    "comparison": "tools/compare 3 --seconds 7",
+    "connections": f"{RUN} active_connections",
+    "mix_10000": f"{RUN} test_mix -m slow -s -k '10000 and not 100000'",
+    "mix_100000": f"{RUN} test_mix -m slow -s -k 100000",
+    "comparison": "tools/compare 3 --with rabbitmq --seconds 7",
+    "chat_servers": "tools/compare 3 --with ejabberd,synapse --seconds 7",
     "failover": f"{RUN} failover",
     "reconnect": f"{RUN} reconnect_storm",
     "rebuild": f"{RUN} rebuild --megabytes 600",
@@ -49,14 +53,26 @@ COMMANDS = {
 }
 
 
+def machine() -> str:
+    processor = re.search(r"^model name\s*: (.*)$", Path("/proc/cpuinfo").read_text(), re.MULTILINE)
+    return f"{len(os.sched_getaffinity(0))} cores" + (f" ({processor[1]})" if processor else "")
+
+
 class Measurements:
-    """Runs a benchmark when its results are first needed, and keeps its output."""
+    """Runs a benchmark when its results are first needed, and keeps its output for this program and machine."""
 
     def __init__(self, program: Path, parent: Path) -> None:
         self.program = program
         with program.open("rb") as file:
-            self.folder = parent / hashlib.file_digest(file, "sha256").hexdigest()[:16]
+            self.digest = hashlib.file_digest(file, "sha256").hexdigest()[:8]
+        self.folder = parent / "-".join([self.digest, *re.findall(r"\w+", machine())])
         self.folder.mkdir(parents=True, exist_ok=True)
+
+    def origin(self) -> str:
+        """The hash tells builds apart, because the version changes only with a release."""
+        version = subprocess.check_output([self.program, "version"], text=True).split()[1]
+        build = "package" if self.program == PACKAGED.resolve() else "development build"
+        return f"Measured with {build} `{self.digest}` of Martlet {version}, on {machine()}."
 
     def lines(self, name: str, **wanted: object) -> list[Json]:
         """The benchmark's results that have the wanted fields."""
@@ -68,7 +84,9 @@ class Measurements:
         return [line for line in found if wanted.items() <= line.items()]
 
     def last(self, name: str, **wanted: object) -> Json:
-        return self.lines(name, **wanted)[-1]
+        if found := self.lines(name, **wanted):
+            return found[-1]
+        raise OSError(f"{name} gave no result; {self.folder}/{name}.txt says why. Delete it to try again")
 
     def _run(self, name: str, output: Path) -> None:
         unfinished = output.with_suffix(".unfinished")

@@ -1,19 +1,14 @@
 """The generated blocks of the manual and README.md."""
 
 import os
-import re
-import subprocess
 import textwrap
 from collections.abc import Callable
-from pathlib import Path
 
-from .runs import PACKAGED, Json, Measurements
+from . import sizing
+from .runs import Json, Measurements
 
 # The messages that `rebuild --words` stores.
 WORD_MESSAGES = 500_000
-# The assumptions of the capacity table.
-DAILY_USERS = (1_000, 1_000_000, 10_000_000)
-DAILY_MESSAGES, PEAK_FACTOR, CONNECTED_SHARE, REPLICAS = 40, 3, 0.1, 3
 
 
 def figure(value: float) -> str:
@@ -34,14 +29,6 @@ def latency(percentiles: Json) -> str:
 def table(*rows: list[str]) -> str:
     lines = ["| " + " | ".join(row) + " |" for row in rows]
     return "\n".join([lines[0], "|---" * len(rows[0]) + "|", *lines[1:]])
-
-
-def machine(results: Measurements) -> str:
-    version = subprocess.check_output([results.program, "version"], text=True).split()[1]
-    processor = re.search(r"^model name\s*: (.*)$", Path("/proc/cpuinfo").read_text(), re.MULTILINE)
-    cores = f"{len(os.sched_getaffinity(0))} cores" + (f" ({processor[1]})" if processor else "")
-    build = "package" if results.program == PACKAGED.resolve() else "development build"
-    return f"The figures are from the {build} of Martlet {version}, on a machine with {cores}."
 
 
 def headline(results: Measurements) -> str:
@@ -71,21 +58,65 @@ def load(results: Measurements) -> str:
     )
 
 
+def mix(results: Measurements) -> str:
+    runs = [results.last(name, test=name) for name in ("mix_10000", "mix_100000")]
+
+    def row(title: str, key: str, form: Callable[[float], str] = figure) -> list[str]:
+        return [title, *(form(found[key]) for found in runs)]
+
+    return table(
+        ["Per message", "10,000 users", "100,000 users"],
+        row("Raft entries", "entries"),
+        row("Rows read", "reads"),
+        row("Rows written", "writes"),
+        row("Frames between nodes", "peer_frames"),
+        row("Traffic between nodes", "peer_bytes", size),
+        row("Push notifications", "pushes"),
+        row("CPU time", "cpu_ms", lambda ms: f"{figure(ms)} ms"),
+        ["Latency, p50 / p99", *(latency({"p50": found["p50_ms"], "p99": found["p99_ms"]}) for found in runs)],
+    )
+
+
+def latency_keys(*rates: int) -> dict[str, str]:
+    """The titles of rows, with their keys in the result of tools/compare."""
+    return {f"{p} latency at {rate:,} messages/s": f"{p}_at_{rate}" for rate in rates for p in ("p50", "p99")}
+
+
 def comparison(results: Measurements) -> str:
     ratios = results.last("comparison")
+    keys = latency_keys(100, 1000, 2000) | {
+        "p50 latency at 40% of RabbitMQ's highest rate": "p50_at_40_percent",
+        "p99 latency at 40% of RabbitMQ's highest rate": "p99_at_40_percent",
+        "Highest rate, with one message in flight per sender": "rate",
+        "Highest rate, with eight": "rate_eight",
+    }
+    rows = ([title, figure(ratios[key])] for title, key in keys.items())
+    return table(["Martlet's figure, divided by that of", "RabbitMQ"], *rows)
+
+
+def chat_servers(results: Measurements) -> str:
+    ratios = results.last("chat_servers")
 
     def row(title: str, key: str) -> list[str]:
-        found = (ratios.get(prefix + key) for prefix in ("", "ejabberd_", "synapse_"))
+        found = (ratios.get(prefix + key) for prefix in ("ejabberd_", "synapse_"))
         return [title, *("–" if ratio is None else figure(ratio) for ratio in found)]
 
     return table(
-        ["Martlet's figure, divided by that of", "RabbitMQ", "ejabberd", "Synapse"],
-        *(
-            row(f"{share} latency at {rate:,} messages/s", f"{share}_at_{rate}")
-            for rate in (10, 100, 1000, 2000)
-            for share in ("p50", "p99")
-        ),
+        ["Martlet's figure, divided by that of", "ejabberd", "Synapse"],
+        *(row(title, key) for title, key in latency_keys(10, 100, 1000).items()),
         row("Highest rate", "rate"),
+    )
+
+
+def connections(results: Measurements) -> str:
+    found = results.last("connections", test="active_connections")
+    return table(
+        ["Measurement", "Result"],
+        [f"Active connections, with a limit of {found['files']:,} open files", f"{found['connections']:,}"],
+        ["Memory for each, including its user, its conversation and caches", size(found["bytes_per_connection"])],
+        ["Messages/s", figure(found["delivered_per_second"])],
+        ["Latency, p50 / p99", latency(found["send_to_deliver_ms"])],
+        ["Time until one more connection is refused", f"{figure(found['refusal_ms'])} ms"],
     )
 
 
@@ -176,18 +207,46 @@ def clients(results: Measurements) -> str:
 
 
 def capacity(results: Measurements) -> str:
-    cpu_seconds = results.last("isolated")["cpu_us_per_message"] / 1e6
-    peak = DAILY_MESSAGES * PEAK_FACTOR / 86_400
+    cost = results.last("mix_100000", test="mix_100000")
 
-    def row(title: str, per_user: float, form: Callable[[float], str] = figure) -> list[str]:
-        return [title, *(form(users * per_user) for users in DAILY_USERS)]
+    def row(title: str, cell: Callable[[sizing.Plan], str], chats: sizing.Chats = sizing.PLAIN) -> list[str]:
+        plans = (sizing.Plan(users, chats, cost["cpu_ms"], cost["peer_bytes"]) for users in sizing.DAILY_USERS)
+        return [title, *map(cell, plans)]
+
+    def partition_count(plan: sizing.Plan) -> str:
+        return f"{plan.partitions:,}" + (" (over the limit)" if plan.partitions > sizing.PARTITIONS_MAX else "")
+
+    def section(title: str, chats: sizing.Chats) -> list[list[str]]:
+        return [
+            row(f"**{title}**", lambda _: ""),
+            row("Busy cores", lambda plan: figure(plan.cores), chats),
+            row("Data on all disks, per year", lambda plan: size(plan.stored_bytes), chats),
+            row("Storage nodes", lambda plan: figure(plan.storage_nodes), chats),
+            row("Partitions", partition_count, chats),
+            row("Traffic between all nodes", lambda plan: f"{size(plan.peer_bytes_per_second)}/s", chats),
+        ]
+
+    plans = table(
+        row("Daily users", lambda plan: figure(plan.users)),
+        row("Peak messages/s", lambda plan: figure(plan.rate)),
+        row("Connections", lambda plan: figure(plan.connections)),
+        row("Gateways", lambda plan: f"{plan.gateways:,}"),
+        *section("Plain chats", sizing.PLAIN),
+        *section("Encrypted chats", sizing.ENCRYPTED),
+    )
+    inputs = f"{figure(cost['cpu_ms'])} ms of CPU time and {size(cost['peer_bytes'])} between nodes"
+    return f"{plans}\n\nThe table is calculated from {inputs} per message.\n{results.origin()}"
+
+
+def partitions(_: Measurements | None = None) -> str:
+    def row(count: int) -> list[str]:
+        data = count * sizing.PARTITION_BYTES
+        users = (figure(data / chats.yearly_bytes_per_user / 10) for chats in (sizing.PLAIN, sizing.ENCRYPTED))
+        return [f"{count:,}", f"{count // sizing.PARTITIONS_PER_NODE:,}", size(data), *users]
 
     return table(
-        row("Daily users", 1),
-        row("Peak messages/s", peak),
-        row("Connections", CONNECTED_SHARE),
-        row("Cores busy with messages", peak * cpu_seconds),
-        row("Disk per year, on all nodes together", 365 * DAILY_MESSAGES * REPLICAS * message_bytes(results), size),
+        ["Partitions", "Storage nodes", "Data before replication", "Daily users, plain", "Daily users, encrypted"],
+        *map(row, (256, sizing.PARTITIONS_DEFAULT, 8_192, sizing.PARTITIONS_MAX)),
     )
 
 
@@ -200,10 +259,18 @@ def faults(results: Measurements) -> str:
     if not measured:
         raise OSError(f"no fault was measured; {results.folder}/faults.txt says why. Delete it to try again")
     heading = ["Fault", "Clients", "Delivered within 1 s", "Latency, p50 / p99", "Longest wait"]
-    return f"{table(heading, *map(row, measured))}\n\n{machine(results)}"
+    return table(heading, *map(row, measured))
 
 
-TABLES: dict[str, Callable[[Measurements], str]] = {
-    each.__name__: each
-    for each in (machine, headline, load, comparison, cluster, storage, page, clients, capacity, faults)
-}
+Block = Callable[[Measurements], str]
+
+
+def with_origin(block: Block) -> Block:
+    """Each table names its own build and machine, so that it can be rewritten alone."""
+    return lambda results: f"{block(results)}\n\n{results.origin()}"
+
+
+TABLES: dict[str, Block] = {
+    each.__name__: with_origin(each)
+    for each in (load, mix, comparison, chat_servers, cluster, connections, storage, page, clients, faults)
+} | {"headline": headline, "capacity": capacity, "partitions": partitions}
