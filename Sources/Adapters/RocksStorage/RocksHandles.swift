@@ -1,5 +1,6 @@
 import CRocksDB
 import Storage
+import Vocabulary
 
 /// One `rocksdb_*` call that reports through an error text.
 func rocks<R>(
@@ -29,10 +30,13 @@ struct RocksReadOptions: ~Copyable {
     /// - Parameters:
     ///   - snapshot: must stay valid as long as this.
     ///   - isCaching: false for a long walk, which would push out what others need.
+    ///   - isCachedOnly: a read fails with `isIncomplete` instead of reading a file.
+    ///   - showsRemovedRanges: rows that `deleteRange` has removed may appear.
     ///   - lower: and `upper`: the bounds of an iterator; empty for none.
     ///   - removedMax: an iterator fails with `isIncomplete` at more removed rows in a row; zero for no limit.
     init(
         snapshot: OpaquePointer? = nil, isPersistedOnly: Bool = false, isCaching: Bool = true,
+        isCachedOnly: Bool = false, showsRemovedRanges: Bool = false,
         lower: [UInt8] = [], upper: [UInt8] = [], removedMax: Int = 0
     ) {
         handle = rocksdb_readoptions_create()
@@ -41,6 +45,9 @@ struct RocksReadOptions: ~Copyable {
         if let snapshot { rocksdb_readoptions_set_snapshot(handle, snapshot) }
         // kPersistedTier: what would be found after a power loss.
         if isPersistedOnly { rocksdb_readoptions_set_read_tier(handle, 2) }
+        // kBlockCacheTier.
+        if isCachedOnly { rocksdb_readoptions_set_read_tier(handle, 1) }
+        if showsRemovedRanges { rocksdb_readoptions_set_ignore_range_deletions(handle, 1) }
         if !isCaching { rocksdb_readoptions_set_fill_cache(handle, 0) }
         rocksdb_readoptions_set_max_skippable_internal_keys(handle, UInt64(removedMax))
         if !lower.isEmpty {
@@ -107,6 +114,35 @@ struct RocksIterator: ~Copyable {
         var (keyCount, valueCount) = (0, 0)
         let (key, value) = (rocksdb_iter_key(handle, &keyCount), rocksdb_iter_value(handle, &valueCount))
         return (.init(start: key, count: keyCount), .init(start: value, count: valueCount))
+    }
+
+    /// Visits the keys and values from one end: at most `limit`, and after the first at most `bytesMax` of values.
+    func walk(
+        limit: Int, bytesMax: Int, reverse: Bool,
+        _ visit: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Void
+    ) throws(StorageFailure) {
+        if reverse { seekToLast() } else { seekToFirst() }
+        var (count, bytes) = (0, 0)
+        while isValid {
+            let (key, value) = unsafePair
+            bytes += value.count
+            if bytes > bytesMax && count > 0 { break }
+            visit(key, value)
+            count += 1
+            // One more step could be a long one, over removed rows.
+            if count == limit { break }
+            if reverse { previous() } else { next() }
+        }
+        try check()
+    }
+
+    /// The rows of `walk`, without their generation's prefix.
+    func pairs(limit: Int, bytesMax: Int, reverse: Bool) throws(StorageFailure) -> [StatePair] {
+        var found: [StatePair] = []
+        try walk(limit: limit, bytesMax: bytesMax, reverse: reverse) { key, value in
+            found.append(StatePair(key: [UInt8](key.dropFirst(StateKeys.prefixBytes)), value: [UInt8](value)))
+        }
+        return found
     }
 
     /// Throws when the walk ended because of a failure and not because of the end.

@@ -49,6 +49,7 @@ package final class RocksStateStore: StateStore, @unchecked Sendable {
     let onFatal: @Sendable (StorageFailure) -> Never
     private let latest = RocksReadOptions()
     private let persisted = RocksReadOptions(isPersistedOnly: true)
+    private let cached = RocksReadOptions(isCachedOnly: true)
     let writeOptions: OpaquePointer
     private let recent = Mutex<[StateKeys: RecentRows]>([:])
     private let recentBytes = Atomic(0)
@@ -194,14 +195,26 @@ package final class RocksStateStore: StateStore, @unchecked Sendable {
     }
 
     func storedValue(of key: [UInt8], in keys: StateKeys, options: borrowing RocksReadOptions) -> [UInt8]? {
+        do { return try lookUp(key, in: keys, options: options) } catch { onFatal(error) }
+    }
+
+    /// Like `storedValue`, but fails with `isIncomplete` instead of reading a file.
+    func cachedValue(of key: [UInt8], in keys: StateKeys) throws(StorageFailure) -> [UInt8]? {
+        try lookUp(key, in: keys, options: cached)
+    }
+
+    private func lookUp(
+        _ key: [UInt8], in keys: StateKeys, options: borrowing RocksReadOptions
+    ) throws(StorageFailure) -> [UInt8]? {
         counts.databaseGets.add(1, ordering: .relaxed)
-        return database.use { database in
+        return try database.use { (database) throws(StorageFailure) -> [UInt8]? in
             var text: UnsafeMutablePointer<CChar>?
             let pinned = key.withUnsafeBytes { key in
                 keys.withStoredKey(key) { rocksdb_get_pinned(database, options.handle, $0, $1, &text) }
             }
             if let text {
-                onFatal(StorageFailure(operation: "read", reason: String(cString: text)))
+                defer { rocksdb_free(text) }
+                throw StorageFailure(operation: "read", reason: String(cString: text))
             }
             guard let pinned else { return nil }
             defer { rocksdb_pinnableslice_destroy(pinned) }

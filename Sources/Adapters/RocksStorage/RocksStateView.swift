@@ -58,20 +58,7 @@ package struct RocksStateView: StateView, Sendable {
         let iterator = RocksIterator(
             store.database,
             options: RocksReadOptions(lower: prefix + start, upper: prefix + upper, removedMax: removedMax))
-        if reverse { iterator.seekToLast() } else { iterator.seekToFirst() }
-        var found: [StatePair] = []
-        var bytes = 0
-        while iterator.isValid {
-            let value = iterator.value
-            bytes += value.count
-            if bytes > bytesMax && !found.isEmpty { break }
-            found.append(
-                StatePair(key: iterator.key(droppingFirst: StateKeys.prefixBytes), value: value))
-            // One more step could be a long one, over removed rows.
-            if found.count == limit { break }
-            if reverse { iterator.previous() } else { iterator.next() }
-        }
-        try iterator.check()
+        let found = try iterator.pairs(limit: limit, bytesMax: bytesMax, reverse: reverse)
         if let scan, found.isEmpty || !reverse {
             let floor = found.first?.key ?? upper
             recent.content.withLock { $0.floors.foundNothing(before: floor, in: scan) }

@@ -7,14 +7,17 @@ package final class StoreCounts: Sendable {
     let writes = Atomic(0)
     let databaseGets = Atomic(0)
     let databasePuts = Atomic(0)
+    let prefetches = Atomic(0)
 
     /// What the state machines asked for: single rows, ranges, and changed rows.
     package var requested: [String: UInt64] {
         ["read": value(reads), "scan": value(scans), "write": value(writes)]
     }
 
-    /// The reads and changes of single rows that `RecentRows` did not absorb.
-    package var ofDatabase: [String: UInt64] { ["get": value(databaseGets), "put": value(databasePuts)] }
+    /// The reads and changes of single rows that `RecentRows` did not absorb, and the pages that were prefetched.
+    package var ofDatabase: [String: UInt64] {
+        ["get": value(databaseGets), "put": value(databasePuts), "prefetch": value(prefetches)]
+    }
 
     private func value(_ count: borrowing Atomic<Int>) -> UInt64 { UInt64(count.load(ordering: .relaxed)) }
 }
