@@ -20,6 +20,7 @@ package enum FaultKind: String, CaseIterable, Sendable {
         redirects
     case slowCPUs = "slow_cpus", overloadRefusals = "overload_refusals", tablePieces = "table_pieces"
     case resumedSnapshots = "resumed_snapshots", backlogPages = "backlog_pages", undoneMoves = "undone_moves"
+    case coldReads = "cold_reads"
 }
 
 /// Which faults one seed has, and how hard they strike: every seed draws its own mix (swarm testing).
@@ -33,6 +34,8 @@ struct FaultPlan {
     static let seedsWithIndexes: Range<UInt64> = 3_000_000..<2_000_000_000_000
     /// People sign up and change their usernames in these seeds, and the odd ones have bots.
     static let seedsWithSignUps: Range<UInt64> = 1_000_000_000_000..<2_000_000_000_000
+    /// History and catch-up often miss the cache in these seeds.
+    static let seedsWithColdReads: Range<UInt64> = 1_000_000_001_000..<2_000_000_000_000
     /// Wrong clocks are survived from the second level on, where nodes compare them.
     var featureMax: UInt32 {
         get { max(chosenLevel, hasWrongClocks ? Feature.release2.level : 1) }
@@ -84,6 +87,7 @@ struct FaultPlan {
 
     var chat = ChatPlan()
     var hasLivenessPhase = false
+    var hasColdReads = false
     /// The run ends only when no node is set aside, which can take minutes.
     var awaitsProbation = false
 
@@ -113,6 +117,7 @@ struct FaultPlan {
         var random = SeededGenerator(seed: seed &* 31)
         featureMax = FeatureLevel.supported
         hasLivenessPhase = true
+        hasColdReads = Self.seedsWithColdReads.contains(seed)
         if Self.seedsWithIndexes.contains(seed) { drawZones(seed: seed) }
         chat.usesLinks = true
         chat.annotates = seed.isMultiple(of: 3)

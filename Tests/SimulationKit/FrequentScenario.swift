@@ -41,6 +41,8 @@ package enum FrequentScenario: String, CaseIterable, Sendable {
     case slowPlans = "many-slow-plans"
     /// Changes to the cluster-wide indexes time out on their way to another partition.
     case indexTimeouts = "many-index-timeouts"
+    /// History and catch-up wait for the disk, while members and leaders change and partitions move.
+    case coldReads = "many-cold-reads"
 
     /// Runs it; once more if something is violated, with its history.
     package func run(seed: UInt64) -> SimulationResult {
@@ -162,6 +164,14 @@ package enum FrequentScenario: String, CaseIterable, Sendable {
             plan.chat.annotates = true
             plan.chat.hasIndexes = true
             plan.chat.holdMilliseconds = 400
+        case .coldReads:
+            plan.featureMax = FeatureLevel.supported
+            plan.hosts = 4
+            plan.kinds = [.crashes, .linkBreaks, .transfers, .moves, .joins]
+            plan.meanInterval = 1_500
+            plan.chat.groupChanges = 15
+            plan.chat.disconnects = 20
+            plan.hasColdReads = true
         case .mutes:
             plan.chat.wakesDevices = true
             plan.chat.rowChanges = 15

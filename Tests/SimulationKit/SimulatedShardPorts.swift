@@ -21,6 +21,7 @@ final class SimulatedShardPorts: ShardPorts {
         /// `digest` is `nil` if the state was made wrong on purpose.
         case applied([LogEntry], RaftGroupID, after: LogIndex, digest: StateDigest?)
         case flush(FlushReason)
+        case prefetch(DeferredRead)
         case snapshot(SnapshotInbox.Directive)
         case frames([PeerFrame], to: NodeID)
         case raft(RaftOutput)
@@ -74,6 +75,17 @@ final class SimulatedShardPorts: ShardPorts {
     func view(of group: RaftGroupID, generation: UInt32) -> MeteredStateView {
         let base = store.view(group: group, generation: generation)
         return MeteredStateView(base: base, meter: simulation.meter, node: id, group: group)
+    }
+
+    func cachedView(of group: RaftGroupID, generation: UInt32) -> SimulatedCache {
+        let isCold = simulation.plan.hasColdReads && simulation.random.chance(percent: 70)
+        let hits = isCold ? Int.random(in: 0...5, using: &simulation.random) : Int.max
+        return SimulatedCache(view(of: group, generation: generation), hits: hits)
+    }
+
+    func prefetch(_ page: PageRead, of group: RaftGroupID, generation: UInt32, for read: DeferredRead) {
+        page.prefetch(from: view(of: group, generation: generation))
+        effects.append(.prefetch(read))
     }
 
     func mark(of group: RaftGroupID, generation: UInt32) -> StateMark {

@@ -52,6 +52,10 @@ extension Simulation {
             scenario?.buried(self, node)
             report(.removed(group), to: node, after: 1_000...300_000, flushes: true)
         case .flush(.waitingReplica): break
+        case .prefetch(let read):
+            count(.coldReads)
+            let isSlow = areFaultsOn && random.chance(percent: 10)
+            report(.work(.prefetched(read)), to: node, after: isSlow ? 20_000...500_000 : 100...20_000)
         case .snapshot(let directive): orFail { try carryOut(directive, on: node) }
         case .frames(let frames, let peer): send(frames, from: node, to: peer)
         case .raft(let output): send(output, from: node)

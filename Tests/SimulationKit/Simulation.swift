@@ -129,6 +129,7 @@ final class Simulation {
         settings.flushMilliseconds = 0...4_000
         settings.markEntries = plan.markEntries
         settings.workPerTurn = plan.workPerTurn
+        settings.deferredReadsMax = 4
         return ShardHost(settings, ports: ports, home: MachinesInPlace(), seed: random.next(), now: tick)
     }
 

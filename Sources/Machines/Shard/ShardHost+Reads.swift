@@ -24,6 +24,8 @@ struct ConfirmedReads {
     var waiting: [UInt64: Read] = [:]
     /// Confirmed reads of what is not applied here yet, including those of `PartitionHost`.
     var awaitingApply: [ReadReady] = []
+    /// The reads that wait for a prefetch.
+    var deferredCount = 0
 }
 
 extension ShardHost {
@@ -52,6 +54,7 @@ extension ShardHost {
         if case .metadata(let answer)? = reads.waiting.removeValue(forKey: ready.token) {
             answer(isLeader ? metadataHost?.state : nil)
         } else {
+            if isLeader, servePage(ready.token, of: ready.group) { return }
             partitions.confirmed(ready.token, isLeader: isLeader, logs: &raft) { replicas.state(of: $0) }
         }
     }

@@ -19,6 +19,7 @@ extension ShardHost {
             // Refusals must keep up with any number of requests.
             if isOverdue { return 0 }
         case .staleRead(let caller, let group, let query): serveStale(query, group: group, caller: caller)
+        case .prefetched(let read): servePrefetched(read)
         case .fanout(let items):
             partitions.receive(items, logs: &raft) { replicas.state(of: $0) }
             return items.count
@@ -57,13 +58,6 @@ extension ShardHost {
             partitions.tick(group, replicas.state(of: group), logs: &raft) { [ports] in ports.isOn($0, at: $1)
             }
         }
-    }
-
-    /// This replica answers by itself, leader or not (guarantee G9), when it has come as far.
-    private mutating func serveStale(_ query: HistoryQuery, group: RaftGroupID, caller: Caller) {
-        applyGathered([group])
-        let page = replicas[group] == nil ? nil : replicas.reader(group).staleHistory(query)
-        partitions.answer(caller, page.map { .result(.history($0)) } ?? .notLeader(hint: nil))
     }
 }
 

@@ -63,6 +63,7 @@ package enum PartitionInput: Sendable {
     indirect case request(Caller, StreamPlace, RaftGroupID, Operation)
     /// A read of this node's own replica, whoever leads; outside the order of requests.
     indirect case staleRead(Caller, RaftGroupID, HistoryQuery)
+    indirect case prefetched(DeferredRead)
     case fanout([FanoutItem])
     case fanoutAcks([FanoutAck])
     indirect case memberQueries([MemberQuery], from: NodeID)

@@ -14,6 +14,7 @@ import Vocabulary
 package protocol ShardPorts: AnyObject {
     associatedtype Home: MachineHome
     associatedtype View: StateView
+    associatedtype Cache: CachedStateView
 
     // MARK: The log
 
@@ -25,6 +26,9 @@ package protocol ShardPorts: AnyObject {
     // MARK: The state store
 
     func view(of group: RaftGroupID, generation: UInt32) -> View
+    func cachedView(of group: RaftGroupID, generation: UInt32) -> Cache
+    /// Reads the page in the background. Reports `.prefetched`, even if the generation has been removed.
+    func prefetch(_ page: PageRead, of group: RaftGroupID, generation: UInt32, for read: DeferredRead)
     /// The applied index and the digest, including writes that are not durable yet.
     func mark(of group: RaftGroupID, generation: UInt32) -> StateMark
     func persistedApplied(of group: RaftGroupID, generation: UInt32) -> LogIndex

@@ -22,6 +22,8 @@ package struct ShardSettings: Sendable {
     package var markEntries: UInt64 = 256
     /// Requests and fan-out items in one turn: a few milliseconds of work.
     package var workPerTurn = 256
+    /// Reads that may wait for a prefetch. Further ones run on the loop, where overload control limits them.
+    package var deferredReadsMax = 256
 
     package init(node: NodeID, limits: Limits, coordinator: Coordinator) {
         self.node = node

@@ -8,6 +8,7 @@ import Logging
 import Model
 import NIOConcurrencyHelpers
 import NIOCore
+import NIOPosix
 import Observability
 import PeerFrames
 import PeerProtocol
@@ -33,6 +34,8 @@ struct ShardParts {
     /// Called with every new state of group 0, before the shards hear of it.
     let publish: @Sendable (ClusterMetadata) -> Void
 }
+
+extension RocksCachedView: CachedStateView {}
 
 /// Connects one shard with the node's log, state store and peers. Used only on that shard's loop.
 final class NodeShardPorts: ShardPorts {
@@ -73,6 +76,21 @@ final class NodeShardPorts: ShardPorts {
     func view(of group: RaftGroupID, generation: UInt32) -> RocksStateView {
         store.view(group: group, generation: generation)
     }
+
+    func cachedView(of group: RaftGroupID, generation: UInt32) -> RocksCachedView {
+        RocksCachedView(view(of: group, generation: generation))
+    }
+
+    func prefetch(_ page: PageRead, of group: RaftGroupID, generation: UInt32, for read: DeferredRead) {
+        parts.storage.prefetchPool.submit { [store, mailbox] state in
+            guard case .active = state else { return }
+            page.prefetch(from: RocksFrozenView(store: store, group: group, generation: generation))
+            mailbox.post(.work(.prefetched(read)))
+        }
+    }
+
+    /// When the node stops: drops the queued prefetches of all shards, and waits for the running ones.
+    func stopPrefetching() { try? parts.storage.prefetchPool.syncShutdownGracefully() }
 
     func mark(of group: RaftGroupID, generation: UInt32) -> StateMark {
         StateMark(

@@ -48,6 +48,7 @@ actor ShardActor {
         timer?.task.cancel()
         host.stop()
         ports.waitForSnapshots()
+        ports.stopPrefetching()
     }
 
     /// Everything that arrived since the last turn.

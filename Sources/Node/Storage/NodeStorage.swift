@@ -1,4 +1,6 @@
 import Chat
+import NIOCore
+import NIOPosix
 import NodeConfig
 import Observability
 import PeerProtocol
@@ -14,6 +16,8 @@ struct NodeStorage {
     /// Replicas that this node has removed. It must never create them again.
     let buried: [RaftGroupID: Set<ReplicaID>]
     let ending: StorageEnding
+    /// Reads old messages for the shards. Its threads mostly wait for the disk.
+    let prefetchPool = NIOThreadPool(numberOfThreads: min(64, 4 * System.coreCount))
 
     /// Reads everything. If something is damaged, the directory is marked, because the same disk may read without
     /// errors the next time.
@@ -52,6 +56,7 @@ struct NodeStorage {
             throw Self.condemned("the state store is corrupt: \(error)", directory)
         }
         try checkState(directory)
+        prefetchPool.start()
     }
 
     private static func condemned(_ reason: String, _ directory: DataDirectory) -> NodeFailure {

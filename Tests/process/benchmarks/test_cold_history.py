@@ -3,7 +3,7 @@
     Tests/process/run test_cold_history -m slow -s
 
 One node has one shard, a cache of 2 MiB and a disk that takes 1 ms more for each read. Three conditions take turns:
-nobody scrolls, people reread cached pages, and people scroll through old ones. The second costs about as much CPU as the
+nobody scrolls, people reread cached pages, and people scroll through old ones. The second is as much work as the
 third, so their difference is the wait for the disk. Times are only printed. MARTLET_BINARY may name a released program.
 """
 
@@ -134,6 +134,7 @@ async def test_live_messages_while_others_scroll(
             live[name] += delivered
             pages[name] += read
             reads[name].update({key: count - before[key] for key, count in disk.reads().items()})
+    metrics = await cluster.http(cluster.admin_port(1), "GET", "/metrics")
 
     for name, times in live.items():
         figures(
@@ -149,3 +150,7 @@ async def test_live_messages_while_others_scroll(
     # A page fills about twelve blocks.
     extra = reads["cold"]["disk_reads"] - reads["cached"]["disk_reads"]
     assert extra > 5 * len(pages["cold"]), "scrolling did not read from the disk"
+    # Released programs do not prefetch.
+    if 'operation="prefetch"' in metrics.text:
+        on_loops = reads["cold"]["disk_reads_on_loops"] - reads["cached"]["disk_reads_on_loops"]
+        assert on_loops < extra / 4, "the event loop waited for old pages"

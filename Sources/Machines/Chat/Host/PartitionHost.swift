@@ -129,6 +129,29 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
         carryOut(read.operation, read.group, read.caller, states(read.group), &logs)
     }
 
+    /// The page that a waiting read asks for; `nil` for other reads.
+    package mutating func page(of read: UInt64) -> PageRead? {
+        guard let read = reads[read], let page = PageRead(read.operation) else { return nil }
+        return led[read.group]?.value.isRestoring == false ? page : nil
+    }
+
+    /// Answers a confirmed read from the cache. If it returns false, the read still waits: prefetch its page, and call
+    /// the other `confirmed`.
+    package mutating func confirmed<View: StateView>(
+        _ token: UInt64, _ page: PageRead, from cache: some CachedStateView, _ state: PartitionState<View>,
+        logs: inout some PartitionLogs
+    ) -> Bool {
+        guard let read = reads[token],
+            let result = led[read.group]?.value.machines.conversations.cachedAnswer(
+                page, from: cache, now: state.now, reader: state.reader)
+        else { return false }
+        reads[token] = nil
+        startEvents(read.group, now: state.now, &logs)
+        answer(read.caller, .result(result))
+        stir(read.group, now: state.now.tick)
+        return true
+    }
+
     private mutating func carryOut<View: StateView>(
         _ operation: Operation, _ group: RaftGroupID, _ caller: Caller, _ state: PartitionState<View>,
         _ logs: inout some PartitionLogs

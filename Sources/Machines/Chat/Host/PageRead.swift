@@ -1,0 +1,62 @@
+import Model
+import Vocabulary
+
+/// A view that does not wait for the disk. Once a read would have to, it finds no more rows.
+package protocol CachedStateView: StateView {
+    /// If true, nothing that was computed from this view may be used or kept.
+    var hasMissed: Bool { get }
+}
+
+/// A read of messages that may be old, and therefore only on the disk.
+///
+/// It is first tried on a `CachedStateView`, so its code must not trap if a row is missing.
+package enum PageRead: Hashable, Sendable {
+    case history(HistoryQuery)
+    case catchUp(CatchUpQuery)
+
+    init?(_ operation: Operation) {
+        switch operation {
+        case .conversation(_, .read(.history(let query))): self = .history(query)
+        case .conversation(_, .read(.catchUp(let query))): self = .catchUp(query)
+        default: return nil
+        }
+    }
+
+    /// Reads the page's rows, so that the store caches them. The view must not change meanwhile.
+    package func prefetch(from view: some StateView) {
+        switch self {
+        case .history(let query): _ = ChatReader(view).history(query)
+        case .catchUp(let query): _ = ChatReader(view).catchUp(query)
+        }
+    }
+
+    /// What `body` makes of the cached rows; `nil` if the page needs a prefetch.
+    package func attempt<Cache: CachedStateView, Value>(
+        on cache: Cache, _ body: (ChatReader<Cache>) -> Value
+    ) -> Value? {
+        // A proof treats a missing link as corruption.
+        if case .history(let query) = self, query.proof { return nil }
+        let value = body(ChatReader(cache))
+        return cache.hasMissed ? nil : value
+    }
+}
+
+extension ConversationPartition {
+    /// Like `answer`; `nil` if the page needs a prefetch.
+    ///
+    /// - Parameter reader: loads a group's roster, which is kept and so must never come from `cache`.
+    mutating func cachedAnswer<Cache: CachedStateView, View: StateView>(
+        _ page: PageRead, from cache: Cache, now: Moment, reader: ChatReader<View>
+    ) -> OperationResult? {
+        page.attempt(on: cache) { (cached: ChatReader<Cache>) -> OperationResult in
+            switch page {
+            case .history(let query):
+                events.loops.noteListener(query.user, in: query.conversation)
+                return OperationResult(cached.history(query)) { .history($0) }
+            case .catchUp(let query):
+                let result = cached.catchUp(query) { roster(of: query.conversation, now, reader) }
+                return OperationResult(result) { .caughtUp($0) }
+            }
+        }
+    }
+}

@@ -1,0 +1,68 @@
+import Chat
+import Consensus
+import Model
+import PeerFrames
+import Vocabulary
+
+/// A read that waits while another thread brings its rows into the store's cache.
+package enum DeferredRead: Sendable {
+    /// Its token in `PartitionHost`, which declines it if the leadership ends meanwhile.
+    case confirmed(UInt64)
+    case stale(Caller, RaftGroupID, HistoryQuery)
+}
+
+/// Serves history and catch-up without waiting for the disk.
+///
+/// A prefetch has no result. The response is computed here, from the state at the moment when it is sent, so it is never
+/// older than a push that was sent before it.
+extension ShardHost {
+    private var canDefer: Bool { reads.deferredCount < settings.deferredReadsMax }
+
+    /// Answers or defers a confirmed read of a page. If it returns false, the caller must serve the read.
+    mutating func servePage(_ token: UInt64, of group: RaftGroupID) -> Bool {
+        guard canDefer, let page = partitions.page(of: token), let hosted = replicas[group] else {
+            return false
+        }
+        let cache = ports.cachedView(of: group, generation: hosted.generation)
+        if !partitions.confirmed(token, page, from: cache, replicas.state(of: group), logs: &raft) {
+            reads.deferredCount += 1
+            ports.prefetch(page, of: group, generation: hosted.generation, for: .confirmed(token))
+        }
+        return true
+    }
+
+    /// This replica answers by itself, leader or not (guarantee G9), when it has come as far.
+    mutating func serveStale(
+        _ query: HistoryQuery, group: RaftGroupID, caller: Caller, isPrefetched: Bool = false
+    ) {
+        applyGathered([group])
+        guard let hosted = replicas[group] else { return partitions.answer(caller, .notLeader(hint: nil)) }
+        guard canDefer, !isPrefetched else {
+            return partitions.answer(caller, replicas.reader(group).staleAnswer(query))
+        }
+        let page = PageRead.history(query)
+        let cache = ports.cachedView(of: group, generation: hosted.generation)
+        if let answer = page.attempt(on: cache, { $0.staleAnswer(query) }) {
+            return partitions.answer(caller, answer)
+        }
+        reads.deferredCount += 1
+        ports.prefetch(page, of: group, generation: hosted.generation, for: .stale(caller, group, query))
+    }
+
+    /// A read is deferred only once. If its rows have left the cache again, it waits for the disk here.
+    mutating func servePrefetched(_ read: DeferredRead) {
+        reads.deferredCount -= 1
+        switch read {
+        case .confirmed(let token):
+            partitions.confirmed(token, isLeader: true, logs: &raft) { replicas.state(of: $0) }
+        case .stale(let caller, let group, let query):
+            serveStale(query, group: group, caller: caller, isPrefetched: true)
+        }
+    }
+}
+
+extension ChatReader {
+    fileprivate func staleAnswer(_ query: HistoryQuery) -> PeerAnswer {
+        staleHistory(query).map { .result(.history($0)) } ?? .notLeader(hint: nil)
+    }
+}

@@ -1,0 +1,10 @@
+import SimulationKit
+import Testing
+
+@Suite struct ColdReadScenarioTests {
+    @Test func deferredReadsKeepTheGuarantees() {
+        let result = FrequentScenario.coldReads.run(seed: 4)
+        #expect(result.violations == [])
+        #expect(result.faults[.coldReads, default: 0] > 10)
+    }
+}
