@@ -20,7 +20,7 @@ extension ClientSession {
 
     /// Only a session that began without a cursor has seen all messages that the device has not acknowledged.
     private mutating func confirm(_ version: InboxVersion, out: inout [SessionDirective]) {
-        guard survivor == nil, version > confirmedVersion, !feeds.values.contains(where: \.awaitsDelivered)
+        guard !isResumed, version > confirmedVersion, !feeds.values.contains(where: \.awaitsDelivered)
         else { return }
         confirmedVersion = version
         out.append(

@@ -58,6 +58,8 @@ package struct ClientSession: Sendable {
     var nextVersion = InboxVersion.zero
     /// The inbox version up to which the device has confirmed everything.
     var confirmedVersion = InboxVersion.zero
+    /// The session began at a cursor's position instead of the device's stored one.
+    let isResumed: Bool
     var openingCursor: SyncCursor?
     /// `nil` for a device without a cursor, because it has nothing to discard.
     var survivor: Survivor?
@@ -113,6 +115,7 @@ package struct ClientSession: Sendable {
         self.identity = identity
         self.rules = rules
         openingCursor = cursor
+        isResumed = cursor?.hasPosition == true
         survivor = cursor.map { Survivor(life: RestoreNumber(of: $0.version)) }
         heardAt = now
         sendBucket = TokenBucket(burst: rules.limits.sendBurst, now: now)

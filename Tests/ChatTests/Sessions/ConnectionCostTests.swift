@@ -32,12 +32,12 @@ struct ConnectionCostTests {
 
     /// Connects without a cursor and leaves. Returns the number of parts and of conversations to catch up with.
     @discardableResult
-    private func load() -> (parts: Int, missed: Int) {
+    private func load(from first: SyncCursor? = nil) -> (parts: Int, missed: Int) {
         let session = SessionKey(node: cluster.node, number: cluster.number())
-        var (parts, missed, cursor) = (0, 0, SyncCursor?.none)
+        var (parts, missed, cursor) = (0, 0, first)
         repeat {
             let open = OpenSession(
-                user: ann, device: phone, session: session, cursor: cursor, isRenewal: cursor != nil,
+                user: ann, device: phone, session: session, cursor: cursor, isRenewal: parts > 0,
                 foreground: true,
                 boundSince: nil)
             guard case .opened(let opened)? = cluster.call(.openSession(open)) else { break }
@@ -49,10 +49,11 @@ struct ConnectionCostTests {
         return (parts, missed)
     }
 
-    @Test func aListInPartsIsReadOnlyOnce() {
+    @Test(arguments: [nil, SyncCursor(version: .zero, marks: [])])
+    func aListInPartsIsReadOnlyOnce(cursor: SyncCursor?) {
         receive()
-        #expect(load() == (3, 0))
-        #expect(load() == (1, 0))
+        #expect(load(from: cursor) == (3, 0))
+        #expect(load(from: cursor) == (1, 0))
     }
 
     @Test(arguments: [1, 5, 9]) func aLaterPartDoesNotCoverAnUnacknowledgedMessage(chat: Int) {

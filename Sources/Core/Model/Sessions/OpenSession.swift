@@ -185,3 +185,8 @@ extension SessionRefresh: BinaryCodable {
             user: reader.read(), device: reader.read(), session: reader.read(), foreground: reader.read())
     }
 }
+
+extension SyncCursor {
+    /// False if it holds only a restore number. The device then continues from its stored positions, as without a cursor.
+    package var hasPosition: Bool { !marks.isEmpty || version != RestoreNumber(of: version).floor() }
+}

@@ -36,7 +36,7 @@ extension ChatReader {
         position: (ConversationID) -> ConversationPosition
     ) -> MissedRows {
         guard let user = view.user(open.user) else { return MissedRows() }
-        let after = open.cursor?.version ?? user.device(open.device)?.version ?? .zero
+        let after = open.cursor.flatMap { $0.hasPosition ? $0.version : nil } ?? user.device(open.device)?.version ?? .zero
         var (candidates, last) = changedRows(of: open.user, after: after, limit: limit)
         let version = last ?? user.inboxVersion
         var result = MissedRows(

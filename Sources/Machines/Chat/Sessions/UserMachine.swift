@@ -155,7 +155,7 @@ package struct UserMachine: ActiveUser {
         // A long list is requested in parts. Each counts only if the parts before it left no gap.
         let earlier = sessions.first { $0.key == request.session }
         func continues(_ version: InboxVersion?) -> Bool {
-            request.cursor.map { $0.marks.isEmpty && $0.version == version } ?? true
+            request.cursor.map { !$0.hasPosition || $0.marks.isEmpty && $0.version == version } ?? true
         }
         let session = Session(
             key: request.session, device: request.device, foreground: request.foreground,
