@@ -9,28 +9,37 @@ import { test } from "./virtual-time.js";
 const OTHERS = ["bob", "cleo", "dan"];
 
 /** A group with one message of each of `senders`, numbered from 1. All have arrived. */
-function group(senders, pass) {
+function group(senders, pass, isMember = () => true) {
   const messages = senders.map((sender_id, at) => ({ seq: at + 1, message_id: "m" + (at + 1), sender_id }));
   const read = Object.fromEntries([ME, ...OTHERS].map((user) => [user, 0]));
   let requests = 0;
   const infoOf = ({ seq, sender_id }) => {
-    const members = [ME, ...OTHERS].filter((user) => user !== sender_id)
+    const members = [ME, ...OTHERS].filter((user) => user !== sender_id && isMember(user, seq))
       .map((user_id) => ({ user_id, delivered_at: 1, read_at: read[user_id] >= seq ? 1 : undefined }));
     return { members, status: members.every(({ read_at }) => read_at) ? "read" : "delivered" };
   };
-  const respond = (value) => (requests++, Promise.resolve(value));
+  const network = { isDown: false };
+  const respond = (value) => {
+    requests++;
+    return new Promise((resolve, reject) =>
+      setTimeout(() => network.isDown ? reject({ status: 503 }) : resolve(value), 20)
+    );
+  };
   const info = (id) => respond(infoOf(messages.find(({ message_id }) => message_id === id)));
   const receipts = new Receipts({ user_id: ME }, { emit() {} }, info, () => respond(messages));
   const own = messages.filter(({ sender_id }) => sender_id === ME);
   return {
     read,
+    network,
+    receipts,
+    observe: (frame) => receipts.observe({ conversation_id: CHAT, ...frame }),
     requests: () => requests,
     shown: () => own.filter(({ seq }) => receipts.status(CHAT, seq) === "read").map(({ seq }) => seq),
     truth: () => own.filter((message) => infoOf(message).status === "read").map(({ seq }) => seq),
-    async reads(user_id, seq) {
+    async reads(user_id, seq, ms = 1_000) {
       read[user_id] = seq;
       receipts.receive({ conversation_id: CHAT, message_id: "m" + seq, seq, user_id, status: "read" });
-      await pass(1_000);
+      await pass(ms);
     },
   };
 }
@@ -60,5 +69,50 @@ test("the ticks are true after each receipt, in any order", async (pass) => {
 test("a member who never reads causes no further requests", async (pass) => {
   const { reads, requests } = group([ME, ME, ME], pass);
   for (const seq of [1, 2, 3]) for (const user of ["bob", "cleo"]) await reads(user, seq);
-  assert.equal(requests(), 6);
+  assert.equal(requests(), 3);
+});
+
+test("a message takes one request, and its tick comes with the last receipt", async (pass) => {
+  const { reads, requests, shown, observe } = group([ME, "bob", "cleo"], pass);
+  observe({ seq: 2, sender_id: "bob" });
+  observe({ seq: 3, sender_id: "cleo" });
+  await reads("bob", 1, 5);
+  await reads("cleo", 2);
+  await reads("dan", 3, 0);
+  assert.deepEqual([shown(), requests()], [[1], 1]);
+});
+
+test("a message waits only for those who were members then", async (pass) => {
+  const { reads, shown } = group([ME, ME], pass, (user, seq) => user !== "dan" || seq > 1);
+  await reads("bob", 1);
+  for (const user of ["bob", "cleo"]) await reads(user, 2);
+  assert.deepEqual(shown(), [1]);
+  await reads("dan", 2);
+  assert.deepEqual(shown(), [1, 2]);
+});
+
+test("the receipt of a member who has left counts without a frame", async (pass) => {
+  const { read, reads, shown, observe } = group([ME], pass);
+  await reads("bob", 1);
+  read.dan = 1;
+  observe({ seq: 2, event: "left" });
+  await reads("cleo", 1);
+  assert.deepEqual(shown(), [1]);
+});
+
+test("the next receipt repeats a request that failed", async (pass) => {
+  const { network, reads, shown } = group([ME, ME], pass);
+  network.isDown = true;
+  await reads("bob", 1);
+  network.isDown = false;
+  for (const user of ["cleo", "dan"]) await reads(user, 2);
+  assert.deepEqual(shown(), [1]);
+});
+
+test("a response from before a restore ticks nothing", async (pass) => {
+  const { receipts, reads, shown } = group([ME], pass);
+  for (const user of OTHERS) await reads(user, 1, 1);
+  receipts.rewind(CHAT, 0);
+  await pass(1_000);
+  assert.deepEqual(shown(), []);
 });

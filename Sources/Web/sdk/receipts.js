@@ -2,13 +2,10 @@
 /** @import { Emitter } from "./emitter.js" */
 /** @import { Json, Self } from "./types.d.ts" */
 
-import { sleep } from "./clock.js";
-import { directConversation } from "./ids.js";
+import { GroupTicks } from "./group-ticks.js";
+import { directConversation, isDirectID } from "./ids.js";
 
 const STATUSES = ["sent", "delivered", "read"];
-
-/** @param {string} conversation_id @param {string} user_id @param {string} status */
-const keyOf = (conversation_id, user_id, status) => JSON.stringify([conversation_id, user_id, status]);
 
 /** Tracks how far all other members have received and read this user's messages. */
 export class Receipts {
@@ -18,16 +15,14 @@ export class Receipts {
   #around;
   /** @type {Map<string, { delivered: number, read: number }>} */
   #watermarks = new Map();
-  /** The group messages whose status is about to be requested. @type {Set<string>} */
-  #checking = new Set();
-  /** Each group member's latest receipt, by `keyOf`. @type {Map<string, Json>} */
-  #latest = new Map();
+  /** @type {Map<string, GroupTicks>} */
+  #groups = new Map();
 
   /**
    * @param {Self} self
    * @param {Emitter} emitter
    * @param {(message_id: string) => Promise<Info>} info
-   * @param {(conversation_id: string, message_id: string) => Promise<Json[]>} around The server's messages near one.
+   * @param {(conversation_id: string, seq: number) => Promise<Json[]>} around The server's messages near a seq.
    */
   constructor(self, emitter, info, around) {
     this.#around = around;
@@ -44,8 +39,14 @@ export class Receipts {
 
   /** The seqs after `seq` will be used again. @param {string} conversation_id @param {number} seq */
   rewind(conversation_id, seq) {
+    this.#groups.delete(conversation_id);
     const { read, delivered } = this.#watermarksOf(conversation_id);
     this.#watermarks.set(conversation_id, { read: Math.min(read, seq), delivered: Math.min(delivered, seq) });
+  }
+
+  /** Takes note of a message or a group event. @param {Json} frame */
+  observe(frame) {
+    if (frame.seq && !isDirectID(frame.conversation_id)) this.#group(frame.conversation_id).observe(frame);
   }
 
   /** Handles a `receipts` frame: the totals of a large group. @param {Json} frame */
@@ -62,9 +63,7 @@ export class Receipts {
     frame.all = !isOwn && conversation_id === directConversation(this.#self.user_id, user_id);
     if (frame.all) return this.#advance(conversation_id, seq, status, frame);
     this.#emitter.emit("receipt", frame);
-    if (isOwn) return;
-    this.#latest.set(keyOf(conversation_id, user_id, status), frame);
-    this.#checkGroup(frame);
+    if (!isOwn) return this.#group(conversation_id).receive(frame);
   }
 
   /**
@@ -90,40 +89,19 @@ export class Receipts {
     }
   }
 
-  /** Asks whether this receipt was the last one missing. A burst of receipts shares one request. @param {Json} frame */
-  async #checkGroup({ conversation_id, message_id, seq }) {
-    if (this.#checking.has(message_id)) return;
-    this.#checking.add(message_id);
-    await sleep(100);
-    this.#checking.delete(message_id);
-    const info = await this.#info(message_id).catch(() => {});
-    if (!info) return;
-    const self = this.#self.user_id, isOwn = ![info.members].flat().some((member) => member?.user_id === self);
-    for (const status of /** @type {const} */ (["delivered", "read"])) {
-      const slowest = this.#slowest(conversation_id, info, status);
-      if (!(slowest?.seq < seq)) continue;
-      // Nobody is behind that receipt, so one check is enough.
-      if (isOwn) this.#latest.delete(keyOf(conversation_id, slowest.user_id, status));
-      this.#checkGroup(slowest);
-    }
-    if (info.status === "sent") return;
-    if (isOwn) return this.#advance(conversation_id, seq, info.status);
-    // The status of another member's message leaves that member out.
-    const messages = await this.#around(conversation_id, message_id).catch(() => []);
-    await this.discover(conversation_id, messages.map((each) => ({ ...each, mine: each.sender_id === self })));
-  }
-
-  /**
-   * Members who lack a status for one message may all have it for an earlier one.
-   * @param {string} conversation_id @param {Info} info @param {"delivered" | "read"} status
-   * @returns {Json} The receipt of the member who is furthest behind, if all of theirs are above the watermark.
-   */
-  #slowest(conversation_id, { members }, status) {
-    const receipts = [members].flat()
-      .filter((member) => member?.user_id !== this.#self.user_id && !member?.[`${status}_at`])
-      .map((member) => this.#latest.get(keyOf(conversation_id, member?.user_id, status)));
-    const watermark = this.#watermarksOf(conversation_id)[status];
-    return receipts.every((each) => each?.seq > watermark) ? receipts.sort((a, b) => a.seq - b.seq)[0] : undefined;
+  /** @param {string} id */
+  #group(id) {
+    /** @type {GroupTicks} */
+    const group = this.#groups.get(id) ?? new GroupTicks({
+      self: this.#self.user_id,
+      info: this.#info,
+      around: (seq) => this.#around(id, seq),
+      has: (seq, status) => [status, "read"].includes(this.status(id, seq)),
+      // A response from before a restore must not tick the message that has its seq now.
+      advance: (seq, status) => this.#groups.get(id) === group && this.#advance(id, seq, status),
+    });
+    this.#groups.set(id, group);
+    return group;
   }
 
   /** @param {string} conversation_id @param {number} seq @param {"delivered" | "read"} status @param {Json} [frame] */
