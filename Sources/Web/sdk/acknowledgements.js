@@ -3,6 +3,8 @@
 import { now, retryPause, sleep } from "./clock.js";
 
 const BATCH_MS = 50;
+/** 200 frames a second, well below the default rate limit. */
+const PACED_FRAMES = 10;
 const RESEND_WITHIN_MS = 30_000;
 
 /**
@@ -23,6 +25,7 @@ export class Acknowledgements {
   #watermarks = new Map();
   #flushedAt = 0;
   #isScheduled = false;
+  #isPaced = false;
 
   /**
    * @param {Transport} transport
@@ -40,7 +43,7 @@ export class Acknowledgements {
     if (!(up_to_seq > this.#seq(status, conversation_id))) return;
     this.#watermarks.set(status + conversation_id, { status, conversation_id, up_to_seq, sentAt: 0 });
     // The sender is watching for the read receipt, so the first one is not delayed.
-    if (status === "read" && now() - this.#flushedAt > BATCH_MS) this.#flush();
+    if (status === "read" && now() - this.#flushedAt > BATCH_MS) this.flush();
     else this.#schedule();
   }
 
@@ -59,6 +62,12 @@ export class Acknowledgements {
       if (now() - watermark.sentAt < RESEND_WITHIN_MS) watermark.sentAt = 0;
     }
     this.#schedule();
+  }
+
+  /** A frame without a `ref` has met the rate limit, as the receipts for thousands of chats do. Repeats them slowly. */
+  slowDown() {
+    if (!this.#isPaced) this.resend();
+    this.#isPaced = true;
   }
 
   /** The conversation's limit has risen. @param {string} conversation_id */
@@ -85,15 +94,17 @@ export class Acknowledgements {
     this.#isScheduled = true;
     await sleep(BATCH_MS);
     this.#isScheduled = false;
-    this.#flush();
+    this.flush();
   }
 
-  #flush() {
-    if (!this.#isOnline()) return;
+  /** Returns whether nothing is left to send. */
+  flush() {
+    if (!this.#isOnline()) return false;
+    let room = this.#isPaced ? PACED_FRAMES : Infinity;
     this.#flushedAt = now();
     for (const [ref, watermark] of this.#watermarks) {
       const { sentAt, refusals: _refusals, ...fields } = watermark;
-      if (sentAt) continue;
+      if (sentAt || fields.status === "delivered" && --room < 0) continue;
       watermark.sentAt = now();
       const up_to_seq = Math.min(fields.up_to_seq, this.#limit(fields.conversation_id));
       if (!up_to_seq) continue;
@@ -102,5 +113,7 @@ export class Acknowledgements {
       if (frame.status === "read") this.#transport.write({ ...frame, ref });
       else if (this.#seq("read", frame.conversation_id) < frame.up_to_seq) this.#transport.writeIfLeader(frame);
     }
+    if (room < 0) this.#schedule();
+    return room >= 0;
   }
 }

@@ -2652,6 +2652,17 @@ export namespace API {
     proof?: boolean;
   };
 
+  /**
+   * Reports that the device has stored everything before a cursor of this connection. Those receipts and
+   * changes are not repeated in conversations whose messages it has acknowledged. It acknowledges no
+   * messages. The response is ok if ref is set.
+   */
+  export type ConfirmFrame = {
+    type: "confirm";
+    ref?: string;
+    cursor: string;
+  };
+
   /** Stops counting this device as online. */
   export type AwayFrame = {
     type: "away";
@@ -2730,6 +2741,7 @@ export namespace API {
     | PresenceUnsubscribeFrame
     | ClientTypingFrame
     | HistoryFrame
+    | ConfirmFrame
     | AwayFrame
     | ActiveFrame
     | CallJoinFrame
@@ -2752,6 +2764,8 @@ export namespace API {
     nodes: string[];
     /** Changes when the cluster is restored from a backup. */
     cluster_id?: string;
+    /** Whether this connection accepts confirm frames. */
+    accepts_confirm?: boolean;
   };
 
   /** A majority of replicas has stored the message. */

@@ -14,6 +14,7 @@ import { withAnnotations } from "./annotations.js";
 import { callsOf } from "./calls-loader.js";
 import { checkFrame, checkMessages } from "./claims.js";
 import { briefly, now, OVERLOAD_MS } from "./clock.js";
+import { Confirmations } from "./confirmations.js";
 import { conversationsAPI } from "./conversations-api.js";
 import { canResume, Credentials, signIn } from "./credentials.js";
 import { Emitter } from "./emitter.js";
@@ -61,6 +62,7 @@ export class Chat {
   #presence;
   #typing;
   #acknowledgements;
+  #confirmations;
   #inbox;
   #outbox;
   #restores;
@@ -98,6 +100,11 @@ export class Chat {
       mayAcknowledge,
       (id) => encryption.limit(id),
     );
+    this.#confirmations = new Confirmations(() => this.#handled(), (frame) => {
+      if (!acknowledgements.flush()) return false;
+      transport.writeIfLeader(frame);
+      return true;
+    });
     const uploader = new Uploader(nodes, this.#credentials, store);
     this.#presence = new Presence(transport);
     this.#typing = new Typing(transport);
@@ -181,7 +188,11 @@ export class Chat {
       onSignedOut: (error) => this.#signedOut(error),
       onOpen: (node) => this.node = node,
       onLost: (wasTooLarge) => this.#outbox.sender.connectionLost(wasTooLarge),
-      onTick: () => this.#outbox.sender.checkResponses(),
+      onTick: () => {
+        this.#outbox.sender.checkResponses();
+        this.#confirmations.send();
+      },
+      onLeaving: () => this.#confirmations.send(true),
       check: (raw) => this.#check(raw),
       onFrame: (frame) => this.#receive(frame),
       onOutgoing: (item, key) => this.#outbox.receive(item, key),
@@ -261,6 +272,7 @@ export class Chat {
     const { isCatchingUp } = this.#restores;
     this.#restores.observe(frame, () => this.#incoming.handled());
     this.#encryption.observe(frame);
+    this.#confirmations.observe(frame);
     switch (frame.type) {
       case "welcome":
         return this.#welcome(frame);
@@ -270,11 +282,18 @@ export class Chat {
       case "sent":
       case "error":
         this.#outbox.sender.receive(frame);
+        if (frame.code === "rate_limited" && !frame.ref && !frame.client_message_id) this.#acknowledgements.slowDown();
         return isTransient(frame.code) && this.#acknowledgements.retry(frame.ref);
       case "restored":
         this.#acknowledgements.forget(frame.conversation_id);
     }
     this.#incoming.frame(frame, this.#inbox.receiver());
+  }
+
+  /** Resolves to whether all frames so far have been decrypted, passed to the listeners and stored. */
+  async #handled() {
+    return await this.#incoming.handled() && !this.#incoming.hasFailed && await this.#inbox.handled() &&
+      await this.#encryption.stored() && this.#emitter.emit("checkpoint", undefined);
   }
 
   /** @param {Json} frame */
@@ -325,6 +344,7 @@ export class Chat {
   }
 
   close() {
+    this.#confirmations.send(true);
     this.#setState("closed", failure("closed", "the client was closed"));
   }
 

@@ -132,6 +132,7 @@ const FRAMES = new Map(Object.entries({
     device_id: name,
     nodes: list(text),
     cluster_id: name,
+    accepts_confirm: lenient(flag),
     server_time: lenient(count),
     clock_offset_ms: lenient(number),
   }),

@@ -1,9 +1,14 @@
 /** @import { Json } from "./types.d.ts" */
 
+/** The server repeats these events until a cursor is confirmed. */
+const CONFIRMED_EVENTS = ["update", "annotations", "receipt", "conversation", "restored"];
+
 /** Calls the application's listeners. A listener that throws is logged and does not affect the others. */
 export class Emitter {
   /** @type {Map<string, Set<(value: Json) => unknown>>} */
   #listeners = new Map();
+  /** Resolves to whether the listeners of all confirmed events so far have succeeded. */
+  handled = Promise.resolve(true);
 
   /** Returns a function that removes the listener. @param {string} event @param {(value: Json) => unknown} listener */
   on(event, listener) {
@@ -17,14 +22,17 @@ export class Emitter {
     return this.#listeners.has(event);
   }
 
-  /** Resolves when all listeners have finished. @param {string} event @param {unknown} value */
+  /** Resolves when all listeners have finished, to whether none has failed. @param {string} event @param {unknown} value */
   emit(event, value) {
-    return Promise.all([...this.#listeners.get(event) ?? []].map(async (listener) => {
+    const done = Promise.all([...this.#listeners.get(event) ?? []].map(async (listener) => {
       try {
         await listener(value);
+        return true;
       } catch (error) {
         console.error(`martlet: a listener of "${event}" failed:`, error);
       }
-    }));
+    })).then((results) => results.every(Boolean));
+    if (CONFIRMED_EVENTS.includes(event)) this.handled = this.handled.then((isHandled) => isHandled && done);
+    return done;
   }
 }

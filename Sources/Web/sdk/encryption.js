@@ -407,6 +407,11 @@ export class Encryption {
     this.#engine?.observe(frame);
   }
 
+  /** Resolves to whether the engine has stored all changes that it was given. That of an earlier release cannot tell. */
+  async stored() {
+    return !this.#engine || !!await this.#engine.reading.stored?.();
+  }
+
   /** The last seq that may be acknowledged. @param {string} id @returns {number} */
   limit(id) {
     if (this.#engine) return this.#engine.sharing.gaps.limit(id);

@@ -49,6 +49,8 @@ export class Inbox {
   #restores = 0;
   /** Resolves when a conversation's listeners have finished. @type {Map<string, Promise<void>>} */
   #handling = new Map();
+  /** The requests for ticks that are under way. @type {Set<Promise<void>>} */
+  #ticking = new Set();
 
   /** @param {InboxParts} parts */
   constructor(parts) {
@@ -67,6 +69,13 @@ export class Inbox {
     this.#previous = this.#previous.then(() => profiles).then(() => this.#dispatch(frame, restores)).catch(
       console.error,
     );
+  }
+
+  /** Resolves to whether the listeners have handled all frames so far. */
+  async handled() {
+    await this.#previous;
+    await Promise.all([...this.#handling.values(), ...this.#ticking]);
+    return await this.#parts.emitter.handled && !this.hasSkipped;
   }
 
   /** The cluster has lost messages. Their seqs, which unsent acknowledgements name, will belong to other messages. */
@@ -95,8 +104,11 @@ export class Inbox {
         const { type: _type, person: _person, conversation_id, message_id, seq, ...annotation } = frame;
         return void emitter.emit("annotations", { conversation_id, message_id, seq, annotations: [annotation] });
       }
-      case "status":
-        return receipts.receive(frame);
+      case "status": {
+        const done = receipts.receive(frame);
+        if (done) this.#ticking.add(done);
+        return void done?.then(() => this.#ticking.delete(done));
+      }
       case "receipts":
         return receipts.receiveTotals(frame);
       case "profile":
@@ -116,6 +128,7 @@ export class Inbox {
     const { type, conversation_id: id } = frame;
     const seq = frame.up_to_seq ?? frame.seq;
     places.remember(frame);
+    this.#parts.receipts.observe(frame);
     if (type === "message" && !emitter.isObserved(type)) {
       this.hasSkipped = true;
       return;

@@ -20,6 +20,9 @@ function isLate({ type, conversation_id: id, event, encrypted, before_encryption
 }
 
 export class Incoming {
+  /** Whether a frame could not be opened that a later run may be able to open. */
+  hasFailed = false;
+
   #self;
   #encrypted;
   #encryption;
@@ -70,6 +73,7 @@ export class Incoming {
         return await (await this.#encryption.engine()).reading.receive(frame, waiting);
       } catch (/** @type {Json} */ error) {
         this.#encryption.log.failed("opening a frame", { type: frame.type, seq: frame.seq })(error);
+        this.hasFailed ||= !canRetry(error) && (error.code !== "encryption_unsupported" || !!error.is_broken);
         if (canRetry(error)) await sleep(backoff(attempts));
         else if (frame.type === "message") return this.#withoutEngine(frame);
         else if (frame.type === "update") return judgeBareUpdate(frame);

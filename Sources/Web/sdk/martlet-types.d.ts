@@ -327,6 +327,11 @@ export interface Events {
   profile: Person;
   /** Another device has changed this user's password. */
   password_changed: PasswordChange;
+  /**
+   * The server is about to be told not to repeat the events so far. Store what you have buffered of them. The client waits
+   * for the listener's promise, and skips this checkpoint if it rejects.
+   */
+  checkpoint: undefined;
   /** These messages are past their retention. */
   gone: { conversation_id: string; from_seq: number; up_to_seq: number };
   /** The cluster was restored from a backup, and has lost the messages after `up_to_seq`. */

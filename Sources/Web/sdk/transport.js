@@ -26,6 +26,7 @@ const FIRST_ELECTION_MS = 80;
  * @property {(node: string) => void} onOpen
  * @property {(wasTooLarge: boolean) => void} onLost The argument tells whether a frame exceeded the server's limit.
  * @property {() => void} onTick Called every second.
+ * @property {() => void} onLeaving The page goes away, and frames can still be sent.
  * @property {(raw: Json) => Json} check Returns the frame to act on; undefined for an invalid one.
  * @property {(frame: Json) => void} onFrame
  * @property {(item: Outgoing, key: string) => void} onOutgoing Another tab changed a message in the outbox.
@@ -171,6 +172,7 @@ export class Transport {
     }, options);
     addEventListener("pagehide", () => {
       this.onHide?.();
+      this.#events.onLeaving();
       if (this.connection.isRunning) this.#tabs?.post({ bye: true });
       this.connection.stop();
     }, options);

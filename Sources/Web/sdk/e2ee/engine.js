@@ -140,7 +140,7 @@ export class Engine {
       archive.schedule();
       archive.prune();
       choices.upload();
-      this.reading.indexer.schedule();
+      this.reading.indexer.connected();
     }, (error) => {
       this.#setUp = undefined;
       host.log.failed("publishing keys")(error);

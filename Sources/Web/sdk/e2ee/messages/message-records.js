@@ -28,6 +28,9 @@ const sightingName = ({ fingerprint, timestamp = 0 }) =>
   inBlock(`seen ${Math.floor(timestamp / SIGHTINGS_BLOCK_MS)}`, fingerprint);
 
 export class MessageRecords {
+  /** Resolves to whether all writes so far have succeeded. */
+  saved = Promise.resolve(true);
+
   #host;
   #vault;
   /** Least recently used first. It also holds what is not stored yet, or could not be. @type {Map<string, Json>} */
@@ -183,6 +186,9 @@ export class MessageRecords {
   async save() {
     const changes = this.#unsaved;
     this.#unsaved = new Map();
-    if (changes.size) await this.#vault.write(changes).catch(this.#host.log.failed("storing message records"));
+    if (!changes.size) return;
+    const written = this.#vault.write(changes).then(() => true, this.#host.log.failed("storing message records"));
+    this.saved = this.saved.then(async (isSaved) => !!await written && isSaved);
+    await written;
   }
 }

@@ -78,6 +78,8 @@ async function isOfAnother({ id }, body, keys) {
 const slotOf = ({ message_id }, { user_id, kind }) => ({ message_id, user_id, kind });
 
 export class Opener {
+  /** Whether an update was dropped for lack of keys, so that the server has to repeat it. */
+  hasSkippedUpdate = false;
   #parts;
   #files;
   #finder;
@@ -292,6 +294,7 @@ export class Opener {
     const [opened] = hasContent(claimed)
       ? await this.#open(session, [{ message: claimed, text, sender: user_id }])
       : [];
+    if (change === "edited" && !opened) this.hasSkippedUpdate = true;
     // The edits of earlier releases have no revision, so they are ordered like reactions.
     const slot = { message_id, user_id, kind: change === "edited" ? " edit" : REACTION };
     await records.load({ ids: [message_id], slots: [slot] });

@@ -76,6 +76,7 @@ export class Reading {
     }
     if (frame.type !== "update") return frame;
     await this.#conversations.readyIfLocked();
+    if (!this.#parts.identity.proof) this.#opener.hasSkippedUpdate = true;
     // A removal needs no key. It must not be passed on without the reaction that may have followed it.
     if (frame.change === "reaction" && !this.#parts.identity.proof && !frame.emoji) return undefined;
     const update = await this.#opener.openUpdate(
@@ -86,6 +87,12 @@ export class Reading {
     if (update) await this.indexer.updated(update);
     if (update?.change === "deleted") await this.#deleteKeys(session, [frame], true);
     return update;
+  }
+
+  /** Resolves to whether all updates so far have been opened and stored. Rejects if the index cannot be written. */
+  async stored() {
+    await this.indexer.index.flushUpdates();
+    return await this.#parts.records.saved && !this.#opener.hasSkippedUpdate;
   }
 
   /** Opens a message together with those that wait right behind it, so they share one write of the state. @param {Session} session @param {Json} frame @param {Json[]} waiting */

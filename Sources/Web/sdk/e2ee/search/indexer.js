@@ -21,6 +21,8 @@ import { SearchIndex } from "./search-index.js";
 const PAGE_MAX = 100;
 /** Work in the background starts after the catch-up, and leaves most of the time to the user. */
 const START_MS = 5_000, PAUSE_MS = 200, RETRY_MS = 60_000, REPEAT_MS = 3_600_000;
+/** A list of several pages is not fetched at a connection if a complete pass is more recent than this. */
+const LAST_PASS = "index pass", PASS_VALID_MS = 86_400_000;
 /** The rest of the browser's quota is left to the keys. */
 const QUOTA_SHARE = 0.8;
 
@@ -40,6 +42,8 @@ export class Indexer {
   #steps = new Map();
   #cancel = () => {};
   #startsAt = Infinity;
+  /** @type {{ keys: string, at: number } | undefined} */
+  #lastPass;
 
   /** @param {Parts} parts @param {Sources} sources */
   constructor(parts, sources) {
@@ -51,6 +55,7 @@ export class Indexer {
   /** An index that exists is kept current, whoever has asked for it. */
   async load() {
     this.index.isOn = !!this.#parts.host.searchIndex || (await this.index.states(1)).length > 0;
+    if (this.index.isOn) [this.#lastPass] = await this.#parts.vault.get([LAST_PASS]);
   }
 
   turnOn() {
@@ -191,6 +196,14 @@ export class Indexer {
     return isComplete;
   }
 
+  /** The catch-up brings new messages, and a search fetches what is missing, so not every connection needs a pass. */
+  connected() {
+    const pass = this.#lastPass;
+    const isRecent = pass && pass.keys === this.#keys() &&
+      Math.abs(this.#parts.host.clock.now() - pass.at) < PASS_VALID_MS;
+    this.schedule(isRecent ? REPEAT_MS : START_MS);
+  }
+
   /** Fills the index in the background. */
   schedule(delay = START_MS) {
     const { host: { clock, log }, vault } = this.#parts;
@@ -214,12 +227,13 @@ export class Indexer {
       await this.#fill(id, isDue && await pause() ? await this.probe(id) : last_seq, pause);
       return true;
     };
-    const { rows, isPartial } = await this.list();
+    const pass = { keys: this.#keys(), at: clock.now() }, { rows, isPartial } = await this.list();
     let isDone = !isPartial;
     for (const row of rows) {
       const failed = log.failed("indexing", { conversation: row.conversation_id });
       if (row.encrypted && !await fillRow(row).catch(failed)) isDone = false;
     }
+    if (isDone && rows.length > PAGE_MAX && !vault.isClosed) await vault.write([[LAST_PASS, this.#lastPass = pass]]);
     return isDone;
   }
 

@@ -77,6 +77,12 @@ export class SearchIndex {
     await this.tryFlush(id);
   }
 
+  /** Writes the changes that would not be fetched again. */
+  async flushUpdates() {
+    const due = [...this.#unwritten].filter(([, changes]) => changes.some(({ kind }) => !/add|check/.test(kind)));
+    for (const id of [...this.#writing, ...due.map(([id]) => id)]) await this.flush(id);
+  }
+
   /** @param {string} id */
   isWritten(id) {
     return !this.#unwritten.has(id) && !this.#writing.has(id);

@@ -1,0 +1,58 @@
+// What the encryption engine stores before a cursor is confirmed, and what it requests at a start.
+
+import assert from "node:assert/strict";
+import { Clock } from "../../Sources/Web/sdk/e2ee/base/clock.js";
+import { MessageRecords } from "../../Sources/Web/sdk/e2ee/messages/message-records.js";
+import { Reading } from "../../Sources/Web/sdk/e2ee/messages/reading.js";
+import { Log } from "../../Sources/Web/sdk/log.js";
+import { CHAT, range } from "./support.js";
+import { test } from "./virtual-time.js";
+
+function engine(stored = new Map([["identity", {}]])) {
+  const vault = {
+    get: (names) => names.map((name) => stored.get(name)),
+    list: () => [],
+    lock: (_, work) => work(),
+    write: (changes) => Promise.resolve([...changes].forEach(([name, value]) => stored.set(name, value))),
+  };
+  const host = { clock: new Clock(), log: new Log(), searchIndex: true }, records = new MessageRecords(host, vault);
+  const identity = { proof: {}, accountKey: "key", archiveKeys: () => [] }, requests = { lists: 0 };
+  const list = () => (requests.lists++, { rows: range(1, 300).map((conversation_id) => ({ conversation_id })) });
+  const conversations = { list, session() {}, readyIfLocked() {} };
+  const reading = new Reading({ host, vault, identity, records }, { conversations, opener: {} });
+  return { reading, records, identity, vault, stored, requests };
+}
+
+const full = () => Promise.reject(new Error("the disk is full"));
+
+test("an update that a locked device drops is not confirmed", async () => {
+  const { reading, identity } = engine();
+  assert.equal(await reading.stored(), true);
+  identity.proof = undefined;
+  await reading.receive({ type: "update", conversation_id: CHAT, change: "reaction" });
+  assert.equal(await reading.stored(), false);
+});
+
+test("nor is one that could not be stored", async () => {
+  const { reading, records, vault } = engine();
+  await reading.indexer.load();
+  vault.write = full;
+  records.empty(CHAT, "00000000-0000-8000-8000-000000004000");
+  records.save();
+  assert.equal(await reading.stored(), false);
+  await reading.indexer.cut(CHAT, 5);
+  await assert.rejects(reading.stored(), /full/);
+});
+
+test("the index fetches a long list at a start only if its last pass had other keys", async (pass) => {
+  const { stored } = engine(), lists = [];
+  for (const accountKey of ["old", "old", "new"]) {
+    const { reading: { indexer }, identity, requests } = engine(stored);
+    identity.accountKey = accountKey;
+    await indexer.load();
+    indexer.connected();
+    await pass(10_000);
+    lists.push(requests.lists);
+  }
+  assert.deepEqual(lists, [1, 0, 1]);
+});
