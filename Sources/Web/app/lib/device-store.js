@@ -10,6 +10,9 @@ const PICTURE_TYPE = /^image\/(jpeg|png|gif|webp|avif)$/;
 const VALUES = "martlet offline" + SUFFIX, PICTURES = "martlet pictures" + SUFFIX;
 const DRAFTS = "martlet drafts" + SUFFIX;
 
+/** The name of the chat list that is shown without a connection. */
+export const LIST = "list";
+
 /** Aborted unless a user who may store things is signed in. */
 let lifetime = AbortSignal.abort();
 /** The total size of the pictures, once they have been counted. @type {number | undefined} */
@@ -41,13 +44,12 @@ async function using(name, work) {
 /** @param {string} name @returns {Promise<any>} */
 export const storedValue = (name) => using(VALUES, async (cache) => (await cache.match(keyOf(name)))?.json());
 
-/** Undefined deletes it. @param {string} name @param {unknown} value */
+/** Undefined deletes it. Resolves to true if that has worked. @param {string} name @param {unknown} value */
 export const storeValue = (name, value) =>
-  using(
-    VALUES,
-    (cache) =>
-      value === undefined ? cache.delete(keyOf(name)).then(() => {}) : cache.put(keyOf(name), Response.json(value)),
-  );
+  using(VALUES, async (cache) => {
+    await (value === undefined ? cache.delete(keyOf(name)) : cache.put(keyOf(name), Response.json(value)));
+    return true;
+  });
 
 /** @param {string} name */
 export const storedForm = (name) => using(DRAFTS, async (cache) => (await cache.match(keyOf(name)))?.formData());

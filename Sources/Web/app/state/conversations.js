@@ -98,6 +98,7 @@ export function withRow(talk, row) {
   // The server omits these fields when they are unset. Lists never have `blocked`, and events never have `avatar`.
   if ("pins" in row || "disappearing_ms" in row) next.blocked = row.blocked;
   if ("pinned" in row) next.muted_until = row.muted_until;
+  if ("title" in row && !row.isUnchecked) delete next.isUnchecked;
   // A row can be older than a message that arrived after it was requested.
   if ((row.last_seq ?? Infinity) < talk.last_seq) {
     const { last_seq, last_message_at, last_message_preview, last_message_unverified, unread_count } = talk;

@@ -1,7 +1,7 @@
 // The events that concern several slices. Each returns the state after the event.
 
 /** @import { GroupEvent, Message, Outgoing, Presence, Receipt, Update } from "../../sdk/martlet-types.d.ts" */
-/** @import { HistoryPage, Row, State } from "./types.d.ts" */
+/** @import { HistoryPage, Row, State, Talk } from "./types.d.ts" */
 
 import { withWaitingSettings } from "./actions.js";
 import { callsCut, callsNoticed, callsSeen } from "./calls.js";
@@ -19,6 +19,26 @@ export function rowArrived(state, row) {
   const { readSeq, last_seq } = talkOf(state, id);
   if (readSeq) state = readUpTo(state, id, readSeq);
   return row.deleted || row.cleared_seq ? messagesGone(state, id, row.cleared_seq ?? last_seq) : state;
+}
+
+/**
+ * Adds the rows of the stored list in one step. They take their previews from the state or from the offline list.
+ * @param {State} state
+ * @param {Row[]} rows
+ * @param {Talk[]} offline
+ * @returns {State}
+ */
+export function storedRowsLoaded(state, rows, offline) {
+  const talks = new Map(state.conversations), saved = new Map(offline.map((talk) => [talk.conversation_id, talk]));
+  for (const row of rows) {
+    const id = row.conversation_id, talk = talks.get(id);
+    const { last_message, last_message_preview, last_message_unverified } = [talk, saved.get(id)].find((each) =>
+      each?.last_seq === row.last_seq
+    ) ?? row;
+    const whole = { ...row, last_message, last_message_preview, last_message_unverified, isUnchecked: true };
+    talks.set(id, withWaitingSettings(conversations.withRow(talk ?? conversations.blank(row), whole)));
+  }
+  return { ...state, conversations: talks };
 }
 
 /** @param {State} state @param {string} id @param {number} cut The last seq that is gone. */

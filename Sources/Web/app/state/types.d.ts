@@ -74,7 +74,7 @@ export type Account = Readonly<{
 }>;
 
 /** Some fields of a row of the API's conversation list. */
-export type Row = Partial<Conversation> & { conversation_id: string };
+export type Row = Partial<Conversation> & { conversation_id: string; isUnchecked?: boolean };
 
 /** A conversation: its row of the list, and what the page adds to that. */
 export type Talk = Readonly<
@@ -95,6 +95,8 @@ export type Talk = Readonly<
     earlierMentions: readonly number[];
     /** The last event that changed the title or the picture. */
     infoSeq: number;
+    /** The row comes from the stored list, and is fetched when it becomes visible. */
+    isUnchecked?: boolean;
     /** Null if the user is not a member. */
     group?: Group | null;
     /** The people who wait for an admin's approval. */

@@ -9,11 +9,23 @@ import { applicants, isAdminOf, listed, withListedLast } from "../../state/conve
 import { changeTalk, talkOf } from "../../state/state.js";
 import { loadSecurity } from "../encryption/index.js";
 import { loadGroup } from "../groups/index.js";
+import { watchPresence } from "../people/index.js";
+import { refresh } from "../sync/index.js";
 
 const ROUND_MS = 1_000;
 /** The server sends no event for a join request, or for the commit that admits somebody. */
 const POLL_MS = 15_000;
 const GROUPS_MAX = 100;
+
+/** Watches the people of the visible rows and the open chat, and fetches the rows that came from storage. @param {Session} session @param {Talk[]} visible */
+export function showRows(session, visible) {
+  const { conversations, openID = "" } = session.state;
+  watchPresence(session, [conversations.get(openID), ...visible].flatMap((talk) => talk?.peer_id ?? []));
+  for (const { conversation_id: id, isUnchecked } of visible) {
+    if (!isUnchecked || session.account.connection !== "online" || session.isLoading("row " + id)) continue;
+    session.refetch("row " + id, () => refresh(session, id)).catch(() => {});
+  }
+}
 
 /** @param {Session} session @param {Talk} talk */
 export async function loadLastMessage(session, talk) {

@@ -79,7 +79,8 @@ function Row({ session, talk, isOpen, onOpen, onMenu }) {
   });
   // A row has no sender, and no preview at all for a call.
   const isBare = talk.last_message_preview ? talk.kind === "group" && !talk.encrypted : !!session.account.calls;
-  const lacksLast = isListed && isBare && talk.last_seq > 0 && !last && !lastListed(talk, session.me);
+  const lacksLast = isListed && !talk.isUnchecked && isBare && talk.last_seq > 0 && !last &&
+    !lastListed(talk, session.me);
   useEffect(() => void (lacksLast && loadLastMessage(session, talk)), [
     lacksLast,
     talk.last_seq,

@@ -1,7 +1,7 @@
 // @ts-nocheck
 // The side of the page: the list of chats with its search.
 
-import { html, useEffect, useMemo, useState } from "preact";
+import { html, useMemo, useState } from "preact";
 import { formatNumber, locale, rich, t } from "../../lib/i18n.js";
 import { matchesName } from "../../lib/matching.js";
 import { plain, serverName } from "../../lib/text.js";
@@ -17,12 +17,14 @@ import { useSlice } from "../../ui/use-slice.js";
 import { FullArchiveBanner, KeysBanner, NewDevicesBanner } from "../encryption/index.js";
 import { OwnJoinRequests } from "../links/index.js";
 import { NotificationsOffer } from "../notifications/index.js";
-import { PersonRow, usePeople, watchPresence } from "../people/index.js";
+import { PersonRow, usePeople } from "../people/index.js";
 import { Hits, useHits } from "../search/index.js";
 import { AccountNotices, HomeScreenOffer, isIOSBrowser, LostPhoneOffer } from "../sign-in/index.js";
 import { chatWith } from "../sync/index.js";
+import { showRows } from "./actions.js";
 import { ClockBanner } from "./clock-banner.js";
 import { ChatRow, RowMenu } from "./chat-row.js";
+import { useVisible } from "./visible.js";
 import { useWindow } from "./window.js";
 
 /** More people than this would push the messages that were found out of view. */
@@ -58,7 +60,7 @@ export function Chats({ session, isArchive, onOpen, onHit, onPanel, onClose, ser
     else if (hits.isDone && hits.messages.length) onHit(hits.messages[0], text.trim());
   };
   const isNothing = part && !talks.length && !people.length && found.isComplete && hits.isEmpty;
-  useEffect(() => watchPresence(session, [conversations.get(openID)?.peer_id, ...shown.map((talk) => talk.peer_id)].filter(Boolean)));
+  useVisible(list, shown, openID, (visible) => showRows(session, visible));
   return html`
     <section class="side" onKeyDown=${walk}>
       <header class="bar">

@@ -4,20 +4,20 @@
 /** @import { Session } from "../../ui/session.js" */
 /** @import { Copy } from "./copies.js" */
 
-import { storedValue, storeValue } from "../../lib/device-store.js";
+import { LIST, storedValue, storeValue } from "../../lib/device-store.js";
 import { forgetPictures, forgetPlain } from "../../lib/file-links.js";
 import { callsSeen } from "../../state/calls.js";
 import { listed } from "../../state/conversations.js";
 import { savedRow } from "../../state/saved-view.js";
 import { addTalk, changeTimeline, timelineOf } from "../../state/state.js";
 import { settled } from "../../state/timeline.js";
-import { STALE_PREFIX } from "./changes.js";
+import { DUE_PREFIX, STALE_PREFIX } from "./changes.js";
 import { CHATS_MAX, copyOf, isDue, MESSAGES_MAX, withChange } from "./copies.js";
 
 const ROUND_MS = 2_000;
 /** A chat whose copy keeps falling behind is fetched at most this often. */
 const REFETCH_MS = 60_000;
-const LIST = "list", INDEX = "index";
+const INDEX = "index";
 
 /** @param {string} id @returns {Promise<Copy | undefined>} */
 const storedCopy = (id) => storedValue("chat " + id);
@@ -73,9 +73,11 @@ class Copies {
     for (const [id, changes] of [...this.#changes]) {
       this.#changes.delete(id);
       const copy = await storedCopy(id);
-      const isVoid = changes.some((change) => "cut" in change && change.cut === Infinity);
+      const isVoid = changes.some((change) => "cut" in change && [0, Infinity].includes(change.cut));
       if (copy) await this.#store(id, { ...changes.reduce(withChange, copy), at: isVoid ? 0 : index.get(id)?.at ?? 0 });
-      if (!this.#changes.has(id)) session.storage.removeItem(STALE_PREFIX + id);
+      if (!this.#changes.has(id)) {
+        for (const prefix of [STALE_PREFIX, DUE_PREFIX]) session.storage.removeItem(prefix + id);
+      }
     }
     if (session.account.isListed && session.account.connection === "online") {
       const talks = keptChats(session), ids = new Set(talks.map(({ conversation_id }) => conversation_id));
@@ -120,7 +122,8 @@ class Copies {
   /** @param {string} id @param {Copy | undefined} copy */
   async #store(id, copy) {
     if (!copy) forgetPictures(id, 0, Infinity);
-    await storeValue("chat " + id, copy);
+    // The old copy may lack a change that the server will not repeat.
+    if (!await storeValue("chat " + id, copy)) await storeValue("chat " + id, undefined);
     if (copy) this.#index?.set(id, { last_seq: copy.last_seq, at: copy.at });
     else this.#index?.delete(id);
     this.#isIndexChanged = true;

@@ -8,6 +8,8 @@ import { forgetPictures } from "../../lib/file-links.js";
 
 /** The browser's storage has an item with this prefix for each copy that lacks an edit or a deletion. */
 export const STALE_PREFIX = "martlet stale copy ";
+/** The same for a reaction or an annotation. Such a copy is shown until it has been fetched again. */
+export const DUE_PREFIX = "martlet due copy ";
 
 /** The changes by conversation. Those of an earlier visit are lost, so their copies are emptied. @param {Session} session */
 export function collectChanges(session) {
@@ -20,13 +22,15 @@ export function collectChanges(session) {
     if ("cut" in change) forgetPictures(id, 0, change.cut);
     const update = "update" in change ? change.update : undefined;
     if (update?.change === "deleted") forgetPictures(id, update.seq, update.seq);
-    if (signal.aborted || !("cut" in change) && update?.change !== "deleted" && update?.change !== "edited") return;
+    if (signal.aborted || "message" in change) return;
+    const removesText = "cut" in change || update?.change === "deleted" || update?.change === "edited";
     try {
-      storage.setItem(STALE_PREFIX + id, "1");
+      storage.setItem((removesText ? STALE_PREFIX : DUE_PREFIX) + id, "1");
     } catch { /* Without space, only closing the page before the next round loses the change. */ }
   };
-  for (const key of storage.keys().filter((key) => key.startsWith(STALE_PREFIX))) {
-    changes.set(key.slice(STALE_PREFIX.length), [{ cut: Infinity }]);
+  // Either cut has the copy fetched again.
+  for (const [prefix, cut] of /** @type {const} */ ([[DUE_PREFIX, 0], [STALE_PREFIX, Infinity]])) {
+    for (const key of storage.keys()) if (key.startsWith(prefix)) changes.set(key.slice(prefix.length), [{ cut }]);
   }
   chat.on("update", (update) => note(update.conversation_id, { update }));
   chat.on("gone", ({ conversation_id, up_to_seq }) => note(conversation_id, { cut: up_to_seq }));

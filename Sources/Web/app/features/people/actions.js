@@ -2,7 +2,8 @@
 
 /** @import { Session } from "../../ui/session.js" */
 
-const WATCHED_MAX = 150;
+/** Half of the server's limit, because two sets overlap for a moment. */
+const WATCHED_MAX = 100;
 
 /** @type {WeakMap<Session, { key: string, stop: () => void }>} */
 const subscriptions = new WeakMap();
@@ -12,6 +13,7 @@ export function watchPresence(session, user_ids) {
   const ids = [...new Set(user_ids)].slice(0, WATCHED_MAX).sort(), key = ids.join();
   const current = subscriptions.get(session);
   if (current?.key === key) return;
-  current?.stop();
   subscriptions.set(session, { key, stop: session.chat.watch(ids) });
+  // In this order, the server keeps the subscriptions that are in both sets.
+  current?.stop();
 }

@@ -1,16 +1,21 @@
 // What the page fetches whenever it comes online.
 
-/** @import { State as Connection } from "../../../sdk/martlet-types.d.ts" */
-/** @import { Account } from "../../state/types.d.ts" */
+/** @import { Conversation, State as Connection } from "../../../sdk/martlet-types.d.ts" */
+/** @import { Account, Talk } from "../../state/types.d.ts" */
 /** @import { Session } from "../../ui/session.js" */
 
+import { LIST, storedValue } from "../../lib/device-store.js";
 import { listed } from "../../state/conversations.js";
+import { storedRowsLoaded } from "../../state/reducers.js";
 import { changeAccount, timelineOf } from "../../state/state.js";
 import { loadBlocks } from "./block-actions.js";
 import { applyRow, refresh } from "./list-actions.js";
+import { markChangedRows, openStoredList, PAGE_MAX } from "./stored-list.js";
 import { loadIfMissing, reload } from "./timeline-actions.js";
 
 const CUT_OFF_MS = 3_000, RETRY_MS = 2_000, RETRY_MS_MAX = 30_000;
+/** About a screen of rows. */
+const TOP_ROWS = 20;
 
 /** @type {WeakMap<Session, ReturnType<typeof setTimeout>>} */
 const retries = new WeakMap();
@@ -30,17 +35,23 @@ export async function loadList(session, pause = RETRY_MS) {
 }
 
 /**
- * Fetches the whole list once, and after that only its first page, because events tell the rest. False if it was partial.
+ * Fetches the list down to where the stored one is current, and after that only its first page, because events tell the
+ * rest. False if it was partial.
  * @param {Session} session
  */
 async function fetchList(session) {
   const needsAll = !session.account.isListed || session.account.isListPartial;
   let isComplete = true;
   const unlisted = new Set(listed(session.state.conversations).map(({ conversation_id }) => conversation_id));
+  const stored = needsAll ? await openStoredList(session) : undefined, isStored = stored && !stored.isEmpty;
+  /** @type {Talk[]} */
+  const offline = isStored && await storedValue(LIST) || [];
+  /** @type {Conversation[]} */
+  let all = [];
   /** @type {string | null | undefined} */
   let cursor;
   do {
-    const rows = await session.chat.conversations({ limit: 100, cursor });
+    const rows = await session.chat.conversations({ limit: isStored && !cursor ? TOP_ROWS : PAGE_MAX, cursor });
     if (rows.partial) isComplete = false;
     for (const row of rows) {
       if (rows.partial) row.avatar ??= session.state.conversations.get(row.conversation_id)?.avatar;
@@ -48,7 +59,15 @@ async function fetchList(session) {
     }
     cursor = needsAll ? rows.next_cursor : undefined;
     if (rows.next_cursor && !cursor) unlisted.clear();
+    all.push(...rows);
+    const rest = cursor && stored?.rest(all);
+    if (!rest) continue;
+    session.dispatch(storedRowsLoaded, rest, offline);
+    for (const row of rest) unlisted.delete(row.conversation_id);
+    all = all.concat(rest);
+    break;
   } while (cursor);
+  if (isComplete) stored?.save(all);
   // A restore from a backup can lose a whole conversation that the page still has.
   for (const id of unlisted) {
     refresh(session, id).catch(({ code }) => code === "not_found" ? reload(session, id) : undefined);
@@ -84,6 +103,7 @@ export function followConnection(session) {
       if (openID && !timelineOf(session.state, openID).opening) loadIfMissing(session, openID);
     }
   };
+  markChangedRows(session);
   session.chat.on("state", changed);
   changed(session.chat.state);
 }

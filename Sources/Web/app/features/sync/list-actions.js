@@ -11,6 +11,7 @@ import { readUpTo, rowArrived } from "../../state/reducers.js";
 import { addTalk, changeTalk, talkOf, timelineOf } from "../../state/state.js";
 import { lastReadable } from "../../state/timeline.js";
 import { loadBlocks } from "./block-actions.js";
+import { markRow } from "./stored-list.js";
 
 /** @param {Session} session @param {Row} row */
 export function applyRow(session, row) {
@@ -74,6 +75,7 @@ export function markRead(session, conversation_id, seq) {
   }
   if (!owesReceipt(talk) || seq <= talk.readSeq) return;
   session.chat.read({ conversation_id, seq });
+  markRow(session, conversation_id);
   session.observers.onRead(conversation_id, seq);
   session.dispatch(readUpTo, conversation_id, seq);
 }

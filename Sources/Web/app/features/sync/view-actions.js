@@ -29,5 +29,6 @@ export function followView(session) {
     } catch { /* Without space, a reload waits for the server. */ }
   };
   session.subscribe(() => timer ??= setTimeout(save, SAVE_DELAY_MS));
+  session.chat.on("checkpoint", save);
   addEventListener("pagehide", save, { signal });
 }

@@ -1,0 +1,69 @@
+// Keeps a long list of chats on this device, so that a page load fetches only its top. A new message moves its row to
+// the top. Any other change leaves a mark, and the next load fetches the list down to the last marked row.
+//
+// Rows are stored without their previews, which could outlive their messages.
+
+/** @import { Conversation } from "../../../sdk/martlet-types.d.ts" */
+/** @import { Session } from "../../ui/session.js" */
+
+import { storedValue, storeValue } from "../../lib/device-store.js";
+
+const KEY = "rows", MARK_PREFIX = "martlet stale row ";
+/** A shorter list takes one request anyway. */
+export const PAGE_MAX = 100;
+/** Retention changes rows without an event, so the whole list is fetched this often. */
+const AGE_MS_MAX = 7 * 86_400_000;
+
+/** @param {Session} session @param {string} id Without one, the next load fetches all rows. */
+export function markRow({ storage, signal }, id = "all") {
+  try {
+    if (!signal.aborted) storage.setItem(MARK_PREFIX + id, String(Math.random()));
+  } catch {
+    storeValue(KEY, undefined);
+  }
+}
+
+/** @param {Session} session */
+export function markChangedRows(session) {
+  const { chat } = session,
+    mark = (/** @type {{ conversation_id?: string }} */ event) => markRow(session, event.conversation_id);
+  // Events may have passed already.
+  if (chat.state === "online") markRow(session);
+  chat.on("restored", () => markRow(session));
+  for (const event of /** @type {const} */ (["conversation", "group", "gone"])) chat.on(event, mark);
+  chat.on("update", (update) => void (update.change !== "reaction" && mark(update)));
+  chat.on("receipt", (receipt) => void (receipt.user_id === session.me && mark(receipt)));
+}
+
+/** Call this before the first page is requested. @param {Session} session */
+export async function openStoredList(session) {
+  const { storage } = session, marks = () => storage.keys().filter((key) => key.startsWith(MARK_PREFIX));
+  const marksBefore = marks().map((key) => ({ key, value: storage.getItem(key) })), stored = await storedValue(KEY);
+  /** @type {Conversation[]} */
+  const rows = Math.abs(Date.now() - stored?.at) < AGE_MS_MAX ? stored.rows : [];
+  let at = Date.now();
+  return {
+    isEmpty: !rows.length,
+
+    /** The rows below those fetched; undefined if any may have changed. @param {Conversation[]} fetched */
+    rest(fetched) {
+      const ids = new Set(fetched.map((row) => row.conversation_id)), last = fetched.at(-1);
+      const isUnmoved = last && !last.pinned &&
+        rows.some((row) => row.conversation_id === last.conversation_id && row.last_seq === last.last_seq);
+      // Another tab may have removed marks since this one read the rows.
+      const marked = [...marks(), ...marksBefore.map(({ key }) => key)];
+      if (!isUnmoved || marked.some((key) => !ids.has(key.slice(MARK_PREFIX.length)))) return undefined;
+      const rest = rows.filter((row) => !ids.has(row.conversation_id)), { conversations } = session.state;
+      if (rest.some((row) => Number(conversations.get(row.conversation_id)?.last_seq) > row.last_seq)) return undefined;
+      at = stored.at;
+      return rest;
+    },
+
+    /** @param {Conversation[]} all */
+    async save(all) {
+      const rows = all.map((row) => ({ ...row, last_message: undefined, last_message_preview: "" }));
+      if (!await storeValue(KEY, rows.length > PAGE_MAX ? { at, rows } : undefined)) return;
+      for (const { key, value } of marksBefore) if (storage.getItem(key) === value) storage.removeItem(key);
+    },
+  };
+}

@@ -1,0 +1,112 @@
+// What a page load requests, and what it knows without repeated events.
+
+import assert from "node:assert/strict";
+import { collectChanges } from "../../Sources/Web/app/features/offline/changes.js";
+import { watchPresence } from "../../Sources/Web/app/features/people/actions.js";
+import { loadList } from "../../Sources/Web/app/features/sync/connection-actions.js";
+import { markRead, refresh } from "../../Sources/Web/app/features/sync/list-actions.js";
+import { markChangedRows } from "../../Sources/Web/app/features/sync/stored-list.js";
+import { openDeviceStore } from "../../Sources/Web/app/lib/device-store.js";
+import { unreadTotal } from "../../Sources/Web/app/state/conversations.js";
+import { Session } from "../../Sources/Web/app/ui/session.js";
+import { Emitter } from "../../Sources/Web/sdk/emitter.js";
+import { Presence } from "../../Sources/Web/sdk/presence.js";
+import { ME, range } from "./support.js";
+import { test } from "./virtual-time.js";
+
+/** A browser whose user has these chats, with one unread message each. */
+function browser(count, pass) {
+  const fields = { title: "Chat", last_seq: 1, last_message_at: 1, last_message_preview: "secret", unread_count: 1 };
+  const rows = range(0, count - 1).map((at) => ({ conversation_id: "c" + at, ...fields }));
+  const items = new Map(), values = new Map();
+  const storage = {
+    getItem: (key) => items.get(key),
+    setItem: (key, value) => items.set(key, value),
+    removeItem: (key) => items.delete(key),
+    keys: () => [...items.keys()],
+  };
+  caches.open = () => ({
+    match: (key) => values.has(key) ? new Response(values.get(key)) : undefined,
+    put: async (key, response) => values.set(key, await response.text()),
+    delete: (key) => values.delete(key),
+  });
+  async function load(duringCatchUp) {
+    const emitter = new Emitter();
+    let fetched = 0;
+    const chat = {
+      user_id: ME,
+      on: (event, listener) => emitter.on(event, listener),
+      read() {},
+      conversation: (talk) => rows.find((row) => row.conversation_id === talk.conversation_id),
+      conversations({ limit, cursor = 0 }) {
+        if (!cursor && duringCatchUp) emitter.emit(...duringCatchUp);
+        const page = rows.slice(cursor, cursor + limit);
+        fetched += page.length;
+        return Object.assign(page, { next_cursor: cursor + limit < rows.length ? cursor + limit : null });
+      },
+    };
+    const session = new Session(chat, storage, { onRead() {} }), changes = collectChanges(session);
+    openDeviceStore(session.signal);
+    markChangedRows(session);
+    await loadList(session);
+    await pass(1);
+    return { session, emitter, changes, fetched, unread: unreadTotal(session.state.conversations, 0) };
+  }
+  const counts = (event) => load(event).then(({ fetched, unread }) => [fetched, unread]);
+  return { rows, values, load, counts };
+}
+
+test("a reload fetches only the top of a long list, and a preview when it is needed", async (pass) => {
+  for (const count of [300, 600]) {
+    const { load, counts, values } = browser(count, pass);
+    assert.deepEqual([await counts(), await counts()], [[count, count], [20, count]]);
+    assert.doesNotMatch([...values.values()].join(), /secret/);
+    const { session } = await load();
+    assert.ok(session.state.conversations.get("c200").isUnchecked);
+    const { isUnchecked, last_message_preview } = await refresh(session, "c200");
+    assert.deepEqual([isUnchecked, last_message_preview], [undefined, "secret"]);
+  }
+});
+
+test("it fetches all rows that have moved up, also below pinned ones", async (pass) => {
+  for (const pinned of [0, 20]) {
+    const { rows, counts } = browser(300, pass);
+    for (const row of rows.slice(0, pinned)) row.pinned = true;
+    await counts();
+    rows.splice(pinned, 0, ...rows.splice(270).map((row) => ({ ...row, last_seq: 2, unread_count: 2 })));
+    assert.deepEqual(await counts(), [120, 330]);
+  }
+});
+
+test("it fetches a row that was read here or elsewhere", async (pass) => {
+  const { rows, load, counts } = browser(300, pass);
+  markRead((await load()).session, "c50", 1);
+  rows[50].unread_count = 0;
+  assert.deepEqual([await counts(), await counts()], [[120, 299], [20, 299]]);
+  rows[150].unread_count = 0;
+  assert.deepEqual(await counts(["receipt", { conversation_id: "c150", user_id: ME }]), [220, 298]);
+});
+
+test("a chat that was deleted or lost in a restore does not come back", async (pass) => {
+  for (const event of [["conversation", { conversation_id: "c299" }], ["restored", { conversation_id: "c0" }]]) {
+    const { rows, load, counts } = browser(300, pass);
+    (await load()).emitter.emit(...event);
+    rows.pop();
+    assert.deepEqual([await counts(), await counts()], [[299, 299], [20, 299]]);
+  }
+});
+
+test("an offline copy that missed a reaction is fetched again", async (pass) => {
+  const { load } = browser(1, pass);
+  (await load()).emitter.emit("update", { conversation_id: "c0", change: "reaction" });
+  assert.deepEqual((await load()).changes.get("c0"), [{ cut: 0 }]);
+});
+
+Deno.test("scrolling ends only the subscriptions of rows that have left the view", () => {
+  const ended = [];
+  const chat = new Presence({ write: ({ type, user_ids }) => type === "presence_unsubscribe" && ended.push(user_ids) });
+  const session = { chat };
+  watchPresence(session, ["bob", "cleo"]);
+  watchPresence(session, ["cleo", "dan"]);
+  assert.deepEqual(ended, [["bob"]]);
+});
