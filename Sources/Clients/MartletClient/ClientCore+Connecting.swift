@@ -77,6 +77,9 @@ extension ClientCore {
             initialDelay: options.pingInterval, delay: options.pingInterval
         ) { _ in bound.value.ping() }
         if restores.welcomed(clusterID: welcome.clusterID) { receipts = ReceiptLedger() }
+        // An app that passes its own cursor may come back with an older one.
+        confirmations.connected(
+            isEnabled: welcome.acceptsConfirm && options.acknowledgesDelivery && options.cursor == nil)
         receiptsDue = receipts.isEmpty ? nil : .now()
         if !watched.isEmpty {
             connection.send(FrameText.presence(subscribe: true, userIDs: watched.sorted()))

@@ -83,7 +83,10 @@ extension ClientCore: RawConnectionDelegate {
         switch event {
         case .connected(let welcome): welcomed(welcome, on: connection)
         case .caughtUp(let cursor), .cursor(let cursor):
-            if !cursor.isEmpty { self.cursor = cursor }
+            if !cursor.isEmpty {
+                self.cursor = cursor
+                confirmations.received(cursor)
+            }
             if case .caughtUp = event { restores.caughtUp() }
             give(event)
         case .message(let message):

@@ -52,11 +52,17 @@ extension ClientCore {
         case .waiting, .authorizing, .closed: break
         }
         guard let open else { return }
-        guard open.isOpen, !receipts.isEmpty, !restores.holdsReceipts else { return open.close() }
+        guard open.isOpen, !restores.holdsReceipts else { return open.close() }
+        let confirmation = confirmations.take(now: .now())
+        guard !receipts.isEmpty else {
+            if let confirmation { open.send(confirmation) }
+            return open.close()
+        }
         endDeparture()
         let timer = loop.scheduleTask(in: Self.departureTimeout) { self.endDeparture() }
         departing = (open, timer, loop.nonisolated().makePromise())
         for frame in receipts.due() { open.send(frame) }
+        if let confirmation { open.send(confirmation) }
         open.flush()
         open.setReading(true)
     }

@@ -48,6 +48,7 @@ final class ClientCore {
     var requests: [String: Waiter<String>] = [:]
     var wake: (at: NIODeadline, task: Scheduled<Void>)?
     var cursor: String?
+    var confirmations = ConfirmLedger()
     var restores: RestoreWatch
     /// The highest seq given out, by conversation: what arrives again after a reconnect is not given out again.
     var given: [String: UInt64] = [:]
@@ -149,6 +150,12 @@ final class ClientCore {
         scheduleWake()
     }
 
+    /// The app has handled every update before the next cursor in its queue.
+    func cursorHandled() {
+        confirmations.handled()
+        pump()
+    }
+
     /// Writes a frame that is worth nothing later: dropped when there is no connection.
     func sendVolatile(_ frame: ByteBuffer) {
         guard case .live(let connection) = phase else { return }
@@ -189,15 +196,22 @@ final class ClientCore {
                 receiptsDue = nil
                 for frame in receipts.due() { connection.send(frame) }
             }
+            if let due = confirmationDue, due <= now, let frame = confirmations.take(now: now) {
+                connection.send(frame)
+            }
             watchSends(on: connection, now: now)
             connection.flush()
         }
         scheduleWake()
     }
 
+    /// A confirmation counts only for acknowledged messages, so it follows the receipts.
+    private var confirmationDue: NIODeadline? { receiptsDue == nil ? confirmations.due : nil }
+
     func scheduleWake() {
         var next = sends.nextWake.map { NIODeadline.uptimeNanoseconds($0) }
         if let due = receiptsDue, !restores.holdsReceipts, case .live = phase { next = min(next ?? due, due) }
+        if let due = confirmationDue, case .live = phase { next = min(next ?? due, due) }
         if let due = nodeWatch.deadline, case .live = phase { next = min(next ?? due, due) }
         guard let next else { return }
         if let wake, wake.at <= next { return }

@@ -48,6 +48,8 @@ public struct Welcome: Hashable, Sendable {
     public var nodes: [String]
     /// Changes when the cluster is restored from a backup. Older nodes do not send it.
     public var clusterID: String?
+    /// Whether the connection accepts `confirm` frames.
+    var acceptsConfirm = false
 
     /// Creates a value from its parts.
     public init(

@@ -50,6 +50,15 @@ package enum FrameText {
         return out
     }
 
+    /// The device has stored everything before this cursor.
+    package static func confirm(cursor: String) -> ByteBuffer {
+        var out = ByteBufferAllocator().buffer(capacity: cursor.utf8.count + 32)
+        out.writeStaticString(#"{"type":"confirm","cursor":"#)
+        out.writeJSONString(cursor)
+        out.writeStaticString("}")
+        return out
+    }
+
     package static func presence(subscribe: Bool, userIDs: [String]) -> ByteBuffer {
         var out = ByteBufferAllocator().buffer(capacity: 64 + userIDs.count * 24)
         out.writeStaticString(

@@ -143,6 +143,7 @@ extension Welcome {
             heartbeatMilliseconds: Int(fields.integer("heartbeat_interval_ms") ?? 10_000),
             serverTime: fields.integer("server_time") ?? 0, nodes: fields.texts("nodes"))
         clusterID = fields.text("cluster_id")
+        acceptsConfirm = fields.isTrue("accepts_confirm")
     }
 }
 

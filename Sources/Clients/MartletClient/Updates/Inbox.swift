@@ -83,7 +83,10 @@ actor Inbox {
             case .local(let update): return update
             case .repeated(let message): repeated = message
             case .event(let event):
-                if let cursor = event.cursor { await reached(cursor) }
+                if let cursor = event.cursor {
+                    await reached(cursor)
+                    core.run { $0.cursorHandled() }
+                }
                 guard let update = Update(event) else { continue }
                 guard isRepetition(update) else {
                     current = update
