@@ -154,9 +154,13 @@ extension ChatReader {
         reverse: Bool
     ) -> [MessageRecord] {
         if range.isEmpty || limit <= 0 { return [] }
-        // The commonest catch-up lacks exactly one message: a get is cheaper than a scan.
-        if range.lowerBound.next == range.upperBound {
-            return view.message(id, range.lowerBound, hash60: record.hash60).map { [$0] } ?? []
+        // Most catch-ups and notifications need only the latest few messages. Gets find them in memory, while a scan
+        // would first write the partition's recent rows to the store.
+        if range.upperBound.distance(after: range.lowerBound) <= min(limit, 4) {
+            let found = (range.lowerBound.raw..<range.upperBound.raw).compactMap {
+                view.message(id, Seq($0), hash60: record.hash60)
+            }
+            return reverse ? found.reversed() : found
         }
         let pairs = view.pairs(
             from: Tables.message(id, range.lowerBound), to: Tables.message(id, range.upperBound),
