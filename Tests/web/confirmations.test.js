@@ -78,9 +78,17 @@ scenario("a message without a listener prevents it", async ({ receive, written }
   assert.deepEqual(written(), []);
 });
 
+scenario("so does an edit that came before the program listened", async ({ chat, receive, written }) => {
+  await receive(EDIT, cursor("a"));
+  for (const event of ["message", "update"]) chat.on(event, () => {});
+  await receive(cursor("b"));
+  assert.deepEqual(written(), []);
+});
+
 for (const event of ["message", "update", "checkpoint"]) {
   scenario(`it waits for a listener of ${event}`, async ({ chat, receive, written, pass }) => {
     const { promise, resolve } = Promise.withResolvers();
+    chat.on("message", () => {});
     chat.on(event, () => promise);
     await receive(event === "message" ? message() : EDIT, cursor("a"));
     await pass(7_000);
@@ -93,6 +101,7 @@ for (const event of ["message", "update", "checkpoint"]) {
 
 for (const [event, expected] of [["update", []], ["checkpoint", ["b"]]]) {
   scenario(`a failed listener of ${event} prevents it`, async ({ chat, receive, written }) => {
+    chat.on("message", () => {});
     const stop = chat.on(event, () => Promise.reject(new Error("the disk is full")));
     await receive(EDIT, cursor("a"));
     stop();

@@ -32,7 +32,10 @@ export class Emitter {
         console.error(`martlet: a listener of "${event}" failed:`, error);
       }
     })).then((results) => results.every(Boolean));
-    if (CONFIRMED_EVENTS.includes(event)) this.handled = this.handled.then((isHandled) => isHandled && done);
+    if (!CONFIRMED_EVENTS.includes(event)) return done;
+    // A program that only sends, or does not listen yet, leaves the event to the device's next run.
+    const isListening = this.isObserved(event) || this.isObserved("message");
+    this.handled = this.handled.then((isHandled) => isHandled && isListening && done);
     return done;
   }
 }
