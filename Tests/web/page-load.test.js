@@ -6,6 +6,7 @@ import { watchPresence } from "../../Sources/Web/app/features/people/actions.js"
 import { loadList } from "../../Sources/Web/app/features/sync/connection-actions.js";
 import { markRead, refresh } from "../../Sources/Web/app/features/sync/list-actions.js";
 import { markChangedRows } from "../../Sources/Web/app/features/sync/stored-list.js";
+import { followView } from "../../Sources/Web/app/features/sync/view-actions.js";
 import { openDeviceStore } from "../../Sources/Web/app/lib/device-store.js";
 import { unreadTotal } from "../../Sources/Web/app/state/conversations.js";
 import { Session } from "../../Sources/Web/app/ui/session.js";
@@ -30,7 +31,7 @@ function browser(count, pass) {
     put: async (key, response) => values.set(key, await response.text()),
     delete: (key) => values.delete(key),
   });
-  async function load(duringCatchUp) {
+  async function load(duringCatchUp, beforeResponse) {
     const emitter = new Emitter();
     let fetched = 0;
     const chat = {
@@ -38,10 +39,11 @@ function browser(count, pass) {
       on: (event, listener) => emitter.on(event, listener),
       read() {},
       conversation: (talk) => rows.find((row) => row.conversation_id === talk.conversation_id),
-      conversations({ limit, cursor = 0 }) {
+      async conversations({ limit, cursor = 0 }) {
         if (!cursor && duringCatchUp) emitter.emit(...duringCatchUp);
         const page = rows.slice(cursor, cursor + limit);
         fetched += page.length;
+        if (!cursor) await beforeResponse?.();
         return Object.assign(page, { next_cursor: cursor + limit < rows.length ? cursor + limit : null });
       },
     };
@@ -94,6 +96,49 @@ test("a chat that was deleted or lost in a restore does not come back", async (p
     rows.pop();
     assert.deepEqual([await counts(), await counts()], [[299, 299], [20, 299]]);
   }
+});
+
+test("a lost chat is not shown even if the list comes before any event of the restore", async (pass) => {
+  const { rows, counts } = browser(300, pass);
+  await counts();
+  rows.shift();
+  assert.deepEqual(await counts(), [299, 299]);
+});
+
+test("a chat that entered the list late, below its top, is there after a reload", async (pass) => {
+  const { rows, load, counts } = browser(300, pass), [late] = rows.splice(30, 1), { emitter } = await load();
+  rows.splice(30, 0, late);
+  emitter.emit("message", { conversation_id: late.conversation_id });
+  assert.deepEqual(await counts(), [120, 300]);
+});
+
+test("a slow tab neither shows nor stores rows that another tab has replaced", async (pass) => {
+  const { rows, load, counts } = browser(300, pass), { session } = await load();
+  const slow = await load(undefined, async () => {
+    markRead(session, "c50", 1);
+    rows[50].unread_count = 0;
+    await load();
+  });
+  assert.deepEqual([slow.unread, await counts()], [299, [20, 299]]);
+});
+
+test("a row that has changed without an event stays corrected", async (pass) => {
+  const { rows, load, counts } = browser(300, pass);
+  await load();
+  await refresh((await load()).session, "c200");
+  rows[50].unread_count = 0;
+  await refresh((await load()).session, "c50");
+  assert.deepEqual(await counts(), [120, 299]);
+});
+
+test("nothing is confirmed while the saved view cannot be replaced", async (pass) => {
+  const { session, emitter } = await browser(1, pass).load(), { error } = console;
+  followView(session);
+  assert.equal(await emitter.emit("checkpoint"), true);
+  session.storage.setItem = () => assert.fail("the storage is full");
+  console.error = () => {};
+  assert.equal(await emitter.emit("checkpoint").finally(() => console.error = error), false);
+  session.end();
 });
 
 test("an offline copy that missed a reaction is fetched again", async (pass) => {

@@ -36,7 +36,7 @@ export function storedRowsLoaded(state, rows, offline) {
       each?.last_seq === row.last_seq
     ) ?? row;
     const whole = { ...row, last_message, last_message_preview, last_message_unverified, isUnchecked: true };
-    talks.set(id, withWaitingSettings(conversations.withRow(talk ?? conversations.blank(row), whole)));
+    talks.set(id, Object.freeze(withWaitingSettings(conversations.withRow(talk ?? conversations.blank(row), whole))));
   }
   return { ...state, conversations: talks };
 }

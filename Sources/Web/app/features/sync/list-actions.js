@@ -13,6 +13,9 @@ import { lastReadable } from "../../state/timeline.js";
 import { loadBlocks } from "./block-actions.js";
 import { markRow } from "./stored-list.js";
 
+/** The fields that matter even while a row is out of view. */
+const LIST_FIELDS = /** @type {const} */ (["last_seq", "unread_count", "archived", "pinned", "muted_until"]);
+
 /** @param {Session} session @param {Row} row */
 export function applyRow(session, row) {
   session.dispatch(rowArrived, row);
@@ -29,7 +32,10 @@ export function applyRow(session, row) {
 /** Fetches a row, which also has what the list omits, such as pinned messages. @param {Session} session @param {string} conversation_id */
 export async function refresh(session, conversation_id) {
   const known = session.state.conversations.get(conversation_id);
-  return applyRow(session, await session.chat.conversation(known ?? { conversation_id }));
+  const talk = applyRow(session, await session.chat.conversation(known ?? { conversation_id }));
+  // Retention, or a page of an earlier release, leaves no mark.
+  if (known?.isUnchecked && LIST_FIELDS.some((name) => known[name] !== talk[name])) markRow(session, conversation_id);
+  return talk;
 }
 
 /** A conversation, which is fetched if it is not known yet. @param {Session} session @param {string} id */

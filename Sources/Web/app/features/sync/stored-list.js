@@ -1,5 +1,5 @@
-// Keeps a long list of chats on this device, so that a page load fetches only its top. A new message moves its row to
-// the top. Any other change leaves a mark, and the next load fetches the list down to the last marked row.
+// Keeps a long list of chats on this device, so that a page load fetches only its top. Each change of a row leaves a
+// mark, and the next load fetches the list down to the last marked row.
 //
 // Rows are stored without their previews, which could outlive their messages.
 
@@ -9,6 +9,8 @@
 import { storedValue, storeValue } from "../../lib/device-store.js";
 
 const KEY = "rows", MARK_PREFIX = "martlet stale row ";
+/** This item changes whenever marks are removed. */
+const REVISION = "martlet rows";
 /** A shorter list takes one request anyway. */
 export const PAGE_MAX = 100;
 /** Retention changes rows without an event, so the whole list is fetched this often. */
@@ -30,7 +32,8 @@ export function markChangedRows(session) {
   // Events may have passed already.
   if (chat.state === "online") markRow(session);
   chat.on("restored", () => markRow(session));
-  for (const event of /** @type {const} */ (["conversation", "group", "gone"])) chat.on(event, mark);
+  // A message that an outage has delayed does not move its row to the top.
+  for (const event of /** @type {const} */ (["message", "conversation", "group", "gone"])) chat.on(event, mark);
   chat.on("update", (update) => void (update.change !== "reaction" && mark(update)));
   chat.on("receipt", (receipt) => void (receipt.user_id === session.me && mark(receipt)));
 }
@@ -38,6 +41,8 @@ export function markChangedRows(session) {
 /** Call this before the first page is requested. @param {Session} session */
 export async function openStoredList(session) {
   const { storage } = session, marks = () => storage.keys().filter((key) => key.startsWith(MARK_PREFIX));
+  // Another tab may store newer rows meanwhile, and remove their marks.
+  const revision = storage.getItem(REVISION), isOvertaken = () => storage.getItem(REVISION) !== revision;
   const marksBefore = marks().map((key) => ({ key, value: storage.getItem(key) })), stored = await storedValue(KEY);
   /** @type {Conversation[]} */
   const rows = Math.abs(Date.now() - stored?.at) < AGE_MS_MAX ? stored.rows : [];
@@ -48,11 +53,12 @@ export async function openStoredList(session) {
     /** The rows below those fetched; undefined if any may have changed. @param {Conversation[]} fetched */
     rest(fetched) {
       const ids = new Set(fetched.map((row) => row.conversation_id)), last = fetched.at(-1);
-      const isUnmoved = last && !last.pinned &&
-        rows.some((row) => row.conversation_id === last.conversation_id && row.last_seq === last.last_seq);
-      // Another tab may have removed marks since this one read the rows.
-      const marked = [...marks(), ...marksBefore.map(({ key }) => key)];
-      if (!isUnmoved || marked.some((key) => !ids.has(key.slice(MARK_PREFIX.length)))) return undefined;
+      if (!last || last.pinned || isOvertaken()) return undefined;
+      const end = rows.findIndex((row) => row.conversation_id === last.conversation_id);
+      if (rows[end]?.last_seq !== last.last_seq) return undefined;
+      // No event names a chat that a restore has lost, but it is missing from the top.
+      if (rows.slice(0, end).some((row) => !ids.has(row.conversation_id))) return undefined;
+      if (marks().some((key) => !ids.has(key.slice(MARK_PREFIX.length)))) return undefined;
       const rest = rows.filter((row) => !ids.has(row.conversation_id)), { conversations } = session.state;
       if (rest.some((row) => Number(conversations.get(row.conversation_id)?.last_seq) > row.last_seq)) return undefined;
       at = stored.at;
@@ -62,8 +68,10 @@ export async function openStoredList(session) {
     /** @param {Conversation[]} all */
     async save(all) {
       const rows = all.map((row) => ({ ...row, last_message: undefined, last_message_preview: "" }));
-      if (!await storeValue(KEY, rows.length > PAGE_MAX ? { at, rows } : undefined)) return;
-      for (const { key, value } of marksBefore) if (storage.getItem(key) === value) storage.removeItem(key);
+      if (isOvertaken() || !await storeValue(KEY, rows.length > PAGE_MAX ? { at, rows } : undefined)) return;
+      const settled = marksBefore.filter(({ key, value }) => storage.getItem(key) === value);
+      for (const { key } of settled) storage.removeItem(key);
+      if (settled.length) storage.setItem(REVISION, String(Math.random()));
     },
   };
 }

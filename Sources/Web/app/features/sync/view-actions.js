@@ -21,14 +21,16 @@ export function followView(session) {
   for (const { messages } of session.state.timelines.values()) messages.forEach(forgetPlain);
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   let timer;
+  const write = () => void (signal.aborted || storage.setItem(KEY, savedView(session.state)));
   const save = () => {
     clearTimeout(timer);
     timer = undefined;
     try {
-      if (!signal.aborted) storage.setItem(KEY, savedView(session.state));
+      write();
     } catch { /* Without space, a reload waits for the server. */ }
   };
   session.subscribe(() => timer ??= setTimeout(save, SAVE_DELAY_MS));
-  session.chat.on("checkpoint", save);
+  // A failure prevents the confirmation, because the older view may still show a deleted message.
+  session.chat.on("checkpoint", write);
   addEventListener("pagehide", save, { signal });
 }
