@@ -5,7 +5,7 @@
 
 import { isCall } from "../../lib/content.js";
 import { callsSeen } from "../../state/calls.js";
-import { applicants, isAdminOf, listed, withListedLast } from "../../state/conversations.js";
+import { applicants, isAdminOf, withListedLast } from "../../state/conversations.js";
 import { changeTalk, talkOf } from "../../state/state.js";
 import { loadSecurity } from "../encryption/index.js";
 import { loadGroup } from "../groups/index.js";
@@ -15,12 +15,15 @@ import { refresh } from "../sync/index.js";
 const ROUND_MS = 1_000;
 /** The server sends no event for a join request, or for the commit that admits somebody. */
 const POLL_MS = 15_000;
-const GROUPS_MAX = 100;
+
+/** Tells `followJoinRequests` which groups are visible. @type {WeakMap<Session, (ids: string[]) => void>} */
+const onGroups = new WeakMap();
 
 /** Watches the people of the visible rows and the open chat, and fetches the rows that came from storage. @param {Session} session @param {Talk[]} visible */
 export function showRows(session, visible) {
   const { conversations, openID = "" } = session.state;
   watchPresence(session, [conversations.get(openID), ...visible].flatMap((talk) => talk?.peer_id ?? []));
+  onGroups.get(session)?.(visible.filter(({ kind }) => kind === "group").map((talk) => talk.conversation_id));
   for (const { conversation_id: id, isUnchecked } of visible) {
     if (!isUnchecked || session.account.connection !== "online" || session.isLoading("row " + id)) continue;
     session.refetch("row " + id, () => refresh(session, id)).catch(() => {});
@@ -35,10 +38,12 @@ export async function loadLastMessage(session, talk) {
   session.dispatch(callsSeen, [last]);
 }
 
-/** Keeps the join requests of the listed groups current, one group at a time. The open chat does that itself. @param {Session} session */
+/** Keeps the join requests of the visible groups current, one group at a time. The open chat does that itself. @param {Session} session */
 export function followJoinRequests(session) {
   /** @type {Map<string, { changes: number, at: number }>} */
   const checked = new Map();
+  /** Only its row shows a group's requests. @type {string[]} */
+  let visible = [];
   const changesOf = (/** @type {Talk} */ talk) => talk.groupChanges + talk.securityChanges;
   /** @param {Talk} talk */
   const isDue = (talk) => {
@@ -50,8 +55,7 @@ export function followJoinRequests(session) {
     return hasChanged || isOld && (talk.group?.settings.approve_joins || applicants(talk, session.me) > 0);
   };
   const round = async () => {
-    const groups = listed(session.state.conversations).filter(({ kind }) => kind === "group").slice(0, GROUPS_MAX);
-    for (const { conversation_id: id } of groups) {
+    for (const id of visible) {
       if (document.hidden || session.account.connection !== "online" || session.signal.aborted) return;
       const talk = talkOf(session.state, id);
       if (id === session.state.openID || !isDue(talk)) continue;
@@ -60,6 +64,12 @@ export function followJoinRequests(session) {
       if (talk.encrypted && isAdminOf(talkOf(session.state, id))) await loadSecurity(session, talk);
     }
   };
-  const timer = setInterval(() => session.account.isListed && session.refetch("join requests", round), ROUND_MS);
+  const start = () => session.account.isListed && session.refetch("join requests", round);
+  onGroups.set(session, (ids) => {
+    const hasNew = ids.some((id) => !visible.includes(id));
+    visible = ids;
+    if (hasNew) start();
+  });
+  const timer = setInterval(start, ROUND_MS);
   session.signal.addEventListener("abort", () => clearInterval(timer));
 }

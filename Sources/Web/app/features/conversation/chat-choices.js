@@ -3,13 +3,15 @@
 /** @import { Talk } from "../../state/types.d.ts" */
 /** @import { Session } from "../../ui/session.js" */
 
-import { html, useState } from "preact";
+import { html, useEffect, useState } from "preact";
 import { t } from "../../lib/i18n.js";
 import { matchesName } from "../../lib/matching.js";
 import { listed } from "../../state/conversations.js";
 import { ChatAvatar, Name, Username } from "../../ui/avatar.js";
 import { rightsIn } from "../../ui/rights.js";
 import { Check, SearchField, walk } from "../../ui/search-field.js";
+import { useSlice } from "../../ui/use-slice.js";
+import { loadGroup } from "../groups/index.js";
 import { usePeople } from "../people/index.js";
 import { chatWith } from "../sync/index.js";
 
@@ -19,12 +21,15 @@ const ROWS_MAX = 60;
 export function ChatChoices({ session, chosen, onPick }) {
   const [text, setText] = useState("");
   const { people, isComplete, notice } = usePeople(session, text);
-  const { conversations } = session.state;
+  const { conversations } = useSlice(session, ({ conversations }) => ({ conversations }));
   const chats = [...listed(conversations), ...listed(conversations, true), chatWith(session, session.me)]
     .filter((talk) => matchesName(session.title(talk), text));
   const all = [...chats, ...people.map(({ user_id }) => chatWith(session, user_id)), ...(text ? [] : chosen ?? [])];
   const talks = [...new Map(all.map((talk) => [talk.conversation_id, talk])).values()]
     .filter((talk) => !rightsIn(session, talk).readOnly).slice(0, ROWS_MAX);
+  // Only a loaded group tells whether the user can write in it. They load one after another.
+  const unloaded = talks.find(({ kind, group }) => kind === "group" && group === undefined);
+  useEffect(() => void (unloaded && loadGroup(session, unloaded)), [unloaded?.conversation_id, unloaded?.groupChanges]);
   const peers = talks.flatMap(({ peer_id }) => peer_id ? session.chat.person(peer_id) : []);
   /** @param {Talk} talk */
   const isChosen = (talk) => chosen?.some(({ conversation_id }) => conversation_id === talk.conversation_id);
