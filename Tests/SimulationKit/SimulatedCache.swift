@@ -4,10 +4,10 @@ import Vocabulary
 
 /// A cache that misses after a given number of reads. A simulation has one thread.
 final class SimulatedCache: CachedStateView, @unchecked Sendable {
-    private let view: InMemoryStateView
+    private let view: MeteredStateView
     private var hits: Int
 
-    init(_ view: InMemoryStateView, hits: Int) {
+    init(_ view: MeteredStateView, hits: Int) {
         self.view = view
         self.hits = hits
     }

@@ -232,7 +232,8 @@ package struct NodeMetrics: Sendable {
             "store_operations_total", "Rows read, ranges scanned and rows written in the state store.",
             label: "operation", storeOperations)
         text.counters(
-            "rocksdb_operations_total", "Row reads and writes of the state store that reached RocksDB.",
+            "rocksdb_operations_total",
+            "Row reads and writes of the state store that reached RocksDB, and prefetched pages.",
             label: "operation", databaseOperations)
         text.gauge("memory_resident_bytes", "Resident memory of the process.", residentBytes)
         text.gauge("disk_free_bytes", "Free bytes where the data directory is.", diskFreeBytes)

@@ -12,7 +12,7 @@ extension ClientSession {
         let isFirst = !wasOpened
         wasOpened = true
         discard(opened.kept, out: &out)
-        for row in opened.settings where isFirst || row.settings.version > version {
+        for row in opened.settings where isFirst && version == .zero || row.settings.version > version {
             settings(row, frame: ServerFrame.conversation(row), out: &out)
         }
         // The previous leader may have failed before it could tell this session that the user's settings changed.

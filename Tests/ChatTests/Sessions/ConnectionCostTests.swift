@@ -69,13 +69,25 @@ struct ConnectionCostTests {
         #expect(cluster.logs.last.raw - before <= 3)
     }
 
-    @Test func onlyALiveSessionConfirmsAVersion() throws {
+    @Test func onlyALiveSessionConfirmsAndOnlyAVersionThatExists() throws {
+        receive(skipping: 0)
+        device.acknowledges = false
+        device.connect()
         let session = try #require(device.session)
-        cluster.ask(.user(ann, .write(.confirmVersion(session, InboxVersion(3)))))
+        for version in [InboxVersion(3), RestoreNumber(1).floor()] {
+            cluster.ask(.user(ann, .write(.confirmVersion(session, version))))
+        }
         device.disconnect()
         cluster.ask(.user(ann, .write(.confirmVersion(session, InboxVersion(9)))))
         cluster.advance(500)
         #expect(cluster.store(of: ann).user(ann)?.device(phone)?.version == InboxVersion(3))
+    }
+
+    @Test func anInterruptedListRecordsNoVersion() {
+        receive()
+        device.connect()
+        cluster.rest()
+        #expect(cluster.store(of: ann).user(ann)?.device(phone)?.version == .zero)
     }
 
     @Test func theEncodingNeverChanges() throws {

@@ -110,8 +110,11 @@ package struct UserPartition<Home: MachineHome>: Sendable {
             for ack in batch { acks.acknowledge(ack) }
             return [.reply(token, .ok)]
         case .confirmVersion(let session, let version):
-            // A session that has ended may belong to a removed device, whose name is in use again.
-            if let device = users[user]?.registrations.first(where: { $0.session == session })?.device {
+            // A session that has ended may belong to a removed device, whose name is in use again. A version
+            // beyond the inbox's comes from the restore number of another cluster.
+            if let device = users[user]?.registrations.first(where: { $0.session == session })?.device,
+                version <= reader.user(user)?.inboxVersion ?? .zero
+            {
                 acks.cover(DeviceVersion(user: user, device: device, version: version))
             }
             return [.reply(token, .ok)]

@@ -36,11 +36,12 @@ extension ChatReader {
         position: (ConversationID) -> ConversationPosition
     ) -> MissedRows {
         guard let user = view.user(open.user) else { return MissedRows() }
-        let after = open.cursor.flatMap { $0.hasPosition ? $0.version : nil } ?? user.device(open.device)?.version ?? .zero
+        let stored = user.device(open.device)?.version ?? .zero
+        let after = open.cursor.flatMap { $0.hasPosition ? $0.version : nil } ?? stored
         var (candidates, last) = changedRows(of: open.user, after: after, limit: limit)
         let version = last ?? user.inboxVersion
         var result = MissedRows(
-            listedAfter: after, version: version, coveredVersion: version, hasMore: last != nil)
+            deviceVersion: stored, version: version, coveredVersion: version, hasMore: last != nil)
         let changed = Set(candidates.map(\.conversation))
         // A renewal may ask for the next part of a long list. Its cursor is then ahead of what the device has, and a row's
         // settings may have changed long before the row last did. The session leaves out those that the device has.
@@ -87,8 +88,8 @@ package struct MissedRows: Hashable, Sendable {
         package var row: InboxRow
         package var position: ConversationPosition
     }
-    /// The version from which changed rows were read.
-    package var listedAfter: InboxVersion = .zero
+    /// The version that is stored for the device.
+    package var deviceVersion: InboxVersion = .zero
     /// The user's inbox version that `rows` is complete up to.
     package var version: InboxVersion = .zero
     /// Rows up to this version hold nothing that the device lacks.

@@ -32,6 +32,8 @@ package struct UserMachine: ActiveUser {
         var shown: InboxVersion?
         /// The device needed nothing up to this version when it connected.
         var covered: InboxVersion?
+        /// Neither version may be recorded yet: a later part of the list can have a row with older settings.
+        var isListing: Bool
 
         /// Reports that the session was added or removed.
         var toggled: ChatDirective {
@@ -155,16 +157,21 @@ package struct UserMachine: ActiveUser {
         // A long list is requested in parts. Each counts only if the parts before it left no gap.
         let earlier = sessions.first { $0.key == request.session }
         func continues(_ version: InboxVersion?) -> Bool {
-            request.cursor.map { !$0.hasPosition || $0.marks.isEmpty && $0.version == version } ?? true
+            request.cursor.map { $0.marks.isEmpty && $0.version == version } ?? true
         }
         let session = Session(
             key: request.session, device: request.device, foreground: request.foreground,
             refreshedAt: now.tick, isFresh: !request.isRenewal, positions: marks, openedAt: now.tick,
             shown: continues(earlier?.shown) ? missed.shownVersion : earlier?.shown,
-            covered: continues(earlier?.covered) ? missed.coveredVersion : nil)
+            covered: request.cursor?.hasPosition == false || continues(earlier?.covered)
+                ? missed.coveredVersion : earlier?.covered.map { min($0, missed.coveredVersion) },
+            isListing: missed.hasMore)
         directives += admit(session)
         // Version zero records only that the device was used.
-        let covered = session.covered.flatMap { $0 > missed.listedAfter ? $0 : nil } ?? .zero
+        var covered = InboxVersion.zero
+        if let version = session.covered, !missed.hasMore, version > missed.deviceVersion {
+            covered = version
+        }
         directives.append(.covered(DeviceVersion(user: user, device: request.device, version: covered)))
         return directives + noteSeen(now, since: wasOnline)
     }
@@ -223,7 +230,7 @@ package struct UserMachine: ActiveUser {
     /// A device without a cursor cannot confirm that it got everything when it connected. If its connection still
     /// works after a while, that counts as a confirmation.
     private mutating func cover(_ index: Int, _ now: Moment) -> [ChatDirective] {
-        guard let shown = sessions[index].shown, shown != sessions[index].covered,
+        guard let shown = sessions[index].shown, shown != sessions[index].covered, !sessions[index].isListing,
             now.tick.since(sessions[index].openedAt) >= Self.shownMilliseconds
         else { return [] }
         sessions[index].shown = nil
