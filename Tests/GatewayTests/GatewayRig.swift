@@ -30,11 +30,12 @@ struct GatewayRig {
         connectionsMax: Int = 10_000, trustedProxies: [String] = [], isManaged: Bool = false,
         _ body: (GatewayRig) async throws -> T
     ) async throws -> T {
-        // Beside tests that compute, a client here can wait for a processor longer than a stranger may take.
+        // Beside tests that compute, a client here can wait for a processor longer than it may be silent.
         var limits = limits
         if limits.strangerMilliseconds == Limits().strangerMilliseconds {
             limits.strangerMilliseconds = 600_000
         }
+        if limits.silenceMilliseconds == Limits().silenceMilliseconds { limits.silenceMilliseconds = 600_000 }
         let secret = Array("a secret that only this test knows".utf8)
         let keys = JWTKeyCollection()
         await keys.add(hmac: HMACKey(from: Data(secret)), digestAlgorithm: .sha256)
