@@ -253,7 +253,7 @@ struct DeliveryTests {
                     SessionRefresh(user: bob, device: phone, session: session, foreground: false)
                 ])))
         #expect(isOnline() == false)
-        cluster.advance(1_000)
+        cluster.rest()
         #expect(cluster.store(of: bob).reader.lastSeen(bob) != nil)
         bobs.drop()
         cluster.advance(31_000)
@@ -349,7 +349,7 @@ struct DeliveryTests {
         cluster.advance(1_000)
         last.disconnect()
         // Now the device has it all, and its version says so: nothing old is looked at again.
-        _ = connected(bob)
+        connected(bob).disconnect()
         cluster.advance(1_000)
         let user = cluster.store(of: bob).reader.user(bob)
         #expect(user?.device(phone)?.version == user?.inboxVersion)

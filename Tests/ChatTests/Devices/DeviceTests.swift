@@ -117,6 +117,9 @@ import Vocabulary
         let cluster = TestCluster()
         let onPhone = cluster.connected(ann)
         cluster.advance(1_000)
+        // So soon after this write, the acknowledgement joins no entry.
+        cluster.host.writeBookkeeping(
+            of: cluster.group(cluster.index(of: ann)), now: cluster.now, logs: &cluster.logs)
         _ = cluster.send(bob, to: .user(ann), "1")
         #expect(onPhone.written[annBob] == [1])
         #expect(cluster.store(of: ann).reader.position(of: phone, of: ann, in: annBob) == .start)

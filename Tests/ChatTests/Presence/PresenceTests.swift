@@ -276,7 +276,7 @@ struct PresenceTests {
     }
 
     @Test func lastSeenIsWrittenAtMostTwiceAMinute() {
-        for _ in 0..<30 {
+        for _ in 0..<45 {
             let bobPhone = connected(bob)
             cluster.advance(500)
             bobPhone.disconnect()

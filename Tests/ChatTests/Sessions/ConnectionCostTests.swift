@@ -16,14 +16,19 @@ struct ConnectionCostTests {
         limits.missedRowsMax = 4
         cluster = TestCluster(partitions: 1, limits: limits)
         device = TestDevice(cluster, ann, phone)
+        device.acknowledges = false
         device.connect()
         cluster.advance(100)
     }
 
     private func receive(skipping skipped: Int? = nil) {
         for number in 0..<10 {
-            device.acknowledges = number != skipped
-            _ = cluster.send(UserID(unchecked: "peer\(number)"), to: .user(ann), "m")
+            let peer = UserID(unchecked: "peer\(number)")
+            _ = cluster.send(peer, to: .user(ann), "m")
+            let ack = DeviceAck(
+                user: ann, device: phone, conversation: .direct(between: ann, and: peer),
+                position: ConversationPosition(seq: Seq(1), rev: Rev(1)))
+            if number != skipped { cluster.ask(.user(ann, .write(.deviceAcks([ack])))) }
             cluster.advance(1_000)
         }
         device.disconnect()
@@ -71,7 +76,6 @@ struct ConnectionCostTests {
 
     @Test func onlyALiveSessionConfirmsAndOnlyAVersionThatExists() throws {
         receive(skipping: 0)
-        device.acknowledges = false
         device.connect()
         let session = try #require(device.session)
         for version in [InboxVersion(3), RestoreNumber(1).floor()] {
