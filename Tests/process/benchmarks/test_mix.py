@@ -25,7 +25,8 @@ from cluster import BINARY, Cluster
 from peer_traffic import bytes_per_second
 
 BENCH = os.environ.get("MARTLET_TEST_BENCH", BINARY)
-BUDGETS = {"entries": 8, "reads": 565, "writes": 376, "peer_frames": 128, "pushes": 11}
+# About a fifth above the usual counts, because the default test measures only 160 messages.
+BUDGETS = {"entries": 9.5, "reads": 460, "writes": 400, "peer_frames": 155, "pushes": 11}
 # Messages per second: the peak load that a million daily users put on one of 1,024 partitions.
 RATE_PER_PARTITION = 1.36
 # Rounds of 7.5 seconds, for tests that judge no counts.
@@ -80,9 +81,9 @@ def record(name: str, report: dict[str, Any], **more: float) -> dict[str, float]
 
 
 async def test_the_mix_stays_within_its_budgets(start_cluster: StartCluster, tmp_path: pathlib.Path) -> None:
-    partitions = 6
+    partitions = 8
     cluster = await start(start_cluster, partitions, push_settings(tmp_path))
-    options = ("--users", 80, "--rate", RATE_PER_PARTITION * partitions, "--warmup", 2, "--seconds", 15)
+    options = ("--users", 100, "--rate", RATE_PER_PARTITION * partitions, "--warmup", 2, "--seconds", 15)
     # An election or a stall moves work into the measurement. Such a run is not judged, whatever its counts.
     for _ in range(3):
         async with mix(cluster, tmp_path, *options) as load:
