@@ -116,3 +116,37 @@ test("a response from before a restore ticks nothing", async (pass) => {
   await pass(1_000);
   assert.deepEqual(shown(), []);
 });
+
+const ownHistory = (count) => range(1, count).map((seq) => ({ seq, message_id: "m" + seq, mine: true }));
+
+test("a receipt from before a reload counts", async (pass) => {
+  const { read, reads, receipts, requests, shown } = group(Array(7).fill(ME), pass);
+  Object.assign(read, { bob: 5, cleo: 4, dan: 7 });
+  receipts.discover(CHAT, ownHistory(7));
+  await pass(1_000);
+  const before = requests();
+  await reads("cleo", 7);
+  assert.deepEqual([shown(), requests() - before], [range(1, 5), 3]);
+});
+
+test("the ticks are true after a reload, wherever each member was", async (pass) => {
+  for (const seed of seeds(40)) {
+    const random = new Random(seed), { read, reads, receipts, shown, truth } = group(Array(20).fill(ME), pass);
+    for (const user of OTHERS) read[user] = random.below(20);
+    receipts.discover(CHAT, ownHistory(20));
+    await pass(random.pick([30, 1_000]));
+    for (const user of range(1, 6).map(() => random.pick(OTHERS))) {
+      await reads(user, Math.min(20, read[user] + 1 + random.below(12)));
+      assert.deepEqual(shown(), truth(), `seed ${seed}`);
+    }
+  }
+});
+
+test("after a reload, a member who never reads costs one more request", async (pass) => {
+  const { reads, receipts, requests } = group(Array(60).fill(ME), pass);
+  receipts.discover(CHAT, ownHistory(58));
+  await pass(1_000);
+  const before = requests();
+  for (const seq of [59, 60]) for (const user of ["bob", "cleo"]) await reads(user, seq);
+  assert.equal(requests() - before, 3);
+});

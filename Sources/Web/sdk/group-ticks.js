@@ -6,7 +6,7 @@
 import { isRejection } from "./errors.js";
 
 /** Beyond these numbers, the oldest entry is forgotten. */
-const FOLLOWED_MAX = 200, FOREIGN_MAX = 200;
+const FOLLOWED_MAX = 200, FOREIGN_MAX = 200, EARLIER_MAX = 400;
 
 /**
  * @typedef {object} TickSources
@@ -30,6 +30,8 @@ export class GroupTicks {
   #followed = new Map();
   /** Seqs that are not this user's messages. @type {Set<number>} */
   #foreign = new Set();
+  /** The IDs of own messages from history that have not been requested, by seq. @type {Map<number, string>} */
+  #earlier = new Map();
   /** @type {Promise<void> | undefined} */
   #running;
 
@@ -46,6 +48,12 @@ export class GroupTicks {
     // A catch-up omits the receipts of former members, and a group that was large had no `status` frames.
     this.#followed = new Map();
     this.#pending = new Map(this.#latest);
+  }
+
+  /** Takes own messages from history. Their receipts may have come before this client started. @param {Json[]} messages */
+  remember(messages) {
+    for (const { seq, message_id } of messages) this.#earlier.set(seq, message_id);
+    while (trim(this.#earlier, EARLIER_MAX));
   }
 
   /** Takes another member's receipt, and resolves when the ticks reflect it. @param {Json} frame */
@@ -75,6 +83,7 @@ export class GroupTicks {
       const followed = this.#followed;
       try {
         await this.#lookUp(frame);
+        await this.#searchEarlier(frame);
       } catch (error) {
         // The next receipt tries again.
         if (!isRejection(error)) break;
@@ -100,15 +109,40 @@ export class GroupTicks {
     if (!followed.has(seq)) followed.set(seq, []);
   }
 
+  /**
+   * A member who has sent no receipt since this client started may have stopped at any earlier message. This finds it by
+   * bisection, but tries the oldest first: once that is followed and lacks its tick, no later receipt needs a search.
+   * @param {Json} frame
+   */
+  async #searchEarlier({ seq: limit, status }) {
+    /** @param {number} seq */
+    const lacksTick = (seq) => !this.#sources.has(seq, status);
+    /** @param {Json} member */
+    const isLocated = ({ user_id }) => this.#latest.has(status + user_id);
+    for (let isFirst = true;; isFirst = false) {
+      const [[end, members] = [0, []]] = [...this.#followed].filter(([seq, all]) => all.length && lacksTick(seq))
+        .sort(([a], [b]) => a - b);
+      if (members.some((member) => isLocated(member) && !this.#hasReached(member, end, status))) return;
+      const open = [...this.#earlier].filter(([seq]) => seq < end && seq <= limit && lacksTick(seq))
+        .sort(([a], [b]) => a - b);
+      if (!open.length) return;
+      const [seq, message_id] = open[isFirst ? 0 : open.length >> 1];
+      await this.#follow({ seq, message_id }).catch((error) => isRejection(error) || Promise.reject(error));
+      this.#earlier.delete(seq);
+    }
+  }
+
+  /** @param {Json} member @param {number} seq @param {string} status */
+  #hasReached(member, seq, status) {
+    return [status, "read"].some((each) => member[each + "_at"] || this.#latest.get(each + member.user_id)?.seq >= seq);
+  }
+
   #update() {
     const { has, advance } = this.#sources;
     for (const [seq, members] of this.#followed) {
-      /** @param {Json} member @param {string} status */
-      const reached = (member, status) =>
-        member[status + "_at"] || this.#latest.get(status + member.user_id)?.seq >= seq;
       for (const status of /** @type {const} */ (["read", "delivered"])) {
         if (!members.length || has(seq, status)) continue;
-        if (members.every((member) => reached(member, status) || reached(member, "read"))) advance(seq, status);
+        if (members.every((member) => this.#hasReached(member, seq, status))) advance(seq, status);
       }
       if (has(seq, "read")) this.#followed.delete(seq);
     }

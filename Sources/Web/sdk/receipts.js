@@ -74,6 +74,7 @@ export class Receipts {
    */
   async discover(conversation_id, messages) {
     const own = messages.filter((m) => m.mine && m.message_type !== "system").sort((a, b) => b.seq - a.seq);
+    if (!isDirectID(conversation_id)) this.#group(conversation_id).remember(own);
     const known = this.#watermarksOf(conversation_id);
     /** The index in STATUSES of each message that was checked. @type {number[]} */
     const ranks = [];
