@@ -9,10 +9,11 @@ import { markChangedRows } from "../../Sources/Web/app/features/sync/stored-list
 import { followView } from "../../Sources/Web/app/features/sync/view-actions.js";
 import { openDeviceStore } from "../../Sources/Web/app/lib/device-store.js";
 import { unreadTotal } from "../../Sources/Web/app/state/conversations.js";
+import { changeTimeline } from "../../Sources/Web/app/state/state.js";
 import { Session } from "../../Sources/Web/app/ui/session.js";
 import { Emitter } from "../../Sources/Web/sdk/emitter.js";
 import { Presence } from "../../Sources/Web/sdk/presence.js";
-import { ME, range } from "./support.js";
+import { ME, message, range } from "./support.js";
 import { test } from "./virtual-time.js";
 
 /** A browser whose user has these chats, with one unread message each. */
@@ -154,4 +155,32 @@ Deno.test("scrolling ends only the subscriptions of rows that have left the view
   watchPresence(session, ["bob", "cleo"]);
   watchPresence(session, ["cleo", "dan"]);
   assert.deepEqual(ended, [["bob"]]);
+});
+
+test("an edit that overtakes the list or a row reaches the preview", async (pass) => {
+  const { rows, load } = browser(1, pass), edit = ["update", { conversation_id: "c0", seq: 1, change: "edited" }];
+  const write = (last_message_preview) => rows[0] = { ...rows[0], last_message_preview };
+  const { session, emitter } = await load(edit, () => write("second"));
+  assert.equal(session.state.conversations.get("c0").last_message_preview, "second");
+  const refreshing = refresh(session, "c0");
+  write("third");
+  emitter.emit(...edit);
+  assert.equal((await refreshing).last_message_preview, "third");
+});
+
+test("a saved message gives way to a row that has its edit", async (pass) => {
+  const cases = [
+    [{ content: "secret" }, undefined, 1],
+    [{ content: "secret, too" }, undefined, 0],
+    [{ content: "other" }, undefined, 0],
+    [{ encrypted: true }, message(1), 1],
+    [{ encrypted: true }, message(1, { edited_at: 5 }), 0],
+  ];
+  for (const [fields, last_message, kept] of cases) {
+    const { rows, load } = browser(1, pass), { session } = await load();
+    session.dispatch(changeTimeline, "c0", (timeline) => ({ ...timeline, messages: [message(1, fields)] }));
+    Object.assign(rows[0], { last_message, encrypted: fields.encrypted });
+    await loadList(session);
+    assert.equal(session.state.timelines.get("c0").messages.length, kept, JSON.stringify(fields));
+  }
 });

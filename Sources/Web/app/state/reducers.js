@@ -16,6 +16,7 @@ import * as timelines from "./timeline.js";
 export function rowArrived(state, row) {
   const id = row.conversation_id;
   state = changeTalk(addTalk(state, row), id, (talk) => withWaitingSettings(conversations.withRow(talk, row)));
+  state = changeTimeline(state, id, (timeline) => timelines.withoutOutdatedLast(timeline, row));
   const { readSeq, last_seq } = talkOf(state, id);
   if (readSeq) state = readUpTo(state, id, readSeq);
   return row.deleted || row.cleared_seq ? messagesGone(state, id, row.cleared_seq ?? last_seq) : state;

@@ -4,7 +4,7 @@
 // The timeline records the changes that arrive while a page is in flight, and replays them on top of it.
 
 /** @import { Message, Update } from "../../sdk/martlet-types.d.ts" */
-/** @import { Change, HistoryPage, Side, Timeline } from "./types.d.ts" */
+/** @import { Change, HistoryPage, Row, Side, Timeline } from "./types.d.ts" */
 
 import { countsAsUnread, isBetterOpened, updated, withTick } from "./message.js";
 
@@ -13,6 +13,8 @@ export const PAGE = 60;
 export const WINDOW = 220;
 /** More than a full window can refer to. */
 const QUOTES_MAX = 400;
+/** A shorter preview is a whole text. */
+const CUT_PREVIEW_MIN = 100;
 
 /** @type {Timeline} */
 export const EMPTY = Object.freeze({
@@ -31,6 +33,21 @@ export const EMPTY = Object.freeze({
 export const reset = ({ requestCount, revision, opening, divider, found, isReadingUp }) => (
   { ...EMPTY, requestCount, revision: revision + 1, opening, divider, found, isReadingUp }
 );
+
+/**
+ * Drops a saved last message that the row contradicts. Another tab may have taken its edit, which is not sent again.
+ * @param {Timeline} timeline
+ * @param {Row} row
+ * @returns {Timeline}
+ */
+export function withoutOutdatedLast(timeline, { last_seq, last_message, last_message_preview: preview, encrypted }) {
+  const last = timeline.messages.at(-1);
+  if (timeline.isFresh || !last?.content || last.seq !== last_seq || !preview) return timeline;
+  const isOutdated = encrypted
+    ? Number(last_message?.edited_at) > (last.edited_at ?? 0)
+    : last.message_type === "text" && last.content.slice(0, Math.max(preview.length, CUT_PREVIEW_MIN)) !== preview;
+  return isOutdated ? { ...timeline, messages: timeline.messages.slice(0, -1) } : timeline;
+}
 
 // Live changes
 

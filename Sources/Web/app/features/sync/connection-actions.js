@@ -10,7 +10,7 @@ import { storedRowsLoaded } from "../../state/reducers.js";
 import { changeAccount, timelineOf } from "../../state/state.js";
 import { loadBlocks } from "./block-actions.js";
 import { applyRow, refresh } from "./list-actions.js";
-import { markChangedRows, openStoredList, PAGE_MAX } from "./stored-list.js";
+import { markChangedRows, openStoredList, PAGE_MAX, watchEdits } from "./stored-list.js";
 import { loadIfMissing, reload } from "./timeline-actions.js";
 
 const CUT_OFF_MS = 3_000, RETRY_MS = 2_000, RETRY_MS_MAX = 30_000;
@@ -51,11 +51,13 @@ async function fetchList(session) {
   /** @type {string | null | undefined} */
   let cursor;
   do {
+    const isEdited = watchEdits(session);
     const rows = await session.chat.conversations({ limit: isStored && !cursor ? TOP_ROWS : PAGE_MAX, cursor });
     if (rows.partial) isComplete = false;
     for (const row of rows) {
       if (rows.partial) row.avatar ??= session.state.conversations.get(row.conversation_id)?.avatar;
       unlisted.delete(applyRow(session, row).conversation_id);
+      if (isEdited(row.conversation_id)) refresh(session, row.conversation_id).catch(() => {});
     }
     cursor = needsAll ? rows.next_cursor : undefined;
     if (rows.next_cursor && !cursor) unlisted.clear();

@@ -11,8 +11,10 @@ import { readUpTo, rowArrived } from "../../state/reducers.js";
 import { addTalk, changeTalk, talkOf, timelineOf } from "../../state/state.js";
 import { lastReadable } from "../../state/timeline.js";
 import { loadBlocks } from "./block-actions.js";
-import { markRow } from "./stored-list.js";
+import { markRow, watchEdits } from "./stored-list.js";
 
+/** A bot can edit its last message without a pause. */
+const ATTEMPTS_MAX = 3;
 /** The fields that matter even while a row is out of view. */
 const LIST_FIELDS = /** @type {const} */ (["last_seq", "unread_count", "archived", "pinned", "muted_until"]);
 
@@ -32,7 +34,12 @@ export function applyRow(session, row) {
 /** Fetches a row, which also has what the list omits, such as pinned messages. @param {Session} session @param {string} conversation_id */
 export async function refresh(session, conversation_id) {
   const known = session.state.conversations.get(conversation_id);
-  const talk = applyRow(session, await session.chat.conversation(known ?? { conversation_id }));
+  let row, isEdited, attempts = 0;
+  do {
+    isEdited = watchEdits(session);
+    row = await session.chat.conversation(known ?? { conversation_id });
+  } while (isEdited(conversation_id) && ++attempts < ATTEMPTS_MAX);
+  const talk = applyRow(session, row);
   // Retention, or a page of an earlier release, leaves no mark.
   if (known?.isUnchecked && LIST_FIELDS.some((name) => known[name] !== talk[name])) markRow(session, conversation_id);
   return talk;

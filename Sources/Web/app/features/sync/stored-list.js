@@ -25,6 +25,15 @@ export function markRow({ storage, signal }, id = "all") {
   }
 }
 
+/** The latest edit or deletion that may concern each preview. @type {WeakMap<Session, ReadonlyMap<string, symbol>>} */
+const edits = new WeakMap();
+
+/** Call this before rows are requested. Its result tells whether an edit or a deletion has overtaken one. @param {Session} session */
+export function watchEdits(session) {
+  const before = edits.get(session);
+  return (/** @type {string} */ id) => edits.get(session)?.get(id) !== before?.get(id);
+}
+
 /** @param {Session} session */
 export function markChangedRows(session) {
   const { chat } = session,
@@ -34,7 +43,13 @@ export function markChangedRows(session) {
   chat.on("restored", () => markRow(session));
   // A message that an outage has delayed does not move its row to the top.
   for (const event of /** @type {const} */ (["message", "conversation", "group", "gone"])) chat.on(event, mark);
-  chat.on("update", (update) => void (update.change !== "reaction" && mark(update)));
+  chat.on("update", (update) => {
+    if (update.change === "reaction") return;
+    mark(update);
+    const { conversation_id: id, seq } = update;
+    if (seq < Number(session.state.conversations.get(id)?.last_seq)) return;
+    edits.set(session, new Map(edits.get(session)).set(id, Symbol()));
+  });
   chat.on("receipt", (receipt) => void (receipt.user_id === session.me && mark(receipt)));
 }
 
