@@ -5,6 +5,7 @@ import { confirmButton } from "./dialogs.js";
 import { actions, el, groupLink, isolated, note, personLink, section } from "./dom.js";
 import { date } from "./format.js";
 import { pagedList } from "./list.js";
+import { reportedPicture } from "./reported-picture.js";
 
 export async function reportsPage() {
   const body = el("div", {});
@@ -16,6 +17,12 @@ export async function reportsPage() {
 
 /** @param {string} text */
 const quote = (text) => el("blockquote", { className: "text", dir: "auto", tabIndex: 0 }, text);
+
+/** @param {string} kind @param {Element} content */
+function unverified(kind, content) {
+  const warning = `Unverified: the reporter supplied this ${kind}, and the server cannot check it.`;
+  return el("div", {}, el("small", { className: "wait" }, warning), content);
+}
 
 /** @param {Json} report */
 function card(report) {
@@ -42,16 +49,8 @@ function card(report) {
     el("p", {}, sender, " in ", place, note(date(report.sent_at))),
     !["text", "encrypted"].includes(report.message_type) && note(`Message of type “${report.message_type}”:`),
     quote(report.content + (report.truncated ? " […]" : "")),
-    report.unverified_text !== null && el(
-      "div",
-      {},
-      el(
-        "small",
-        { className: "wait" },
-        "Unverified: the reporter supplied this text, and the server cannot check it.",
-      ),
-      quote(report.unverified_text),
-    ),
+    report.unverified_text !== null && unverified("text", quote(report.unverified_text)),
+    report.unverified_picture && unverified("picture", reportedPicture(report.unverified_picture)),
     el(
       "p",
       {},
