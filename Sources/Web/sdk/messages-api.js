@@ -38,7 +38,7 @@ export function messagesAPI({ request, places, encryption }) {
       return encryption.change(message, (engine, target, id) => engine.sending.react(target, id, emoji), plain);
     },
 
-    async report(message, reason, text) {
+    async report(message, reason, text, picture) {
       // The operator cannot read an encrypted message, so the report discloses it. No key leaves the device.
       const plain = () => Promise.resolve();
       text ??= await encryption.change(
@@ -48,7 +48,7 @@ export function messagesAPI({ request, places, encryption }) {
         false,
       )
         .catch(() => {});
-      return request("POST", pathOf(message) + "/report", { reason, text });
+      return request("POST", pathOf(message) + "/report", { reason, text, picture });
     },
 
     edit: (message, content, options) => edit(message, { content, mentions: options?.mentions }),

@@ -65,7 +65,8 @@ export class Description {
     });
     const outside = [...state.waiting, ...keyless];
     const { unable = [] } = outside.length ? await activation.abilities(outside) : {};
-    return { ...state, unable };
+    const pins = await trust.pins(state.readers);
+    return { ...state, unable, verified: state.readers.filter((_, at) => pins[at]?.isVerified && !pins[at].offered) };
   }
 
   /** A change of keys that the user has acknowledged elsewhere needs no second acknowledgement. @param {Session} session */
