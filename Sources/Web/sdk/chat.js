@@ -23,7 +23,7 @@ import { EncryptedConversations } from "./encrypted-conversations.js";
 import { encryptingAccount, encryptingGroups, encryptionAPI, passkeysAPI } from "./encryption-api.js";
 import { Encryption } from "./encryption.js";
 import { failure, isRejection, isTransient } from "./errors.js";
-import { filesAPI, storedLink } from "./files-api.js";
+import { downloadLink, filesAPI } from "./files-api.js";
 import { groupsAPI } from "./groups.js";
 import { Inbox } from "./inbox.js";
 import { Incoming } from "./incoming.js";
@@ -110,7 +110,7 @@ export class Chat {
     this.#typing = new Typing(transport);
     this.#inbox = new Inbox({ self: this, emitter, people, places, receipts, acknowledgements });
     host.upload = uploader.upload.bind(uploader);
-    host.locate = (/** @type {string} */ id) => storedLink(parts, id);
+    host.locate = (/** @type {string} */ id) => downloadLink(parts, id);
     host.acknowledge = (/** @type {string} */ id) => acknowledgements.release(id);
     host.serverTime = () => transport.serverTime();
     host.cluster = () => restores.clusterID;
@@ -360,15 +360,7 @@ export class Chat {
   async forward({ content, message_type, media = [], extras, encrypted }, to, { require_encryption } = {}) {
     if (!content) throw failure("gone", "a deleted message cannot be forwarded");
     const options = { message_type, forwarded: true, require_encryption, ...(extras && { extras }) };
-    const engine = media.length ? await this.#encryption.engineIfUsed() : undefined;
-    const opened = engine && encrypted ? await Promise.all(media.map((id) => engine.files.read(id))) : [];
-    if (encrypted && media.some((_, at) => !opened[at])) throw failure("gone", "this device lacks the file's key");
-    if (opened[0]) return this.send(to, content, { ...options, files: opened.filter((file) => !!file) });
-    // A file belongs to one message, so the new message gets copies.
-    const copies = await Promise.all(media.map((id) => this.request("POST", `/v1/media/${segment(id)}/copy`)));
-    const files = copies.length ? { media: copies.map(({ media_id }) => media_id) } : {};
-    await engine?.files.requireNew(files.media ?? []);
-    return this.send(to, content, { ...options, ...files });
+    return await this.send(to, content, { ...options, ...media.length > 0 && { copy_of: { media, encrypted } } });
   }
 
   outgoing() {

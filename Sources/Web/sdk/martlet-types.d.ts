@@ -160,6 +160,11 @@ export interface Outgoing extends Omit<Partial<Message>, "status"> {
   /** Files that are uploaded with it, and how much of them is there: 0 to 1. */
   files?: Blob[];
   progress?: number;
+  copy_of?: FileSource;
+  /** The IDs of the first `files`, while the others are uploaded. */
+  uploaded?: string[];
+  /** The same for messages that were forwarded together. They wait for each other's files. */
+  batch?: string;
   require_encryption?: boolean;
   /** Why it `failed`: the server's code and message. */
   error?: { code: string; message: string };
@@ -387,6 +392,8 @@ export interface ConversationEncryption {
   /** What prevents encryption: webhooks, and users without a device that supports it. Once encrypted: such members. */
   hooks?: boolean;
   unable?: string[];
+  /** The readers whose current safety number this user has verified. */
+  verified?: string[];
   /** Users who have a client that could not read encrypted messages. */
   partly_able?: string[];
 }
@@ -486,7 +493,15 @@ export type Place = string | { conversation_id?: string; group_id?: string; user
 /** A message or its id. */
 export type MessageRef = string | { message_id?: string };
 
+/** The files of an existing message. */
+export interface FileSource {
+  media: string[];
+  encrypted?: boolean;
+}
+
 export interface SendOptions {
+  /** Attaches copies of another message's files. They are fetched once this message is in the outbox. */
+  copy_of?: FileSource;
   /** `text` unless given; other kinds have an object as content. */
   message_type?: string;
   /** Data for your own clients, with one key for each feature: at most 16 KiB as JSON, and 8 levels deep. */
@@ -562,6 +577,14 @@ export interface Media {
   size: number;
   content_type: string;
   name: string;
+}
+
+export interface DownloadOptions {
+  signal?: AbortSignal;
+  /** From 0 to 1. */
+  onProgress?: (share: number) => void;
+  /** An earlier link to a plain file. It is tried first, so that the browser's cache can respond. */
+  url?: string;
 }
 
 export interface UploadOptions {
@@ -879,7 +902,7 @@ export interface Chat {
    * @param to A user's or group's id, or what has one: a person, a row of the list, a message.
    */
   send(to: Place, content: string | object, options?: SendOptions): Promise<Message>;
-  /** Sends a copy of a message and its files, marked as `forwarded`. */
+  /** Sends a copy of a message and its files, marked as `forwarded`. It enters the outbox at once. */
   forward(message: Pick<Message, "content" | "message_type" | "media" | "extras" | "encrypted">, to: Place, options?: Pick<SendOptions, "require_encryption">): Promise<Message>;
   /** Own messages that wait or were refused, oldest first. */
   outgoing(): Outgoing[];
@@ -930,7 +953,7 @@ export interface Chat {
   /** One reaction per person and message; null takes it back. */
   react(message: MessageRef, emoji: string | null): Promise<OwnUpdate>;
   /** Shows a message to the operator. Of an encrypted one it discloses `text`, by default its content. */
-  report(message: MessageRef, reason: string, text?: string): Promise<API.ReportMessageResponse>;
+  report(message: MessageRef, reason: string, text?: string, /** A copy of the message's picture: a JPEG, PNG or WebP file in Base64, at most 65,536 characters. */ picture?: string): Promise<API.ReportMessageResponse>;
   /** Changes an own text, within 15 minutes. `mentions` replaces the mentioned users; without it, they stay. */
   edit(message: MessageRef, content: string, options?: { mentions?: string[] }): Promise<OwnUpdate>;
   /** Changes the caption of an own image, video or file, within 15 minutes. An empty caption removes it. */
@@ -994,7 +1017,9 @@ export interface Chat {
   /** A file's address for `<img>`, `<video>` and downloads. It needs no token, and ends at `expires_at`. An encrypted file is
    * downloaded and decrypted first: `url` is a `blob:` URL, and `file` its content. `onProgress` reports that
    * download, from 0 to 1. */
-  link(media_id: string, options?: { onProgress?: (share: number) => void }): Promise<{ url: string; expires_at: number; file?: File }>;
+  link(media_id: string, options?: Omit<DownloadOptions, "url">): Promise<{ url: string; expires_at: number; file?: File }>;
+  /** A file's content, decrypted if necessary. The download resumes after a lost connection. */
+  download(media_id: string, options?: DownloadOptions): Promise<Blob>;
   /** Reads an encrypted video or recording in parts. Undefined for any file that must be read with `link`. */
   stream(media_id: string): Promise<FileStream | undefined>;
   /**

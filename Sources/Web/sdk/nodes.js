@@ -7,9 +7,10 @@ import { toJSON } from "./encoding.js";
 import { failure, isNodeFailure, isTransient, MartletError } from "./errors.js";
 import { homeURL } from "./hosting.js";
 import { Pacer } from "./pacer.js";
+import { watchedFetch } from "./watched-fetch.js";
 
 const RETRY_FOR_MS = 20_000;
-const TIMEOUT_MS = { request: 12_000, longPoll: 37_000, upload: 600_000, probe: 3_000, candidate: 2_000 };
+const TIMEOUT_MS = { request: 12_000, longPoll: 37_000, upload: 40_000, probe: 3_000, candidate: 2_000 };
 const CANDIDATES_MAX = 3;
 /** For this long after an `overloaded`, slow responses and `unknown` are put down to the overload. */
 const OVERLOAD_MEMORY_MS = 10_000;
@@ -23,6 +24,7 @@ const SLOW_PATHS = /wait_ms|preview|oidc/;
  * @property {Record<string, string>} [headers]
  * @property {AbortSignal} [signal]
  * @property {boolean} [isTus] The body is sent as it is, and the result is the response's headers.
+ * @property {boolean} [isOnce] The request is not repeated if its outcome is unknown.
  */
 
 /** The URL that `/v1/...` is appended to. Servers advertise their WebSocket URL. @param {string} url */
@@ -154,7 +156,7 @@ export class Nodes {
    * @returns {Promise<Json>}
    */
   async call(method, path, options = {}) {
-    const isIdempotent = path !== "/v1/groups" || !!options.body?.request_id;
+    const isIdempotent = !options.isOnce && (path !== "/v1/groups" || !!options.body?.request_id);
     const start = now();
     let deadline = start + RETRY_FOR_MS, rejectedToken = "";
     /** When each node began to fail this request. @type {Map<string, number>} */
@@ -205,17 +207,6 @@ function serves(node, token) {
 /** @param {Response} response */
 const isJSON = (response) => !!response.headers.get("content-type")?.startsWith("application/json");
 
-/** Safari has no `AbortSignal.any` before 17.4. @param {AbortSignal[]} signals */
-function anySignal(signals) {
-  if (AbortSignal.any) return AbortSignal.any(signals);
-  const controller = new AbortController();
-  for (const signal of signals) {
-    if (signal.aborted) controller.abort(signal.reason);
-    signal.addEventListener("abort", () => controller.abort(signal.reason), { signal: controller.signal });
-  }
-  return controller.signal;
-}
-
 /**
  * Throws only if there is no complete response.
  * @param {string} method
@@ -227,16 +218,20 @@ function anySignal(signals) {
  */
 async function fetchOnce(method, node, path, token, { body, headers, signal, isTus }) {
   const sent = isTus ? body : toJSON(body);
-  const ms = TIMEOUT_MS[isTus ? "upload" : path.includes("wait_ms") ? "longPoll" : "request"];
-  // A large group's commit has megabytes, for which this allows 32 KB/s.
-  const timeout = AbortSignal.timeout(ms + (sent?.length >> 5));
-  const response = await fetch(node + path, {
+  const ms = TIMEOUT_MS[isTus && method !== "HEAD" ? "upload" : path.includes("wait_ms") ? "longPoll" : "request"];
+  // A large group's commit has megabytes, for which this allows 8 KB/s.
+  const timeout = ms + (isTus ? 0 : sent?.length >> 3), decoder = new TextDecoder();
+  const options = {
     method,
     headers: { ...headers, ...(token && { authorization: "Bearer " + token }) },
     body: sent,
-    signal: signal ? anySignal([signal, timeout]) : timeout,
-  });
-  const text = await response.text();
+    signal,
+  };
+  let text = "";
+  const receive = (/** @type {Uint8Array} */ bytes) => text += decoder.decode(bytes, { stream: true });
+  const response = await watchedFetch(node + path, options, timeout, () => receive);
+  // A replacement for `fetch` may have no streams.
+  if (!response.body) text = await response.text();
   const content = text && isJSON(response) ? JSON.parse(text) : text;
   const isPortal = path.startsWith("/v1/") && !!response.headers.get("content-type")?.startsWith("text/html");
   if (response.ok && !isPortal) return { result: isTus ? response.headers : content };

@@ -13,12 +13,15 @@ import { isBrowser, sleep } from "./clock.js";
 import { toJSON, wellFormed } from "./encoding.js";
 import { failure, isTransient, MartletError } from "./errors.js";
 import { EXTRAS } from "./extras.js";
+import { copyFiles } from "./files-api.js";
 import { messageID, randomID } from "./ids.js";
 import { Outcomes } from "./outcomes.js";
 import { conformJSON } from "./schema.js";
 import { Sender } from "./sender.js";
 
 const KEY_PREFIX = "out ";
+/** Browsers open six connections to a host, and other requests need some of them. */
+const UPLOADS_MAX = isBrowser ? 2 : Infinity;
 
 /** @param {OutboxEntry} entry */
 const orderOf = ({ key }) => key.slice(KEY_PREFIX.length);
@@ -39,7 +42,10 @@ const orderOf = ({ key }) => key.slice(KEY_PREFIX.length);
 /** @typedef {{ promise: Promise<Message>, resolve: (message: Json) => void, reject: (error: Error) => void }} Result */
 
 /** @param {Outgoing} item */
-const needsUpload = ({ files, media, status }) => status === "waiting" && !!files && !media;
+const needsUpload = ({ files, copy_of, media, status }) => status === "waiting" && !!(files ?? copy_of) && !media;
+
+/** Only IndexedDB can hold files. @param {Outgoing} item */
+const canStore = (item) => isBrowser || !item.files || !needsUpload(item);
 
 /** @param {Outgoing} item */
 const isUnsent = ({ status }) => status === "waiting" || status === "failed";
@@ -58,6 +64,10 @@ export class Outbox {
   #results = new Map();
   /** @type {Map<string, AbortController>} */
   #uploads = new Map();
+  /** Messages that wait for the files of their batch, and whether each was restored. @type {Map<OutboxEntry, boolean>} */
+  #held = new Map();
+  /** The batch that messages join if they are forwarded now, by recipient. @type {Map<string, string>} */
+  #batches = new Map();
   #outcomes = new Outcomes();
   #lastOrder = 0;
   /** The client's final state, once it has one. */
@@ -83,7 +93,8 @@ export class Outbox {
       nextOrder: () => this.#nextOrder() + randomID(),
       hasMessageBefore: (id, order) =>
         [...this.#entries.values()].some((entry) =>
-          entry.item.status === "waiting" && !needsUpload(entry.item) && orderOf(entry) < order &&
+          entry.item.status === "waiting" && !needsUpload(entry.item) && !this.#held.has(entry) &&
+          orderOf(entry) < order &&
           parts.places.target(entry.item).id === id
         ),
       onChange: () => this.flush(),
@@ -163,9 +174,28 @@ export class Outbox {
       const error = failure("invalid_request", "extras must be an object of at most 16 KiB and 8 levels");
       throw Object.assign(error, { field: "extras" });
     }
+    if (item.copy_of && !Array.isArray(item.copy_of.media)) {
+      throw failure("invalid_request", "copy_of needs the media of a message", { field: "copy_of" });
+    }
+    if (item.forwarded) this.#joinBatch(item);
     const promise = this.#result(id);
     this.#publish(item, KEY_PREFIX + this.#nextOrder() + id);
     return promise;
+  }
+
+  /** Messages that are forwarded together are sent together, so that they keep their order and an album stays one. @param {Outgoing} item */
+  #joinBatch(item) {
+    const batch = this.#batches.get(item.recipient_id) ?? (item.copy_of && item.client_message_id);
+    if (!batch) return;
+    this.#batches.set(item.recipient_id, item.batch = batch);
+    queueMicrotask(() => this.#batches.clear());
+  }
+
+  #releaseBatches() {
+    const unready = new Set(this.items().filter(needsUpload).map(({ batch }) => batch));
+    for (const [entry, isRestored] of [...this.#held].sort(([a], [b]) => a.key < b.key ? -1 : 1)) {
+      if (!unready.has(entry.item.batch) && this.#held.delete(entry)) this.sender.add(entry, isRestored);
+    }
   }
 
   /** @param {string} id */
@@ -179,7 +209,8 @@ export class Outbox {
         item.require_encryption = undefined;
       }
       Object.assign(item, { error: undefined, status: "waiting" });
-      if (item.files) item.media = undefined;
+      if (item.files ?? item.copy_of) item.media = item.uploaded = undefined;
+      if (item.copy_of && !isBrowser) item.files = undefined;
       this.#publish(item, key);
     }
     return promise;
@@ -216,13 +247,14 @@ export class Outbox {
 
   /** Starts the uploads and sends that are due. */
   flush() {
+    if (this.#held.size) this.#releaseBatches();
     if (!this.#parts.transport.connection.isOpen) return;
     // One upload at a time for each recipient keeps their order. Messages without files overtake them.
     const busy = new Set();
     for (const entry of this.#entries.values()) {
       if (!needsUpload(entry.item) || busy.has(entry.to)) continue;
       busy.add(entry.to);
-      if (!this.#uploads.has(entry.item.client_message_id)) this.#upload(entry);
+      if (this.#uploads.size < UPLOADS_MAX && !this.#uploads.has(entry.item.client_message_id)) this.#upload(entry);
     }
     this.sender.flush();
     this.actions.flush();
@@ -261,8 +293,7 @@ export class Outbox {
   /** Stores a change made in this tab, tells the other tabs, and applies it. @param {Outgoing} item @param {string} key */
   #publish(item, key) {
     const saved = record(this.#parts.people.annotate(item), key);
-    // Only IndexedDB can hold files.
-    const isKept = isUnsent(item) && (isBrowser || !needsUpload(item));
+    const isKept = isUnsent(item) && canStore(item);
     this.#parts.store.set(key, isKept ? saved : undefined);
     this.#parts.transport.shareOutgoing(saved);
     this.#apply(item, key);
@@ -275,7 +306,9 @@ export class Outbox {
     const entry = { item, key, to: item.recipient_id };
     this.#dequeue(item.client_message_id);
     this.#entries.set(item.client_message_id, entry);
-    if (item.status === "waiting" && !needsUpload(item)) this.sender.add(entry, isRestored);
+    if (item.status !== "waiting" || needsUpload(item)) return;
+    if (item.batch) this.#held.set(entry, isRestored);
+    else this.sender.add(entry, isRestored);
   }
 
   /** @param {string} id */
@@ -283,7 +316,7 @@ export class Outbox {
     const entry = this.#entries.get(id);
     this.#entries.delete(id);
     this.#uploads.get(id)?.abort();
-    if (entry) this.sender.remove(entry);
+    if (entry && !this.#held.delete(entry)) this.sender.remove(entry);
   }
 
   /** @param {OutboxEntry} entry */
@@ -291,7 +324,9 @@ export class Outbox {
     const controller = new AbortController(), { signal } = controller;
     this.#uploads.set(item.client_message_id, controller);
     try {
-      const media = await this.#uploadFiles(item, signal);
+      const media = await this.#uploadFiles(item, key, signal);
+      signal.throwIfAborted();
+      delete item.uploaded;
       // A resend after a crash must name the same media IDs, so they are stored first.
       await this.#parts.store.set(key, record({ ...item, media }, key));
       if (!signal.aborted) item.media = media;
@@ -305,17 +340,33 @@ export class Outbox {
     else this.#publish(item, key);
   }
 
-  /** Returns the media IDs. @param {Outgoing} item @param {AbortSignal} signal */
-  async #uploadFiles(item, signal) {
-    const { files = [], client_message_id, require_encryption } = item;
-    const media = [];
+  /** Returns the media IDs. @param {Outgoing} item @param {string} key @param {AbortSignal} signal */
+  async #uploadFiles(item, key, signal) {
+    const { copy_of, client_message_id, require_encryption } = item, downloadShare = copy_of ? 0.5 : 0;
+    const report = (/** @type {number} */ share) => {
+      if (signal.aborted || share < 1 && Math.abs(share - Number(item.progress)) < 0.01) return;
+      item.progress = share;
+      this.#parts.emitter.emit("outgoing", item);
+    };
+    /** A later attempt continues from here. @param {Partial<Outgoing>} done */
+    const keep = async (done) => {
+      signal.throwIfAborted();
+      if (canStore(Object.assign(item, done))) await this.#parts.store.set(key, record(item, key));
+    };
+    if (copy_of && !item.files) {
+      const onProgress = (/** @type {number} */ share) => report(share * downloadShare);
+      const { files, media } = await copyFiles(this.#parts, copy_of, { signal, onProgress });
+      if (media) return media;
+      await keep({ files });
+    }
+    const { files = [] } = item, media = [...item.uploaded ?? []];
     const { recipient_type: type, recipient_id: id } = item;
     const to = type === "user" ? { user_id: id } : type === "group" ? { group_id: id } : id;
     for (const [index, file] of [...files].entries()) {
-      const progress = (/** @type {number} */ fraction) => {
-        item.progress = (index + fraction) / files.length;
-        this.#parts.emitter.emit("outgoing", item);
-      };
+      if (media[index]) continue;
+      if (index > (item.uploaded?.length ?? 0)) await keep({ uploaded: [...media] });
+      const progress = (/** @type {number} */ fraction) =>
+        report(downloadShare + (1 - downloadShare) * (index + fraction) / files.length);
       const { media_id } = await this.#parts.upload(file, {
         id: client_message_id + index,
         signal,

@@ -39,6 +39,8 @@ const STORAGE_ATTEMPTS_MAX = 8;
 /** The fields that go to the server. @param {Outgoing} item */
 const sendFrame = ({ sender: _sender, text: _text, files: _files, poll: _poll, ...item }) => ({
   ...item,
+  copy_of: undefined,
+  batch: undefined,
   type: "send",
 });
 

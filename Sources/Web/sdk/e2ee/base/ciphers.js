@@ -88,8 +88,14 @@ async function transformFile(verb, file, key) {
   return { blob: new Blob(parts), hash: encode(await hash(chunks)), chunks: encode(chunks) };
 }
 
-/** @param {Blob} file */
-export async function sealFile(file) {
+/**
+ * An earlier key is used again only if it gives the same ciphertext. With other content, it would repeat its nonces.
+ * @param {Blob} file
+ * @param {{ key: string, hash: string }} [earlier]
+ */
+export async function sealFile(file, earlier) {
+  const again = earlier && await transformFile("encrypt", file, decode(earlier.key));
+  if (again && again.hash === earlier.hash) return { key: earlier.key, ...again };
   const key = random(KEY_BYTES);
   return { key: encode(key), ...await transformFile("encrypt", file, key) };
 }

@@ -2,15 +2,16 @@
 
 import { CHUNK_BYTES, openFile, sealFile } from "../base/ciphers.js";
 import { failure } from "../base/errors.js";
-import { downloadWhole, invalidFile, openStream } from "../base/file-stream.js";
+import { download, invalidFile, openStream, safeType } from "../base/file-stream.js";
 import { expiring } from "../base/vault.js";
 
+/** @import { DownloadOptions } from "../../martlet-types.d.ts" */
 /** @import { FileKey, Host, Json } from "../types.d.ts" */
 /** @import { Vault } from "../base/vault.js" */
 
 const LINK_MS = 3_600_000;
-/** A `blob:` URL has the page's origin, so a type that can run scripts, such as HTML or SVG, is never used. */
-const SAFE_TYPE = /^(image\/(jpeg|png|gif|webp|avif)|(audio|video)\/(mp4|webm|ogg|mpeg|wav|aac|flac|quicktime|x-m4a))$/;
+/** The key of an unfinished upload, which the server keeps for a day. */
+const UPLOADING = "uploading ", UPLOAD_MS = 86_400_000;
 
 /** The hashes of a file's chunks travel in its message, and take 43 bytes each. */
 const STREAMED_BYTES_MAX = 512 * CHUNK_BYTES;
@@ -23,12 +24,6 @@ const RECEIVED = /** @type {const} */ (false);
 
 const takenID = () => failure("invalid_file", "the file's ID is that of another file");
 
-/** @param {FileKey} key */
-function safeType({ type }) {
-  const bare = type.split(";")[0].toLowerCase();
-  return SAFE_TYPE.test(bare) ? bare : "application/octet-stream";
-}
-
 /** Any member can name any file, also with another name or type. @param {FileKey} known @param {Partial<FileKey>} file */
 const isSameFile = (known, { key, hash, name = "", type = "" }) =>
   known.key === key && known.hash === hash && known.name === name && known.type === type;
@@ -40,7 +35,7 @@ export class Files {
   #sealed = new WeakMap();
   /** Keys that could not be stored. @type {Map<string, FileKey>} */
   #unsaved = new Map();
-  /** @type {{ url: string, expires_at: number }[]} */
+  /** @type {{ url: string, expires_at: number, media_id: string, file: File }[]} */
   #links = [];
 
   /** @param {Host} host @param {Vault} vault */
@@ -57,8 +52,12 @@ export class Files {
 
   /** Like `chat.upload`. @param {Json} file @param {Json} options */
   async upload(file, { name = file.name ?? "", type = file.type, id, ...options }) {
-    if (!this.#sealed.has(file)) this.#sealed.set(file, sealFile(new Blob([file])));
+    const [earlier] = id ? await this.#vault.get([UPLOADING + id]) : [];
+    if (!this.#sealed.has(file)) this.#sealed.set(file, sealFile(new Blob([file]), earlier));
     const { blob, key, hash, chunks } = await /** @type {ReturnType<typeof sealFile>} */ (this.#sealed.get(file));
+    if (id && earlier?.hash !== hash) {
+      await this.#vault.write(expiring(UPLOADING + id, { key, hash }, this.#host.clock.now() + UPLOAD_MS));
+    }
     const { media_id } = await this.#host.upload(blob, { ...options, id: id && `${id} ${hash}` });
     const [known] = await this.keys([media_id]);
     if (!media_id || known && known.hash !== hash) {
@@ -67,7 +66,10 @@ export class Files {
     const size = file.size ?? file.length;
     const isStreamed = /^(audio|video)\//.test(type) && size > CHUNK_BYTES && size <= STREAMED_BYTES_MAX;
     const record = { media_id, key, hash, name, type: type ?? "", ...isStreamed && { size, chunks }, origin: id ?? "" };
-    await this.#vault.write([["file " + media_id, record], [SEALED + media_id, hash]], true);
+    await this.#vault.write(
+      [["file " + media_id, record], [SEALED + media_id, hash], [UPLOADING + id, undefined]],
+      true,
+    );
     this.#sealed.delete(file);
     return { media_id, size, name, content_type: type };
   }
@@ -141,27 +143,33 @@ export class Files {
     if (keys.length) await this.#vault.write(keys.flatMap((key) => expiring("file " + key.media_id, key, expiresAt)));
   }
 
-  /** The file as the server has it. @param {string} media_id @param {(share: number) => void} [onProgress] */
-  async #download(media_id, onProgress) {
-    return await downloadWhole((await this.#host.locate(media_id)).url, onProgress);
+  /** The file as the server has it. @param {string} media_id @param {DownloadOptions} [options] */
+  #download(media_id, options) {
+    return download(() => this.#host.locate(media_id), options);
   }
 
-  /** The decrypted file; undefined if it is not an encrypted one. @param {string} media_id @param {(share: number) => void} [onProgress] */
-  async read(media_id, onProgress) {
+  /**
+   * The decrypted file; undefined if it is not an encrypted one.
+   * @param {string} media_id
+   * @param {(share: number) => void} [onProgress]
+   * @param {{ signal?: AbortSignal, mayReuse?: boolean }} [options] `mayReuse` takes the content of an open link.
+   */
+  async read(media_id, onProgress, { signal, mayReuse } = {}) {
     const [key] = await this.keys([media_id]);
     if (!key) return void await this.#requirePlain(media_id);
-    const blob = await openFile(await this.#download(media_id, onProgress), key);
+    const blob = mayReuse && this.#links.find((link) => link.media_id === media_id)?.file ||
+      await openFile(await this.#download(media_id, { onProgress, signal }), key);
     if (!blob) throw invalidFile();
     return new File([blob], key.name, { type: safeType(key) });
   }
 
-  /** Like `chat.link`; undefined if the file is not an encrypted one. @param {string} media_id @param {{ onProgress?: (share: number) => void }} [options] */
+  /** Like `chat.link`; undefined if the file is not an encrypted one. @param {string} media_id @param {DownloadOptions} [options] */
   async link(media_id, options) {
-    const file = await this.read(media_id, options?.onProgress);
+    const file = await this.read(media_id, options?.onProgress, options);
     if (!file) return undefined;
     while (this.#links[0]?.expires_at < this.#host.clock.now()) URL.revokeObjectURL(this.#links.shift()?.url ?? "");
     const link = { url: URL.createObjectURL(file), expires_at: this.#host.clock.now() + LINK_MS };
-    this.#links.push(link);
+    this.#links.push({ ...link, media_id, file });
     return { ...link, file };
   }
 
