@@ -135,8 +135,9 @@ async def test_a_chat_survives_a_key_rotation_and_a_killed_node(start_cluster, b
         await bob.send(json.dumps({"name": notes["name"]}), message_type="file", media=[notes["media_id"]])
         await sees(ann, "My notes.txt")
         await ann.run("HTMLAnchorElement.prototype.click = function () { window.saved = this.href }; 0")
+        await ann.run("(create => URL.createObjectURL = (blob) => create(window.blob = blob))(URL.createObjectURL)")
         await ann.click("Save My notes.txt")
-        assert await ann.until("Ann saves the file", "window.saved && fetch(saved).then(r => r.text())") == "notes"
+        assert await ann.until("Ann saves the file", "window.saved && blob.text()") == "notes"
         link = (await bob(f"/v1/media/{plan}/link")).json["url"]
         assert link.startswith(f"{nginx}/v1/media/")
         assert (await CurlUser(link, proxies.certificate, None)("")).body == PLAN

@@ -1,14 +1,18 @@
 // The URLs of files: those on the server, and the user's own on this device.
 
-/** @import { Chat, Message, Outgoing } from "../../sdk/martlet-types.d.ts" */
+/** @import { Chat, DownloadOptions, Message, Outgoing } from "../../sdk/martlet-types.d.ts" */
 /** @import { SiteStorage } from "./site.js" */
 
-import { contentOf } from "./content.js";
 import { dropPictures, storedPicture, storePicture } from "./device-store.js";
+import { savedName } from "./file-names.js";
 import { offerStream } from "./streams.js";
+import { Transfers } from "./transfers.js";
 
 /** @typedef {{ url: string, expires_at: number, file?: Blob }} Link */
+/** `share` is undefined once the file is saved. @typedef {{ share?: number, cancel: () => void, result: Promise<boolean> }} Save */
 
+/** A tap this soon after a file was saved does not save it again. */
+const REPEAT_MS = 1_500;
 /** Own files of this size need not come back from the server. */
 const KEPT_BYTES_MAX = 4_000_000;
 
@@ -16,8 +20,15 @@ const KEPT_BYTES_MAX = 4_000_000;
 let chat;
 /** @type {SiteStorage} */
 let storage;
-/** By media ID. @type {Map<string, Promise<Link>>} */
+/** By media ID. @type {Map<string, Link>} */
 const links = new Map();
+let transfers = new Transfers();
+/** The media IDs that an element has failed to load. @type {Set<string>} */
+const brokenIDs = new Set();
+/** The files that are being saved, by media ID. @type {Map<string, Save>} */
+export const saves = new Map();
+/** Called with a media ID when its entry in `saves` changes. @type {Set<(media_id: string) => void>} */
+export const saveWatchers = new Set();
 /** @type {WeakMap<Blob, string>} */
 const local = new WeakMap();
 /** The media IDs whose links lead to the server. @type {Set<string>} */
@@ -37,18 +48,21 @@ const storedLinks = () => JSON.parse(storage.getItem(LINKS) ?? "[]");
 export function filesOf(client, place) {
   chat = client;
   storage = place;
+  for (const { cancel } of saves.values()) cancel();
+  transfers = new Transfers();
   links.clear();
   offered.clear();
   pictures.clear();
   // The same address again, and the browser still has the picture.
   for (const [id, link] of storedLinks()) {
-    links.set(id, Promise.resolve(link));
+    links.set(id, link);
     plainIDs.add(id);
   }
 }
 
 /** @param {string} media_id @param {Link} link */
 function remember(media_id, link) {
+  links.set(media_id, link);
   if (link.url.startsWith("blob:")) return;
   plainIDs.add(media_id);
   const others = storedLinks().filter(([id, { expires_at }]) => id !== media_id && expires_at > Date.now());
@@ -80,15 +94,19 @@ function temporaryLink(file) {
   return { url, file, expires_at: Date.now() + OFFERED_MS };
 }
 
-/** The address of a file on the server, for the next hours. Nothing else in the page turns a media ID into a URL. @param {string} media_id @param {(share: number) => void} [onProgress] For an encrypted file. */
-export async function addressOf(media_id, onProgress) {
-  const known = await links.get(media_id);
-  if (known && known.expires_at > Date.now() + 60_000) return known.url;
-  const asked = offered.get(media_id)?.().then(temporaryLink) ?? chat.link(media_id, { onProgress });
-  links.set(media_id, asked);
-  asked.then((link) => remember(media_id, link), () => links.delete(media_id));
-  return (await asked).url;
+/** @param {string} media_id @param {DownloadOptions} options @returns {Promise<Link>} */
+async function linkOf(media_id, options) {
+  const known = links.get(media_id), client = chat;
+  if (known && known.expires_at > Date.now() + 60_000) return known;
+  return await transfers.join("link " + media_id, async (shared) => {
+    const link = await (offered.get(media_id)?.().then(temporaryLink) ?? chat.link(media_id, shared));
+    if (client === chat) remember(media_id, link);
+    return link;
+  }, options);
 }
+
+/** The address of a file on the server, for the next hours. Nothing else in the page turns a media ID into a URL. @param {string} media_id @param {(share: number) => void} [onProgress] For an encrypted file. @param {AbortSignal} [signal] */
+export const addressOf = async (media_id, onProgress, signal) => (await linkOf(media_id, { onProgress, signal })).url;
 
 /** A plain file must never pass for an encrypted one with the same ID. @param {string} media_id @param {boolean} [isEncrypted] */
 const pictureName = (media_id, isEncrypted) => (isEncrypted ? "encrypted " : "plain ") + media_id;
@@ -97,7 +115,15 @@ const pictureName = (media_id, isEncrypted) => (isEncrypted ? "encrypted " : "pl
 export async function pictureOf(media_id, isEncrypted) {
   const name = pictureName(media_id, isEncrypted), stored = !pictures.has(name) && await storedPicture(name);
   if (stored) pictures.set(name, localURL(stored));
-  return pictures.get(name) ?? await addressOf(media_id);
+  if (pictures.has(name) || links.has(media_id) || !isEncrypted && !brokenIDs.has(media_id)) {
+    return pictures.get(name) ?? await addressOf(media_id);
+  }
+  return transfers.inTurn(async () => {
+    // An <img> starts again after each drop, so it may never get a plain picture by itself.
+    const file = !isEncrypted && await fileOf(media_id);
+    if (file && plainIDs.has(media_id)) links.set(media_id, temporaryLink(file));
+    return addressOf(media_id);
+  });
 }
 
 /** Stores a picture that has been shown. @param {string} media_id @param {Message} [message] Missing for an avatar. */
@@ -120,24 +146,22 @@ export async function streamOf(media_id, signal) {
   return stream ? offerStream(stream, new URL(".", import.meta.url), signal) : undefined;
 }
 
-/** The content of a file, or undefined if it is gone. @param {string} media_id @param {AbortSignal} [signal] */
-export function fileOf(media_id, signal) {
-  const get = async () => {
-    const url = await addressOf(media_id), file = (await links.get(media_id))?.file;
-    // The content security policy does not allow fetching a `blob:` URL.
-    if (file) return file;
-    const response = await fetch(url, { signal });
-    if (!response.ok) throw { code: response.status < 429 ? "gone" : "unavailable" };
-    return response.blob();
-  };
-  // The first address can be that of a node that has failed since.
-  return get().catch(() => (forget(media_id), get())).catch((error) => {
+/** The content of a file, or undefined if it is gone. @param {string} media_id @param {AbortSignal} [signal] @param {(share: number) => void} [onProgress] */
+export async function fileOf(media_id, signal, onProgress) {
+  try {
+    const options = { signal, onProgress }, { url, file } = await linkOf(media_id, options);
+    return file ??
+      await transfers.join("file " + media_id, (shared) => chat.download(media_id, { ...shared, url }), options);
+  } catch (/** @type {any} */ error) {
     if (!["media_unknown", "not_found", "gone"].includes(error.code)) throw error;
-  });
+  }
 }
 
 /** Its address leads nowhere, perhaps because that node is gone. @param {string} media_id */
-export const forget = (media_id) => links.delete(media_id);
+export function forget(media_id) {
+  brokenIDs.add(media_id);
+  links.delete(media_id);
+}
 
 /** The server could have shown a plain file under the ID that an encrypted message has now. @param {Message} message */
 export function forgetPlain({ encrypted, media = [] }) {
@@ -150,18 +174,33 @@ export function forgetPlain({ encrypted, media = [] }) {
 export function keepFiles({ files = [], media = [] }) {
   files.forEach((file, at) => {
     if (file.size < KEPT_BYTES_MAX) {
-      links.set(media[at], Promise.resolve({ url: localURL(file), file, expires_at: Infinity }));
+      links.set(media[at], { url: localURL(file), file, expires_at: Infinity });
     }
   });
 }
 
-/** @param {Message} message */
-export async function save(message) {
-  const link = document.createElement("a");
-  link.href = await addressOf(message.media?.[0] ?? "");
-  link.download = contentOf(message).name;
-  // Another node's address would replace the page.
-  link.target = "_blank";
-  link.rel = "noopener";
-  link.click();
+/** Saves one copy, however often it is called meanwhile. Resolves to false if it is cancelled. @param {Message} message @param {string} [name] */
+export function save(message, name) {
+  const id = message.media?.[0] ?? "", running = saves.get(id), controller = new AbortController();
+  if (running) return running.result;
+  /** @param {number} [share] */
+  const report = (share) => {
+    entry.share = share;
+    for (const watcher of saveWatchers) watcher(id);
+  };
+  const entry = /** @type {Save} */ ({ cancel: () => controller.abort() });
+  saves.set(id, entry);
+  report(0);
+  return entry.result = fileOf(id, controller.signal, report).then((file) => {
+    if (chat.state === "signed_out") controller.abort();
+    if (!file || controller.signal.aborted) throw { code: "media_unknown" };
+    const href = URL.createObjectURL(file);
+    Object.assign(document.createElement("a"), { href, download: name ?? savedName(message, file) }).click();
+    setTimeout(() => URL.revokeObjectURL(href), 60_000);
+    setTimeout(() => saves.delete(id), REPEAT_MS);
+    return true;
+  }).catch((error) => {
+    saves.delete(id);
+    return controller.signal.aborted ? false : Promise.reject(error);
+  }).finally(report);
 }

@@ -13,15 +13,24 @@ import { confirm, toast, toastError } from "../../ui/overlays.js";
 import { allowPlaintext, modeIfOnline } from "../encryption/index.js";
 import { ChatChoices } from "./chat-choices.js";
 
+const SERVER_MS = 3_000;
+
+/** A dead line must not keep the messages out of the outbox. @param {Promise<unknown>} request */
+const briefly = (request) => Promise.race([request, new Promise((resolve) => setTimeout(resolve, SERVER_MS))]);
+
 /** @param {Session} session @param {Message[]} messages @param {Talk} talk @param {boolean} require_encryption */
-async function forwardAll(session, messages, talk, require_encryption) {
+function forwardAll(session, messages, talk, require_encryption) {
   for (const message of messages) {
-    const sent = session.chat.forward(message, placeOf(talk), { require_encryption }).catch(
-      toastError,
-    );
-    // The outbox keeps texts in order, but a message joins it only once its files are copied.
-    if (message.media?.length) await sent;
+    session.chat.forward(message, placeOf(talk), { require_encryption })
+      .catch((error) => error.code === "discarded" || session.chat.error || toastError(error));
   }
+}
+
+/** Without a response, a new chat counts as encrypted: if it is not, the message asks at its bubble. @param {Session} session @param {Talk} talk */
+async function modeOf(session, talk) {
+  if (talk.encrypted) return "encrypt";
+  const mode = await briefly(modeIfOnline(session, talk));
+  return mode ?? talk.mode ?? (talk.last_seq ? undefined : "wait");
 }
 
 /**
@@ -31,7 +40,7 @@ async function forwardAll(session, messages, talk, require_encryption) {
  * @param {boolean} isSecret
  */
 async function plainAmong(session, talks, isSecret) {
-  const modes = await Promise.all(talks.map((talk) => talk.encrypted ? "encrypt" : modeIfOnline(session, talk)));
+  const modes = await Promise.all(talks.map((talk) => modeOf(session, talk)));
   const undecided = talks.filter((_, index) => modes[index] === "ask");
   const plain = talks.filter((_, index) => modes[index] !== "encrypt" && modes[index] !== "wait");
   return { plain: isSecret ? plain : undecided, undecided };
@@ -48,6 +57,7 @@ const confirmPlain = (session, talks) =>
 /** @param {{ session: Session, messages: Message[], onSent: () => void, onOpen: (talk: Talk) => void, onClose: () => void }} props */
 export function Forward({ session, messages, onSent, onOpen, onClose }) {
   const [chosen, setChosen] = useState(/** @type {Talk[]} */ ([]));
+  const [isBusy, setBusy] = useState(false);
   /** @param {Talk} talk */
   const toggle = (talk) => {
     const others = chosen.filter((each) => each.conversation_id !== talk.conversation_id);
@@ -58,17 +68,23 @@ export function Forward({ session, messages, onSent, onOpen, onClose }) {
   const send = async () => {
     const { plain, undecided } = await plainAmong(session, chosen, isSecret);
     if (plain.length && !await confirmPlain(session, plain)) return;
-    await Promise.all(undecided.map((talk) => allowPlaintext(session, talk))).catch(toastError);
+    // The consent is stored on this device first. Telling the other devices can take as long as the outage.
+    await briefly(Promise.all(undecided.map((talk) => allowPlaintext(session, talk))).catch(toastError));
     for (const talk of chosen) forwardAll(session, messages, talk, isSecret && !plain.includes(talk));
     onClose();
     onSent();
     if (chosen.length === 1) onOpen(chosen[0]);
     else toast(t("Forwarding to {names}", { names }));
   };
+  const sendOnce = () => {
+    setBusy(true);
+    send().finally(() => setBusy(false));
+  };
+  const isDisabled = isBusy || !chosen.length;
   return html`
     <${Dialog} title=${t("Forward to")} kind="sheet chooser" onClose=${onClose}>
       <${ChatChoices} session=${session} chosen=${chosen} onPick=${toggle} />
-      <footer><span>${names}</span><${SendButton} type="button" disabled=${!chosen.length} onClick=${send} /></footer>
+      <footer><span>${names}</span><${SendButton} type="button" disabled=${isDisabled} onClick=${sendOnce} /></footer>
       <//>
   `;
 }

@@ -20,7 +20,9 @@ export function EncryptedVideo({ message, poster, style }) {
     const show = (source) => void (ending.signal.aborted || setSource(source));
     const find = async () => {
       const url = mayStream && await streamOf(id, ending.signal).catch(() => {});
-      return url ? { url, isStream: true } : { url: await addressOf(id, (progress) => show({ progress })) };
+      return url
+        ? { url, isStream: true }
+        : { url: await addressOf(id, (progress) => show({ progress }), ending.signal) };
     };
     show({});
     find().then(show, (error) => show({ error }));

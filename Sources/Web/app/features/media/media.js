@@ -3,7 +3,7 @@
 
 import { html, useEffect, useRef, useState } from "preact";
 import { contentOf, isFile } from "../../lib/content.js";
-import { addressOf, forget, keepPicture, localURL, pictureOf, save } from "../../lib/file-links.js";
+import { addressOf, forget, keepPicture, localURL, pictureOf, save, saves, saveWatchers } from "../../lib/file-links.js";
 import { formatNumber, t } from "../../lib/i18n.js";
 import { plain } from "../../lib/text.js";
 import { lengthText } from "../../lib/times.js";
@@ -11,6 +11,7 @@ import { disappears } from "../../state/message.js";
 import { Icon, IconButton } from "../../ui/icons.js";
 import { toastError } from "../../ui/overlays.js";
 import { marked } from "../../ui/rich-text.js";
+import { toggle, useAudio } from "../voice/index.js";
 
 /** A picture that is this much higher than wide, such as a long screenshot, scrolls instead of shrinking. */
 export const TALL = 2.5;
@@ -30,7 +31,10 @@ export function Thumbnail({ message }) {
 
 /** The address of a message's file, once that is wanted, and what to call when it leads nowhere. */
 export function useAddress(message, at = 0, isWanted = true) {
-  const file = message.files?.[at], id = message.media?.[at];
+  const isPicture = message.message_type === "image" || at === 1;
+  // A forwarded picture shows its original until it has been copied.
+  const source = !message.media && isPicture && message.copy_of || message;
+  const file = message.files?.[at], id = source.media?.[at];
   const [found, setFound] = useState();
   const [tries, setTries] = useState(0);
   const again = () => {
@@ -40,8 +44,7 @@ export function useAddress(message, at = 0, isWanted = true) {
   useEffect(() => {
     if (file || !id || !isWanted) return;
     let isOver = false;
-    const isPicture = message.message_type === "image" || at === 1;
-    (isPicture ? pictureOf(id, message.encrypted) : addressOf(id)).then((url) => isOver || setFound(url), (error) => isOver || error.code === "unavailable" && again());
+    (isPicture ? pictureOf(id, source.encrypted) : addressOf(id)).then((url) => isOver || setFound(url), (error) => isOver || error.code === "unavailable" && again());
     return () => {
       isOver = true;
     };
@@ -66,12 +69,34 @@ export function useNear() {
   return [element, isNear];
 }
 
-/** How much of an own file is on the server; a click cancels it. */
-const Progress = ({ message, chat }) => message.files && message.status === "waiting" && html`
-  <button type="button" class="progress" aria-label=${t("Cancel")} title=${t("Cancel")} onClick=${() => chat.discard(message.client_message_id)}>
+/** How far a transfer is; a click cancels it. */
+const Ring = ({ share = 0, onCancel }) => html`
+  <button type="button" class="progress" aria-label=${t("Cancel")} title=${t("Cancel")} onClick=${onCancel}>
     <svg width="44" height="44" viewBox="0 0 44 44" fill="none" stroke="currentColor" stroke-width="3" aria-hidden="true">
-      <circle cx="22" cy="22" r="19" opacity="0.3" /><circle cx="22" cy="22" r="19" pathLength="100" stroke-dasharray=${`${Math.max(4, 100 * (message.progress ?? 0))} 100`} />
-    </svg><${Icon} name="close" size="18" /></button>`;
+      <circle cx="22" cy="22" r="19" opacity="0.3" /><circle cx="22" cy="22" r="19" pathLength="100" stroke-dasharray=${`${Math.max(4, 100 * share)} 100`} />
+    </svg><${Icon} name="close" size="18" /></button>
+  <span class="transfer" role="progressbar" aria-label=${t("Loading…")} aria-valuenow=${Math.floor(100 * share)}></span>`;
+
+/** How much of a message's file has arrived; undefined unless it is being saved. */
+function useSaving(message) {
+  const id = message.media?.[0], [, setPercent] = useState();
+  useEffect(() => {
+    const watcher = (changed) => changed === id && setPercent(Math.floor(100 * (saves.get(id)?.share ?? -1)));
+    saveWatchers.add(watcher);
+    if (saves.has(id)) watcher(id);
+    return () => saveWatchers.delete(watcher);
+  }, [id]);
+  return saves.get(id)?.share;
+}
+
+export function Saving({ message }) {
+  const share = useSaving(message);
+  return share !== undefined && html`<${Ring} share=${share} onCancel=${saves.get(message.media[0]).cancel} />`;
+}
+
+const Progress = ({ message, chat }) => (message.files || message.copy_of) && message.status === "waiting" && !message.seq
+  ? html`<${Ring} share=${message.progress} onCancel=${() => chat.discard(message.client_message_id)} />`
+  : html`<${Saving} message=${message} />`;
 
 /** A message's file in its bubble. */
 export function Attachment({ message, chat, query, onView }) {
@@ -103,42 +128,25 @@ function Frame({ message, content, onView }) {
     </button>`;
 }
 
-/** Only one is heard at a time. */
-let speaking;
-
 function Voice({ message, content }) {
   const [element, isNear] = useNear();
   const [url, again] = useAddress(message, 0, isNear);
-  const [at, setAt] = useState(0);
-  const [isPlaying, setPlaying] = useState(false);
-  const [rate, setRate] = useState(1);
-  const audio = useRef();
+  const audio = useAudio(element, message, url, again);
+  const at = audio.ended ? 0 : audio.currentTime, isPlaying = !audio.paused, rate = audio.playbackRate;
   const length = content.duration || 1;
   const levels = content.waveform.length ? content.waveform : Array(48).fill(4);
   const bar = (level, index) => `M${index * 4 + 2} ${14 - level * 0.36 - 1}v${level * 0.72 + 2}`;
   const played = Math.round(levels.length * at / length);
-  const play = () => {
-    if (isPlaying) return audio.current.pause();
-    if (speaking !== audio.current) speaking?.pause();
-    speaking = audio.current;
-    audio.current.playbackRate = rate;
-    audio.current.play().catch(() => {});
-  };
-  const faster = () => {
-    const next = rate === 1 ? 1.5 : rate === 1.5 ? 2 : 1;
-    audio.current.playbackRate = next;
-    setRate(next);
-  };
+  const play = () => toggle(audio);
+  const faster = () => audio.playbackRate = rate === 1 ? 1.5 : rate === 1.5 ? 2 : 1;
   return html`
     <div class="voice" dir="ltr" ref=${element}>
-      <audio ref=${audio} src=${url} preload="metadata" onError=${again} onPlay=${() => setPlaying(true)} onPause=${() => setPlaying(false)}
-        onTimeUpdate=${(event) => setAt(event.target.currentTime)} onEnded=${() => setAt(0)}></audio>
-      <${IconButton} icon=${isPlaying ? "pause" : "play"} label=${isPlaying ? t("Pause") : t("Play")} onClick=${play} disabled=${!url} />
+      <${IconButton} icon=${isPlaying ? "pause" : "play"} label=${isPlaying ? t("Pause") : t("Play")} onClick=${play} disabled=${!url && !audio.src} />
       <span class="wave">
         <svg viewBox=${`0 0 ${levels.length * 4} 28`} preserveAspectRatio="none" fill="none" stroke="currentColor" stroke-width="2.4" stroke-linecap="round" aria-hidden="true">
           <path d=${levels.slice(0, played).map(bar).join("")} /><path opacity="0.4" d=${levels.map(bar).slice(played).join("") || "M0 0"} /></svg>
         <input type="range" aria-label=${t("Position")} min="0" max=${length} step="0.1" value=${at}
-          onInput=${(event) => audio.current.currentTime = Number(event.target.value)} />
+          onInput=${(event) => audio.currentTime = Number(event.target.value)} />
       </span>
       ${isPlaying || rate !== 1
         ? html`<button type="button" class="rate" aria-label=${t("Speed")} onClick=${faster}>${formatNumber(rate)}×</button>`
@@ -147,11 +155,11 @@ function Voice({ message, content }) {
 }
 
 function Paper({ message, content, query }) {
-  const name = plain(content.name) || t("File");
+  const name = plain(content.name) || t("File"), share = useSaving(message);
   return html`
     <button type="button" class="paper" aria-label=${t("Save {name}", { name })} onClick=${() => message.media && save(message).catch(toastError)}>
       <span class="avatar plain medium"><${Icon} name="file" /></span>
-      <span><b dir="auto">${marked(name, query)}</b><small>${[content.size && sizeText(content.size), name.split(".").length > 1 && name.split(".").at(-1).slice(0, 6).toUpperCase()]
+      <span><b dir="auto">${marked(name, query)}</b><small>${[share >= 0 && formatNumber(share, { style: "percent" }), content.size && sizeText(content.size), name.split(".").length > 1 && name.split(".").at(-1).slice(0, 6).toUpperCase()]
         .filter(Boolean).join(" · ")}</small></span>
     </button>`;
 }

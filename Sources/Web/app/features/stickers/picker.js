@@ -12,7 +12,7 @@ import { Dialog } from "../../ui/dialog.js";
 import { Icon } from "../../ui/icons.js";
 import { useSlice } from "../../ui/use-slice.js";
 import { chatWith } from "../sync/index.js";
-import { addSticker, asSticker, likenessOf, pictureOf, removeSticker, stickerMessages } from "./collection.js";
+import { addSticker, likenessOf, removeSticker, stickerMessages } from "./collection.js";
 import { Sticker } from "./sticker.js";
 
 /** How soon to ask again while a new device is still reading the notes. */
@@ -66,8 +66,9 @@ export function StickerPicker({ session, onSend, onClose }) {
   /** @param {Message[]} copies */
   const choose = (copies) =>
     run(async () => {
+      const [{ content = "", message_type, media = [], encrypted }] = copies;
       if (isRemoving) await removeSticker(session, copies).finally(load);
-      else onSend(copies[0].content ?? "", asSticker(await pictureOf(copies[0])));
+      else onSend(content, { message_type, extras: { sticker: {} }, copy_of: { media, encrypted } });
     });
   /** @param {Message[]} copies */
   const cell = (copies) =>

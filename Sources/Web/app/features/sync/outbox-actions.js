@@ -5,6 +5,7 @@
 /** @import { Session } from "../../ui/session.js" */
 
 import { t } from "../../lib/i18n.js";
+import { followReachability } from "../../lib/reachability.js";
 import { updateOf, withAction } from "../../state/actions.js";
 import { rowArrived, updateArrived } from "../../state/reducers.js";
 import { changeTalk, timelineOf } from "../../state/state.js";
@@ -32,6 +33,7 @@ export function act({ chat }, method, target, ...values) {
 
 /** @param {Session} session */
 export function followActions(session) {
+  followReachability(session.chat);
   session.chat.on("action", (action) => changed(session, action));
   for (const action of session.chat.actions()) {
     if (action.status !== "failed" || Date.now() - action.timestamp < REFUSAL_MS) changed(session, action, true);
