@@ -372,8 +372,6 @@ async def scrolling(cluster, browser, count):
             last = f"h{numbers[-1]}"
             await client.wait("the answer to the last", lambda f: f.get("ref") == last, 60, max(0, len(client.frames) - 1_000))
     say(f"{count} messages are written")
-    # A page that is still behind would take the chat for a short one, and open it at its end.
-    await reader.until("the list counts over 100", "[...document.querySelectorAll('li')].some(e => /, [0-9,]{3,} unread/.test(e.ariaLabel))", 60)
     await reader.until("the conversation is in the list", f"openChat({writer!r})", 60)
     await reader.until("it opens at the first unread message", "bubbles()[0]?.[0].startsWith('1 ')")
     await reader.click("Newest message")

@@ -52,6 +52,9 @@ export function listed(talks, isArchived = false) {
 export const unreadIn = ({ unread_count, last_seq, dismissedSeq }) =>
   dismissedSeq ? Math.max(0, Math.min(unread_count, last_seq - dismissedSeq)) : unread_count;
 
+/** The messages up to here are gone or no longer unread. @param {Talk | undefined} talk */
+export const settledSeq = (talk) => !talk ? 0 : talk.unread_count ? talk.goneSeq ?? 0 : talk.last_seq;
+
 /** A reply clears the unread count, but not the receipt that waits for an unreadable message. @param {Talk} talk */
 export const owesReceipt = ({ unread_count, heldSeq = 0, readSeq }) => unread_count > 0 || heldSeq > readSeq;
 

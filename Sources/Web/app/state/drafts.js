@@ -17,13 +17,19 @@ export function withText(draft, text) {
 
 /** The quoted message follows its edits, and a deleted one cannot be answered. @param {Draft} draft @param {Update} update @returns {Draft} */
 export function withUpdate(draft, update) {
+  if (update.change === "deleted" && draft.edit?.message.message_id === update.message_id) draft = withEdit(draft);
   if (draft.replyTo?.message_id !== update.message_id) return draft;
   return { ...draft, replyTo: update.change === "deleted" ? undefined : updated(draft.replyTo, update) };
 }
 
 /** The messages up to `cut` are gone. @param {Draft} draft @param {number} cut @returns {Draft} */
-export const withCut = (draft, cut) =>
-  draft.replyTo && draft.replyTo.seq <= cut ? { ...draft, replyTo: undefined } : draft;
+export function withCut(draft, cut) {
+  if (draft.edit && draft.edit.message.seq <= cut) draft = withEdit(draft);
+  return draft.replyTo && draft.replyTo.seq <= cut ? { ...draft, replyTo: undefined } : draft;
+}
+
+/** @param {Draft} draft @param {Draft["edit"]} [edit] @returns {Draft} */
+export const withEdit = (draft, edit) => draft.edit === edit ? draft : { ...draft, edit };
 
 /** What is stored beside the text, as JSON; null if there is nothing. @param {Draft} draft */
 export function savedDetails({ replyTo, mentioned }) {

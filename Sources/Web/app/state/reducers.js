@@ -46,7 +46,7 @@ export function storedRowsLoaded(state, rows, offline) {
 export function messagesGone(state, id, cut) {
   state = changeDraft(callsCut(state, id, cut), id, (draft) => drafts.withCut(draft, cut));
   const blanked = { last_message: undefined, last_message_preview: "" };
-  state = changeTalk(state, id, (talk) => cut < talk.last_seq ? talk : { ...talk, ...blanked });
+  state = changeTalk(state, id, (talk) => ({ ...talk, ...cut >= talk.last_seq && blanked, goneSeq: cut }));
   return changeTimeline(state, id, (timeline) => timelines.changed(timeline, { cut }));
 }
 
@@ -66,6 +66,10 @@ function placed(state, id, message) {
 export function messageArrived(state, id, message, now) {
   const { me } = state.account;
   state = changeTalk(withCalls(state, id, [message]), id, (talk) => conversations.withMessage(talk, message, me, now));
+  // A hidden page may not draw for a minute, and must not drop the first unread messages meanwhile.
+  if (id === state.openID && conversations.unreadIn(talkOf(state, id)) > timelines.WINDOW) {
+    state = changeTimeline(state, id, (each) => each.isReadingUp ? each : { ...each, isReadingUp: true });
+  }
   state = changeTimeline(state, id, (timeline) => timelines.changed(timeline, { message }));
   return typingChanged(state, id, message.sender_id, false);
 }
@@ -130,7 +134,7 @@ export const presenceChanged = (state, presence) => ({ ...state, presence: withP
 
 /** Forgets a conversation's messages, so that they are fetched again. @param {State} state @param {string} id @returns {State} */
 export function logDiscarded(state, id) {
-  const seqs = { last_seq: 0, readSeq: 0, dismissedSeq: 0, infoSeq: 0 };
+  const seqs = { last_seq: 0, readSeq: 0, dismissedSeq: 0, infoSeq: 0, goneSeq: 0 };
   state = changeTalk(callsCut(state, id, Infinity), id, (talk) => conversations.outdated({ ...talk, ...seqs }));
   return changeTimeline(state, id, timelines.reset);
 }
@@ -147,7 +151,11 @@ export function pageArrived(state, id, request, page) {
   if (pending?.id !== request.id) return state;
   // The server has less than it had, as after a restore.
   if (page.newestSeq < request.lastSeq) {
-    state = changeTalk(state, id, (talk) => ({ ...talk, last_seq: page.newestSeq, readSeq: 0, dismissedSeq: 0 }));
+    state = changeTalk(
+      state,
+      id,
+      (talk) => ({ ...talk, last_seq: page.newestSeq, readSeq: 0, dismissedSeq: 0, goneSeq: 0 }),
+    );
     const missed = pending.missed;
     state = changeTimeline(state, id, (each) => ({ ...timelines.reset(each), request: { id: request.id, missed } }));
   }
@@ -164,5 +172,5 @@ export function conversationOpened(state, id) {
 /** Takes the counts from which the divider will be placed. @param {State} state @param {string} id @returns {State} */
 export function unreadCounted(state, id) {
   const talk = talkOf(state, id), unread = conversations.unreadIn(talk);
-  return changeTimeline(state, id, (timeline) => timelines.opened(timeline, unread, talk.last_seq));
+  return changeTimeline(state, id, (timeline) => timelines.opened(timeline, unread, talk.last_seq, talk.readSeq));
 }

@@ -52,6 +52,7 @@ export function savedRow(state, talk) {
     waiting: undefined,
     actions: undefined,
     requests: undefined,
+    goneSeq: undefined,
     group: talk.group && { ...talk.group, members: talk.group.members.slice(0, MEMBERS_MAX) },
     last_message_preview: hidesPreview ? "" : talk.last_message_preview,
     last_message: hidesPreview || Number(talk.last_message?.content?.length) > TEXT_MAX ? undefined : talk.last_message,

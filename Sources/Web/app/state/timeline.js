@@ -194,8 +194,8 @@ export const quoteLoaded = (timeline, message_id, quote) => (
 // The reader's place
 
 /** @param {Timeline} timeline @param {number} unread @param {number} lastSeq @returns {Timeline} */
-export const opened = (timeline, unread, lastSeq) => (
-  { ...timeline, divider: undefined, opening: { unread, lastSeq } }
+export const opened = (timeline, unread, lastSeq, readSeq = 0) => (
+  { ...timeline, divider: undefined, opening: { unread, lastSeq, ...readSeq > 0 && { readSeq } } }
 );
 
 /** An estimate, because system messages have seqs too. @param {NonNullable<Timeline["opening"]>} opening */
@@ -204,9 +204,15 @@ export const firstUnreadSeq = ({ unread, lastSeq }) => lastSeq - unread + 1;
 /** Ends the opening, and puts the divider before the first unread message. @param {Timeline} timeline @returns {Timeline} */
 export function settled(timeline) {
   if (!timeline.opening) return timeline;
-  const { unread, lastSeq } = timeline.opening;
-  const counted = timeline.messages.filter((message) => message.seq <= lastSeq && countsAsUnread(message));
-  const divider = timeline.hasNewer ? firstUnreadSeq(timeline.opening) : counted.slice(-unread)[0]?.seq;
+  const { messages, opening, opening: { unread, lastSeq, readSeq = 0 } } = timeline;
+  const counted = messages.filter((message) =>
+    message.seq <= lastSeq && message.seq > readSeq && countsAsUnread(message)
+  );
+  // The messages beyond the page may all be unread ones. The user's own receipt is exact.
+  const within = timeline.hasNewer ? unread - Math.max(0, lastSeq - (messages.at(-1)?.seq ?? 0)) : unread;
+  const isExact = timeline.hasNewer && readSeq >= messages[0]?.seq &&
+    !messages.some(({ mine, seq }) => mine && seq > readSeq);
+  const divider = isExact ? counted[0]?.seq : within > 0 ? counted.slice(-within)[0]?.seq : firstUnreadSeq(opening);
   return { ...timeline, opening: undefined, divider: unread ? divider : undefined };
 }
 

@@ -89,6 +89,8 @@ export type Talk = Readonly<
     dismissedSeq: number;
     /** The same, but it stays when the messages are fetched again. */
     heldSeq?: number;
+    /** The messages up to here were cleared or have expired. */
+    goneSeq?: number;
     /** The last message that mentioned the user. */
     mentionSeq: number;
     /** Unread ones before it, in case it stops doing so. */
@@ -161,11 +163,13 @@ export type Timeline = Readonly<{
   /** Counts the changes that could outdate a quote while it is being fetched. */
   revision: number;
   /** Set from opening the conversation until its first page has arrived. It has the counts of that time. */
-  opening?: Readonly<{ unread: number; lastSeq: number }>;
+  opening?: Readonly<{ unread: number; lastSeq: number; readSeq?: number }>;
   /** The seq of the first message that was unread when the conversation was opened. */
   divider?: number;
   /** The message to scroll to and highlight, with the query that found it, if any. `entry` is a place in its import. */
   found?: Readonly<{ message_id: string; query?: string; entry?: number }>;
+  /** Where the user left the conversation, unless at its end: a message, and its pixels below the top of the view. */
+  place?: Readonly<{ seq: number; offset: number }>;
   /** The user has scrolled away from the end. */
   isReadingUp: boolean;
 }>;
@@ -173,6 +177,8 @@ export type Timeline = Readonly<{
 export type Draft = Readonly<{
   text: string;
   replyTo?: Message;
+  /** An unfinished edit, while its conversation is closed. It is not stored. */
+  edit?: Readonly<{ message: Message; text: string; labels: Draft["mentioned"] }>;
   /** The mentions that were completed while typing. */
   mentioned: readonly [label: string, user_id: string][];
 }>;

@@ -7,8 +7,9 @@ import { formatNumber, locale, t } from "../../lib/i18n.js";
 import { dayOf, dayText, timeText } from "../../lib/times.js";
 import { owesReceipt, unreadIn } from "../../state/conversations.js";
 import { keyOf, namedIn } from "../../state/message.js";
-import { timelineOf } from "../../state/state.js";
-import { findMessage } from "../../state/timeline.js";
+import { firstUnseen, needsReading, startAt, viewed } from "../../state/reading.js";
+import { talkOf, timelineOf } from "../../state/state.js";
+import { findMessage, lastReadable } from "../../state/timeline.js";
 import { Icon } from "../../ui/icons.js";
 import { OnDemand } from "../../ui/lazy.js";
 import { canCall } from "../../ui/rights.js";
@@ -16,16 +17,21 @@ import { happened } from "../../ui/wording.js";
 import { startCall } from "../calls/index.js";
 import { firstLine, keyChangeLine, noticesOf, Unreadable, unreadableText } from "../encryption/index.js";
 import { importIn, loadImport } from "../import/index.js";
-import { highlight, loadMore, loadQuotes, markAllRead, markRead, setReadingUp, showNewest } from "../sync/index.js";
+import { highlight, keepPlace, loadMore, loadQuotes, loadTail, markAllRead, markRead, setDivider, setReadingUp, showNewest } from "../sync/index.js";
 import { withAlbums } from "./album.js";
 import { Bubble } from "./bubble.js";
 import { RowWindow } from "./row-window.js";
+import { bubbleFrom, distanceToEnd, isVisible, lastInView, offsetIn, placeIn, watchVisibility } from "./viewport.js";
 
 /** Messages of one person within this time are drawn as one block. */
 const TOGETHER = 5 * 60_000;
 /** The next page is fetched before its place comes into view. */
 const AHEAD = 1_400;
 const NEAR_END = 60;
+/** The room above the first unread message. It is more than NEAR_END. */
+const HEADROOM = 80;
+/** Messages that the row has announced usually arrive within this time. */
+const TAIL_MS = 1_000;
 const WAITING_MAX = 60;
 
 /** The server could put another message in the place of the one that an encrypted reply answers. */
@@ -43,32 +49,79 @@ export class Messages extends Component {
   rows = new RowWindow();
   /** Jumps to the end that wait for their page. A list that is still scrolling must not undo them. */
   jumps = 0;
+  /** Undefined at the end. */
+  place = this.props.timeline.place;
+  /** A jump to a message has passed over unread ones, which begin at about this seq. A receipt would cover them too. */
+  skipped = 0;
 
   componentDidMount() {
+    this.height = this.box.clientHeight;
     this.resizes = new ResizeObserver(() => {
-      if (this.isAtEnd) this.toEnd();
+      const isBack = !this.height;
+      this.height = this.box.clientHeight;
+      if (isBack && !this.hasBegun) this.begin();
+      else if (this.isAtEnd) this.follow();
+      else if (isBack) this.toPlace();
       // Drawing at once would resize the column again in the same frame, which is an error.
-      requestAnimationFrame(() => this.box.isConnected && this.moveWindow());
+      requestAnimationFrame(() => {
+        if (!this.box.isConnected) return;
+        this.moveWindow();
+        this.seen();
+      });
     });
     this.resizes.observe(this.box);
     this.resizes.observe(this.box.firstElementChild);
     this.begin();
     this.loadQuotes();
-    document.addEventListener("visibilitychange", this.seen);
+    this.unwatch = watchVisibility(this.seen);
   }
 
   componentWillUnmount() {
     this.resizes.disconnect();
-    document.removeEventListener("visibilitychange", this.seen);
+    this.unwatch();
+    clearTimeout(this.tailTimer);
+    keepPlace(this.props.session, this.props.talk.conversation_id, this.skipped ? undefined : this.place);
   }
 
-  /** At the first unread message, otherwise at the end; again when what is new has come. */
+  /** Where the user was, at the first unread message, or at the end; again when what is new has come. */
   begin() {
-    this.hasBegun = !this.props.timeline.opening;
-    const divider = this.box.querySelector(".divider");
-    if (divider) this.box.scrollTop = divider.offsetTop - 80;
-    else this.toEnd();
+    const { talk, timeline } = this.props, divider = this.box.querySelector(".divider");
+    if (!this.box.clientHeight) return;
+    this.hasBegun = !timeline.opening;
+    this.progress = startAt(timeline.messages, unreadIn(talk), timeline.divider);
+    if (!this.toPlace()) {
+      this.box.scrollTop = divider ? divider.offsetTop - HEADROOM : 0;
+      if (!divider) this.follow();
+    }
+    this.isAtEnd = undefined;
     if (!this.showFound()) this.scrolled();
+  }
+
+  toPlace() {
+    const { box, place } = this, { messages, hasOlder } = this.props.timeline;
+    const bubble = place && (!hasOlder || messages[0]?.seq <= place.seq) && bubbleFrom(box, place.seq);
+    if (bubble) box.scrollTop += offsetIn(box, bubble) - place.offset;
+    return !!bubble;
+  }
+
+  /** Scrolls towards the end, but stops before a message that the user has not had the time to see would leave the view. */
+  follow() {
+    const { box, props: { talk, timeline, session } } = this;
+    if (!box.clientHeight) return;
+    const readSeq = isVisible(box) ? 0 : talk.readSeq;
+    const unseen = this.hasBegun && !this.jumps && firstUnseen(this.progress, timeline.messages, performance.now(), readSeq);
+    const bubble = unseen && bubbleFrom(box, unseen.seq), room = bubble ? offsetIn(box, bubble) - HEADROOM : Infinity;
+    if (distanceToEnd(box) < Math.max(1, room + NEAR_END)) return this.toEnd();
+    box.scrollTop += Math.max(0, room);
+    if (this.isNearEnd()) return;
+    if (unseen.seq > talk.readSeq && unseen !== timeline.messages.at(-1)) setDivider(session, talk.conversation_id, unseen.seq);
+    this.scrolled();
+  }
+
+  /** An unread message below the view needs the button that leads to it, however near it is. */
+  isNearEnd() {
+    const { box } = this;
+    return distanceToEnd(box) < NEAR_END && !(unreadIn(this.props.talk) && bubbleFrom(box, lastInView(box) + 1));
   }
 
   /** Which bubble is at the top of the view, and where exactly. */
@@ -87,8 +140,9 @@ export class Messages extends Component {
 
   componentDidUpdate(_, __, anchor) {
     const { timeline } = this.props;
+    if (timeline.opening) this.hasBegun = false;
     if (!this.hasBegun && !timeline.opening) this.begin();
-    else if (this.isAtEnd && !timeline.hasNewer) this.toEnd();
+    else if (this.isAtEnd && !(timeline.hasNewer && (timeline.found || this.jumps))) this.follow();
     else if (anchor?.bubble.isConnected) {
       const moved = anchor.bubble.getBoundingClientRect().top - anchor.top;
       if (moved) this.box.scrollTop += moved;
@@ -115,6 +169,9 @@ export class Messages extends Component {
     this.jumps++;
     await showNewest(session, talk.conversation_id);
     this.jumps--;
+    this.skipped = 0;
+    this.place = undefined;
+    this.progress = startAt(timelineOf(session.state, talk.conversation_id).messages, 0);
     this.toEnd();
     this.setState({ isAtEnd: true });
   };
@@ -125,6 +182,7 @@ export class Messages extends Component {
     const bubble = found && found !== this.shown && !timeline.opening && this.box.clientHeight && this.box.querySelector(".found");
     if (!bubble) return false;
     this.shown = found;
+    if (unreadIn(talk)) this.skipped = talk.last_seq - unreadIn(talk) + 1;
     const isLong = bubble.offsetHeight > this.box.clientHeight;
     (isLong && bubble.querySelector("mark") || bubble).scrollIntoView({ block: "center" });
     bubble.focus({ preventScroll: true, focusVisible: false });
@@ -135,8 +193,11 @@ export class Messages extends Component {
 
   scrolled = () => {
     const { talk, timeline, session } = this.props;
-    const left = this.box.scrollHeight - this.box.scrollTop - this.box.clientHeight;
-    this.isAtEnd = this.jumps > 0 || left < NEAR_END && !timeline.hasNewer;
+    if (!this.box.clientHeight) return;
+    const wasReadingUp = this.isAtEnd === false;
+    this.isAtEnd = this.jumps > 0 || this.isNearEnd() && !timeline.hasNewer;
+    // Whoever scrolls to the end wants to follow from there.
+    if (wasReadingUp && this.isAtEnd && isVisible(this.box)) this.progress = startAt(timeline.messages, 0);
     setReadingUp(session, talk.conversation_id, !this.isAtEnd);
     if (this.state.isAtEnd !== this.isAtEnd) this.setState({ isAtEnd: this.isAtEnd });
     this.moveWindow();
@@ -152,20 +213,37 @@ export class Messages extends Component {
     const { talk, timeline, session } = this.props;
     // A page that has arrived but is not rendered yet would be fetched twice.
     if ((timeline.stored ?? timeline.messages) !== timelineOf(session.state, talk.conversation_id).messages || !this.box.clientHeight) return;
-    const left = this.box.scrollHeight - this.box.scrollTop - this.box.clientHeight;
     if (timeline.hasOlder && this.box.scrollTop < AHEAD) loadMore(session, talk.conversation_id, "older");
-    else if (timeline.hasNewer && left < AHEAD) loadMore(session, talk.conversation_id, "newer");
+    else if (timeline.hasNewer && distanceToEnd(this.box) < AHEAD) loadMore(session, talk.conversation_id, "newer");
   }
 
-  /** What is in view has been read, also in a window beside the one in use. */
+  /** Notes the place, and reports what is in view as read. */
   seen = () => {
-    const { talk, timeline, session } = this.props;
-    if (!owesReceipt(talk) && !talk.marked_unread || timeline.opening || document.hidden || !this.box.clientHeight) return;
-    if (this.isAtEnd) return void ((timeline.isFresh || !talk.encrypted) && markAllRead(session, talk.conversation_id).catch(() => {}));
-    const bottom = this.box.getBoundingClientRect().bottom;
-    const bubbles = [...this.box.querySelectorAll("article[data-seq]")];
-    const last = bubbles.findLast((bubble) => bubble.getBoundingClientRect().top < bottom - 16);
-    if (last) markRead(session, talk.conversation_id, Number(last.dataset.seq));
+    const { box, props: { talk, timeline, session } } = this, { messages } = timeline, id = talk.conversation_id;
+    if (!this.hasBegun || !box.clientHeight) return;
+    const top = placeIn(box), current = timelineOf(session.state, id);
+    this.place = this.isAtEnd ? undefined : top;
+    // A new divider is about to move the messages.
+    if (!isVisible(box) || current.opening || current.divider !== timeline.divider) return;
+    const bottom = lastInView(box), last = messages.findLast((message) => message.seq <= bottom && needsReading(message))?.seq ?? 0;
+    this.progress = viewed(this.progress, top?.seq ?? 0, last, performance.now());
+    if (top?.seq <= this.skipped || !unreadIn(talk) || !box.scrollTop && !timeline.hasOlder) this.skipped = 0;
+    if (this.skipped || !owesReceipt(talk) && !talk.marked_unread) return;
+    const showsEnd = this.isAtEnd && !timeline.hasNewer && !bubbleFrom(box, bottom + 1);
+    if (showsEnd && !timeline.isFresh && talk.encrypted) return;
+    // The state can be ahead of what is drawn, and the row ahead of the messages.
+    const { last_seq } = talkOf(session.state, id), isDrawn = (timeline.stored ?? messages) === current.messages;
+    const isComplete = last_seq <= (messages.at(-1)?.seq ?? 0) || last_seq === this.checkedSeq;
+    if (showsEnd && isDrawn && isComplete) return void markAllRead(session, id).catch(() => {});
+    if (last) markRead(session, id, Math.min(last, timeline.isFresh ? lastReadable(timeline, talk) : last));
+    if (showsEnd && isDrawn) this.tailTimer ??= setTimeout(this.checkTail, TAIL_MS);
+  };
+
+  /** The log can end with messages that this user never gets. Only a page of history tells them from late ones. */
+  checkTail = async () => {
+    this.checkedSeq = await loadTail(this.props.session, this.props.talk.conversation_id);
+    this.tailTimer = undefined;
+    this.seen();
   };
 
   /** Arrow keys walk from bubble to bubble; the list is one stop for the Tab key. */

@@ -15,12 +15,15 @@ export {
 } from "./list-actions.js";
 export {
   highlight,
+  keepPlace,
   loadMore,
   loadQuotes,
+  loadTail,
   openConversation,
   reload,
   reveal,
   sendMessage,
+  setDivider,
   setReadingUp,
   showNewest,
 } from "./timeline-actions.js";

@@ -83,7 +83,7 @@ export async function markAllRead(session, id) {
 export function markRead(session, conversation_id, seq) {
   const talk = talkOf(session.state, conversation_id);
   if (talk.marked_unread) {
-    session.chat.set(talk, { marked_unread: false }).catch(() => {});
+    session.chat.queue("set", talk, { marked_unread: false }).catch(() => {});
     session.dispatch(changeTalk, conversation_id, (each) => ({ ...each, marked_unread: false }));
   }
   if (!owesReceipt(talk) || seq <= talk.readSeq) return;

@@ -5,7 +5,7 @@
 /** @import { Session } from "../../ui/session.js" */
 
 import { forgetPlain } from "../../lib/file-links.js";
-import { placeOf } from "../../state/conversations.js";
+import { placeOf, unreadIn } from "../../state/conversations.js";
 import { conversationOpened, logDiscarded, pageArrived, unreadCounted } from "../../state/reducers.js";
 import { changeTalk, changeTimeline, talkOf, timelineOf } from "../../state/state.js";
 import {
@@ -67,6 +67,25 @@ export function loadMore(session, id, side) {
   if (!request && isFresh && (side === "older" ? hasOlder : hasNewer)) loadPage(session, id, { side }).catch(() => {});
 }
 
+/** Fetches what the row has announced but no event has brought. Returns the row's last seq if it did. @param {Session} session @param {string} id */
+export async function loadTail(session, id) {
+  const { request, isFresh, messages } = timelineOf(session.state, id), { last_seq } = talkOf(session.state, id);
+  if (request || !isFresh || session.chat.state !== "online" || last_seq <= Number(messages.at(-1)?.seq)) {
+    return undefined;
+  }
+  return await loadPage(session, id, { side: "newer" }).catch(() => false) ? last_seq : undefined;
+}
+
+/** Loads the newest page, unless that would skip unread messages of the open conversation. @param {Session} session @param {string} id */
+async function loadFromUnread(session, id) {
+  const talk = talkOf(session.state, id), unread = unreadIn(talk);
+  const isFar = id === session.state.openID && unread > UNREAD_IN_NEWEST_MAX;
+  if (isFar) session.dispatch(unreadCounted, id);
+  const around = isFar ? firstUnreadSeq({ unread, lastSeq: talk.last_seq }) : undefined;
+  await loadPage(session, id, { around })
+    .catch(({ code }) => isFar && ["not_found", "gone"].includes(code) && loadNewest(session, id)).catch(() => {});
+}
+
 /** Discards what is known of a conversation's messages, and fetches them again. @param {Session} session @param {string} id */
 export async function reload(session, id) {
   if (!session.state.conversations.has(id)) return;
@@ -75,11 +94,12 @@ export async function reload(session, id) {
     const lost = { last_message_at: 0, last_message_preview: "", unread_count: 0 };
     if (code === "not_found") session.dispatch(changeTalk, id, (talk) => ({ ...talk, ...lost }));
   });
-  await loadNewest(session, id).catch(() => {});
+  await loadFromUnread(session, id);
 }
 
 /**
- * Shows a conversation from the message that was found, from its first unread message, or from its end.
+ * Shows a conversation from the message that was found, where the user left it, from its first unread message, or
+ * from its end.
  * @param {Session} session
  * @param {string | undefined} id Undefined closes the open one.
  */
@@ -94,20 +114,31 @@ export async function openConversation(session, id) {
     if (!timelineOf(session.state, id).opening) return;
     session.dispatch(unreadCounted, id);
   }
-  const { found, opening, isFresh, hasNewer } = timelineOf(session.state, id);
-  const around = found?.message_id ??
+  const { found, opening, isFresh, hasNewer, place, messages } = timelineOf(session.state, id);
+  const around = found?.message_id ?? place?.seq ??
     (opening && opening.unread > UNREAD_IN_NEWEST_MAX ? firstUnreadSeq(opening) : undefined);
   if (isFresh) checkRetention(session);
-  if (!around && isFresh && !hasNewer) return session.dispatch(changeTimeline, id, settled);
+  const isLoaded = place && !found ? messages.some(({ seq }) => seq === place.seq) : !around && !hasNewer;
+  if (isFresh && isLoaded) return session.dispatch(changeTimeline, id, settled);
   // The message may be gone by now.
   await loadPage(session, id, { around }).catch(() => around ? loadIfMissing(session, id) : undefined);
 }
 
-/** Loads the newest page, if the attempts to load a first one have failed. @param {Session} session @param {string} id */
+/** Loads a first page, if the earlier attempts have failed. @param {Session} session @param {string} id */
 export async function loadIfMissing(session, id) {
-  const { isFresh, request } = timelineOf(session.state, id);
-  if (!isFresh && !request) await loadNewest(session, id).catch(() => {});
+  const isMissing = () => !timelineOf(session.state, id).isFresh && !timelineOf(session.state, id).request;
+  // The unread count is from before the connection was lost.
+  if (isMissing()) await refresh(session, id).catch(() => {});
+  if (isMissing()) await loadFromUnread(session, id);
 }
+
+/** @param {Session} session @param {string} id @param {Timeline["place"]} place */
+export const keepPlace = (session, id, place) =>
+  session.dispatch(changeTimeline, id, (each) => each.place === place ? each : { ...each, place });
+
+/** @param {Session} session @param {string} id @param {number} divider */
+export const setDivider = (session, id, divider) =>
+  session.dispatch(changeTimeline, id, (each) => each.divider === divider ? each : { ...each, divider });
 
 /** Sets the message to scroll to and highlight. @param {Session} session @param {string} id @param {Timeline["found"]} found */
 export const highlight = (session, id, found) =>
@@ -133,7 +164,7 @@ export const setReadingUp = (session, id, isReadingUp) =>
 
 /** Goes to the end, and removes the divider and the highlight. @param {Session} session @param {string} id */
 export async function showNewest(session, id) {
-  const marks = { divider: undefined, found: undefined, isReadingUp: false };
+  const marks = { divider: undefined, found: undefined, place: undefined, isReadingUp: false };
   session.dispatch(changeTimeline, id, (timeline) => ({ ...withoutOlderRequest(timeline), ...marks }));
   if (timelineOf(session.state, id).hasNewer) await loadNewest(session, id).catch(() => {});
 }
