@@ -6,7 +6,7 @@ const listeners = {}, timers = [];
 let shown = [], now = 0;
 
 const registration = {
-  getNotifications: ({ tag }) => Promise.resolve(shown.filter((each) => each.tag === tag)),
+  getNotifications: ({ tag }) => Promise.resolve(shown.filter((each) => !tag || each.tag === tag)),
   showNotification(_title, options) {
     const shownAt = now;
     const close = () => now - shownAt >= 30_000 && (shown = shown.filter((each) => each.close !== close));
@@ -78,4 +78,52 @@ test("if the worker has ended before that, reading the chat closes both, but not
   pass(60_000);
   await tell({ type: "clear", seq: 1 });
   assert.deepEqual(shown.map(({ data }) => data.call_id), ["second"]);
+});
+
+const push = (data) => new Promise((waitUntil) => listeners.push({ data: { json: () => data }, waitUntil }));
+
+test("a notification follows its own message, and the server cannot write its edit", async () => {
+  const clear = { type: "clear", conversation_id: "changes", seq: 0, changed_seq: 5 };
+  await tell({ type: "message", conversation_id: "changes", seq: 5, body: "first" });
+  const steps = [
+    [tell, { change: "deleted", changed_seq: 4 }, ["first"]],
+    [tell, { change: "deleted", conversation_id: "other" }, ["first"]],
+    [tell, { change: "reaction", user_id: "bob" }, ["first"]],
+    [tell, { change: "edited", body: "second" }, ["second"]],
+    [push, { change: "edited", body: "forged" }, ["New message"]],
+    [push, { change: "deleted" }, []],
+    [tell, { change: "edited", body: "third" }, []],
+  ];
+  for (const [deliver, fields, expected] of steps) {
+    await deliver({ ...clear, ...fields });
+    pass(31_000);
+    assert.deepEqual(bodies(), expected, JSON.stringify(fields));
+  }
+});
+
+test("a message that is reported after it was read or deleted shows no text", async () => {
+  const conversation_id = "late";
+  await tell({ type: "clear", conversation_id, seq: 1 });
+  await tell({ type: "clear", conversation_id, seq: 0, changed_seq: 2, change: "deleted" });
+  for (const seq of [3, 2, 1]) await tell({ type: "message", conversation_id, seq, body: "text " + seq });
+  assert.deepEqual(bodies().filter(Boolean), ["text 3"]);
+  pass(31_000);
+  assert.deepEqual(bodies(), ["text 3"]);
+});
+
+test("reactions and missed calls outlast a chat without unread messages, but not signing out", async () => {
+  await tell({ type: "message", seq: 9, body: "text" });
+  await tell({ type: "reaction", seq: 8, user_id: "bob", body: "liked" });
+  await tell({ type: "call", call_id: "last", state: "missed" });
+  pass(31_000);
+  const steps = [
+    [{ settled: { c: 8, d: 9 }, conversation_id: undefined }, ["text", "liked", "Missed call"]],
+    [{ settled: { c: 9 }, conversation_id: undefined }, ["liked", "Missed call"]],
+    [{ change: "reaction", changed_seq: 8, user_id: "bob" }, ["Missed call"]],
+    [{ all: true, conversation_id: undefined }, []],
+  ];
+  for (const [fields, expected] of steps) {
+    await tell({ type: "clear", seq: 0, ...fields });
+    assert.deepEqual(bodies(), expected);
+  }
 });

@@ -5,19 +5,21 @@ import { checkPush, hasSession } from "../sdk/push.js";
 import { HIDES_TEXT, notificationText, translatedReaction } from "./lib/notification-text.js";
 import { dropOldShares, keepShare } from "./lib/shares.js";
 import { answerStream, STREAM_PATH } from "./lib/streams.js";
+import { isWithdrawn } from "./lib/withdrawals.js";
 
 /** "/", or the path prefix under which a proxy serves the page. */
 const BASE = new URL(".", location.href).pathname;
 /** Caches and notification tags are shared by all installations on one origin. */
 const SUFFIX = BASE === "/" ? "" : " " + BASE;
 const CACHE = "martlet" + SUFFIX;
-/** tools/bundle-pages defines PAGE_FILES and ON_DEMAND_FILES. */
+/** tools/bundle-pages defines PAGE_FILES, ON_DEMAND_FILES and RARE_FILES. */
 const FILES = PAGE_FILES.map((name) => BASE + name);
 /** A catalogue is cached once a page has used it. */
 const isCatalogue = (path) => path.startsWith(BASE) && /^language-\w+\.json$/.test(path.slice(BASE.length));
 /** Cached once somebody has signed in, so that they still load after this node has failed or was upgraded. */
 const ENCRYPTION = BASE + "martlet-mls.js";
-const LATER = [ENCRYPTION, ...ON_DEMAND_FILES.map((name) => BASE + name)];
+const LATER = [...ON_DEMAND_FILES.map((name) => BASE + name), ENCRYPTION];
+const RETRY_MS = 5_000;
 /** An empty cache, which exists from the installation until pages of an earlier release have been reloaded. */
 const EARLIER_PAGES = "martlet earlier pages" + SUFFIX;
 /** A tab opened with `?new` belongs to another user. */
@@ -36,7 +38,7 @@ try {
 async function renew() {
   const cache = await caches.open(CACHE);
   const kept = await cachedPaths(cache);
-  const wanted = [...FILES, ...kept.filter(isCatalogue), ...kept.includes(ENCRYPTION) ? LATER : []];
+  const wanted = [...FILES, ...kept.filter(isCatalogue), ...kept.some((path) => LATER.includes(path)) ? LATER : []];
   await cache.addAll(wanted);
   await Promise.all(kept.filter((path) => !wanted.includes(path)).map((path) => cache.delete(path)));
 }
@@ -48,10 +50,13 @@ async function keepCatalogue(language) {
   await Promise.all(kept.filter((path) => isCatalogue(path) && path !== wanted).map((path) => cache.delete(path)));
 }
 
-async function keepLater() {
-  const cache = await caches.open(CACHE);
-  const kept = await cachedPaths(cache);
-  await cache.addAll(LATER.filter((path) => !kept.includes(path)));
+/** One file at a time, so that a line that drops loses only that one, and messages still get through. */
+async function keepLater(skipsRare) {
+  const cache = await caches.open(CACHE), skipped = skipsRare ? RARE_FILES.map((name) => BASE + name) : [];
+  for (const path of LATER) {
+    if (skipped.includes(path) || await cache.match(path)) continue;
+    await cache.add(path).catch(() => new Promise((done) => setTimeout(done, RETRY_MS)).then(() => cache.add(path)));
+  }
 }
 
 /** Pages of releases before 0.3 do not look for a new version, and cannot use its files. */
@@ -90,7 +95,7 @@ self.addEventListener("activate", (event) => event.waitUntil(self.clients.claim(
 // A page sends a notification, its language, or "renew" once it is idle, so that the next page is of the server's version.
 self.addEventListener("message", (event) => {
   if (event.data?.type === "language") return event.waitUntil(keepCatalogue(event.data.language).catch(() => {}));
-  if (event.data?.type === "encryption") return event.waitUntil(keepLater().catch(() => {}));
+  if (event.data?.type === "encryption") return event.waitUntil(keepLater(event.data.skipsRare).catch(() => {}));
   if (event.data === "renew") event.waitUntil(dropOldShares(SUFFIX).catch(() => {}));
   event.waitUntil(event.data?.type ? notify(event.data, event.source?.id) : renew().catch(() => {}));
 });
@@ -114,11 +119,14 @@ self.addEventListener("push", (event) => {
   try {
     payload = event.data.json();
   } catch { /* Shows the default text. */ }
-  event.waitUntil(notify(checkPush(payload ?? {}, STORE).then(withText)));
+  // The text of an edit never comes from the server.
+  const { type, conversation_id, seq, changed_seq, change } = payload ?? {};
+  event.waitUntil(notify(type === "clear" ? { type, conversation_id, seq, changed_seq, change } : opened(payload ?? {})));
   const count = payload?.badge;
   if (Number.isSafeInteger(count) && count >= 0) event.waitUntil(navigator.setAppBadge?.(count).catch(() => {}));
 });
 
+const opened = (payload) => checkPush(payload, STORE).then(withText);
 const hidesText = () => caches.has(HIDES_TEXT + SUFFIX).catch(() => true);
 
 /** Adds the text of an encrypted message, if it can be had in time. */
@@ -182,24 +190,50 @@ async function showCall({ title, conversation_id, call_id, video, state }, page)
   if (state === "stopped") (await tagged(tag)).forEach(dismiss);
 }
 
+/** A push or another tab can report a message just after it was read, edited or deleted. */
+const OVERTAKEN_MS = 30_000, WITHDRAWALS_MAX = 200;
+let withdrawals = [];
+
+const shownText = async (body, standard = "New message") => !await hidesText() && body || await translated(standard).catch(() => standard);
+
+/** Closes the notifications that no longer apply. That of an edited message gets the new text, without a sound. */
+async function withdraw(withdrawal) {
+  const { conversation_id, change, all } = withdrawal;
+  withdrawals = all ? [] : [...withdrawals.slice(1 - WITHDRAWALS_MAX), { ...withdrawal, at: Date.now() }];
+  const outdated = (await tagged()).filter(({ data }) => isWithdrawn(data ?? {}, withdrawal));
+  if (change !== "edited" || !outdated.length) return outdated.forEach(dismiss);
+  const { title, tag, icon, data, body: before } = outdated.at(-1);
+  const body = await shownText(withdrawal.body ?? (await opened({ type: "message", conversation_id, message_id: data.message_id })).body);
+  if (body !== before) await replace(outdated, title, { body, tag, icon, data, silent: true });
+}
+
 async function showOrClear(payload, page) {
   const { type, title, body, conversation_id, message_id, seq, user_id } = payload;
   if (type === "call") return showCall(payload, page);
   // A reaction must not replace the notification of an unread message.
   const isReaction = type === "reaction", chatTag = (conversation_id ?? "martlet") + SUFFIX, reactionTag = "reaction " + chatTag;
-  const tag = isReaction ? reactionTag : chatTag, shown = await tagged(tag);
+  const tag = isReaction ? reactionTag : chatTag;
   if (type === "clear") {
+    await withdraw(payload);
+    if (payload.changed_seq || !conversation_id) return;
     const calls = await tagged(callTag(conversation_id));
     // In WebKit, a call's ringing notification can have outlasted the one that says that it was missed.
     const ended = calls.filter(({ data }) => !data?.isRinging).map(({ data }) => data?.call_id);
-    const read = shown.filter(({ data }) => !(data?.seq > seq));
-    return [...read, ...await tagged(reactionTag), ...calls.filter(({ data }) => ended.includes(data?.call_id))].forEach(dismiss);
+    return calls.filter(({ data }) => ended.includes(data?.call_id)).forEach(dismiss);
   }
+  const since = withdrawals.filter((each) => !isReaction && seq && !each.settled && Date.now() - each.at < OVERTAKEN_MS && isWithdrawn({ conversation_id, seq }, each));
+  if (since.some(({ change }) => change !== "edited")) {
+    if (page) return;
+    // Even this push must have shown something.
+    await self.registration.showNotification(title || "Martlet", { tag: "late " + tag, silent: true, data: { conversation_id, seq } });
+    return (await tagged("late " + tag)).forEach(dismiss);
+  }
+  const shown = await tagged(tag);
   // Without `renotify`, a notification that replaces one with the same tag makes no sound.
   const isRepeat = !!message_id && shown.some(({ data }) => data?.message_id === message_id && data.user_id === user_id);
   const standard = isReaction ? "Reacted to your message" : "New message";
   await replace(shown, title || "Martlet", {
-    body: !await hidesText() && body || await translated(standard).catch(() => standard),
+    body: await shownText(since.at(-1)?.body ?? body, standard),
     tag, renotify: !isRepeat, icon: BASE + "icon-192.png", data: { conversation_id, message_id, seq, page, ...isReaction && { user_id } },
   });
 }

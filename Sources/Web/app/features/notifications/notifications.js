@@ -1,11 +1,13 @@
 // The page's side of notifications: the user's setting and the Web Push subscription. worker.js shows them.
 
 /** @import { Chat } from "../../../sdk/martlet-types.d.ts" */
+/** @import { Withdrawal } from "../../lib/withdrawals.js" */
 
 import { Problem } from "../../lib/errors.js";
 import { t } from "../../lib/i18n.js";
 import { HIDES_TEXT } from "../../lib/notification-text.js";
 import { SiteStorage, SUFFIX } from "../../lib/site.js";
+import { isWithdrawn } from "../../lib/withdrawals.js";
 
 const SETTING = "martlet notify", TEXT_SETTING = "martlet notify text";
 
@@ -44,6 +46,8 @@ export class Notifier {
   #chat;
   #storage;
   #server;
+  /** Those shown without a worker, by conversation. @type {Map<string, Notification>} */
+  #own = new Map();
   /** Changes of the subscription run one after the other. @type {Promise<unknown>} */
   #lastChange = Promise.resolve();
 
@@ -116,7 +120,8 @@ export class Notifier {
     if (message.state === "stopped") return;
     try {
       const options = { body: message.body, tag: message.conversation_id, renotify: true, icon: "icon-192.png" };
-      const notification = new Notification(message.title, options);
+      const notification = new Notification(message.title, { ...options, data: message });
+      this.#own.set(message.conversation_id, notification);
       notification.onclick = () => {
         focus();
         location.hash = message.conversation_id;
@@ -126,8 +131,15 @@ export class Notifier {
   }
 
   /** Closes a conversation's notification once it is read. @param {string} conversation_id @param {number} seq */
-  async clear(conversation_id, seq) {
-    if (this.isOn) (await worker)?.active?.postMessage({ type: "clear", conversation_id, seq });
+  clear(conversation_id, seq) {
+    return this.withdraw({ conversation_id, seq });
+  }
+
+  /** @param {Withdrawal} withdrawal */
+  async withdraw(withdrawal) {
+    for (const each of this.#own.values()) if (isWithdrawn(each.data, withdrawal)) each.close();
+    // The worker of an earlier release takes this for a receipt that covers no message.
+    if (this.isOn) (await worker)?.active?.postMessage({ type: "clear", seq: 0, ...withdrawal });
   }
 
   #updateSubscription() {
