@@ -12,13 +12,14 @@ import { followEncryption, ReplacedCodePrompt, UnlockPrompt } from "./features/e
 import { NewGroup } from "./features/groups/index.js";
 import { mayBeExport, openImport, recoverImports } from "./features/import/index.js";
 import { incompleteInvite, isNewTo, joinByInvite, tellInviter } from "./features/links/index.js";
-import { followReactions, Notifier, worker } from "./features/notifications/index.js";
+import { followMessages, followReactions, Notifier, worker } from "./features/notifications/index.js";
 import { followOffline } from "./features/offline/index.js";
 import { ChatSearch } from "./features/search/index.js";
 import { shareProblem } from "./features/share/index.js";
 import { afterSignIn, deviceName, Suspended, Welcome } from "./features/sign-in/index.js";
 import { addChat, applyServer, chatWith, followActions, followConnection, followEvents, followNames, followRetention, followView, forgetView, highlight, meet, openConversation, reveal } from "./features/sync/index.js";
 import { followUpdates } from "./features/updates/index.js";
+import { followVoice, VoiceBar } from "./features/voice/index.js";
 import * as additions from "./kinds.js";
 import { clearDeviceStore, openDeviceStore } from "./lib/device-store.js";
 import { reason } from "./lib/errors.js";
@@ -27,8 +28,9 @@ import { language, loadLanguage, t } from "./lib/i18n.js";
 import { inviteCodeIn } from "./lib/links.js";
 import { BASE, SiteStorage, SUFFIX, withKey } from "./lib/site.js";
 import { serverName } from "./lib/text.js";
+import { followTextSize } from "./lib/text-size.js";
 import { dayOf } from "./lib/times.js";
-import { isMuted, unreadTotal } from "./state/conversations.js";
+import { unreadTotal } from "./state/conversations.js";
 import { focusOn, isComposing, isNarrow } from "./ui/input.js";
 import { registry } from "./ui/kinds.js";
 import { lazy, loadScreens, OnDemand, onDemand, provideScreens } from "./ui/lazy.js";
@@ -37,13 +39,13 @@ import { Overlays, toast, toastError } from "./ui/overlays.js";
 import { RehearsalBar } from "./ui/rehearsal.js";
 import { ServerLogo } from "./ui/server-logo.js";
 import { Session } from "./ui/session.js";
-import { previewOf } from "./ui/wording.js";
 
 provideScreens(() => import("./screens.js"));
 Object.assign(registry, additions);
 const Settings = lazy("Settings");
 const loadShare = onDemand(() => import("./features/share/screens.js"));
 
+const RARE_CODE_MS = 60_000;
 const query = new URLSearchParams(location.search);
 
 // The service worker adds this to reload a page of an earlier release.
@@ -90,6 +92,7 @@ class App extends Component {
     document.addEventListener("visibilitychange", () => {
       if (document.hidden) return;
       this.repairPush();
+      if (this.openID) this.notifier.clear(this.openID, 0);
       // The service worker may have set another count meanwhile.
       this.badge = undefined;
       this.changed();
@@ -121,17 +124,22 @@ class App extends Component {
     if (!before && !query.has("new")) clearDeviceStore();
     this.place.storage.setItem("martlet user", chat.user_id);
     const notifier = this.notifier = new Notifier(chat, this.place.storage, () => this.state.server);
-    const session = this.session = new Session(chat, this.place.storage, { onNews: this.news, onRead: (id, seq) => notifier.clear(id, seq) });
+    const session = this.session = new Session(chat, this.place.storage, { onNews: (talk, message) => announce(talk, message), onRead: (id, seq) => notifier.clear(id, seq) });
+    const announce = followMessages(session, notifier);
     filesOf(chat, this.place.storage);
     if (!query.has("new")) openDeviceStore(session.signal);
     const keepCopies = query.has("new") ? undefined : followOffline(session);
-    for (const follow of [followNames, followView, followDrafts, followEvents, followActions, followEncryption, followJoinRequests, followConnection, followRetention, followCalls]) follow(session);
+    for (const follow of [followNames, followView, followDrafts, followEvents, followActions, followEncryption, followJoinRequests, followConnection, followRetention, followCalls, followVoice]) follow(session);
     followReactions(session, notifier);
     // A reload would lose a backend's token.
     if (!options.token) followUpdates(session);
     applyServer(session, this.state.server);
     session.subscribe(this.changed);
-    worker.then((registration) => registration?.active?.postMessage({ type: "encryption" }));
+    const keepCode = (skipsRare) => worker.then((registration) => registration?.active?.postMessage({ type: "encryption", skipsRare }));
+    // On a slow line, a new user's first messages come before large features that they may never use.
+    const wait = options.name ? RARE_CODE_MS : 0;
+    keepCode(wait > 0);
+    if (wait) setTimeout(() => keepCode(false), wait);
     this.repairPush();
     chat.on("state", (state) => {
       this.repairPush();
@@ -147,7 +155,7 @@ class App extends Component {
     this.route();
     afterSignIn(session, options);
     recoverImports(session);
-    preload(() => loadScreens().finally(keepCopies).then(loadEmoji));
+    preload(() => loadScreens().finally(keepCopies).then(() => new Promise((done) => setTimeout(done, wait))).then(loadEmoji));
     if (query.has("invite")) this.join(inviteCode(), options);
   };
 
@@ -275,7 +283,12 @@ class App extends Component {
       this.route();
     }
   };
-  close = () => history.state?.isAboveList || this.state.panel === "archive" && isNarrow() ? this.back() : this.go(undefined);
+  /** With `skipsLayers`, it leaves the chat at once instead of closing what is open in it. */
+  close = ({ skipsLayers } = {}) => {
+    if (!history.state?.isAboveList && !(this.state.panel === "archive" && isNarrow())) this.go(undefined);
+    else if (skipsLayers) history.go(-1 - (history.state.layer ?? 0));
+    else this.back();
+  };
 
   /** An open conversation handles the files that are dropped on it. */
   dropped = ({ defaultPrevented, dataTransfer }) => {
@@ -312,14 +325,6 @@ class App extends Component {
     if (count !== this.badge && !query.has("new")) navigator.setAppBadge?.(this.badge = count).catch(() => {});
   }
 
-  news = (talk, message) => {
-    const isWatched = talk.conversation_id === this.openID && !document.hidden;
-    if (isWatched || isMuted(talk, Date.now()) && !message.mentions?.includes(this.session.me)) return;
-    const { conversation_id, message_id, seq } = message;
-    const body = (talk.kind === "group" ? this.session.name(message.sender_id) + ": " : "") + (!message.expires_in_ms && previewOf(message) || t("New message"));
-    this.notifier.show({ title: this.session.title(talk), body, conversation_id, message_id, seq });
-  };
-
   render(_, state) {
     return html`<${RehearsalBar} server=${state.server} />${this.screen(state)}`;
   }
@@ -345,6 +350,7 @@ class App extends Component {
     };
     return html`
       ${session.account.hasCalled && html`<${OnDemand} load=${loadCalls} view="CallLayer" session=${session} notifier=${this.notifier} onOpen=${this.open} />`}
+      <${VoiceBar} session=${session} onShow=${this.openHit} />
       <main class="app ${open && (!panel || panel === "archive") ? "reads" : ""}">
         ${(sides[panel] ?? (() => html`<${Chats} ...${shared} notifier=${this.notifier} isArchive=${panel === "archive"} />`))()}
         ${open
@@ -362,6 +368,7 @@ class App extends Component {
 /** Has the service worker cache the catalogue in use. */
 const keepLanguage = () => worker.then((registration) => registration?.active?.postMessage({ type: "language", language }));
 
+followTextSize();
 // English is the fallback if the catalogue cannot be fetched.
 loadLanguage().catch(() => {}).then(() => {
   render(html`<${App} /><${Overlays} />`, document.getElementById("app"));

@@ -23,6 +23,7 @@ import { loadPreviews } from "../previews/index.js";
 import { act } from "../sync/index.js";
 import { addMention, clearDraft, saveDraft, sendDraft, setReply } from "./actions.js";
 import { meansFiles } from "./clipboard.js";
+import { keepEdit } from "./edit-actions.js";
 import { EditMentions } from "./edit-mentions.js";
 import { complete, Suggestions } from "./mentions.js";
 import { hasVoiceDraft } from "./voice-drafts.js";
@@ -48,6 +49,7 @@ export class Composer extends Component {
 
   componentDidMount() {
     this.follow();
+    this.resumeEdit();
     this.unfollow = this.props.session.subscribe(this.follow);
     addEventListener("pagehide", this.keepNow);
     // A phone's keyboard would cover half of the conversation that one came to read.
@@ -55,6 +57,8 @@ export class Composer extends Component {
   }
 
   componentWillUnmount() {
+    const { edited } = this.state;
+    if (edited) keepEdit(this.props.session, this.id, { message: edited, text: this.field.value, labels: this.editMentions.labels });
     this.unfollow();
     this.keepNow();
     removeEventListener("pagehide", this.keepNow);
@@ -136,10 +140,23 @@ export class Composer extends Component {
 
   edit = (message) => {
     this.keepNow();
-    this.editMentions = new EditMentions(this.props.session, message);
-    this.setState({ edited: message, completion: undefined });
-    this.set(textOf(message));
+    this.showEdit({ message, text: textOf(message) });
+    this.field.focus();
   };
+
+  showEdit({ message, text, labels }) {
+    this.editMentions = new EditMentions(this.props.session, message, labels);
+    this.address = location.hash;
+    this.setState({ edited: message, completion: undefined });
+    this.field.value = text;
+    this.grow();
+  }
+
+  resumeEdit() {
+    const { session } = this.props, { edit } = draftOf(session.state, this.id);
+    if (edit) this.showEdit(edit);
+    keepEdit(session, this.id, undefined);
+  }
 
   cancel = () => {
     if (this.state.edited) this.set(this.draft);
@@ -148,8 +165,9 @@ export class Composer extends Component {
     this.field.focus();
   };
 
-  /** Back ends an edit, but loses no change without asking. */
+  /** Back ends an edit, but loses no change without asking. Leaving the chat keeps the edit. */
   leaveEdit = async () => {
+    if (location.hash !== this.address) return;
     if (tidy(this.field.value) === textOf(this.state.edited) || await confirmDiscard()) this.cancel();
     else this.setState({});
   };

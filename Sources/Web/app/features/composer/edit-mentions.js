@@ -14,11 +14,15 @@ export class EditMentions {
   /** @type {Draft["mentioned"]} */
   #labels;
 
-  /** @param {Session} session @param {Message} message */
-  constructor(session, message) {
+  /** @param {Session} session @param {Message} message @param {Draft["mentioned"]} [labels] Those of an edit that is resumed. */
+  constructor(session, message, labels) {
     this.#session = session;
     this.#old = { text: textOf(message), mentions: message.mentions ?? [] };
-    this.#labels = this.#old.mentions.flatMap((user_id) => labelsOf(session, user_id));
+    this.#labels = labels ?? this.#old.mentions.flatMap((user_id) => labelsOf(session, user_id));
+  }
+
+  get labels() {
+    return this.#labels;
   }
 
   /** Returns the label for the text. @param {string} text @param {Person} person */

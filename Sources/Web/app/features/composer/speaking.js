@@ -10,6 +10,7 @@ import { lengthText } from "../../lib/times.js";
 import { IconButton, SendButton } from "../../ui/icons.js";
 import { Layer } from "../../ui/navigation.js";
 import { Attachment } from "../media/index.js";
+import { pauseVoice } from "../voice/index.js";
 import { contentFor, fileOf, LEVELS_PER_SECOND, recordPart } from "./recording.js";
 import { dropVoiceDraft, hasVoiceDraft, keepVoiceDraft, voiceDraft } from "./voice-drafts.js";
 
@@ -65,6 +66,7 @@ export class Speaking extends Component {
       if (this.recording.levels.push(level) >= LEVELS_MAX) this.pause();
       this.setState({});
     };
+    pauseVoice();
     const running = this.running = recordPart(onLevel, (error) => {
       if (this.running !== running) return;
       this.pause();

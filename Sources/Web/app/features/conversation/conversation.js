@@ -5,6 +5,7 @@ import { Component, html, useMemo } from "preact";
 import { eventOf, isCall, isFile, textOf } from "../../lib/content.js";
 import { save } from "../../lib/file-links.js";
 import { t } from "../../lib/i18n.js";
+import { sayIfOffline } from "../../lib/reachability.js";
 import { withActions } from "../../state/actions.js";
 import { draftOf, talkOf, timelineOf } from "../../state/state.js";
 import { Dialog } from "../../ui/dialog.js";
@@ -26,7 +27,7 @@ import { act, refresh, reveal, setBlocked } from "../sync/index.js";
 import { Announcer } from "./announcer.js";
 import { ChatHeader, Pinned, RequestsBanner } from "./chat-header.js";
 import { Messages } from "./messages.js";
-import { copyMessages, deleteMessages, SelectionBar } from "./selection.js";
+import { copyMessages, deleteMessages, exportActions, SelectionBar } from "./selection.js";
 
 const QUICK = ["👍", "❤️", "😂", "😮", "😢", "🙏"];
 const SELECTED_MAX = 100;
@@ -55,6 +56,7 @@ class Conversation extends Component {
   openInfo = () => this.openCard(ChatInfo, { onShow: this.bubbleActions.show, onLeave: this.leave });
   // The dialog goes first, or going back would close it instead of the chat.
   leave = () => this.setState({ card: undefined }, this.props.onClose);
+  back = () => this.props.onClose({ skipsLayers: !!this.composer?.state.edited });
   forward = (messages) => this.openCard(Forward, { messages, onSent: this.endSelection });
   react = (message, emoji) => emoji ? actWithConsent(this.props.session, "react", message, emoji) : act(this.props.session, "react", message, null);
 
@@ -89,9 +91,10 @@ class Conversation extends Component {
       !rights.readOnly && !rights.needsConsent && [t("Reply"), "reply", () => this.bubbleActions.reply(message)],
       textOf(message) && [t("Copy"), "copy", () => copyMessages(session, [message])],
       isFile(message) && message.media && [t("Save"), "export", () => save(message).catch(toastError)],
+      ...exportActions(message, this.props.timeline.messages, this.openCard),
       rights.canEditInfo && [isPinned ? t("Unpin") : t("Pin"), "pin", pin],
       ...registry.messageItems.map(({ label, icon, load, action }) => label(message, session) &&
-        [label(message, session), icon, () => load().then((module) => module[action](session, message)).catch(toastError)]),
+        [label(message, session), icon, () => sayIfOffline(load().then((module) => module[action](session, message)), toast).catch(toastError)]),
       [t("Forward"), "forward", () => this.forward([message])],
       rights.canEdit(message) && [message.message_type === "text" ? t("Edit") : t("Edit caption"), "edit", () => this.composer.edit(message)],
       select,
@@ -118,7 +121,7 @@ class Conversation extends Component {
 
   setComposer = (composer) => this.composer = composer;
 
-  render({ session, talk, timeline, replyTo, limit, onClose, onOpen, onSearch }, { menu, card, selected, isOver }) {
+  render({ session, talk, timeline, replyTo, limit, onOpen, onSearch }, { menu, card, selected, isOver }) {
     const rights = rightsIn(session, talk);
     // A selected message may have been edited or deleted since.
     const current = (message) => timeline.messages.find(({ message_id }) => message_id === message.message_id) ?? message;
@@ -128,7 +131,7 @@ class Conversation extends Component {
       <section class="conversation" aria-label=${session.title(talk)} onDragOver=${this.over} onDragLeave=${this.left} onDrop=${this.dropped}>
         ${chosen
           ? html`<${SelectionBar} session=${session} talk=${talk} messages=${chosen} onForward=${() => this.forward(chosen)} onClose=${this.endSelection} />`
-          : html`<${ChatHeader} session=${session} talk=${talk} onBack=${onClose} onInfo=${this.openInfo} onSearch=${onSearch} />`}
+          : html`<${ChatHeader} session=${session} talk=${talk} onBack=${this.back} onInfo=${this.openInfo} onSearch=${onSearch} />`}
         ${(started || session.account.hasCalled) && html`<${OnDemand} load=${loadCalls} view="CallBanner" session=${session} talk=${talk} started=${started} />`}
         <${EncryptionBanner} session=${session} talk=${talk} timeline=${timeline} />
         ${rights.isAdmin && html`<${RequestsBanner} session=${session} talk=${talk} onOpen=${this.openInfo} />`}
@@ -139,7 +142,7 @@ class Conversation extends Component {
         ${rights.readOnly
           ? html`
             <p class="read-only">${rights.readOnly}${session.account.blocks.has(talk.peer_id) && html`
-              <button type="button" class="button quiet" onClick=${() => setBlocked(session, talk.peer_id, false).then(() => refresh(session, talk.conversation_id).catch(() => {}), toastError)}>${t("Unblock")}</button>`}</p>`
+              <button type="button" class="button quiet" onClick=${() => sayIfOffline(setBlocked(session, talk.peer_id, false), toast).then(() => refresh(session, talk.conversation_id).catch(() => {}), toastError)}>${t("Unblock")}</button>`}</p>`
           : rights.needsConsent
           ? html`<${PlaintextQuestion} session=${session} talk=${talk} />`
           : html`<${Composer} key="composer" talk=${talk} timeline=${timeline} replyTo=${replyTo} session=${session} limit=${limit} ref=${this.setComposer} onSent=${() => this.list?.toNewest()} />`}

@@ -13,7 +13,7 @@ const RETRY_MS = 5_000;
 /** A new service worker can wait for minutes until the old one is idle. The old one serves the new files too. */
 const ACTIVATION_MS = 2_000;
 /** What a reload would lose or interrupt. Drafts and unsent messages survive it. */
-const BUSY = "dialog[open], .call-surface, .call-bar, .outbox, .speaking, .composer .quote, .side form";
+const BUSY = "dialog[open], .call-surface, .call-bar, .voice-bar, .outbox, .speaking, .composer .quote, .side form";
 /** A page reloads by itself only once for each version, in case it gets the old files again. */
 const TRIED = "martlet update";
 
@@ -46,14 +46,15 @@ async function fetchFiles() {
  * Compares versions when the page connects, as it does after an upgrade, or becomes visible.
  * @param {Session} session
  */
-export function followUpdates({ chat, signal }) {
+export function followUpdates(session) {
+  const { chat, signal } = session;
   const own = document.querySelector("meta[name=page-version]")?.getAttribute("content");
   const storage = new SiteStorage(sessionStorage);
   let latest = own, hiddenAt = Date.now(), hasFailed = false;
 
   const mayReload = () =>
     (document.hidden ? Date.now() - hiddenAt >= HIDDEN_MS : navigator.userActivation?.hasBeenActive === false) &&
-    !isBusy();
+    !isBusy() && ![...session.state.drafts.values()].some(({ edit }) => edit);
   const reloadUnnoticed = async () => {
     if (latest === own || storage.getItem(TRIED) === latest || !mayReload()) return;
     await fetchFiles();
