@@ -12,6 +12,8 @@ export {
   UnlockRequest,
   WaitingMembers,
 } from "./features/encryption/screens.js";
+export { NewGroup } from "./features/groups/screens.js";
 export { OpenLink } from "./features/links/screens.js";
 export { Viewer } from "./features/media/screens.js";
 export { LostDevice, Settings } from "./features/settings/screens.js";
+export { RenewPasskeys, SecureAccount } from "./features/sign-in/screens.js";
