@@ -1,16 +1,21 @@
-// Makes the user's files ready to be sent. Pictures are shrunk, and pictures and videos lose the place where they were
+// Makes the user's files ready to be sent. Pictures and videos are shrunk, and lose the place where they were
 // taken; a small preview of them travels inside the message.
 
 import { asFile, drawn, encoded, kindOf, loaded, previewOf } from "./files.js";
 import { cleanAnimation, cleanVideo } from "./metadata/clean.js";
 
 /** @typedef {{ message_type: string, content: object, files: File[] }} FileMessage */
-/** @typedef {{ message: FileMessage, mayHaveLocation: boolean }} Prepared */
+/** @typedef {{ message: FileMessage, mayHaveLocation: boolean, canCrop?: boolean, notShrunk?: "unsupported" | "offline" }} Prepared */
+/** @typedef {{ signal: AbortSignal, onProgress: (share: number) => void }} Shrinking */
 
 /** Pictures are scaled down to this long side, unless that leaves the short side too small to read, as in a long screenshot. */
 const SIDE_MAX = 2_048, SHORT_SIDE_MIN = 1_024;
 /** The largest canvas that all browsers can draw. */
 const CANVAS_SIDE_MAX = 16_384, CANVAS_PIXELS_MAX = 16_000_000;
+/** A video up to this size is sent as it is. */
+const SMALL_VIDEO_BYTES = 1_000_000;
+
+const loadShrinker = () => import("./video/shrink.js");
 
 /** @param {Blob} file */
 const asPicture = (file) => new File([file], "picture." + file.type.slice("image/".length), { type: file.type });
@@ -33,7 +38,7 @@ async function picture(file) {
   const sharp = file.type === "image/png" &&
     await encoded(drawn(image, width, height, { ground: "#0000" }), "image/png");
   const shrunk = sharp && sharp.size < 600_000 ? sharp : await encoded(drawn(image, width, height));
-  return { message: messageWith(shrunk), mayHaveLocation: false };
+  return { message: messageWith(shrunk), mayHaveLocation: false, canCrop: true };
 }
 
 /** @param {File} file @returns {Promise<FileMessage>} */
@@ -68,10 +73,37 @@ async function video(original, bytesMax) {
   return { message, mayHaveLocation: cleaned.mayHaveLocation || message.message_type !== "video" };
 }
 
-/** What to send for a file that somebody has chosen. @param {File} file @param {number} bytesMax The server's limit. @returns {Promise<Prepared>} */
-export async function prepared(file, bytesMax) {
+/** @param {File} original @param {number} bytesMax @param {Shrinking} shrinking @returns {Promise<Prepared>} */
+async function shrunkVideo(original, bytesMax, shrinking) {
+  // A phone that falls asleep stops the codecs.
+  const awake = navigator.wakeLock?.request("screen").catch(() => undefined);
+  let shrinker;
+  try {
+    shrinker = await loadShrinker();
+    const copy = await shrinker.shrink(original, bytesMax, shrinking);
+    if (!copy) return video(original, bytesMax);
+    return { message: await film(new File([copy], "video.mp4", { type: copy.type })), mayHaveLocation: false };
+  } catch (error) {
+    shrinking.signal.throwIfAborted();
+    console.warn("The video was not shrunk:", error);
+    return { ...await video(original, bytesMax), notShrunk: shrinker ? "unsupported" : "offline" };
+  } finally {
+    awake?.then((lock) => lock?.release());
+  }
+}
+
+/**
+ * What to send for a file that somebody has chosen.
+ * @param {File} file
+ * @param {number} bytesMax The server's limit.
+ * @param {Shrinking} [shrinking] Without it, a video keeps its quality.
+ * @returns {Promise<Prepared>}
+ */
+export async function prepared(file, bytesMax, shrinking) {
   const kind = kindOf(file);
   if (kind === "file") return { message: asFile(file), mayHaveLocation: false };
-  return await (kind === "image" ? picture(file) : video(file, bytesMax))
+  const shrinks = shrinking && file.size > Math.min(SMALL_VIDEO_BYTES, bytesMax);
+  const asVideo = () => shrinks ? shrunkVideo(file, bytesMax, shrinking) : video(file, bytesMax);
+  return await (kind === "image" ? picture(file) : asVideo())
     .catch(() => ({ message: asFile(file), mayHaveLocation: true }));
 }

@@ -72,3 +72,7 @@ export function gifParts(bytes) {
   }
   return [...parts, Uint8Array.of(GIF_END)];
 }
+
+/** Whether `ftyp` has the brand of an AVIF sequence. @param {Uint8Array} head */
+export const isAnimatedAVIF = (head) =>
+  letters(head, 4, 4) === "ftyp" && /^(....)*avis/s.test(letters(head, 0, Math.min(256, numberAt(head, 0, 4))));

@@ -21,11 +21,11 @@ export function numberAt(bytes, start, length) {
 }
 
 /** Reads ahead, because most requests are for the next few bytes. @param {Blob} file @returns {Read} */
-export function readerOf(file) {
+export function readerOf(file, ahead = READ_BYTES) {
   let from = 0, held = new Uint8Array();
   return async (start, length) => {
     if (start < from || Math.min(start + length, file.size) > from + held.length) {
-      held = new Uint8Array(await file.slice(start, start + Math.max(length, READ_BYTES)).arrayBuffer());
+      held = new Uint8Array(await file.slice(start, start + Math.max(length, ahead)).arrayBuffer());
       from = start;
     }
     return held.subarray(start - from, start - from + length);

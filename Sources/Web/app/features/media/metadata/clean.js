@@ -1,20 +1,23 @@
 // Removes the metadata, and with it the location, from the files that cannot simply be drawn anew. The format is taken
 // from the content, because names and types are often wrong.
 
-import { gifParts, isAnimatedPNG, isAnimatedWebP, isGIF, pngParts, webPParts } from "./animations.js";
+import { gifParts, isAnimatedAVIF, isAnimatedPNG, isAnimatedWebP, isGIF, pngParts, webPParts } from "./animations.js";
 import { edited, readerOf } from "./bytes.js";
-import { cleanMatroska, isMatroska } from "./matroska.js";
-import { cleanMP4, isAnimatedAVIF, isMP4 } from "./mp4.js";
 
 /** @import { Edit } from "./bytes.js" */
 /** @typedef {{ file: Blob, mayHaveLocation: boolean }} Cleaned */
 
 const HEAD_BYTES = 256;
 
+const loadContainers = () => import("./containers.js");
+
 /** Removes as much as it understands. @param {Blob} video @returns {Promise<Cleaned>} */
 export async function cleanVideo(video) {
   const read = readerOf(video), head = await read(0, HEAD_BYTES);
-  const clean = isMatroska(head) ? cleanMatroska : isMP4(head) ? cleanMP4 : undefined;
+  const clean = await loadContainers().then(
+    (known) => known.isMatroska(head) ? known.cleanMatroska : known.isMP4(head) ? known.cleanMP4 : undefined,
+    () => undefined,
+  );
   /** @type {Edit[]} */
   const edits = [];
   const isSure = await clean?.(read, video.size, edits).catch(() => false);

@@ -18,16 +18,16 @@ const VIDEO = 1, AUDIO = 2, SUBTITLES = 17;
 const DRAWN_SUBTITLES = /^S_(VOBSUB|HDMV\/PGS|DVBSUB)/, FONT = /font|opentype/;
 
 /** The length of a number of variable length. @param {number} first Its first byte. */
-const lengthOf = (first) => Math.clz32(first) - 23;
+export const lengthOf = (first) => Math.clz32(first) - 23;
 
 /** The value of such a number, without the bit that marks its length. @param {Uint8Array} bytes @param {number} at */
-function variableAt(bytes, at) {
+export function variableAt(bytes, at) {
   const length = lengthOf(bytes[at]);
   return (bytes[at] & 255 >> length) * 256 ** (length - 1) + numberAt(bytes, at + 1, length - 1);
 }
 
 /** @param {Read} read @param {number} start @param {number} limit @returns {Promise<Element>} */
-async function elementAt(read, start, limit) {
+export async function elementAt(read, start, limit) {
   const bytes = await read(start, 12), idLength = lengthOf(bytes[0]), sizeLength = lengthOf(bytes[idLength]);
   if (idLength > 4 || sizeLength > 8) throw new RangeError("this is no element");
   const id = numberAt(bytes, 0, idLength), body = start + idLength + sizeLength, size = variableAt(bytes, idLength);

@@ -1,6 +1,7 @@
 // Removes the metadata of MP4, QuickTime, 3GP and animated AVIF files. Every maker has places of its own for a location,
 // so this lists what a player needs, and blanks all other boxes and all bytes that are no picture, sound or subtitle.
 
+import { isAnimatedAVIF } from "./animations.js";
 import { allIn, childrenOf, headerIn } from "./boxes.js";
 import { bytesOf, letters, numberAt, uncovered } from "./bytes.js";
 import { contentOfCues, hasCameraData } from "./payloads.js";
@@ -30,7 +31,8 @@ const SPHERICAL = "\xff\xcc\x82\x63\xf8\x55\x4a\x93";
 const PLAYED_HANDLERS = ["vide", "pict", "auxv", "soun", "tmcd", "subp", "clcp"];
 const TEXT_HANDLERS = ["text", "sbtl", "subt"];
 const IMAGE_ITEMS = ["av01", "grid", "iden", "iovl", "tmap"];
-const STRUCTURE_BYTES_MAX = 100_000_000, BOXES_MAX = 200_000;
+export const STRUCTURE_BYTES_MAX = 100_000_000;
+const BOXES_MAX = 200_000;
 
 /** @param {number} at @returns {Edit} */
 const freeAt = (at) => ({ start: at, end: at + 4, bytes: bytesOf("free") });
@@ -49,7 +51,7 @@ function keepNeeded(parent, edits) {
 }
 
 /** The boxes at the top, and where they end. A recording that broke off ends inside its last box. @param {Read} read @param {number} size */
-async function topBoxes(read, size) {
+export async function topBoxes(read, size) {
   /** @type {Header[]} */
   const boxes = [];
   let end = 0;
@@ -130,10 +132,6 @@ const imageSpans = (meta, edits) =>
 
 /** @param {Uint8Array} head */
 export const isMP4 = (head) => /^(ftyp|moov|mdat|wide|free|skip|pnot)$/.test(letters(head, 4, 4));
-
-/** Whether `ftyp` has the brand of an AVIF sequence. @param {Uint8Array} head */
-export const isAnimatedAVIF = (head) =>
-  letters(head, 4, 4) === "ftyp" && /^(....)*avis/s.test(letters(head, 0, Math.min(256, numberAt(head, 0, 4))));
 
 /**
  * Adds the edits that remove the metadata. Those that it has added before it throws are valid.

@@ -68,29 +68,38 @@ export function listedSamples({ table, handler, description }, counted) {
   return samples;
 }
 
+/** A sample with its duration, and the delay from decoding to showing it. @typedef {Span & { ticks: number, delay: number, isKey: boolean, decodedAt?: number }} Fragment */
+
+const NOT_KEY = 0x10000;
+
 /** The samples in the fragments, by track ID. @param {Box} moov @param {Box[]} fragments @param {Counted} counted */
 export function fragmentSamples(moov, fragments, counted) {
   const defaults = allIn(moov, "mvex").flatMap((mvex) => allIn(mvex, "trex"));
-  const defaultSizes = new Map(defaults.map(({ bytes }) => [numberAt(bytes, 4, 4), numberAt(bytes, 16, 4)]));
-  /** @type {Map<number, Span[]>} */
+  const byTrack = new Map(
+    defaults.map(({ bytes }) => [numberAt(bytes, 4, 4), [12, 16, 20].map((at) => numberAt(bytes, at, 4))]),
+  );
+  /** @type {Map<number, Fragment[]>} */
   const tracks = new Map();
   for (const moof of fragments) {
     let start = moof.start;
     for (const traf of allIn(moof, "traf")) {
       const header = fieldsOf(boxIn(traf, "tfhd"), 0), has = header(4), id = header(4);
       const base = start = has & 0x1 ? header(8) : has & 0x20000 ? moof.start : start;
-      for (const skipped of [0x2, 0x8]) if (has & skipped) header(4);
-      const defaultSize = has & 0x10 ? header(4) : defaultSizes.get(id) ?? 0, samples = tracks.get(id) ?? [];
+      if (has & 0x2) header(4);
+      const usual = [0x8, 0x10, 0x20].map((bit, at) => has & bit ? header(4) : byTrack.get(id)?.[at] ?? 0);
+      const samples = tracks.get(id) ?? [];
+      let decodedAt = allIn(traf, "tfdt").map(({ bytes }) => numberAt(bytes, 4, bytes[0] ? 8 : 4)).at(0);
       tracks.set(id, samples);
       for (const trun of allIn(traf, "trun")) {
         const run = fieldsOf(trun, 0), flags = run(4), count = run(4);
         // This offset has a sign.
         if (flags & 0x1) start = base + (run(4) | 0);
-        if (flags & 0x4) run(4);
-        for (let index = 0; index < count; index++) {
-          if (flags & 0x100) run(4);
-          samples.push(counted({ start, end: start += flags & 0x200 ? run(4) : defaultSize }));
-          for (const skipped of [0x400, 0x800]) if (flags & skipped) run(4);
+        const firstMarks = flags & 0x4 ? run(4) : undefined;
+        for (let index = 0; index < count; index++, decodedAt = undefined) {
+          const [ticks, size, marks, delay] = [0x100, 0x200, 0x400, 0x800]
+            .map((bit, at) => flags & bit ? run(4) : usual[at]);
+          const isKey = !((index ? marks : firstMarks ?? marks) & NOT_KEY);
+          samples.push({ ...counted({ start, end: start += size }), ticks, delay: delay | 0, isKey, decodedAt });
         }
       }
     }
