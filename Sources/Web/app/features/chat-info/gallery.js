@@ -6,6 +6,7 @@
 
 import { html, useState } from "preact";
 import { textOf } from "../../lib/content.js";
+import { Problem } from "../../lib/errors.js";
 import { parse, targets } from "../../lib/formatting.js";
 import { formatDate, isolate, t } from "../../lib/i18n.js";
 import { plain } from "../../lib/text.js";
@@ -13,7 +14,7 @@ import { whenText } from "../../lib/times.js";
 import { Dialog } from "../../ui/dialog.js";
 import { IconButton } from "../../ui/icons.js";
 import { loadImport } from "../import/index.js";
-import { Attachment, Viewer } from "../media/index.js";
+import { Attachment, SaveDialog, Viewer } from "../media/index.js";
 import { PagesEnd, usePages } from "../search/index.js";
 import { markOf } from "../../ui/wording.js";
 
@@ -34,10 +35,25 @@ async function pageOf(session, talk, has, cursor) {
   return Object.assign(page, { next_cursor: imported.length > offset + PAGE ? offset + PAGE : null });
 }
 
+/** Oldest first. Throws if the list is incomplete. @param {Session} session @param {Talk} talk @param {string} has @param {AbortSignal} signal */
+async function allOf(session, talk, has, signal) {
+  const messages = [];
+  let page;
+  do {
+    page = await pageOf(session, talk, has, page?.next_cursor);
+    signal.throwIfAborted();
+    if (page.partial || page.indexing) throw new Problem(t("Couldn't load this. Try again in a moment."));
+    messages.push(...page);
+  } while (page.next_cursor);
+  return messages.reverse();
+}
+
 /** @param {{ session: Session, talk: Talk, onShow: (message: Message) => void, onClose: () => void }} props */
 export function Gallery({ session, talk, onShow, onClose }) {
   const [has, setHas] = useState("media");
   const [viewed, setViewed] = useState();
+  const [isSaving, setSaving] = useState(false);
+  const listAll = (/** @type {AbortSignal} */ signal) => allOf(session, talk, has, signal);
   const pages = usePages(session, has, (cursor) => pageOf(session, talk, has, cursor));
   const messages = pages.isDone ? pages.messages : [];
   /** @type {Map<string, Message[]>} */
@@ -72,6 +88,8 @@ export function Gallery({ session, talk, onShow, onClose }) {
   return html`
     <${Dialog} title=${t("Media, files and links")} kind="sheet gallery" onClose=${onClose}>
       <div class="segments">${[["media", t("Media")], ["file,audio", t("Files")], ["link", t("Links")]].map(tab)}</div>
+      ${has !== "link" && messages.length > 0 &&
+        html`<button type="button" class="button quiet" onClick=${() => setSaving(true)}>${t("Save all")}</button>`}
       ${[...months].map(([month, all]) =>
         html`
           <section key=${has + month}>
@@ -84,6 +102,7 @@ export function Gallery({ session, talk, onShow, onClose }) {
       ${pages.isEmpty && html`<p class="empty">${t("Nothing here yet")}</p>`}
       <${PagesEnd} pages=${pages} />
     <//>
+    ${isSaving && html`<${SaveDialog} messages=${listAll} onClose=${() => setSaving(false)} />`}
     ${viewed &&
       html`<${Viewer} session=${session} messages=${messages} message=${viewed} onShow=${onShow} onClose=${() =>
         setViewed(undefined)} />`}

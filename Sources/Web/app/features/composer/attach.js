@@ -1,6 +1,6 @@
 // Files before they are sent.
 
-import { html, useEffect, useState } from "preact";
+import { html, useLayoutEffect, useState } from "preact";
 import { localURL } from "../../lib/file-links.js";
 import { plural, t } from "../../lib/i18n.js";
 import { CAPTION_LIMIT } from "../../lib/limits.js";
@@ -10,16 +10,29 @@ import { Dialog } from "../../ui/dialog.js";
 import { FieldProblem, tooLong } from "../../ui/field.js";
 import { Icon, IconButton, SendButton } from "../../ui/icons.js";
 import { isSendKey } from "../../ui/input.js";
+import { OnDemand } from "../../ui/lazy.js";
 import { useDiscard } from "../../ui/overlays.js";
-import { asFile, kindOf, sizeText } from "../media/index.js";
-import { prepared } from "../media/screens.js";
+import { asFile, kindOf, loadTools, sizeText } from "../media/index.js";
+import { usePrepared } from "./use-prepared.js";
 
-/** @typedef {Awaited<ReturnType<typeof prepared>>} Prepared */
-/** @typedef {{ file: File, text: string, ready: Promise<Prepared> }} Item */
+/** @import { Prepared } from "./use-prepared.js" */
+/** `file` is what is left of `source` after `crop`. @typedef {{ source: File, crop?: object, file: File, text: string }} Item */
 
-/** @param {Item[]} items */
-const resultsOf = async (items) =>
-  new Map(await Promise.all(items.map(async ({ file, ready }) => /** @type {const} */ ([file, await ready]))));
+/** What the sender has to know before a file is sent. @param {File} file @param {Prepared | undefined} result @param {boolean} fits */
+function warningsFor(file, result, fits) {
+  const name = plain(file.name), { notShrunk, mayHaveLocation, message } = result ?? {};
+  return [
+    notShrunk === "unsupported" && t("This browser can't shrink {name}, so it keeps its full size.", { name }),
+    notShrunk === "offline" && t("{name} can't be shrunk without a connection, so it keeps its full size.", { name }),
+    fits && mayHaveLocation &&
+    (message?.message_type === kindOf(file)
+      ? t("{name} may reveal the location where it was taken. Not all of its hidden data could be removed.", { name })
+      : t(
+        "This browser can't open {name}. It will be sent as a file, and may reveal the location where it was taken.",
+        { name },
+      )),
+  ].filter(Boolean);
+}
 
 /** @param {Item} item */
 const captionProblem = ({ text }) => tooLong(tidy(text), CAPTION_LIMIT);
@@ -39,58 +52,59 @@ function Chosen({ file, isShown }) {
  * @param {{ files: File[], caption: string, limit: number, isOriginal?: boolean, onSend: (messages: Prepared["message"][]) => void, onClose: () => void }} props
  */
 export function Outbox({ files, caption, limit, isOriginal, onSend, onClose }) {
-  const [items, setItems] = useState(() => {
-    // One after the other: thirty photos at once are more than a phone has memory for.
-    /** @type {Promise<any>} */
-    let last = Promise.resolve();
-    return files.map((file, at) => /** @type {Item} */ ({
-      file,
-      text: at ? "" : caption,
-      ready: last = last.then(() => prepared(file, limit)),
-    }));
-  });
-  const [at, setAt] = useState(0);
-  const [isBusy, setBusy] = useState(false);
-  const [isRaw, setRaw] = useState(false);
-  const [results, setResults] = useState(/** @type {Map<File, Prepared>} */ (new Map()));
-  useEffect(() => void resultsOf(items).then(setResults), []);
-  /** The pictures and videos that this browser cannot decode. */
-  const unreadable = [...results].filter(([file, { message }]) => kindOf(file) !== message.message_type).map(([file]) =>
-    file
+  const [items, setItems] = useState(() =>
+    files.map((file, at) => /** @type {Item} */ ({ source: file, file, text: at ? "" : caption }))
   );
-  const item = items[Math.min(at, items.length - 1)];
+  const [at, setAt] = useState(0);
+  // After Send, until the files are ready: the number of warnings that the sender had seen.
+  const [accepted, setAccepted] = useState();
+  const [isRaw, setRaw] = useState(false);
+  const [keepsQuality, setKeepsQuality] = useState(false);
+  const [isCropping, setCropping] = useState(false);
+  const chosen = items.map(({ file }) => file), item = items[Math.min(at, items.length - 1)];
+  const { resultOf, current, percent } = usePrepared(isRaw ? [] : chosen, limit, !keepsQuality);
+  /** The pictures and videos that this browser cannot decode. */
+  const unreadable = chosen.filter((file) => resultOf(file)?.message.message_type === "file");
+  const messageOf = (/** @type {File} */ file) => isRaw ? asFile(file) : resultOf(file)?.message;
+  /** How far a file shrinks is known only once it is prepared. @param {File} file */
+  const sentBytes = (file) => messageOf(file)?.files[0].size ?? 0;
+  const large = items.find(({ file }) => sentBytes(file) > limit), isBusy = accepted !== undefined;
+  const warnings = isRaw ? [] : chosen.flatMap((file) => warningsFor(file, resultOf(file), !large));
+  /** Any other choice withdraws a Send that is still waiting. @template T @param {(value: T) => void} set */
+  const choosing = (set) => (/** @type {T} */ value) => {
+    setAccepted(undefined);
+    set(value);
+  };
+  const isChanged = items.some(({ text, file, source }) => text && text !== caption || file !== source);
   // A photo that was just taken exists nowhere else.
-  const close = useDiscard(!!isOriginal || items.some(({ text }) => text && text !== caption), onClose);
-  /** How far a picture shrinks is known only once it is prepared. @param {File} file */
-  const sentBytes = (file, known = results) =>
-    isRaw || kindOf(file) !== "image" ? file.size : known.get(file)?.message.files[0].size ?? 0;
-  const large = items.find(({ file }) => sentBytes(file) > limit);
-  const risky = isRaw || large
-    ? []
-    : items.map(({ file }) => file).filter((file) => results.get(file)?.mayHaveLocation);
-  const remove = () => items.length > 1 ? setItems(items.filter((other) => other !== item)) : onClose();
+  const close = choosing(useDiscard(!!isOriginal || isBusy || isChanged, onClose));
+  const remove = choosing(() => items.length > 1 ? setItems(items.filter((other) => other !== item)) : onClose());
   /** @param {Event} event */
-  const send = async (event) => {
+  const send = (event) => {
     event.preventDefault();
     if (isBusy || large) return;
     if (items.some(captionProblem)) return setAt(items.findIndex(captionProblem));
-    setBusy(true);
-    const known = isRaw ? new Map() : await resultsOf(items);
+    setAccepted(warnings.length);
+  };
+  useLayoutEffect(() => {
+    if (!isBusy || current) return;
     // A warning that appears only now has to be seen first.
-    const isNews = (/** @type {Item} */ { file }) =>
-      !results.has(file) && (known.get(file)?.mayHaveLocation || sentBytes(file, known) > limit);
-    if (items.some(isNews)) {
-      setResults(known);
-      return setBusy(false);
-    }
+    if (large || warnings.length > accepted) return setAccepted(undefined);
     onSend(items.map(({ file, text }) => {
-      const message = known.get(file)?.message ?? asFile(file);
+      const message = /** @type {Prepared["message"]} */ (messageOf(file));
       return tidy(text) ? { ...message, content: { ...message.content, text: tidy(text) } } : message;
     }));
-  };
+  }, [isBusy && !current]);
+  const change = choosing((/** @type {Partial<Item>} */ changes) =>
+    setItems(items.map((other) => other === item ? { ...item, ...changes } : other))
+  );
   /** @param {{ target: HTMLTextAreaElement }} event */
-  const typed = ({ target }) =>
-    setItems(items.map((other) => other === item ? { ...item, text: target.value } : other));
+  const typed = ({ target }) => change({ text: target.value });
+  /** @param {File} file @param {object} crop */
+  const cropped = (file, crop) => {
+    change({ file, crop });
+    setCropping(false);
+  };
   /** @param {Item} other @param {number} index */
   const thumbnail = (other, index) =>
     html`
@@ -104,18 +118,11 @@ export function Outbox({ files, caption, limit, isOriginal, onSend, onClose }) {
             </button>
       </li>
     `;
-  /** @param {File} file */
-  const warning = (file) => {
-    const name = plain(file.name);
-    return unreadable.includes(file)
-      ? t(
-        "This browser can't open {name}. It will be sent as a file, and may reveal the location where it was taken.",
-        {
-          name,
-        },
-      )
-      : t("{name} may reveal the location where it was taken. Not all of its hidden data could be removed.", { name });
-  };
+  const videos = isRaw ? [] : chosen.filter((file) => kindOf(file) === "video");
+  const videoSize = videos.every(resultOf) &&
+    t("Size to send: {size}", { size: sizeText(videos.reduce((sum, file) => sum + sentBytes(file), 0)) });
+  const keepQuality = choosing(setKeepsQuality), startCropping = choosing(() => setCropping(true));
+  const shrinking = current && percent !== undefined && t("Shrinking {name}…", { name: plain(current.name) });
   const problem = captionProblem(item);
   const tooLarge = large &&
     t("{name} is too large. The limit is {size}.", { name: plain(large.file.name), size: sizeText(limit) });
@@ -128,9 +135,22 @@ export function Outbox({ files, caption, limit, isOriginal, onSend, onClose }) {
           html`<ul class="strip">${items.map(thumbnail)}<li><${IconButton} icon="trash" label=${
             t("Remove")
           } onClick=${remove} /></li></ul>`}
+        ${resultOf(item.source)?.canCrop &&
+          html`<button type="button" class="button quiet" onClick=${startCropping}>${t("Crop and rotate")}</button>`}
+        ${shrinking && html`
+          <p class="working small" key="progress">
+            <span role="status">${shrinking}</span>
+            <progress aria-label=${shrinking} max="100" value=${percent}></progress>
+            <button type="button" class="button quiet" onClick=${() => keepQuality(true)}>${t("Cancel")}</button>
+          </p>
+        `}
+        ${videos.length > 0 &&
+          html`<${Switch} label=${
+            t("Original quality")
+          } note=${videoSize} isOn=${keepsQuality} onPick=${keepQuality} />`}
         ${items.some(({ file }) => kindOf(file) !== "file") &&
-          html`<${Switch} label=${t("Send as file")} note=${note} isOn=${isRaw} onPick=${setRaw} />`}
-        ${risky.map((file) => html`<p class="warning small" role="alert">${warning(file)}</p>`)}
+          html`<${Switch} label=${t("Send as file")} note=${note} isOn=${isRaw} onPick=${choosing(setRaw)} />`}
+        ${warnings.map((text) => html`<p class="warning small" role="alert">${text}</p>`)}
         ${tooLarge && html`<p class="error" role="alert">${tooLarge}</p>`}
         <${FieldProblem} problem=${problem} />
         <div class="line">
@@ -142,6 +162,10 @@ export function Outbox({ files, caption, limit, isOriginal, onSend, onClose }) {
           <${SendButton} disabled=${isBusy || !!large || !!problem} />
         </div>
       </form>
-      <//>
+    <//>
+    ${isCropping && html`
+      <${OnDemand} load=${loadTools} view="CropDialog" file=${item.source} initial=${item.crop} onDone=${cropped}
+        onClose=${() => setCropping(false)} />
+    `}
   `;
 }

@@ -4,21 +4,26 @@
 /** @import { Talk, Timeline } from "../../state/types.d.ts" */
 /** @import { Session } from "../../ui/session.js" */
 
-import { html, useState } from "preact";
+import { html, useLayoutEffect, useState } from "preact";
+import { contentOf, isFile } from "../../lib/content.js";
 import { t } from "../../lib/i18n.js";
 import { REASON_LIMIT } from "../../lib/limits.js";
 import { momentText } from "../../lib/times.js";
 import { Avatar, Name } from "../../ui/avatar.js";
-import { bind, Pending, submitting, useAction, useAnswer } from "../../ui/controls.js";
+import { bind, Pending, submitting, Switch, useAction, useAnswer } from "../../ui/controls.js";
 import { Dialog } from "../../ui/dialog.js";
 import { Field } from "../../ui/field.js";
 import { Tick } from "../../ui/icons.js";
 import { toast } from "../../ui/overlays.js";
 import { rightsIn } from "../../ui/rights.js";
 import { previewOf } from "../../ui/wording.js";
+import { loadTools } from "../media/index.js";
 import { act } from "../sync/index.js";
 
 /** @typedef {{ session: Session, talk: Talk, message: Message, onClose: () => void }} Props */
+
+/** Characters that always fit into a report. */
+const DISCLOSED_MAX = 4_000;
 
 /** @param {Props} props */
 export function MessageInfo({ session, message, onClose }) {
@@ -84,11 +89,22 @@ export function ReactionList({ session, talk, timeline, message, onClose }) {
   `;
 }
 
+/** A file in words. Its message's content has a preview, which needs the reporter's consent. @param {Message} message */
+function fileInWords(message) {
+  const { name, text } = contentOf(message), words = [`[${message.message_type}]`, name, text].filter(Boolean);
+  return [...words.join(" ")].slice(0, DISCLOSED_MAX).join("");
+}
+
 /** @param {Props} props */
 export function Report({ session, message, onClose }) {
   const [kind, setKind] = useState("Spam");
   const [details, setDetails] = useState("");
   const [run, isBusy, problem] = useAction();
+  const [includesPicture, setIncludesPicture] = useState(!message.encrypted);
+  const [controller] = useState(() => new AbortController()), { signal } = controller;
+  useLayoutEffect(() => () => controller.abort(), []);
+  // A video's second file is its still.
+  const pictureID = message.media?.[["image", "video"].indexOf(message.message_type)];
   // Operators read the English, as their console is in English.
   const kinds = {
     Spam: t("Spam"),
@@ -97,7 +113,12 @@ export function Report({ session, message, onClose }) {
     Other: t("Something else"),
   };
   const send = async () => {
-    await session.chat.report(message, [kind, details.trim()].filter(Boolean).join(": "));
+    const text = message.encrypted && isFile(message) ? fileInWords(message) : undefined;
+    const picture = pictureID && includesPicture
+      ? await (await loadTools()).reportPicture(pictureID, signal)
+      : undefined;
+    signal.throwIfAborted();
+    await session.chat.report(message, [kind, details.trim()].filter(Boolean).join(": "), text, picture);
     onClose();
     toast(t("Report sent. Thank you."));
   };
@@ -115,6 +136,10 @@ export function Report({ session, message, onClose }) {
         <${Field} type="text" aria-label=${t("Details (optional)")} placeholder=${t(
           "Details (optional)",
         )} limit=${{ bytes: REASON_LIMIT.bytes - `${kind}: `.length }} ...${bind(details, setDetails)} />
+        ${pictureID && html`
+          <${Switch} label=${t("Include the picture")} note=${t("The administrators get an unencrypted copy of it.")}
+            isOn=${includesPicture} isDisabled=${isBusy} onPick=${setIncludesPicture} />
+        `}
         <p class="soft small">${t(
           "This server's administrators will see the message and your name. The sender won't be notified.",
         )}</p>

@@ -4,8 +4,8 @@
 /** @import { Talk } from "../../state/types.d.ts" */
 /** @import { Session } from "../../ui/session.js" */
 
-import { html, useLayoutEffect } from "preact";
-import { textOf } from "../../lib/content.js";
+import { html, useLayoutEffect, useState } from "preact";
+import { isFile, textOf } from "../../lib/content.js";
 import { formatDate, plural, t } from "../../lib/i18n.js";
 import { copy } from "../../ui/controls.js";
 import { IconButton } from "../../ui/icons.js";
@@ -13,7 +13,21 @@ import { useBack } from "../../ui/navigation.js";
 import { choose, toast } from "../../ui/overlays.js";
 import { rightsIn } from "../../ui/rights.js";
 import { previewOf } from "../../ui/wording.js";
+import { canShare, SaveDialog } from "../media/index.js";
 import { act } from "../sync/index.js";
+import { albumOf } from "./album.js";
+
+/** @param {Message} message */
+const isShareable = (message) => canShare() && (isFile(message) ? !!message.media : !!textOf(message));
+
+/** The items of a message's menu that take it out of the app. @param {Message} message @param {Message[]} messages The chat's. @param {(card: unknown, props: object) => void} openCard */
+export function exportActions(message, messages, openCard) {
+  const album = albumOf(messages, message);
+  return [
+    album.length > 1 && [t("Save all"), "export", () => openCard(SaveDialog, { messages: album })],
+    isShareable(message) && [t("Share"), "share", () => openCard(SaveDialog, { messages: [message], isSharing: true })],
+  ];
+}
 
 /** @param {Session} session @param {Message[]} messages Several are copied with their times and senders. */
 export async function copyMessages(session, messages) {
@@ -46,6 +60,7 @@ export async function deleteMessages(session, messages, scopes) {
 
 /** @param {{ session: Session, talk: Talk, messages: Message[], onForward: () => void, onClose: () => void }} props */
 export function SelectionBar({ session, talk, messages, onForward, onClose }) {
+  const [saving, setSaving] = useState();
   useBack(onClose);
   useLayoutEffect(() => {
     /** @param {KeyboardEvent} event */
@@ -69,7 +84,12 @@ export function SelectionBar({ session, talk, messages, onForward, onClose }) {
       <${IconButton} icon="copy" label=${t("Copy")} disabled=${hasDeleted} onClick=${() =>
         copyMessages(session, messages).then(onClose)} />
       <${IconButton} icon="forward" label=${t("Forward")} disabled=${hasDeleted} onClick=${onForward} />
+      ${messages.some(isFile) &&
+        html`<${IconButton} icon="export" label=${t("Save all")} onClick=${() => setSaving({})} />`}
+      ${messages.every(isShareable) &&
+        html`<${IconButton} icon="share" label=${t("Share")} onClick=${() => setSaving({ isSharing: true })} />`}
       <${IconButton} icon="trash" label=${t("Delete")} onClick=${remove} />
     </header>
+    ${saving && html`<${SaveDialog} messages=${messages} ...${saving} onClose=${() => setSaving(undefined)} />`}
   `;
 }

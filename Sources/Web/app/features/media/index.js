@@ -4,5 +4,6 @@ import { lazy } from "../../ui/lazy.js";
 
 export { asFile, decoded, drawn, encoded, kindOf, previewOf } from "./files.js";
 export { Attachment, sizeText, Thumbnail, useAddress, useNear } from "./media.js";
+export { canShare, loadTools, SaveDialog } from "./tools-loader.js";
 
 export const Viewer = lazy("Viewer");

@@ -16,7 +16,8 @@ import { toastError } from "../../ui/overlays.js";
 import { markOf } from "../../ui/wording.js";
 import { EncryptedVideo } from "./encrypted-video.js";
 import { followGestures } from "./gestures.js";
-import { TALL, useAddress } from "./media.js";
+import { Saving, TALL, useAddress } from "./media.js";
+import { canShare, SaveDialog } from "./tools-loader.js";
 
 /** An imported picture has `claimed` in place of a sender. @typedef {Message & { claimed?: string }} Shown */
 /** @typedef {(message: Message) => void} Handler */
@@ -27,6 +28,7 @@ import { TALL, useAddress } from "./media.js";
  */
 export function Viewer({ session, messages, message, onShow, onReply, onForward, onClose }) {
   const [id, setID] = useState(message.message_id);
+  const [shared, setShared] = useState();
   const element = useModal(onClose);
   const all = messages.filter((item) => isFile(item) && item.media && ["image", "video"].includes(item.message_type));
   const at = all.findIndex((item) => item.message_id === id), shown = all[at] ?? message;
@@ -51,7 +53,7 @@ export function Viewer({ session, messages, message, onShow, onReply, onForward,
           <small>${[momentText(shown.timestamp), mark].filter(Boolean).join(" · ")}</small>
         </p>
         ${button("unread", t("Show in chat"), !isImported && onShow)} ${button("reply", t("Reply"), onReply)}
-        ${button("forward", t("Forward"), onForward)}
+        ${button("forward", t("Forward"), onForward)} ${button("share", t("Share"), canShare() && setShared)}
         ${button("export", t("Save"), (each) => void save(each).catch(toastError))} ${button(
           "close",
           t("Close"),
@@ -63,6 +65,7 @@ export function Viewer({ session, messages, message, onShow, onReply, onForward,
       ${all[at - 1] && html`<${IconButton} icon="back" label=${t("Previous")} onClick=${() => go(-1)} />`}
       ${all[at + 1] && html`<${IconButton} icon="next" label=${t("Next")} data-next onClick=${() => go(1)} />`}
     </dialog>
+    ${shared && html`<${SaveDialog} messages=${[shared]} isSharing onClose=${() => setShared(undefined)} />`}
   `;
 }
 
@@ -93,5 +96,10 @@ function Stage(props) {
         } style=${size} alt=${text} draggable=${false} onError=${again} onClick=${toggle} />`}
       ${text && html`<p dir="auto">${text}</p>`}
     </div>
+    ${message.message_type === "image" && html`
+      <${IconButton} icon="search" label=${t("Zoom")} data-zoom aria-pressed=${isZoomed} onClick=${() =>
+        setZoomed(!isZoomed)} />
+    `}
+    <${Saving} message=${message} />
   `;
 }

@@ -1,0 +1,330 @@
+"""Shrinking videos, cropping, saving, sharing and reporting in an encrypted chat. FFmpeg checks what arrives."""
+
+import array
+import base64
+import json
+import re
+import subprocess
+import time
+import zipfile
+
+import pytest
+
+from administration import Operator
+from firefox import firefox
+from page_steps import shows_picture, sign_up, start_chat
+from page_users import PHONE, Stage
+
+pytestmark = [pytest.mark.cluster(config={"encryption.default": True}), pytest.mark.packages("ffmpeg")]
+
+STAMP = r"\d{4}-\d\d-\d\d_\d\d-\d\d-\d\d"
+H264 = "-c:v libx264 -preset ultrafast -bf 2 -pix_fmt yuv420p -qp 4"
+BT709 = "-colorspace bt709 -color_primaries bt709 -color_trc bt709"
+LOCATION = "-metadata location=+48.8371+002.2945/ -metadata title=Secretville"
+# A tone from 0.5 s on.
+SOUND = "-f lavfi -i sine=r=48000,adelay=500"
+KEEP_SAVED = """window.saved = []; window.blobs = new Map();
+(create => URL.createObjectURL = (blob) => (url => (blobs.set(url, blob), url))(create(blob)))(URL.createObjectURL);
+HTMLAnchorElement.prototype.click = function () { saved.push(new File([blobs.get(this.href)], this.download)); };
+window.base64 = (blob) => new Promise((done) => Object.assign(new FileReader(), {
+  onload: ({ target }) => done(target.result.split(',')[1]) }).readAsDataURL(blob)); 0"""
+
+
+def ffmpeg(arguments):
+    command = ["ffmpeg", "-nostdin", "-v", "error", "-xerror", "-y", *arguments.split()]
+    result = subprocess.run(command, capture_output=True, check=False)
+    assert (result.returncode, result.stderr) == (0, b"")
+    return result.stdout
+
+
+def streams(path):
+    command = ["ffprobe", "-v", "error", "-show_streams", "-of", "json", path]
+    return json.loads(subprocess.check_output(command))["streams"]
+
+
+def scene(size="320x180", rate=30):
+    """Noise makes a short clip large."""
+    return f"-f lavfi -i testsrc2=s={size}:r={rate},noise=alls=12:allf=t"
+
+
+def assert_alike(original, copy, change="null"):
+    """Compares the first frames as they are shown."""
+    one, other = (
+        ffmpeg(f"-i {path} -frames:v 1 -vf {step},format=rgb24,scale=6:6:flags=area -f rawvideo -")
+        for path, step in [(original, change), (copy, "null")]
+    )
+    assert sum(abs(a - b) for a, b in zip(one, other, strict=True)) / len(one) < 12
+
+
+def tone_start(path):
+    levels = array.array("h", ffmpeg(f"-i {path} -t 2 -af aresample=8000:first_pts=0 -ac 1 -f s16le -"))
+    return next(at for at, level in enumerate(levels) if level > 500) / 8000
+
+
+@pytest.fixture(scope="module")
+def clip(tmp_path_factory):
+    """As a phone records it: on its side, with a location."""
+    folder = tmp_path_factory.mktemp("clip")
+    ffmpeg(f"{scene()} {SOUND} -t 1.2 {H264} {BT709} {folder}/flat.mp4")
+    ffmpeg(f"-i {folder}/flat.mp4 -c copy -metadata:s:v rotate=90 {LOCATION} {folder}/phone.mov")
+    return folder / "phone.mov"
+
+
+@pytest.fixture(scope="module")
+async def stage(module_cluster, browser):
+    stage = Stage(module_cluster, browser)
+    yield stage
+    await stage.close()
+
+
+@pytest.fixture(scope="module")
+async def pair(stage):
+    ann, bob = await stage.open("/", **PHONE), await stage.open("/", dark=True, **PHONE)
+    await sign_up(ann, "Ann")
+    await sign_up(bob, "Bob")
+    await start_chat(ann, "Bob")
+    await ann.fill("Message", "Hi")
+    await ann.click("Send")
+    await bob.chat("Ann")
+    await bob.run(KEEP_SAVED)
+    return ann, bob
+
+
+async def choose(page, caption, *paths):
+    field = await page.call("Runtime.evaluate", expression="document.querySelector('.composer input[type=file]')")
+    await page.call("DOM.setFileInputFiles", files=list(map(str, paths)), objectId=field["result"]["objectId"])
+    await page.fill("Caption", caption)
+
+
+async def send(page, seconds=90):
+    await page.click("Send")
+    await page.until("the files are ready", "!document.querySelector('.outbox')", seconds, every=0.2)
+
+
+async def pick(page, caption, item):
+    await page.menu(caption)
+    await page.click(item)
+
+
+async def saved(page, folder):
+    name, size = await page.until("a file is saved", "saved[0] && [saved[0].name, saved[0].size]", 60)
+    parts = [await page.run(f"base64(saved[0].slice({at}, {at + 500_000}))") for at in range(0, size, 500_000)]
+    assert await page.run("saved.splice(0).length") == 1
+    path = folder / "saved" / name
+    path.parent.mkdir(exist_ok=True)
+    path.write_bytes(b"".join(map(base64.b64decode, parts)))
+    return path
+
+
+async def delivered(pair, caption, folder):
+    await send(pair[0])
+    await pick(pair[1], caption, "Save")
+    return await saved(pair[1], folder)
+
+
+async def test_a_video_is_shrunk_upright_with_its_sound_and_no_location(pair, clip, tmp_path):
+    await choose(pair[0], "Shrunk", clip)
+    copy = await delivered(pair, "Shrunk", tmp_path)
+    assert re.fullmatch(f"video_{STAMP}.mp4", copy.name)
+    assert copy.stat().st_size < clip.stat().st_size / 6
+    video, sound = streams(copy)
+    assert (video["codec_name"], video["width"], video["height"], video["nb_frames"]) == ("h264", 180, 320, "36")
+    assert sound["codec_name"] == "aac"
+    assert tone_start(copy) == pytest.approx(0.5, abs=0.01)
+    assert_alike(clip, copy)
+    assert not re.search(rb"Secretville|48\.83", copy.read_bytes())
+
+
+async def test_cancelling_sends_nothing_and_offers_the_original(pair, clip, tmp_path):
+    ann, _ = pair
+    await ann.run("""window.Real = VideoEncoder;
+      window.VideoEncoder = class extends Real {
+        get encodeQueueSize() { window.slow = this; return (this.asked = (this.asked ?? 0) + 1) > 25 ? 99 : 0; }
+      }; 0""")
+    await choose(ann, "Original", clip)
+    await ann.until("there is progress", "document.querySelector('.outbox progress')?.value > 0")
+    await ann.photograph_sizes("shrinking")
+    await ann.click("Send")
+    await ann.click("Cancel")
+    await ann.until("the work stops", "slow.state === 'closed'")
+    await ann.shows("Size to send", ".outbox")
+    await ann.has('[aria-label="Original quality"]:checked')
+
+    await ann.run("delete window.VideoEncoder")
+    await ann.switch("Original quality")
+    await ann.shows("This browser can't shrink phone.mov", "[role=alert]")
+    await ann.run("window.VideoEncoder = Real; 0")
+    await ann.switch("Original quality")
+    copy = await delivered(pair, "Original", tmp_path)
+    assert ffmpeg(f"-i {copy} -c copy -f md5 -") == ffmpeg(f"-i {clip} -c copy -f md5 -")
+    assert not re.search(rb"Secretville|48\.83", copy.read_bytes())
+
+
+async def test_only_the_cropped_part_is_sent_even_as_a_file(pair, tmp_path):
+    ann, _ = pair
+    ffmpeg(f"{scene('400x200')} -frames:v 1 {tmp_path}/wide.png")
+    await choose(ann, "Cropped", tmp_path / "wide.png")
+    await ann.click("Crop and rotate")
+    await ann.has(".crop canvas")
+    await ann.run("Promise.allSettled(document.getAnimations().map((each) => each.finished)).then(() => 0)")
+    box = await ann.run("document.querySelector('.crop canvas').getBoundingClientRect().toJSON()")
+    for kind, shares in [("touchStart", [1]), ("touchMove", [0.5]), ("touchEnd", [])]:
+        points = [{"x": box["x"] + share * box["width"], "y": box["bottom"]} for share in shares]
+        await ann.call("Input.dispatchTouchEvent", type=kind, touchPoints=points)
+    await ann.until("the frame follows the finger", "find('textbox', 'Right edge').value === '50'")
+    await ann.run("find('textbox', 'Top edge').focus()")
+    await ann.press("ArrowUp")
+    await ann.click("Rotate")
+    await ann.photograph_sizes("crop")
+    await ann.click("Done")
+    await ann.has(".crop", False)
+    await ann.switch("Send as file")
+    copy = await delivered(pair, "Cropped", tmp_path)
+    assert [(each["width"], each["height"]) for each in streams(copy)] == [(198, 200)]
+    assert_alike(tmp_path / "wide.png", copy, "crop=200:198:0:2,transpose=clock")
+
+
+async def test_an_album_is_saved_and_shared(pair, tmp_path):
+    ann, bob = pair
+    await ann.fill("Message", "Look")
+    await ann.click("Send")
+    paths = [tmp_path / f"{width}.jpg" for width in (100, 102, 104)]
+    ffmpeg(scene() + "".join(f" -frames:v 1 -s {path.stem}x80 {path}" for path in paths))
+    await choose(ann, "Album", *paths)
+    await send(ann)
+    await shows_picture(bob, 104)
+    await pick(bob, "Album", "Save all")
+    archive = zipfile.ZipFile(await saved(bob, tmp_path))
+    assert all(re.fullmatch(rf"photo_{STAMP}(_\d)?\.jpg", name) for name in archive.namelist())
+    assert [streams(archive.extract(name, tmp_path))[0]["width"] for name in archive.namelist()] == [100, 102, 104]
+
+    # The first call comes too long after the tap.
+    await bob.run("""navigator.canShare = () => true;
+      navigator.share = async () => {
+        navigator.share = async ({ files, text }) => window.shared = [text, ...files.map(({ type }) => type)];
+        throw new DOMException('', 'NotAllowedError');
+      }; 0""")
+    await pick(bob, "Album", "Select")
+    await bob.click("Share")
+    await bob.shows("Ready", "dialog")
+    await bob.photograph_sizes("share")
+    await bob.click("Share")
+    assert await bob.until("another app gets it", "window.shared") == ["Album", "image/jpeg"]
+    await bob.has("dialog", False)
+    await bob.click("Cancel")
+
+    await bob.run("navigator.canShare = () => false; 0")
+    await bob.tap(".frame")
+    await bob.has(".viewer")
+    await bob.photograph_sizes("viewer")
+    await bob.click("Share")
+    await bob.shows("can't share this", "[role=alert]")
+    await bob.click("Save")
+    assert (await saved(bob, tmp_path)).read_bytes() == archive.read(archive.namelist()[-1])
+    await bob.has(".working", False)
+    await bob.click("Close")
+
+    await bob.info()
+    await bob.tap("dialog button", "Media, files and links")
+    await bob.click("Save all")
+    everything = zipfile.ZipFile(await saved(bob, tmp_path))
+    assert len(everything.namelist()) == await bob.run("document.querySelectorAll('article .frame').length")
+    await bob.photograph_sizes("gallery")
+    await bob.until("the dialogs are closed", "(find('button', 'Close')?.click(), !document.querySelector('dialog'))")
+
+
+async def test_a_reported_picture_reaches_the_console_only_with_consent(pair, stage, tmp_path):
+    ann, bob = pair
+    ffmpeg(f"{scene('1200x900')} -frames:v 1 -q:v 2 {tmp_path}/photo.jpg")
+    for caption in ("Withheld", "Disclosed"):
+        await choose(ann, caption, tmp_path / "photo.jpg")
+        await send(ann)
+        await pick(bob, caption, "Report")
+        await bob.shows("Include the picture", "dialog")
+        if caption == "Disclosed":
+            await bob.switch("Include the picture")
+            await bob.photograph_sizes("report")
+        await bob.click("Report")
+        await bob.has("dialog", False)
+    admin = Operator(stage.cluster)
+    pictures = {each["unverified_text"]: each["unverified_picture"] for each in await admin.all("/reports", "reports")}
+    assert pictures["[image] Withheld"] is None
+
+    console = await stage.open("/logo.svg")
+    await console.go(f"http://127.0.0.1:{stage.cluster.admin_port(1)}/#token={admin.cookie}")
+    await console.shows("Healthy")
+    await console.tap("nav a", "Reports")
+    script = "(e => e?.width > 400 && e.toDataURL('image/jpeg'))(document.querySelector('.report canvas'))"
+    (tmp_path / "shown.jpg").write_bytes(base64.b64decode((await console.until("it is drawn", script)).split(",")[1]))
+    assert_alike(tmp_path / "photo.jpg", tmp_path / "shown.jpg")
+    await console.photograph_sizes("console-report")
+
+
+FORMATS = {
+    "trimmed.mp4": (H264, "-ss 0.3", ""),
+    "upside-down.mp4": (H264, "", "-metadata:s:v rotate=180"),
+    "fragments.mp4": (H264, "", "-movflags empty_moov -frag_duration 400000"),
+    "silent.mp4": (H264, "", "-an"),
+    "wide-pixels.mp4": (H264 + " -aspect 32:9", "", ""),
+    "pcm.mov": (H264 + " -c:a pcm_s16le -ac 6", "", ""),
+    "aac.mkv": (H264, "", ""),
+    "live.webm": ("-c:v libvpx -deadline realtime -b:v 30M -qmax 4", "", "-live 1"),
+    "ten-bits.mp4": ("-c:v libvpx-vp9 -deadline realtime -cpu-used 8 -b:v 30M -qmax 4 -pix_fmt yuv420p10le", "", ""),
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", FORMATS)
+async def test_other_formats(pair, tmp_path, name):
+    (codecs, before, after), path = FORMATS[name], tmp_path / name
+    ffmpeg(f"{scene(rate=60)} {SOUND} -t 1.5 {codecs} {tmp_path}/first-{name}")
+    ffmpeg(f"{before} -i {tmp_path}/first-{name} -c copy {after} {path}")
+    await choose(pair[0], name, path)
+    copy = await delivered(pair, name, tmp_path)
+    assert copy.stat().st_size < path.stat().st_size / 4
+    video, *sound = streams(copy)
+    assert int(video["nb_frames"]) == pytest.approx(36 if before else 45, abs=1)
+    assert video["width"] == (640 if "aspect" in codecs else 320)
+    assert len(sound) == len(streams(path)) - 1
+    assert not sound or tone_start(copy) == pytest.approx(tone_start(path), abs=0.03)
+    assert_alike(path, copy)
+
+
+@pytest.mark.slow
+async def test_a_minute_of_1080p_takes_under_20_mb(pair, tmp_path):
+    ann, bob = pair
+    path, rate = tmp_path / "minute.mp4", "-b:v 16.7M -maxrate 16.7M -bufsize 4M"
+    ffmpeg(f"{scene('1920x1080')} -t 2 -preset ultrafast {rate} {tmp_path}/part.mp4")
+    ffmpeg(f"-stream_loop 29 -i {tmp_path}/part.mp4 -f lavfi -i anoisesrc -t 60 -c:v copy -ac 2 -b:a 192k {path}")
+    start = time.monotonic()
+    await choose(ann, "A minute", path)
+    await send(ann, 600)
+    seconds = time.monotonic() - start
+    await pick(bob, "A minute", "Save")
+    copy = await saved(bob, tmp_path)
+    print(f"{path.stat().st_size} bytes became {copy.stat().st_size} in {seconds:.0f} s")
+    assert path.stat().st_size > 120e6 and copy.stat().st_size < 20e6
+    video, sound = streams(copy)
+    assert (video["height"], video["nb_frames"], round(float(sound["duration"]))) == (720, "1800", 60)
+    assert_alike(path, copy)
+
+
+@pytest.mark.slow
+@pytest.mark.packages("firefox-esr")
+async def test_firefox_shrinks_too(stage, clip, tmp_path):
+    async with firefox(tmp_path) as page:
+        await page.go(stage.origin + "/")
+        await sign_up(page, "Cleo")
+        await page.click("New chat")
+        await page.tap(".side .row.action", "Notes to myself")
+        await page.run(f"(() => {{ {KEEP_SAVED}; console.warn = (...parts) => problems.push(parts.join(' ')); }})()")
+        data = f"Uint8Array.from(atob('{base64.b64encode(clip.read_bytes()).decode()}'), (c) => c.charCodeAt(0))"
+        await page.attach(f"new File([{data}], 'phone.mov', {{ type: 'video/quicktime' }})")
+        await page.fill("Caption", "Clip")
+        await page.shows("Size to send", ".outbox")
+        assert await page.run("problems") == []
+        copy = await delivered((page, page), "Clip", tmp_path)
+    assert copy.stat().st_size < clip.stat().st_size / 4
+    assert streams(copy)[0]["nb_frames"] == "36"
+    assert tone_start(copy) == pytest.approx(0.5, abs=0.01)
+    assert_alike(clip, copy)
