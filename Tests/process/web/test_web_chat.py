@@ -490,7 +490,7 @@ async def test_selecting_forwarding_and_settings(stage):
 async def test_the_browser_chooses_the_language(stage):
     ann, *others = await stage.users("Ann", "Bob", "Cleo")
     await ann.group("Lake", *others)
-    page = await ann.open(language="fr-FR,ar-EG")
+    page = await ann.open(language="sv-SE,ar-EG")
     assert await page.run("[document.documentElement.lang, document.dir]") == ["ar", "rtl"]
     assert await page.run("document.querySelector('.side').getBoundingClientRect().right") == 1200
     await page.tap("a.row")

@@ -11,7 +11,15 @@ export const LANGUAGES = {
   en: "English",
   de: "Deutsch",
   es: "Español",
+  fr: "Français",
+  id: "Bahasa Indonesia",
+  it: "Italiano",
+  nl: "Nederlands",
+  pl: "Polski",
   pt: "Português",
+  tr: "Türkçe",
+  ru: "Русский",
+  hi: "हिन्दी",
   ja: "日本語",
   zh: "简体中文",
   ar: "العربية",
@@ -28,6 +36,8 @@ const RIGHT_TO_LEFT = /[\p{sc=Arabic}\p{sc=Hebrew}\p{sc=Syriac}\p{sc=Thaana}\p{s
 export let language = "en";
 /** The language with the user's regional conventions, for `Intl`. */
 export let locale = "en";
+/** The locale of numbers, and of dates without words. It can be of another language. */
+export let region = "en";
 /** A plural entry has one text for each of the language's plural categories. @type {Record<string, any>} */
 let catalogue = {};
 /** @type {Map<string, any>} */
@@ -42,14 +52,32 @@ export function chosenLanguage() {
   return Object.hasOwn(LANGUAGES, code) ? code : "";
 }
 
-/** @param {string} code */
-function localeFor(code) {
+/**
+ * Words follow the page's language. Figures follow the browser's first language if the page does not have that one, or
+ * is in English, which people use in every region.
+ * @param {string} code
+ * @param {readonly string[]} tags The browser's languages.
+ * @returns {[locale: string, region: string]}
+ */
+function localesFor(code, tags) {
   try {
-    const regional = navigator.languages.find((tag) => languageOf(tag) === code);
-    const { hourCycle } = new Intl.DateTimeFormat(undefined, { hour: "numeric" }).resolvedOptions();
-    return String(regional ? new Intl.Locale(regional) : new Intl.Locale(code, code === "en" ? { hourCycle } : {}));
+    const own = String(new Intl.Locale(tags.find((tag) => languageOf(tag) === code) ?? code));
+    const [first] = tags, preferred = languageOf(first);
+    if (preferred === code || code !== "en" && Object.hasOwn(LANGUAGES, preferred)) return [own, own];
+    // A browser may have no formats for a small language. The country's main language then stands in.
+    const { language, region } = new Intl.Locale("und", { region: new Intl.Locale(first).maximize().region })
+      .maximize();
+    const [home = "en-GB"] = Intl.DateTimeFormat.supportedLocalesOf([first, `${language}-${region}`]);
+    const sample = new Intl.DateTimeFormat(home, { day: "numeric", month: "long", hour: "numeric" });
+    const order = sample.formatToParts(0).map(({ type }) => type), { hourCycle } = sample.resolvedOptions();
+    const words = code === "en" && order.indexOf("day") < order.indexOf("month") ? "en-GB" : own;
+    const { calendar, numberingSystem } = new Intl.DateTimeFormat(own).resolvedOptions();
+    return [
+      String(new Intl.Locale(words, { hourCycle })),
+      String(new Intl.Locale(home, { calendar, numberingSystem })),
+    ];
   } catch {
-    return code;
+    return [code, code];
   }
 }
 
@@ -58,7 +86,7 @@ export async function loadLanguage(choice = chosenLanguage()) {
   const code = choice || navigator.languages.map(languageOf).find((each) => Object.hasOwn(LANGUAGES, each)) || "en";
   catalogue = code === "en" ? {} : await (await fetch(new URL(`language-${code}.json`, import.meta.url))).json();
   language = code;
-  locale = localeFor(code);
+  [locale, region] = localesFor(code, navigator.languages);
   formatters.clear();
   Object.assign(document.documentElement, { lang: code, dir: isMirrored() ? "rtl" : "ltr" });
 }
@@ -81,17 +109,26 @@ export const isMirrored = () => language === "ar";
  * @param {object} [options]
  * @returns {T}
  */
-function formatter(Kind, options) {
-  const key = Kind.name + JSON.stringify(options);
-  if (!formatters.has(key)) formatters.set(key, new Kind(locale, options));
+function formatter(Kind, options, tag = locale) {
+  const key = Kind.name + tag + JSON.stringify(options);
+  if (!formatters.has(key)) formatters.set(key, new Kind(tag, options));
   return formatters.get(key);
 }
 
 /** @param {number} value @param {Intl.NumberFormatOptions} [options] */
-export const formatNumber = (value, options) => formatter(Intl.NumberFormat, options).format(value);
+export function formatNumber(value, options) {
+  /** @param {string} tag */
+  const format = (tag, style = options?.style) =>
+    formatter(Intl.NumberFormat, { ...options, style }, tag).format(value);
+  // The name of a unit is a word.
+  return options?.unit ? format(locale).replace(format(locale, "decimal"), format(region, "decimal")) : format(region);
+}
 
 /** @param {number} time @param {Intl.DateTimeFormatOptions} options */
-export const formatDate = (time, options) => formatter(Intl.DateTimeFormat, options).format(time);
+export function formatDate(time, options) {
+  const isNumeric = options.month === "numeric" || options.dateStyle === "short";
+  return formatter(Intl.DateTimeFormat, options, isNumeric ? region : locale).format(time);
+}
 
 /** "Ann, Bob, and Cleo". @param {string[]} items */
 export const formatList = (items) => formatter(Intl.ListFormat).format(items.map(isolate));

@@ -6,7 +6,7 @@
 
 import { html, render, useEffect, useMemo, useRef, useState } from "preact";
 import { reason } from "../../lib/errors.js";
-import { formatDate, formatNumber, locale, plural, t } from "../../lib/i18n.js";
+import { formatDate, formatNumber, plural, region, t } from "../../lib/i18n.js";
 import { groupNameLimit } from "../../lib/limits.js";
 import { dayOf, dayText } from "../../lib/times.js";
 import { bind, Choice, submitting, Switch } from "../../ui/controls.js";
@@ -65,7 +65,7 @@ const problemText = (error) =>
 
 /** Such as "dmy". */
 const usualOrder = () =>
-  new Intl.DateTimeFormat(locale).formatToParts().filter(({ type }) => ["day", "month", "year"].includes(type))
+  new Intl.DateTimeFormat(region).formatToParts().filter(({ type }) => ["day", "month", "year"].includes(type))
     .map(({ type }) => type[0]).join("");
 
 /** @param {{ host: Host, given?: File, onSend?: () => void, onClose: () => void }} props */
