@@ -5,6 +5,7 @@
 /** @import { Session } from "./session.js" */
 
 import { html } from "preact";
+import { withAddresses } from "../lib/addresses.js";
 import { parse } from "../lib/formatting.js";
 import { findWords } from "../lib/matching.js";
 import { namedIn } from "../state/message.js";
@@ -54,7 +55,7 @@ export function RichText({ session, message, text, query }) {
   if (message.bot && message.mentions?.includes(session.me)) {
     for (const word of ["channel", "here", "everyone", "all"]) labels.push([word, EVERYONE]);
   }
-  const all = parse(text, labels);
+  const all = withAddresses(parse(text, labels));
   /** @param {Part} part @returns {string[]} */
   const shown = (part) =>
     typeof part === "string"
@@ -68,9 +69,8 @@ export function RichText({ session, message, text, query }) {
     if (typeof part === "string") return mark(part);
     const { kind, parts, target = "" } = part;
     if (kind === "link") {
-      return html`<a href=${target} target="_blank" rel="noopener noreferrer nofollow" dir="ltr">${
-        parts.map(draw)
-      }</a>`;
+      const tab = /^(tel|mailto):/.test(target) ? null : "_blank";
+      return html`<a href=${target} target=${tab} rel="noopener noreferrer nofollow" dir="ltr">${parts.map(draw)}</a>`;
     }
     if (kind !== "mention") return html`<${kind}>${parts.map(draw)}<//>`;
     const name = shown(part).map(mark);
