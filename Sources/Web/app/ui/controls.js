@@ -4,7 +4,9 @@ import { html, useEffect, useRef, useState } from "preact";
 import { reason } from "../lib/errors.js";
 import { t } from "../lib/i18n.js";
 import { qrPath } from "../lib/qr.js";
+import { sayIfOffline } from "../lib/reachability.js";
 import { Icon } from "./icons.js";
+import { toastError } from "./overlays.js";
 
 /**
  * Returns `run`, which runs an action, whether one is running, and an element that says why the last one failed.
@@ -14,13 +16,19 @@ import { Icon } from "./icons.js";
 export function useAction(texts) {
   const [problem, setProblem] = useState("");
   const [isBusy, setBusy] = useState(false);
+  const isShown = useRef(true);
+  useEffect(() => () => void (isShown.current = false), []);
   /** @param {() => unknown} action */
   const run = async (action) => {
     setBusy(true);
     setProblem("");
     try {
-      return await action();
-    } catch (error) {
+      const result = await sayIfOffline(action(), setProblem);
+      setProblem("");
+      return result;
+    } catch (/** @type {any} */ error) {
+      // The dialog may have been closed while the request was retried.
+      if (!isShown.current && error?.code === "unavailable") toastError(error, texts);
       setProblem(reason(error, texts));
     } finally {
       setBusy(false);

@@ -23,6 +23,9 @@ import { endText, problemText } from "./texts.js";
  * @typedef {{ id: string, call?: Call, hasSeat?: boolean, left: AbortController }} Own
  */
 
+/** These errors describe a moment and leave the user nothing to fix, so their toasts go away. */
+const PASSING = ["call_answered", "call_ended", "call_full"];
+
 export class Calls {
   /** By conversation, in the order of their arrival. @type {Map<string, Call>} */
   known = new Map();
@@ -47,6 +50,7 @@ export class Calls {
   constructor(session) {
     this.#session = session;
     session.signal.addEventListener("abort", this.hangUp);
+    session.signal.addEventListener("abort", () => this.#closeToast?.());
   }
 
   get incoming() {
@@ -70,6 +74,7 @@ export class Calls {
     const session = this.#session, id = call.conversation_id;
     this.#tracked.add(call);
     this.known.set(id, call);
+    if (call.ringing) this.#closeToast?.();
     // A call can be the first thing in a chat.
     if (directConversation(session.me, call.started_by) === id) addChat(session, chatWith(session, call.started_by));
     else meet(session, id).catch(() => {});
@@ -124,7 +129,7 @@ export class Calls {
     // A toast would be hidden behind the incoming-call screen.
     if (call && call === this.incoming) this.problem = { call, error };
     else if (changed) this.review = { talk, options, user_id: changed };
-    else if (!mayBePlain && code !== "cancelled") this.#tell(text, true);
+    else if (!mayBePlain && code !== "cancelled") this.#tell(text, !PASSING.includes(code));
     this.changed();
     if (changed) loadSecurity(session, talk);
     if (!mayBePlain) return;
@@ -156,11 +161,12 @@ export class Calls {
   #ended(call) {
     const text = endText(this.#session, call);
     this.#forget();
-    if (text) this.#tell(text, call.reason === "lost");
+    if (text) this.#tell(text, call.reason === "lost" && !PASSING.includes(call.error?.code ?? ""));
   }
 
   /** @param {string} text @param {boolean} isError */
   #tell(text, isError) {
+    this.#closeToast?.();
     this.#closeToast = toast(text, { isError, stays: isError });
   }
 

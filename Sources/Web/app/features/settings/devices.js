@@ -17,6 +17,9 @@ import { Approve, OpenLink } from "../links/screens.js";
 
 /** @typedef {{ device_id: string, name?: string, current?: boolean, connected?: boolean, last_active_at?: number, isSignedOut?: boolean }} Device */
 
+/** An ID says something only if an application has chosen it. @param {Device} device */
+const nameOf = ({ name, device_id }) => name || (/^[\da-f-]{12,}$/i.test(device_id) ? t("Unnamed device") : device_id);
+
 /** @param {Device} device */
 function stateText({ current, connected, last_active_at, isSignedOut }) {
   if (current) return t("This device");
@@ -62,7 +65,7 @@ function DeviceList({ session, changes }) {
   const row = (device) =>
     html`
       <li key=${device.device_id}>
-        <span><b><${Name} text=${device.name || device.device_id} /></b><small>${[stateText(device), addedText(device)]
+        <span><b><${Name} text=${nameOf(device)} /></b><small>${[stateText(device), addedText(device)]
           .filter(Boolean).join(" · ")}</small></span>
         ${!device.current && html`
           <button type="button" class="button bad" disabled=${isBusy} onClick=${() => run(() => revoke(device))}>

@@ -6,7 +6,7 @@ import { html, useState } from "preact";
 import { formatList, rich, t } from "../../lib/i18n.js";
 import { NAME_LIMIT } from "../../lib/limits.js";
 import { talkOf } from "../../state/state.js";
-import { Avatar, Username } from "../../ui/avatar.js";
+import { Avatar, needsUsername, Username } from "../../ui/avatar.js";
 import { bind, submitting, useAction } from "../../ui/controls.js";
 import { Field } from "../../ui/field.js";
 import { choose } from "../../ui/overlays.js";
@@ -30,6 +30,7 @@ export function Profile({ session, mayRename }) {
     setName((now) => now === editedName ? null : now);
     setAbout((now) => now === editedAbout ? null : now);
   };
+  const username = html`<b><${Username} person=${me} /></b>`;
   return html`
     <form class="profile" onSubmit=${submitting(() => run(save))}>
       <${Avatar} id=${chat.user_id} name=${name || chat.user_id} size="large" />
@@ -43,9 +44,8 @@ export function Profile({ session, mayRename }) {
       <label>${t("About")}<${Field} type="text" aria-label=${t("About")} limit=${{ characters: 140 }} placeholder=${t(
         "A few words about you",
       )} ...${bind(about, setAbout)} /></label>
-      <p class="soft small">${rich("People can find you as {username}", {
-        username: html`<b><${Username} person=${me} /></b>`,
-      })}</p>
+      ${needsUsername(me, []) &&
+        html`<p class="soft small">${rich("People can find you as {username}", { username })}</p>`}
       ${problem}
       ${isChanged &&
         html`<button type="submit" class="button" disabled=${isBusy || !name.trim()}>${t("Save")}</button>`}
@@ -73,7 +73,8 @@ async function askAboutImports(session) {
 
 /** @param {{ session: Session, mayErase: boolean, onSignOut: (notice: string) => Promise<void> }} props */
 export function Data({ session, mayErase, onSignOut }) {
-  const { chat } = session, username = chat.me.username ?? chat.user_id;
+  const { chat } = session, { me } = chat;
+  const username = needsUsername(me, []) ? me.username ?? chat.user_id : session.name(chat.user_id) || chat.user_id;
   const [run, isBusy, problem] = useAction();
   const [typed, setTyped] = useState("");
   const erase = async () => {

@@ -6,8 +6,9 @@
 /** @import { Notifier } from "../notifications/index.js" */
 
 import { html, useEffect, useState } from "preact";
-import { chooseLanguage, chosenLanguage, LANGUAGES, t } from "../../lib/i18n.js";
+import { chooseLanguage, chosenLanguage, formatNumber, language, LANGUAGES, t } from "../../lib/i18n.js";
 import { BASE, withKey } from "../../lib/site.js";
+import { chooseTextSize, TEXT_SIZES, textSize } from "../../lib/text-size.js";
 import { serverName } from "../../lib/text.js";
 import { Avatar, Name, Username } from "../../ui/avatar.js";
 import { Choice, Pending, Section, Switch, useAction, useAnswer } from "../../ui/controls.js";
@@ -17,7 +18,8 @@ import { loadCalls } from "../calls/index.js";
 import { CopyDiagnostics, EncryptionSettings, hasOnlyKeys, KeepRecoveryCode } from "../encryption/screens.js";
 import { Approve } from "../links/screens.js";
 import { loadPreviews } from "../previews/index.js";
-import { AccountSettings, HomeScreenSteps, isIOSBrowser, PasskeySettings, SignOut } from "../sign-in/index.js";
+import { HomeScreenSteps, isIOSBrowser } from "../sign-in/index.js";
+import { AccountSettings, PasskeySettings, SignOut } from "../sign-in/screens.js";
 import { loadBlocks, setBlocked } from "../sync/index.js";
 import { Devices } from "./devices.js";
 import { Data, Profile } from "./profile-settings.js";
@@ -38,6 +40,7 @@ export function Settings({ session, server, link, notifier, onOpen, onClose, onS
         <${Profile} session=${session} mayRename=${server?.self_rename !== false} />
         <${Administration} chat=${chat} />
         <${Language} />
+        <${TextSize} />
         ${isIOSBrowser && html`
           <${Section} title=${t("Add to Home Screen")} icon="plus">
             <${HomeScreenSteps} session=${session} />
@@ -87,11 +90,25 @@ function Language() {
   const [run, , problem] = useAction();
   const options = { "": t("Browser language"), ...LANGUAGES };
   const pick = (/** @type {string} */ code) => run(() => chooseLanguage(code));
+  const note = language !== "en" &&
+    html`<p class="soft small">${t("Translated by an AI model. It may contain mistakes.")}</p>`;
   return html`
     <div
       class="language"><${Choice} icon="globe" label=${t(
         "Language",
-      )} value=${chosenLanguage()} options=${options} onPick=${pick} />${problem}</div>
+      )} value=${chosenLanguage()} options=${options} onPick=${pick} />${note}${problem}</div>
+  `;
+}
+
+function TextSize() {
+  const [run, , problem] = useAction(), label = t("Text size");
+  const options = Object.fromEntries(TEXT_SIZES.map((size) => [size, formatNumber(size / 100, { style: "percent" })]));
+  const pick = (/** @type {string} */ size) => run(() => chooseTextSize(size));
+  return html`
+    <div class="text-size">
+      <${Choice} icon="letters" label=${label} value=${String(textSize())} options=${options} onPick=${pick} />
+      ${problem}
+    </div>
   `;
 }
 

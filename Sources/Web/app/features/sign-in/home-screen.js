@@ -10,7 +10,8 @@ import { linkWith, withKey } from "../../lib/site.js";
 import { Copy, useAnswer } from "../../ui/controls.js";
 import { Dialog } from "../../ui/dialog.js";
 import { IconButton } from "../../ui/icons.js";
-import { AddPasskey, canAddPasskey, passkeysOf } from "./passkeys.js";
+import { canAddPasskey, passkeysOf } from "./account.js";
+import { AddPasskey } from "./add-passkey.js";
 
 const OFFERED_KEY = "martlet home screen";
 

@@ -1,6 +1,6 @@
-// Passkeys: adding one, and the list in the settings.
+// The list of passkeys in the settings.
 
-/** @import { Chat, Passkey } from "../../../sdk/martlet-types.d.ts" */
+/** @import { Passkey } from "../../../sdk/martlet-types.d.ts" */
 /** @import { Session } from "../../ui/session.js" */
 
 import { html } from "preact";
@@ -10,36 +10,13 @@ import { hasPasskeys } from "../../lib/site.js";
 import { momentText } from "../../lib/times.js";
 import { Name } from "../../ui/avatar.js";
 import { Pending, useAction, useAnswer } from "../../ui/controls.js";
-import { confirm, toast } from "../../ui/overlays.js";
-import { deviceName } from "./device-name.js";
+import { confirm } from "../../ui/overlays.js";
+import { AddPasskey } from "./add-passkey.js";
 
 const PASSKEYS_MAX = 20;
 
 export const passkeyHint = () =>
   t("With a passkey, your fingerprint, face or screen lock gets you back into your account and chats on a new device.");
-
-/** None if they cannot be listed. @param {Chat} chat @returns {Promise<Passkey[]>} */
-export const passkeysOf = (chat) => chat.passkeys.list().catch(() => []);
-
-/** @param {Session} session */
-export const canAddPasskey = (session) => hasPasskeys && session.account.keys !== "unsupported";
-
-/** @param {{ chat: Chat, onAdded: (passkey: Passkey) => unknown }} props */
-export function AddPasskey({ chat, onAdded }) {
-  const [run, isBusy, problem] = useAction({ gone: t("That took too long. Please try again.") });
-  const add = async () => {
-    const passkey = await chat.passkeys.add({ name: deviceName(), user_name: chat.me.username ?? chat.me.name });
-    await onAdded(passkey);
-    if (passkey.unlocks) toast(t("Your passkey is ready."));
-    else {toast(t("This passkey signs you in, but can't unlock your encrypted chats. Keep your recovery code."), {
-        stays: true,
-      });}
-  };
-  return html`
-    <button type="button" class="button" disabled=${isBusy} onClick=${() => run(add)}>${t("Add a passkey")}</button>
-    ${problem}
-  `;
-}
 
 /** The section of the settings. @param {{ session: Session }} props */
 export function PasskeySettings({ session }) {
