@@ -1,11 +1,11 @@
-"""The web chat on a phone at 200 % zoom, which halves the screen's size in CSS pixels."""
+"""The web chat on a phone at 200 % zoom, which halves the screen's size in CSS pixels, and at 200 % text size."""
 
 import pytest
 
 from page_steps import choose_person, send_picture
 from page_users import PHONE, Stage
 
-pytestmark = pytest.mark.cluster(config={"encryption.default": True})
+pytestmark = pytest.mark.cluster(nodes=1, config={"encryption.default": True})
 
 ZOOMED = PHONE | {"width": PHONE["width"] // 2, "height": PHONE["height"] // 2}
 # What is cut off at the side, squeezed, or below the screen where no scrolling reaches it.
@@ -22,6 +22,8 @@ FAULTS = """(async () => {
     if (scrolls(e) && e.scrollWidth > e.clientWidth + 1 && !e.matches('.strip')) fault('scrolls sideways');
     if (e.matches('button, input') && box.bottom > innerHeight + 1 && !around(e).some(scrolls)) fault('too low');
     if (e.matches('.about-talk > :last-child, .name, .bar h1, textarea, .field') && box.width < 64) fault('squeezed');
+    const hasWords = [...e.childNodes].some((node) => /\\w/.test(node.nodeValue ?? '')) && !e.closest('.spoken');
+    if (hasWords && box.height && box.height < parseFloat(getComputedStyle(e).fontSize)) fault('lower than its text');
     if (e.matches('.qr') && (box.width < 150 || Math.abs(box.width - box.height) > 1)) fault('too small');
     if (e.matches('.scroll, .rows') && box.height < 100) fault('too flat');
   }
@@ -30,20 +32,28 @@ FAULTS = """(async () => {
 
 
 @pytest.fixture
-async def stage(module_cluster, browser):
-    stage = Stage(module_cluster, browser)
+async def stage(cluster, browser):
+    stage = Stage(cluster, browser)
     stage.origin = stage.origin.replace("127.0.0.1", "localhost")
     yield stage
     await stage.close()
 
 
 @pytest.mark.slow
-async def test_every_screen_fits(stage):
+@pytest.mark.parametrize("way", ["zoom", "text"])
+async def test_every_screen_fits(stage, way):
     faults = {}
+
+    async def enlarged():
+        page = await stage.open("/v1/server", **(ZOOMED if way == "zoom" else PHONE))
+        if way == "text":
+            await page.run("localStorage['martlet-text-size'] = 200")
+        await page.go(stage.origin)
+        return page
 
     async def check(page, name, selector):
         await page.has(selector)
-        await page.photograph("zoom-" + name)
+        await page.photograph(f"{way}-{name}")
         if found := await page.run(FAULTS):
             faults[name] = found
 
@@ -54,7 +64,7 @@ async def test_every_screen_fits(stage):
         await ann.until("it closes", f"document.querySelectorAll('dialog[open]').length < {count}")
 
     [bob] = await stage.users("Bartholomew Featherstonehaugh")
-    bobs, ann = await bob.open(), await stage.open("/", **ZOOMED)
+    bobs, ann = await bob.open(), await enlarged()
     await check(ann, "welcome", ".welcome input")
     await ann.fill("Your name", "Ann")
     await ann.click("Start chatting")
@@ -129,7 +139,7 @@ async def test_every_screen_fits(stage):
     await ann.has(".pair")
     await check(ann, "settings", ".secret")
 
-    phone = await stage.open("/", **ZOOMED)
+    phone = await enlarged()
     await phone.click("I have an account")
     await check(phone, "sign-in", ".qr")
     await ann.fill("Link a device", await phone.run("document.querySelector('.code').textContent"))

@@ -32,8 +32,8 @@ const touch = matchMedia("(pointer: coarse)");
 export let isTouch = touch.matches;
 touch.addEventListener("change", () => isTouch = touch.matches);
 
-/** Whether the page shows one column at a time. */
-export const isNarrow = () => innerWidth <= 700;
+/** Whether the page shows one column at a time. The width in rem is that of layout.css. */
+export const isNarrow = () => innerWidth <= 43.75 * parseFloat(getComputedStyle(document.documentElement).fontSize);
 
 /** The steps of the left and right arrow keys. @returns {Record<string, number>} */
 export const sideways = () => isMirrored() ? { ArrowLeft: 1, ArrowRight: -1 } : { ArrowLeft: -1, ArrowRight: 1 };

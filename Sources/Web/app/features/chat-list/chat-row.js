@@ -7,6 +7,7 @@
 import { html, useEffect, useRef } from "preact";
 import { eventOf, isMissedCall, NAMED_PEOPLE_MAX } from "../../lib/content.js";
 import { formatNumber, isolate, plural, t } from "../../lib/i18n.js";
+import { sayIfOffline } from "../../lib/reachability.js";
 import { whenText } from "../../lib/times.js";
 import { missedCalls } from "../../state/calls.js";
 import { applicants, isMuted, lastListed, unreadIn } from "../../state/conversations.js";
@@ -16,7 +17,7 @@ import { BotTag, ChatAvatar, Name } from "../../ui/avatar.js";
 import { Icon, Tick } from "../../ui/icons.js";
 import { held } from "../../ui/input.js";
 import { Menu } from "../../ui/menu.js";
-import { toastError } from "../../ui/overlays.js";
+import { toast, toastError } from "../../ui/overlays.js";
 import { still } from "../../ui/still.js";
 import { useSlice } from "../../ui/use-slice.js";
 import { happened, listedPreview, marked, previewOf, typingText } from "../../ui/wording.js";
@@ -132,6 +133,8 @@ function Row({ session, talk, isOpen, onOpen, onMenu }) {
         </span>
         <${ChatAvatar} session=${session} talk=${talk} online=${isOnline} />
       </a>
+      <button type="button" class="open" aria-label=${t("Chat menu")} aria-haspopup="menu"
+        onClick=${menu}><${Icon} name="down" size="16" /></button>
     </li>
   `;
 }
@@ -144,10 +147,9 @@ export function RowMenu({ session, talk, anchor, onClose }) {
   /** @param {object} settings */
   const set = (settings) => () => act(session, "set", talk, settings);
   const isUnread = unreadIn(talk) > 0 || talk.marked_unread;
+  const read = () => sayIfOffline(markAllRead(session, talk.conversation_id), toast).catch(toastError);
   const actions = [
-    isUnread
-      ? [t("Mark as read"), "unread", () => markAllRead(session, talk.conversation_id).catch(toastError)]
-      : [t("Mark as unread"), "unread", set({ marked_unread: true })],
+    isUnread ? [t("Mark as read"), "unread", read] : [t("Mark as unread"), "unread", set({ marked_unread: true })],
     [talk.pinned ? t("Unpin chat") : t("Pin chat"), "pin", set({ pinned: !talk.pinned })],
     isMuted(talk, Date.now())
       ? [t("Unmute"), "bell", set({ muted_until: null })]

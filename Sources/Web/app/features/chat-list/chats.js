@@ -7,7 +7,7 @@ import { matchesName } from "../../lib/matching.js";
 import { plain, serverName } from "../../lib/text.js";
 import { dayOf } from "../../lib/times.js";
 import { missedCalls } from "../../state/calls.js";
-import { listed } from "../../state/conversations.js";
+import { listed, unreadIn } from "../../state/conversations.js";
 import { IconButton } from "../../ui/icons.js";
 import { isNarrow } from "../../ui/input.js";
 import { Layer } from "../../ui/navigation.js";
@@ -38,12 +38,16 @@ export function Chats({ session, isArchive, onOpen, onHit, onPanel, onClose, ser
   const { conversations, openID, missed } = useSlice(session, (state) => ({ conversations: state.conversations, openID: state.openID, missed: missedCalls(state) }));
   const [text, setText] = useState("");
   const [isExpanded, setExpanded] = useState(false);
+  const [wantsUnread, setWantsUnread] = useState(false);
   const [menu, setMenu] = useState();
   const found = usePeople(session, text, false, !!text);
   const part = plain(text).toLowerCase();
   const hits = useHits(session, server?.search === false ? "" : text.trim());
   const all = part ? [...listed(conversations), ...listed(conversations, true)] : listed(conversations, isArchive);
-  const talks = part ? all.filter((talk) => matchesName(session.title(talk), part) || talk.peer_id?.toLowerCase().startsWith(part)) : all;
+  const hasFilter = !part && !isArchive && all.length > 0, isFiltered = hasFilter && wantsUnread;
+  // The open chat stays, so that its row does not vanish under the pointer.
+  const chosen = isFiltered ? all.filter((talk) => unreadIn(talk) > 0 || talk.marked_unread || talk.conversation_id === openID) : all;
+  const talks = part ? all.filter((talk) => matchesName(session.title(talk), part) || talk.peer_id?.toLowerCase().startsWith(part)) : chosen;
   const known = new Set(talks.map((talk) => talk.peer_id));
   const people = part ? found.people.filter(({ user_id }) => !known.has(user_id)) : [];
   const shownPeople = hits.messages.length && !isExpanded ? people.slice(0, PEOPLE_BEFORE_HITS) : people;
@@ -88,6 +92,11 @@ export function Chats({ session, isArchive, onOpen, onHit, onPanel, onClose, ser
       ${isIOSBrowser && all.length > 0 && html`<${HomeScreenOffer} session=${session} />`}
       ${all.some(({ last_seq }) => last_seq > 0) && html`<${NotificationsOffer} notifier=${notifier} />`}
       <${SearchField} value=${text} onText=${setText} onEnter=${first} />
+      ${hasFilter && html`
+        <div class="filters">
+          <button type="button" aria-pressed=${!isFiltered} onClick=${() => setWantsUnread(false)}>${t("All")}</button>
+          <button type="button" aria-pressed=${isFiltered} onClick=${() => setWantsUnread(true)}>${t("Unread")}</button>
+        </div>`}
       <div class="rows" onScroll=${onScroll}>
         ${!part && !isArchive && html`<${OwnJoinRequests} session=${session} />`}
         ${hits.messages.length > 0 && talks.length + people.length > 0 && html`<h2 class="heading">${t("Chats and people")}</h2>`}
@@ -106,7 +115,8 @@ export function Chats({ session, isArchive, onOpen, onHit, onPanel, onClose, ser
         ${isNothing && html`<p class="empty">${t("No results")}</p>`}
         ${!part && !talks.length && !session.account.isListed && !session.account.isCutOff && html`<p class="empty late">${t("Loading…")}</p>`}
         ${!part && !talks.length && isArchive && html`<p class="empty">${t("No archived chats")}</p>`}
-        ${!part && !talks.length && !archived && !isArchive && session.account.isListed && html`
+        ${isFiltered && !talks.length && session.account.isListed && html`<p class="empty" role="status">${t("No unread chats")}</p>`}
+        ${!part && !all.length && !archived && !isArchive && session.account.isListed && html`
           <div class="empty">
             <p>${t("No chats yet")}</p>
             <button type="button" class="button" onClick=${() => onPanel("new")}>${t("Start a chat")}</button>

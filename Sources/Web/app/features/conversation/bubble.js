@@ -9,7 +9,7 @@ import { reason } from "../../lib/errors.js";
 import { formatList, formatNumber, t } from "../../lib/i18n.js";
 import { isOnlyEmoji } from "../../lib/text.js";
 import { timeText } from "../../lib/times.js";
-import { hue, Name } from "../../ui/avatar.js";
+import { Name } from "../../ui/avatar.js";
 import { copy } from "../../ui/controls.js";
 import { Icon, Tick } from "../../ui/icons.js";
 import { held } from "../../ui/input.js";
@@ -21,6 +21,7 @@ import { Still } from "../../ui/still.js";
 import { doubtMark, doubtText, previewOf, refusalText } from "../../ui/wording.js";
 import { actPlain, sendPlain } from "../encryption/index.js";
 import { Attachment, Thumbnail } from "../media/index.js";
+import { Sender } from "./sender.js";
 
 /** Longer texts begin folded. */
 const FOLD_LETTERS = 1_500, FOLD_LINES = 24;
@@ -57,6 +58,7 @@ const FOLD_LETTERS = 1_500, FOLD_LINES = 24;
 export class Bubble extends Still {
   /** @override */
   state = { isOpen: false };
+  pointerType = "";
 
   /** @override @param {BubbleProps} props @param {object} [state] */
   shouldComponentUpdate(props, state) {
@@ -66,22 +68,23 @@ export class Bubble extends Still {
   /** @param {any} event */
   menu = (event) => {
     const { message, actions } = this.props;
-    // Text that is being selected and links have menus of their own.
-    const isNative = event.type === "contextmenu" && (event.target.closest("a") || String(getSelection()));
+    // `hold` opens the menu for a finger. Not every browser says which pointer has caused this event.
+    const isHeld = event.type === "contextmenu" && (event.pointerType ?? this.pointerType) === "touch";
+    // For a mouse, selected text and links have menus of their own.
+    const isNative = event.type === "contextmenu" && !isHeld && (event.target.closest("a") || String(getSelection()));
     if (isNative || !message.message_id) return;
     event.preventDefault();
-    if (event.type !== "contextmenu" || event.pointerType !== "touch") {
-      actions.menu(message, event.currentTarget.closest("article"));
-    }
+    if (!isHeld) actions.menu(message, event.currentTarget.closest("article"));
   };
 
   /** @param {any} event */
   hold = (event) => {
     const { message, actions, isSelected } = this.props, bubble = event.currentTarget;
-    if (
-      !message.message_id || isSelected !== undefined || event.target.closest("a, input, button:not(.frame, .paper)")
-    ) return;
-    held(() => actions.menu(message, bubble), !message.deleted && (() => actions.reply(message)))(event);
+    this.pointerType = event.pointerType;
+    if (!message.message_id || isSelected !== undefined || event.target.closest("dialog")) return;
+    // Dragging a voice message's slider must not start a reply.
+    const canSlide = !message.deleted && !event.target.closest("input");
+    held(() => actions.menu(message, bubble), canSlide && (() => actions.reply(message)))(event);
   };
 
   /** While selecting, a click anywhere on the message toggles it. @param {any} event */
@@ -108,6 +111,7 @@ export class Bubble extends Still {
     const tick = message.pending ? "waiting" : mine && !deleted && status !== "failed" && (status ?? "sent");
     const classes = [
       mine ? "mine" : "theirs",
+      sender && "indented",
       isJoined && "joined",
       isContinued && "continued",
       isBig && "big",
@@ -144,10 +148,7 @@ export class Bubble extends Still {
         ${isSelected !== undefined && message.message_id &&
           html`<input type="checkbox" class="select" tabindex="-1" aria-label=${t("Select")} checked=${isSelected} />`}
         <div class="body ${hasFile ? message.message_type : ""} ${hasFile && !text ? "wordless" : ""}">
-          ${sender && !isJoined &&
-            html`<b class="sender ${hue(message.sender_id)}"><${Name} text=${sender} />${
-              message.bot && html`<span class="tag">${t("Bot")}</span>`
-            }</b>`}
+          ${sender && !isJoined && html`<${Sender} session=${session} message=${message} name=${sender} />`}
           ${(isJoined || !sender) && html`<span class="spoken" data-name=${author}></span>`}
           ${doubt && !deleted && html`<span class="doubt"><${Icon} name="unlocked" size="14" />${doubt}</span>`}
           ${message.forwarded && !deleted &&

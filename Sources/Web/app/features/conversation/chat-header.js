@@ -15,6 +15,7 @@ import { durationText, previewOf, typingText } from "../../ui/wording.js";
 import { CallButtons } from "../calls/index.js";
 import { loadGroup } from "../groups/index.js";
 import { loadQuotes } from "../sync/index.js";
+import { VerifiedMark } from "./sender.js";
 
 const NAMED_MEMBERS_MAX = 8;
 /** The server sends no event for a join request. */
@@ -43,13 +44,14 @@ export function ChatHeader({ session, talk, onBack, onInfo, onSearch }) {
     presence: state.presence.users.get(talk.peer_id ?? ""),
   }));
   const typing = typingText(session, talk, typists);
+  const mark = talk.security?.verified?.includes(talk.peer_id ?? "") && html`<${VerifiedMark} />`;
   const timer = talk.disappearing_ms && `${t("Disappearing messages")}: ${durationText(talk.disappearing_ms)}`;
   return html`
     <header class="bar">
       <${IconButton} icon="back" label=${t("Back")} data-back onClick=${onBack} />
       <button type="button" class="about-talk" aria-haspopup="dialog" onClick=${onInfo}>
         <${ChatAvatar} session=${session} talk=${talk} size="medium" />
-        <span><b><${Name} text=${session.title(talk)} /><${BotTag} id=${talk.peer_id} /></b><small>${typing
+        <span><b><${Name} text=${session.title(talk)} /><${BotTag} id=${talk.peer_id} />${mark}</b><small>${typing
           ? html`<em>${typing}</em>`
           : statusText(session, talk, presence)}</small></span>
       </button>

@@ -164,8 +164,11 @@ export async function acknowledgeNotices(session, talk, notices) {
 }
 
 /** Call this when the user has accepted somebody's keys. @param {Session} session */
-export const recheckSenders = (session) =>
+export function recheckSenders(session) {
   reloadWhere(session, ({ unverified, poll }) => unverified === "keys_changed" || !!poll?.unreadable);
+  const { openID } = session.state;
+  if (openID) loadSecurity(session, talkOf(session.state, openID));
+}
 
 /** @param {Session} session @param {Talk} talk */
 export async function turnOnEncryption(session, talk) {
