@@ -1,6 +1,7 @@
 """A reverse proxy that serves nodes under path prefixes and can lose a response. It tells the nodes nothing."""
 
 import asyncio
+import collections
 import contextlib
 
 
@@ -10,6 +11,8 @@ class PrefixProxy:
     def __init__(self, routes):
         self.routes = dict(sorted(routes.items(), reverse=True))
         self.unrouted = []
+        # The bytes of the response bodies for each path, as they were sent.
+        self.downloaded = collections.Counter()
         # The response to the next request that starts with these bytes is dropped.
         self.lose_response_to = None
         self._writers = set()
@@ -49,14 +52,16 @@ class PrefixProxy:
                 self.lose_response_to = None
                 await node_reader.read(1)
             else:
-                await copy(node_reader, writer)
+                writer.write(await node_reader.readuntil(b"\r\n\r\n"))
+                await copy(node_reader, writer, lambda size: self.downloaded.update({path: size}))
         finally:
             sending.cancel()
             node_writer.close()
 
 
-async def copy(reader, writer):
+async def copy(reader, writer, count=lambda size: None):
     with contextlib.suppress(OSError), contextlib.closing(writer):
         while data := await reader.read(65_536):
+            count(len(data))
             writer.write(data)
             await writer.drain()

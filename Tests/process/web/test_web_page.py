@@ -4,12 +4,13 @@ import json
 
 import pytest
 
-from checks import poll
+from checks import poll, say
 from notifications import notifications
 from prefix_proxy import PrefixProxy
 from webchat import find, sign_out_anyway
 from window import Window
 
+SIGN_UP_BYTES_MAX = 326_000
 # Chromium reaches a real push service only with Google's keys. This one hands out a new endpoint after `unsubscribe`.
 PUSH_SERVICE = """
 PushManager.prototype.getSubscription = async () => {
@@ -54,6 +55,10 @@ async def test_the_page_under_a_path_prefix(node, browser):
     async with PrefixProxy({"/chat": node.page_port(1)}) as proxy:
         base = proxy.origin + "/chat/"
         ann = await sign_up(browser, base, "Ann")
+        await ann.until("the service worker has the code", "caches.match('martlet-mls.js').then(Boolean)")
+        files = {path: size for path, size in proxy.downloaded.items() if not path.startswith("/v1/")}
+        say(f"signing up downloads {sum(files.values()) / 1000:.1f} KB in {len(files)} files")
+        assert 0 < sum(files.values()) <= SIGN_UP_BYTES_MAX, files
         await ann.click("New chat")
         await ann.click("New group")
         await ann.fill("Group name", "Łódź")

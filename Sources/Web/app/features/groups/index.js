@@ -1,4 +1,6 @@
 // Creating and loading groups.
 
+import { lazy } from "../../ui/lazy.js";
+
 export { allMembers, loadGroup, useGroup } from "./actions.js";
-export { NewGroup } from "./new-group.js";
+export const NewGroup = lazy("NewGroup");
