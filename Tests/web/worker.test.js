@@ -39,6 +39,7 @@ const test = (name, work) =>
       setTimeout: (run, delay) => timers.push({ run, at: now + delay }),
       PAGE_FILES: [],
       ON_DEMAND_FILES: [],
+      RARE_FILES: [],
     }, async () => {
       await import("../../Sources/Web/app/worker.js");
       shown = [];

@@ -45,7 +45,6 @@ Object.assign(registry, additions);
 const Settings = lazy("Settings");
 const loadShare = onDemand(() => import("./features/share/screens.js"));
 
-const RARE_CODE_MS = 60_000;
 const query = new URLSearchParams(location.search);
 
 // The service worker adds this to reload a page of an earlier release.
@@ -135,11 +134,7 @@ class App extends Component {
     if (!options.token) followUpdates(session);
     applyServer(session, this.state.server);
     session.subscribe(this.changed);
-    const keepCode = (skipsRare) => worker.then((registration) => registration?.active?.postMessage({ type: "encryption", skipsRare }));
-    // On a slow line, a new user's first messages come before large features that they may never use.
-    const wait = options.name ? RARE_CODE_MS : 0;
-    keepCode(wait > 0);
-    if (wait) setTimeout(() => keepCode(false), wait);
+    worker.then((registration) => registration?.active?.postMessage({ type: "encryption" }));
     this.repairPush();
     chat.on("state", (state) => {
       this.repairPush();

@@ -19,6 +19,8 @@ const isCatalogue = (path) => path.startsWith(BASE) && /^language-\w+\.json$/.te
 /** Cached once somebody has signed in, so that they still load after this node has failed or was upgraded. */
 const ENCRYPTION = BASE + "martlet-mls.js";
 const LATER = [...ON_DEMAND_FILES.map((name) => BASE + name), ENCRYPTION];
+/** Cached when a page first uses them. */
+const RARE = RARE_FILES.map((name) => BASE + name);
 const RETRY_MS = 5_000;
 /** An empty cache, which exists from the installation until pages of an earlier release have been reloaded. */
 const EARLIER_PAGES = "martlet earlier pages" + SUFFIX;
@@ -38,7 +40,8 @@ try {
 async function renew() {
   const cache = await caches.open(CACHE);
   const kept = await cachedPaths(cache);
-  const wanted = [...FILES, ...kept.filter(isCatalogue), ...kept.some((path) => LATER.includes(path)) ? LATER : []];
+  const used = [LATER, RARE].filter((paths) => kept.some((path) => paths.includes(path)));
+  const wanted = [...FILES, ...kept.filter(isCatalogue), ...used.flat()];
   await cache.addAll(wanted);
   await Promise.all(kept.filter((path) => !wanted.includes(path)).map((path) => cache.delete(path)));
 }
@@ -51,10 +54,10 @@ async function keepCatalogue(language) {
 }
 
 /** One file at a time, so that a line that drops loses only that one, and messages still get through. */
-async function keepLater(skipsRare) {
-  const cache = await caches.open(CACHE), skipped = skipsRare ? RARE_FILES.map((name) => BASE + name) : [];
-  for (const path of LATER) {
-    if (skipped.includes(path) || await cache.match(path)) continue;
+async function keep(paths) {
+  const cache = await caches.open(CACHE);
+  for (const path of paths) {
+    if (await cache.match(path)) continue;
     await cache.add(path).catch(() => new Promise((done) => setTimeout(done, RETRY_MS)).then(() => cache.add(path)));
   }
 }
@@ -95,7 +98,7 @@ self.addEventListener("activate", (event) => event.waitUntil(self.clients.claim(
 // A page sends a notification, its language, or "renew" once it is idle, so that the next page is of the server's version.
 self.addEventListener("message", (event) => {
   if (event.data?.type === "language") return event.waitUntil(keepCatalogue(event.data.language).catch(() => {}));
-  if (event.data?.type === "encryption") return event.waitUntil(keepLater(event.data.skipsRare).catch(() => {}));
+  if (event.data?.type === "encryption") return event.waitUntil(keep(LATER).catch(() => {}));
   if (event.data === "renew") event.waitUntil(dropOldShares(SUFFIX).catch(() => {}));
   event.waitUntil(event.data?.type ? notify(event.data, event.source?.id) : renew().catch(() => {}));
 });
@@ -107,6 +110,9 @@ self.addEventListener("fetch", (event) => {
   }
   if (event.request.method === "POST" && origin === location.origin && pathname === BASE + "share") {
     return event.respondWith(keepShare(event.request, SUFFIX).then((id) => Response.redirect(`${BASE}?share=${id}`, 303)));
+  }
+  if (event.request.method === "GET" && origin === location.origin && RARE.includes(pathname)) {
+    return event.respondWith(keep([pathname]).then(() => caches.match(pathname, { cacheName: CACHE }), () => fetch(event.request)));
   }
   if (event.request.method !== "GET" || origin !== location.origin || !(FILES.includes(pathname) || isCatalogue(pathname) || LATER.includes(pathname))) return;
   event.respondWith(caches.match(pathname, { cacheName: CACHE }).then((kept) => kept ?? fetch(event.request)));

@@ -10,7 +10,8 @@ from prefix_proxy import PrefixProxy
 from webchat import find, sign_out_anyway
 from window import Window
 
-SIGN_UP_BYTES_MAX = 326_000
+# What Martlet 0.4.0 downloads, including all that its service worker caches.
+SIGN_UP_BYTES_MAX = 369_000
 # Chromium reaches a real push service only with Google's keys. This one hands out a new endpoint after `unsubscribe`.
 PUSH_SERVICE = """
 PushManager.prototype.getSubscription = async () => {
