@@ -9,7 +9,7 @@
 /** @import { Json, OutboxEntry, Request, Self, Store, OutboxRecords } from "./types.d.ts" */
 
 import { Actions } from "./actions.js";
-import { isBrowser, sleep } from "./clock.js";
+import { isBrowser, now, sleep } from "./clock.js";
 import { toJSON, wellFormed } from "./encoding.js";
 import { failure, isTransient, MartletError } from "./errors.js";
 import { EXTRAS } from "./extras.js";
@@ -50,8 +50,20 @@ const canStore = (item) => isBrowser || !item.files || !needsUpload(item);
 /** @param {Outgoing} item */
 const isUnsent = ({ status }) => status === "waiting" || status === "failed";
 
-/** The form in which a message is stored and sent to other tabs. @param {Outgoing} item @param {string} key */
-const record = (item, key) => ({ key, item: { ...item, sender: undefined } });
+/**
+ * The form in which a message is stored and sent to other tabs. Earlier releases ignore `copy_of`, and would send the
+ * message without its files. They cannot upload the placeholder, so they keep the message as failed.
+ * @param {Outgoing} item
+ * @param {string} key
+ * @returns {OutboxRecords["messages"][number]}
+ */
+const record = (item, key) => ({
+  key,
+  item: { ...item, sender: undefined, ...item.copy_of && !item.files && !item.media && { files: [null] } },
+});
+
+/** @param {Outgoing} item From a record. */
+const withoutPlaceholder = (item) => item.copy_of && !item.files?.[0] ? { ...item, files: undefined } : item;
 
 /** A message without what the user wrote. @param {Outgoing} item */
 const outcomeOf = ({ content: _content, text: _text, files: _files, extras: _extras, poll: _poll, ...rest }) => rest;
@@ -64,6 +76,8 @@ export class Outbox {
   #results = new Map();
   /** @type {Map<string, AbortController>} */
   #uploads = new Map();
+  /** When each upload last failed. It then goes last, so that it blocks no other chat. @type {WeakMap<Outgoing, number>} */
+  #failedAt = new WeakMap();
   /** Messages that wait for the files of their batch, and whether each was restored. @type {Map<OutboxEntry, boolean>} */
   #held = new Map();
   /** The batch that messages join if they are forwarded now, by recipient. @type {Map<string, string>} */
@@ -143,7 +157,7 @@ export class Outbox {
   #addMissing(records) {
     for (const { item, key } of records) {
       if (item.sender_id !== this.#parts.self.user_id || this.#entries.has(item.client_message_id)) continue;
-      if (!this.#outcomes.get(key)) this.#enqueue(this.#parts.people.annotate(item), key, true);
+      if (!this.#outcomes.get(key)) this.#enqueue(this.#parts.people.annotate(withoutPlaceholder(item)), key, true);
     }
   }
 
@@ -229,7 +243,7 @@ export class Outbox {
   receive(item, key) {
     // Tabs write in no common order, so this tab's record can reach the store after the other's deletion.
     if (!isUnsent(item)) this.#parts.store.set(key, undefined);
-    this.#apply(item, key);
+    this.#apply(withoutPlaceholder(item), key);
   }
 
   /** @param {Outgoing} item @param {string} key */
@@ -250,10 +264,11 @@ export class Outbox {
     if (this.#held.size) this.#releaseBatches();
     if (!this.#parts.transport.connection.isOpen) return;
     // One upload at a time for each recipient keeps their order. Messages without files overtake them.
-    const busy = new Set();
+    const next = new Map(), turn = (/** @type {OutboxEntry} */ { item }) => this.#failedAt.get(item) ?? -1;
     for (const entry of this.#entries.values()) {
-      if (!needsUpload(entry.item) || busy.has(entry.to)) continue;
-      busy.add(entry.to);
+      if (needsUpload(entry.item) && !next.has(entry.to)) next.set(entry.to, entry);
+    }
+    for (const entry of [...next.values()].sort((a, b) => turn(a) - turn(b))) {
       if (this.#uploads.size < UPLOADS_MAX && !this.#uploads.has(entry.item.client_message_id)) this.#upload(entry);
     }
     this.sender.flush();
@@ -332,6 +347,7 @@ export class Outbox {
       if (!signal.aborted) item.media = media;
     } catch (error) {
       const { code, message } = /** @type {MartletError} */ (error);
+      this.#failedAt.set(item, now());
       if (isTransient(code)) await sleep(1_000);
       else if (!signal.aborted) Object.assign(item, { status: "failed", error: { code, message } });
     }

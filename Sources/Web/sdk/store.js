@@ -176,7 +176,7 @@ async function databaseStore(database, journalKey) {
   if (journal.length) await write((store) => replay(store, journal));
   localStorage.removeItem(journalKey);
   addEventListener("pagehide", () => {
-    const withoutFiles = [...pending].filter(([, value]) => !value?.item?.files);
+    const withoutFiles = [...pending].filter(([, value]) => !value?.item?.files?.[0]);
     if (!withoutFiles.length) return;
     localStorage.setItem(journalKey, JSON.stringify([...readJournal(journalKey), ...withoutFiles]));
   });

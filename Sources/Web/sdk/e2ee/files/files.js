@@ -77,14 +77,14 @@ export class Files {
   /**
    * The keys for a message's files. A file that was uploaded in plaintext is replaced by an encrypted copy. The server
    * chooses the IDs, so a key counts only if it is from this message's own upload, or from one that the application made.
-   * @param {{ media?: string[], files?: unknown[], client_message_id: string }} item
+   * @param {{ media?: string[], files?: unknown[], copy_of?: unknown, client_message_id: string }} item
    */
-  async attach({ media = [], files, client_message_id }) {
+  async attach({ media = [], files, copy_of, client_message_id }) {
     const attached = [];
     for (const [index, media_id] of media.entries()) {
       const id = client_message_id + index, original = files?.[index];
       let [key] = await this.keys([media_id]);
-      if (key?.origin === RECEIVED || files && (key?.origin ?? id) !== id) throw takenID();
+      if (key?.origin === RECEIVED || (files ?? copy_of) && (key?.origin ?? id) !== id) throw takenID();
       if (!key) {
         await this.#requirePlain(media_id);
         // Outside browsers, the outbox stores no bytes.
