@@ -63,6 +63,33 @@ test("neither a part of a file nor a portal's page is a result", async (pass) =>
   }
 });
 
+test("another response neither ends nor continues a download", async (pass) => {
+  const others = [[20, "image/svg+xml"], [500_000, "image/svg+xml"], [FILE.length, "text/plain"]];
+  for (const [length, type] of others) {
+    serve({ fault: (number, second) => !number && second === 3 && "drop" });
+    const other = new Response(new Uint8Array(length), { headers: { "content-length": length, "content-type": type } });
+    const real = fetch, responders = [real, () => other];
+    globalThis.fetch = (...request) => (responders.shift() ?? real)(...request);
+    const [file] = await Promise.all([download(locate), pass(60_000)]);
+    assert.ok(await file.text() === new TextDecoder().decode(FILE), `${length} bytes of ${type}`);
+  }
+});
+
+test("a part stops at its end if the range is ignored", async (pass) => {
+  const served = serve({ ignoresRange: true });
+  const [part] = await Promise.all([download(locate, { start: 20_000, end: 20_010 }), pass(60_000)]);
+  assert.deepEqual([await part.bytes(), served.bytes], [FILE.slice(20_000, 20_010), 2 * BYTES_PER_SECOND]);
+});
+
+test("an upload that the server keeps losing fails", async (pass) => {
+  globalThis.fetch = async (_, { method }) => {
+    await sleep(1_000);
+    return new Response(null, { status: method === "POST" ? 201 : 404, headers: { "upload-offset": 1 } });
+  };
+  const result = new Uploader(new Nodes("http://node"), {}, new Map()).upload(FILE.slice(0, 2));
+  await Promise.all([assert.rejects(result, { code: "unavailable" }), pass(60_000)]);
+});
+
 test("a response that keeps arriving does not time out", async (pass) => {
   const served = serve(), result = new Nodes("http://node").call("GET", "/v1/conversations");
   await pass(30_000);

@@ -28,19 +28,25 @@ const unavailable = () => failure("unavailable", "the file could not be download
  */
 export async function download(locate, { url, signal, onProgress, start = 0, end = Infinity } = {}) {
   /** @type {Uint8Array<ArrayBuffer>[]} */
-  const parts = [], pieces = new Pieces();
-  let offset = start, type = "", failures = 0, hasFailed = false, advancedAt = 0, isGone = false;
+  const parts = [], pieces = new Pieces(), wantedEnd = end;
+  let offset = start, failures = 0, hasFailed = false, advancedAt = 0, isGone = false;
+  /** What the responses so far have said about the file, and how far into it the last one got. */
+  let type = "", size = Infinity, position = 0;
 
   /** @param {Response} response */
-  const open = ({ ok, status, headers }) => {
-    type = headers.get("content-type") ?? "";
-    isGone = [404, 410].includes(status) && type.includes("json");
+  const open = ({ status, headers }) => {
+    const newType = headers.get("content-type") ?? "";
+    isGone = [404, 410].includes(status) && newType.includes("json");
     const [, first = offset, total] = /(\d+)-\d+\/(\d+)/.exec(headers.get("content-range") ?? "") ?? [];
     // A proxy may ignore the range. Nodes never serve a file as HTML, but a captive portal does.
-    let position = status === 206 ? Number(first) : 0;
-    if (!ok || position > offset || type.startsWith("text/html")) throw unavailable();
-    const size = status === 206 ? total : !headers.has("content-encoding") && headers.get("content-length");
-    if (size) end = Math.min(end, Number(size));
+    position = status === 206 ? Number(first) : 0;
+    if (![200, 206].includes(status) || position > offset || newType.startsWith("text/html")) throw unavailable();
+    const length = status === 206 ? total : !headers.has("content-encoding") && headers.get("content-length");
+    const newSize = Number(length || size);
+    // Anything but the same file would cut off or continue the bytes so far.
+    const isOther = newType !== type || newSize < offset || size < Infinity && newSize !== size;
+    if (offset > start && isOther) throw unavailable();
+    [type, size, end] = [newType, newSize, Math.min(wantedEnd, newSize)];
     return (/** @type {Uint8Array<ArrayBuffer>} */ bytes) => {
       const part = bytes.subarray(offset - position);
       position += bytes.length;
@@ -48,12 +54,15 @@ export async function download(locate, { url, signal, onProgress, start = 0, end
       parts.push(part);
       offset = position;
       advancedAt = now();
+      // Another origin's `content-encoding` is hidden, so the length may have been the compressed one.
+      if (offset > size) [size, end] = [Infinity, wantedEnd];
       onProgress?.(Math.min(1, (offset - start) / (end - start)));
+      if (offset > end) throw new RangeError("the rest of the response is not needed");
     };
   };
 
-  const isPart = end < Infinity;
   while (offset < end) {
+    isGone = false;
     url ??= await locate().then(({ url }) => url, (error) => {
       if (offset === start || !canRetry(error)) throw error;
       return undefined;
@@ -66,7 +75,7 @@ export async function download(locate, { url, signal, onProgress, start = 0, end
     const response = url !== undefined &&
       await watchedFetch(url, { signal, ...range }, SILENCE_MS, open).catch(() => {});
     signal?.throwIfAborted();
-    if (response && response.status !== 206 && (isPart || end === Infinity) || offset >= end) break;
+    if (response && response.status !== 206 && size === Infinity && position === offset || offset >= end) break;
     if (response && offset > from) pieces.succeeded(offset - from, now() - began);
     else if (hasFailed) pieces.failed(to - from);
     hasFailed = true;
@@ -79,5 +88,5 @@ export async function download(locate, { url, signal, onProgress, start = 0, end
     url = undefined;
     await sleep(backoff(Math.min(failures, 5)));
   }
-  return new Blob(parts).slice(0, (isPart ? Math.min(end, offset) : offset) - start, safeType({ type }));
+  return new Blob(parts).slice(0, Math.min(end, offset) - start, safeType({ type }));
 }

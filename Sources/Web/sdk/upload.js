@@ -13,7 +13,7 @@ const UPLOADS = "/v1/media/uploads";
 const MiB = 2 ** 20;
 /** Only a file up to this size goes with the request that creates the upload, because that one cannot be resumed. */
 const SMALL_BYTES = 2 ** 16;
-/** An upload fails after this many requests in a row have not advanced it. */
+/** An upload fails after this many requests in a row have not advanced it, or the server has lost it this often. */
 const FAILURES_MAX = 8;
 
 /** @param {string} text */
@@ -40,9 +40,9 @@ export class Uploader {
     let path = await this.#store.get(key);
     /** The state of the upload; undefined if it does not exist. @type {Headers | undefined} */
     let state = path && await this.#head(path, signal);
-    let reached = Number(state?.get("upload-offset") ?? 0), failures = 0;
+    let reached = Number(state?.get("upload-offset") ?? 0), failures = 0, starts = 0;
     while (!state?.get("media-id")) {
-      if (failures > FAILURES_MAX) throw failure("unavailable", "the upload makes no progress");
+      if (Math.max(failures, starts) > FAILURES_MAX) throw failure("unavailable", "the upload makes no progress");
       if (failures++ > 1) await sleep(backoff(failures - 3));
       if (state) {
         const offset = Number(state.get("upload-offset")), end = offset + Math.min(this.#pieces.size, partSizeMax);
@@ -54,6 +54,7 @@ export class Uploader {
         const headers = { "upload-length": String(size), "upload-metadata": metadata };
         state = await this.#call("POST", UPLOADS, signal, headers, file.slice(0, size > SMALL_BYTES ? 0 : size));
         reached = 0;
+        starts++;
         // Only the ID is kept, because the origin and path prefix depend on the node.
         path = UPLOADS + "/" + state.get("location")?.split("/").pop();
         if (id) await this.#store.set(key, path);
