@@ -46,7 +46,7 @@ export class Description {
       };
     }
     await this.#conversations.readyIfLocked();
-    const { keyless, ...state } = await this.#conversations.transact(target, async (session) => {
+    const { keyless, keys, ...state } = await this.#conversations.transact(target, async (session) => {
       await synchronize(session, false).catch(host.log.failed("synchronizing", { conversation: target.id }));
       await this.#settleNotices(session);
       const { roster, group } = session, readers = session.admission([...roster?.users.keys() ?? []]).admitted;
@@ -55,6 +55,7 @@ export class Description {
       return {
         encrypted: true,
         readers,
+        keys: readers.map((user) => roster?.users.get(user)),
         waiting: isLeftOut ? [host.user_id] : waiting,
         keyless: admitted.filter((user) => !roster?.users.has(user)),
         changed: await trust.held([
@@ -65,8 +66,10 @@ export class Description {
     });
     const outside = [...state.waiting, ...keyless];
     const { unable = [] } = outside.length ? await activation.abilities(outside) : {};
-    const pins = await trust.pins(state.readers);
-    return { ...state, unable, verified: state.readers.filter((_, at) => pins[at]?.isVerified && !pins[at].offered) };
+    // T11: the verified key must be the one that reads here.
+    const isVerified = (await trust.pins(state.readers))
+      .map((pin, at) => pin?.isVerified && !pin.offered && pin.key === keys[at]);
+    return { ...state, unable, verified: state.readers.filter((_, at) => isVerified[at]) };
   }
 
   /** A change of keys that the user has acknowledged elsewhere needs no second acknowledgement. @param {Session} session */
