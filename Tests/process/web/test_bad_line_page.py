@@ -6,7 +6,7 @@ import pytest
 
 from bad_line import BadLine
 from checks import poll
-from page_steps import shows_picture, shows_results, sign_up, start_chat
+from page_steps import create_group, shows_picture, shows_results, sign_up, start_chat
 from page_users import PHONE, Page, Stage, picture
 
 SIZE = 862_000
@@ -20,6 +20,19 @@ NOISE = """(() => {
   return canvas.convertToBlob({ type: 'image/jpeg' }).then((blob) => new File([blob], 'noise.jpg', blob));
 })()"""
 PERCENT = "document.querySelector('article [role=progressbar]')?.ariaValueNow"
+MICROPHONE = """{
+  const context = new AudioContext(), tone = context.createOscillator();
+  tone.start();
+  navigator.mediaDevices.getUserMedia = async () => tone.connect(context.createMediaStreamDestination()).stream;
+}"""
+WATCH_ARCHIVING = """{
+  const send = fetch;
+  window.fetch = async (url, options) => {
+    const response = await send(url, options);
+    window.isArchived ||= response.ok && String(options?.body).includes('"archived":true');
+    return response;
+  };
+}"""
 COUNT_SAVES = """{
   window.saves = 0;
   HTMLAnchorElement.prototype.click = function () { saves += !!this.download; HTMLElement.prototype.click.call(this); };
@@ -193,6 +206,29 @@ async def send_contact(page):
     await page.click("Send")
 
 
+async def send_location(page):
+    permission = {"permission": {"name": "geolocation"}, "browserContextId": page.context}
+    await page.browser.call("Browser.setPermission", setting="granted", **permission)
+    await page.call("Emulation.setGeolocationOverride", latitude=52.5, longitude=13.4, accuracy=12)
+    await page.click("Attach")
+    await page.click("Location")
+    await page.shows("Accurate to 12 m", "dialog")
+    await page.click("Send")
+
+
+async def send_voice(page):
+    await page.call("Runtime.evaluate", expression=MICROPHONE, userGesture=True)
+    await page.click("Voice message")
+    await page.until("a second is recorded", "/0:(?!00)/.test(document.querySelector('.speaking')?.innerText)")
+    await page.click("Send")
+    await page.has(".speaking", False)
+
+
+async def send_sticker(page):
+    for button in ("Attach", "Sticker", "Send sticker"):
+        await page.click(button)
+
+
 async def forward(page):
     await choose(page, "Nice views", "Select")
     for number in range(2):
@@ -234,6 +270,9 @@ def actions(ann, bob):
         "Poll": (lambda: ask(ann, "And then?"), lambda: bob.shows("And then?", "article")),
         "File": (lambda: send(ann, PDF), lambda: bob.shows("plan.pdf", "article")),
         "Contact": (lambda: send_contact(ann), lambda: bob.shows("Plumber", "article")),
+        "Voice message": (lambda: send_voice(ann), lambda: bob.has("article .voice")),
+        "Location": (lambda: send_location(ann), lambda: bob.shows("13.4", ".kind-location")),
+        "Sticker": (lambda: send_sticker(ann), lambda: bob.has("article img[alt=Sticker]")),
         "Text": (lambda: write(ann, "On my way"), lambda: bob.shows("On my way", "article")),
         "Reply": (lambda: reply(ann), lambda: bob.shows("Topic", "article .quote")),
         "Edit": (lambda: edit(ann), lambda: bob.shows("Cake", "article")),
@@ -291,9 +330,18 @@ async def test_no_action_is_lost_offline(pair, line):
     for page, text in [(bob, "Nice views"), (bob, "Topic"), (bob, "Boring"), (ann, "Tea"), (ann, "Oops")]:
         await write(page, text)
     await bob.shows("Oops", "article")
-    # Right after signing up, the worker has not cached this dialog yet.
-    for button in ("Attach", "Contact", "Close"):
+    # Right after signing up, the worker has not cached these dialogs yet.
+    for button in ("Attach", "Contact", "Close", "Attach", "Location", "Close", "Attach", "Sticker"):
         await ann.click(button)
+    await ann.shows("No stickers yet", "dialog")
+    await ann.run(f"""(async () => {{
+      const data = new DataTransfer(), input = document.querySelector('dialog input[type=file]');
+      data.items.add(await ({picture(64, 64)}));
+      input.files = data.files;
+      input.dispatchEvent(new Event('change'));
+    }})()""")
+    await ann.has(".stickers img")
+    await ann.click("Close")
     listed = actions(ann, bob)
     for message in ("Boring", "Oops"):
         assert set(await ann.menu(message)) <= {*listed, *NEED_A_CONNECTION, *CHANGE_NOTHING}, "list the new action"
@@ -321,3 +369,61 @@ async def test_no_action_is_lost_offline(pair, line):
         await check()
     await ann.until("nothing waits", "!articles().some((e) => tickOf(e) === 'waiting')")
     await ann.photograph_sizes("forwarded")
+
+
+async def rename(page):
+    await page.info()
+    await page.click("Edit name and description")
+    await page.fill("Group name", "Sea")
+    await page.click("Save")
+
+
+async def restrict(page):
+    await page.info()
+    await page.tap("dialog :is(summary, button)", "Group settings")
+    await page.tap('[role=switch][aria-label="Only admins can send messages"]')
+
+
+async def change_member(page, item):
+    await page.info()
+    await page.tap('.members [aria-label^="Options for"]')
+    await page.tap("[role=menuitem]", item)
+    if item == "Remove":
+        await page.tap("dialog .danger")
+
+
+GROUP_CHANGES = {
+    "Name": rename,
+    "Settings": restrict,
+    "Role": lambda page: change_member(page, "Make admin"),
+    "Remove": lambda page: change_member(page, "Remove"),
+    "Leave": lambda page: confirmed(page, "Leave group"),
+    "Delete": lambda page: confirmed(page, "Delete group"),
+}
+
+
+@pytest.mark.slow
+async def test_group_changes_need_a_connection_and_archiving_waits(pair, line):
+    ann, _ = pair
+    await ann.click("Back")
+    await create_group(ann, "Lake", "Bob")
+    await in_info(ann, ann.shows("Bob", ".members"))
+    line.cut()
+    for perform in GROUP_CHANGES.values():
+        await perform(ann)
+        await ann.shows("You're offline.", "dialog [role=alert]")
+        await ann.click("Close")
+        await ann.has("dialog[open]", False)
+    await ann.click("Back")
+    await ann.chat("Bob")
+    await ann.info()
+    await ann.click("Archive")
+    await ann.shows("Unarchive", "dialog")
+    await ann.call("Page.navigate", url="about:blank")
+    await ann.until("the page is closed", "location.href === 'about:blank'")
+
+    line.restore()
+    await ann.call("Page.addScriptToEvaluateOnNewDocument", source=WATCH_ARCHIVING)
+    await ann.go(line.origin + "/")
+    await ann.until("the server has archived the chat", "window.isArchived")
+    await ann.shows("Archived", ".side")

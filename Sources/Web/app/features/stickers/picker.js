@@ -18,18 +18,23 @@ import { Sticker } from "./sticker.js";
 /** How soon to ask again while a new device is still reading the notes. */
 const RETRY_MS = 2_000;
 
+/** The last list that loaded, for use while offline. @type {WeakMap<Session, Awaited<ReturnType<typeof stickerMessages>>>} */
+const lastLists = new WeakMap();
+
 /** Each sticker with its copies. Follows the changes that other devices make. @param {Session} session */
 function useStickers(session) {
   const { seq } = useSlice(session, () => ({ seq: chatWith(session, session.me).last_seq }));
-  const [found, load] = useAnswer(() => stickerMessages(session), [seq, session.account.keys]);
+  const [loaded, load] = useAnswer(() => stickerMessages(session), [seq, session.account.keys]);
+  if (loaded && !loaded.isPartial) lastLists.set(session, loaded);
+  const found = session.chat.state !== "online" && lastLists.get(session) || loaded;
   useEffect(() => {
     const { conversation_id } = chatWith(session, session.me);
     return session.chat.on("update", (update) => void (update.conversation_id === conversation_id && load()));
   }, []);
   useEffect(() => {
-    const timer = found?.isPartial ? setTimeout(load, RETRY_MS) : undefined;
+    const timer = loaded?.isPartial ? setTimeout(load, RETRY_MS) : undefined;
     return () => clearTimeout(timer);
-  }, [found]);
+  }, [loaded]);
   /** @type {Map<string, Message[]>} */
   const copies = new Map();
   for (const message of found?.messages ?? []) {
