@@ -100,7 +100,7 @@ export function Report({ session, message, onClose }) {
   const [kind, setKind] = useState("Spam");
   const [details, setDetails] = useState("");
   const [run, isBusy, problem] = useAction();
-  const [includesPicture, setIncludesPicture] = useState(!message.encrypted);
+  const [includesPicture, setIncludesPicture] = useState(false);
   const [controller] = useState(() => new AbortController()), { signal } = controller;
   useLayoutEffect(() => () => controller.abort(), []);
   // A video's second file is its still.
