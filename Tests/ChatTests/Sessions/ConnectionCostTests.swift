@@ -94,6 +94,12 @@ struct ConnectionCostTests {
         #expect(cluster.store(of: ann).user(ann)?.device(phone)?.version == .zero)
     }
 
+    @Test func manyFinishedFanOutsDoNotWaitForAnEntry() {
+        for number in 0..<20 { _ = cluster.send(UserID(unchecked: "peer\(number)"), to: .user(ann), "m") }
+        cluster.advance(3_000)
+        #expect(cluster.store(of: ann).reader.dirtyConversations(after: nil, limit: 20).isEmpty)
+    }
+
     @Test func theEncodingNeverChanges() throws {
         let operation = Operation.user(
             ann, .write(.confirmVersion(SessionKey(node: cluster.node, number: 7), InboxVersion(3))))

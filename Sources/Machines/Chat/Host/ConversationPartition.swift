@@ -10,6 +10,7 @@ import Vocabulary
 package struct ConversationPartition<Home: MachineHome>: Sendable {
     /// Read receipts of one partition that come within this time of the last ones wait for the next tick.
     private static var mergeMilliseconds: UInt64 { 50 }
+    private static var progressMarksMax: Int { 16 }
 
     private let home: Home
     private let limits: Limits
@@ -292,7 +293,9 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
 
     /// Call this with every tick.
     mutating func isBookkeepingDue(now: Tick) -> Bool {
-        progress.isDue(now: now, isWaiting: !fanout.finished.isEmpty)
+        // So many are worth an entry, and would be much work for a new leader.
+        if fanout.finished.count >= Self.progressMarksMax, progress.mayJoin(now: now) { return true }
+        return progress.isDue(now: now, isWaiting: !fanout.finished.isEmpty)
     }
 
     /// Adds the marks of conversations whose fan-out is complete.
@@ -362,8 +365,8 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
 
     private mutating func evict(_ now: Tick) {
         let idle = limits.actorIdleMilliseconds
-        conversations = conversations.filter { !$0.value.isIdle(now: now, after: idle) }
-        groups = groups.filter { !$0.value.isIdle(now: now, after: idle) }
+        for (id, each) in conversations where each.isIdle(now: now, after: idle) { conversations[id] = nil }
+        for (id, each) in groups where each.isIdle(now: now, after: idle) { groups[id] = nil }
     }
 
     /// A mutating call activates the conversation if necessary.
