@@ -1,4 +1,4 @@
-/// A large value in a dictionary. A dictionary moves its values for each change; this way it moves only a reference.
+/// A large value in a collection. A lookup would copy it; this way it copies only a reference.
 ///
 /// Copies are independent of each other, like those of any other value.
 struct InPlace<Value: Sendable>: Sendable {

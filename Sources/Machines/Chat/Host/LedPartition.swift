@@ -38,6 +38,11 @@ struct LedPartition<Home: MachineHome>: Sendable {
 
     var callerCount: Int { callers.count }
 
+    /// Lends the machines without copying them.
+    mutating func withMachines(_ body: (inout PartitionMachines<Home>) -> UInt64) -> UInt64 {
+        body(&machines)
+    }
+
     mutating func token(for caller: Caller) -> UInt64 {
         lastToken += 1
         callers[lastToken] = caller

@@ -183,10 +183,8 @@ extension PartitionHost {
     mutating func look(
         at group: RaftGroupID, now: Tick, after pause: (inout PartitionMachines<Home>) -> UInt64
     ) {
-        guard let place = led.index(forKey: group),
-            led.values[place].value.nextLook > Self.nextLook(after: now)
-        else { return }
-        let pause = min(pause(&led.values[place].value.machines), Self.pauseMax(of: group))
+        guard let next = led[group]?.value.nextLook, next > Self.nextLook(after: now) else { return }
+        let pause = min(led[group]?.value.withMachines(pause) ?? 0, Self.pauseMax(of: group))
         look(at: group, by: Self.nextLook(after: now, pause: pause))
     }
 

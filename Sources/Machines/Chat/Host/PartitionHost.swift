@@ -25,7 +25,7 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
     private let home: Home
     /// Of the cluster; known when the first partition is led.
     private(set) var partitionCount = 1
-    var led: [RaftGroupID: InPlace<LedPartition<Home>>] = [:]
+    var led = GroupTable<InPlace<LedPartition<Home>>>()
     /// The same groups, ascending.
     package private(set) var groups: [RaftGroupID] = []
     /// Reads that wait for a confirmation of the leadership (rule Q1).
@@ -69,7 +69,7 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
         var machines = PartitionMachines(
             partition: partition, partitionCount: partitionCount, limits: limits, push: pushRules, home: home)
         machines.started(state.reader, now: state.now)
-        led[group] = InPlace(LedPartition(term: term, machines: machines))
+        led.insert(InPlace(LedPartition(term: term, machines: machines)), for: group)
         if !machines.isRestoring { resumeEvents(group, state) }
         groups.insert(group, at: groups.firstIndex { $0 > group } ?? groups.count)
         withFanout.insert(group)
@@ -80,7 +80,7 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
     /// The leadership has ended. Whoever waits asks the next leader.
     package mutating func stopLeading(_ group: RaftGroupID) {
         if Mutant.plants(.leadershipEndMissed) { return }
-        guard let partition = led.removeValue(forKey: group) else { return }
+        guard let partition = led[group].take() else { return }
         groups.removeAll { $0 == group }
         for caller in partition.value.allCallers { decline(caller, group, isInterrupted: true) }
         for (read, waiting) in reads.sorted(by: { $0.key < $1.key }) where waiting.group == group {
