@@ -164,7 +164,7 @@ let package = Package(
         .target(
             name: "CDecompression", path: "Sources/System/CDecompression",
             linkerSettings: [.linkedLibrary("z"), .linkedLibrary("brotlidec")]),
-        .target(name: "CRocksPacer", path: "Sources/System/CRocksPacer"),
+        .target(name: "CRocksExtensions", path: "Sources/System/CRocksExtensions"),
 
         // The web chat's files. The plugin bundles them and compiles them in.
         .plugin(name: "BundlePages", capability: .buildTool(), path: "tools/BundlePages"),
@@ -207,7 +207,9 @@ let package = Package(
         hot(
             "Adapters/Storage",
             ["Vocabulary", "Codec", "Sealing", "PeerProtocol", "Snapshots", "CLZ4", "CCRC32C"]),
-        hot("Adapters/RocksStorage", ["Vocabulary", "PeerProtocol", "Storage", "CRocksDB", "CRocksPacer"]),
+        hot(
+            "Adapters/RocksStorage",
+            ["Vocabulary", "PeerProtocol", "Storage", "CRocksDB", "CRocksExtensions"]),
         hot("Adapters/SearchIndex", ["Vocabulary", "Codec", "Model", "Chat", "CSQLite"]),
         hot("Adapters/Observability", ["Vocabulary", log]),
         cold(

@@ -1,5 +1,5 @@
 import CRocksDB
-import Glibc
+import CRocksExtensions
 import Storage
 
 /// The open database. Closed when the last reader lets go of it, so no handle outlives what it points into.
@@ -13,7 +13,6 @@ final class RocksDatabase: @unchecked Sendable {
     init(path: String, merging: MergeStyle, settings: RocksStateStore.Settings)
         throws(StorageFailure)
     {
-        try Self.requireSpace(in: path)
         self.merging = merging
         cache = Self.makeCache(bytes: settings.blockCacheBytes)
         options = rocksdb_options_create()
@@ -86,21 +85,6 @@ final class RocksDatabase: @unchecked Sendable {
         return Int(String(cString: text)) ?? 0
     }
 
-    /// Room for the files that RocksDB writes while it opens.
-    private static let openingBytes = 1 << 20
-
-    /// RocksDB, as Debian builds it, aborts if it writes to its own log file again after a write has failed. It begins
-    /// that file while it opens. The space is allocated and not just looked up, so that quotas count too.
-    private static func requireSpace(in path: String) throws(StorageFailure) {
-        let probe = path + "/SPACE"
-        let descriptor = open(probe, O_CREAT | O_WRONLY | O_CLOEXEC, 0o600)
-        let code = descriptor < 0 ? errno : posix_fallocate(descriptor, 0, openingBytes)
-        if descriptor >= 0 { close(descriptor) }
-        unlink(probe)
-        guard code == ENOSPC || code == EDQUOT else { return }
-        throw StorageFailure(operation: "open \(path)", reason: String(cString: strerror(code)))
-    }
-
     /// Pinned, because newer RocksDB versions default to a format that 7.8 (Debian 12) cannot read.
     private static let tableFormatVersion: Int32 = 5
 
@@ -133,11 +117,9 @@ final class RocksDatabase: @unchecked Sendable {
         rocksdb_options_set_writable_file_max_buffer_size(options, 128 << 10)
         rocksdb_options_set_bytes_per_sync(options, 256 << 10)
         rocksdb_options_set_paranoid_checks(options, 1)
-        // A warning on a full disk would abort the process (see `requireSpace`). Failures reach the caller anyway.
-        let headerOnly: Int32 = 5
-        rocksdb_options_set_info_log_level(options, headerOnly)
-        rocksdb_options_set_keep_log_file_num(options, 2)
-        rocksdb_options_set_max_log_file_size(options, 1 << 20)
+        // Debian's RocksDB aborts if it writes to its log file again after a failed write, as on a full disk.
+        // Failures reach the caller anyway.
+        rocks_info_log_disable(UnsafeMutableRawPointer(options))
 
         let table = rocksdb_block_based_options_create()
         defer { rocksdb_block_based_options_destroy(table) }

@@ -1,4 +1,4 @@
-import CRocksPacer
+import CRocksExtensions
 import Glibc
 import Synchronization
 

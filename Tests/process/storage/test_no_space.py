@@ -59,8 +59,6 @@ async def test_a_node_exits_with_the_cause_and_starts_once_there_is_space(start_
     # A node frees some space of its own while it starts, so it may get further with each attempt.
     outcomes = []
     for free in (0, 4096, 4096, 4096, 8192, 16384, 65536):
-        for log in (disk / "data" / "state").glob("LOG*"):
-            log.unlink()
         fill(disk, free)
         outcomes.append(await starts(file))
     assert not all(outcomes)
