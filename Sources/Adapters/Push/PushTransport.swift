@@ -83,24 +83,23 @@ package final class PushTransport: Sendable {
     func post(
         _ url: String, headers: [(String, String)], body: [UInt8]
     ) async throws -> Answer {
-        var request = HTTPClientRequest(url: url)
-        request.method = .POST
-        for (name, value) in headers { request.headers.add(name: name, value: value) }
-        request.body = .bytes(ByteBuffer(bytes: body))
         do {
-            let response = try await client.execute(request, timeout: .seconds(20))
-            var kept = Data()
-            for try await part in response.body {
-                kept.append(contentsOf: part.readableBytesView.prefix(Self.bodyBytesMax - kept.count))
-                if kept.count == Self.bodyBytesMax { break }
+            let request = try HTTPClient.Request(
+                url: url, method: .POST, headers: HTTPHeaders(headers), body: .bytes(body))
+            // A delegate stays on the connection's event loop. The async interface changes threads several times.
+            let task = client.execute(
+                request: request, delegate: ResponseCollector(), deadline: .now() + .seconds(20))
+            return try await withTaskCancellationHandler {
+                try await task.get()
+            } onCancel: {
+                task.cancel()
             }
-            return Answer(status: Int(response.status.code), headers: response.headers, body: kept)
+        } catch let truncated as ResponseCollector.Truncated {
+            return truncated.answer
         } catch {
             throw Self.failure(error, url: url)
         }
     }
-
-    private static let bodyBytesMax = 16 << 10
 
     private static func failure(_ error: any Error, url: String) -> ConnectionFailure {
         let parts = URLComponents(string: url)

@@ -27,13 +27,12 @@ struct WebhookSender: Sendable {
                     ("martlet-signature", "t=\(time),v1=\(Self.signature(body, time, secret))"),
                 ],
                 body: body)
-            let reason = answer.reason
             switch answer.status {
             case 200...299: return .delivered
-            case 410: return .dead(reason)
+            case 410: return .dead(answer.reason)
             case 408, 425, 429, 500...:
-                return .retry(reason, afterMilliseconds: answer.retryAfterMilliseconds(now: now))
-            default: return .failed(reason)
+                return .retry(answer.reason, afterMilliseconds: answer.retryAfterMilliseconds(now: now))
+            default: return .failed(answer.reason)
             }
         } catch {
             return .retry("\(error)", afterMilliseconds: nil)

@@ -1,0 +1,35 @@
+import AsyncHTTPClient
+import Foundation
+import NIOConcurrencyHelpers
+import NIOCore
+import NIOHTTP1
+
+/// Collects a provider's response, up to a limit.
+final class ResponseCollector: HTTPClientResponseDelegate, Sendable {
+    typealias Response = PushTransport.Answer
+
+    /// Ends the request, so that the rest of a long body is not downloaded.
+    struct Truncated: Error {
+        var answer: Response
+    }
+
+    private static let bodyBytesMax = 16 << 10
+    private let answer = NIOLockedValueBox(Response(status: 0, headers: [:], body: Data()))
+
+    func didReceiveHead(task: HTTPClient.Task<Response>, _ head: HTTPResponseHead) -> EventLoopFuture<Void> {
+        answer.withLockedValue { ($0.status, $0.headers) = (Int(head.status.code), head.headers) }
+        return task.eventLoop.makeSucceededVoidFuture()
+    }
+
+    func didReceiveBodyPart(task: HTTPClient.Task<Response>, _ buffer: ByteBuffer) -> EventLoopFuture<Void> {
+        answer.withLockedValue { answer in
+            let room = Self.bodyBytesMax - answer.body.count
+            answer.body.append(contentsOf: buffer.readableBytesView.prefix(room))
+            return buffer.readableBytes < room
+                ? task.eventLoop.makeSucceededVoidFuture()
+                : task.eventLoop.makeFailedFuture(Truncated(answer: answer))
+        }
+    }
+
+    func didFinishRequest(task: HTTPClient.Task<Response>) -> Response { answer.withLockedValue { $0 } }
+}
