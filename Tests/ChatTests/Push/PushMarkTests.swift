@@ -42,6 +42,18 @@ struct PushMarkTests {
         rig.note(&machine, store, try store.apply(rig.row(head: 2)), at: 2_000)
         #expect(machine.pause(now: now.tick) == 0)
     }
+
+    @Test func aWaitingMarkPrecedesASetting() {
+        let cluster = TestCluster(partitions: 1)
+        _ = cluster.send(bob, to: .user(ann), "m")
+        cluster.rest()
+        let mark = PushedMark(user: ann, conversation: annBob, through: Seq(1), shown: Seq(1))
+        let (group, tick) = (cluster.group(0), cluster.now.tick)
+        cluster.host.led[group]?.value.machines.users.push.marks.add(mark, isUrgent: false, now: tick)
+        cluster.proposed = []
+        _ = cluster.call(.account(ann, .settings(annBob, RowSettingsChange(pinned: true), pending: nil)))
+        #expect(cluster.proposed.first == .pushed([mark]))
+    }
 }
 
 extension PushMachine {

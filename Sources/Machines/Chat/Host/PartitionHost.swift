@@ -265,6 +265,12 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
         _ command: Command, for tokens: [UInt64], _ group: RaftGroupID, now: Moment,
         _ logs: inout some PartitionLogs
     ) {
+        // A setting stores the pending row too. If that is read, it would delete the outbox row that a waiting mark needs.
+        if case .account(let account) = command, case .settings = account.change,
+            let marks = led[group]?.value.machines.users.push.marks.take()
+        {
+            append([marks], for: [], group, now: now.tick, &logs)
+        }
         var commands = [command]
         led[group]?.value.machines.takeBookkeeping(now: now, isForced: false, into: &commands)
         append(commands, for: tokens, group, now: now.tick, &logs)
