@@ -92,6 +92,7 @@ import Vocabulary
             rig.cluster.state.withLockedValue { $0.answers = answers(stored) }
             try await RawClient.connect(rig.port) { client in
                 var bodies: Set<String> = []
+                var starts = Array(repeating: ContinuousClock.now, count: 3)
                 for (user, password, status) in [
                     ("kim", "right", 201), ("kim", "wrong", 401), ("lee", "right", 401),
                 ] {
@@ -102,13 +103,19 @@ import Vocabulary
                 }
                 #expect(bodies.count == 1)
                 #expect(bodies.first?.contains(#""code":"wrong_credentials""#) == true)
-                // Twenty guesses a minute from one address.
-                var codes: [Int] = []
-                for _ in 0..<20 {
+                // Twenty guesses a minute from one address. On a busy machine, they can take longer than that.
+                while true {
+                    let start = ContinuousClock.now
                     let body = #"{"user_id":"lee","password":"x"}"#
-                    codes.append(try await client.request("POST", "/v1/sessions", body: body).status)
+                    let status = try await client.request("POST", "/v1/sessions", body: body).status
+                    if status == 429 { break }
+                    try #require(status == 401 && starts.count < 200)
+                    if let earlier = starts.dropLast(19).last {
+                        try #require(earlier.duration(to: .now) > .milliseconds(59_990))
+                    }
+                    starts.append(start)
                 }
-                #expect(codes == Array(repeating: 401, count: 17) + Array(repeating: 429, count: 3))
+                #expect(starts.count >= 20)
             }
         }
     }
