@@ -18,7 +18,7 @@ struct BenchMix: AsyncParsableCommand {
             Much of the work for a message is done when its absent recipients return. So all traffic is among \
             the --active users, and the other --users are only stored, without chats or devices. A round, in which \
             each phone connects once, takes 1.5 * active / rate seconds. One round precedes the warm-up, so the \
-            measurement inherits as much work as it leaves. Afterwards, phones fetch what they lack, to show that \
+            measurement inherits as much work as it leaves. Afterwards, phones fetch what they missed, to show that \
             nothing was lost. Ctrl-C ends the measurement early, and nodes may crash during it.
 
             Counts are sums over the nodes, including their idle work. Latencies are those of the devices that were \

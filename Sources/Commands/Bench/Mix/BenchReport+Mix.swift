@@ -68,7 +68,7 @@ extension BenchReport {
         let tolerance: Double = 10 + messages / 10
         guard abs(counted - messages) > tolerance else { return nil }
         return "the nodes counted \(BenchValue.decimal(counted)) messages: "
-            + "--admin lacks a node, or the cluster is overloaded or has other traffic"
+            + "--admin omits a node, or the cluster is overloaded or has other traffic"
     }
 
     /// These cover the whole run.

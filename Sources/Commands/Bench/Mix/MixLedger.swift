@@ -5,7 +5,7 @@ struct MixLedger: Sendable {
     private struct Message: Sendable {
         var due: UInt64
         var isMeasured: Bool
-        /// The devices that lack it, and whether each was connected when it was due.
+        /// The devices that have not received it, and whether each was connected when it was due.
         var waiting: [Int: Bool]
         var seq: UInt64?
         var isAnswered = false
@@ -19,7 +19,7 @@ struct MixLedger: Sendable {
     private var open: [UInt64: Message] = [:]
     /// Each device's latest message in each conversation.
     private var positions: [[String: Position]]
-    /// How many messages each device lacks.
+    /// How many messages each device is missing.
     private(set) var missing: [Int]
     /// How many of those were due while it was connected.
     private(set) var missingLive: [Int]
