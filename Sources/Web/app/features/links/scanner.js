@@ -5,13 +5,16 @@ import { t } from "../../lib/i18n.js";
 
 const PAUSE_MS = 150, SIDE_MAX = 720;
 
-/** The text of the QR code in the middle square of the picture, which is what the user sees. @param {typeof import("zxing")} zxing @param {HTMLVideoElement} video @param {HTMLCanvasElement} canvas */
-function readFrame(zxing, video, canvas) {
+/** The text of the QR code in the middle square of the picture, which is what the user sees. @param {typeof import("zxing")} zxing @param {HTMLVideoElement} video @param {HTMLCanvasElement} canvas @param {number} turns */
+function readFrame(zxing, video, canvas, turns) {
   const { videoWidth: width, videoHeight: height } = video, seen = Math.min(width, height);
   const side = canvas.width = canvas.height = Math.min(seen, SIDE_MAX);
   const context = canvas.getContext("2d", { willReadFrequently: true });
   if (!side || !context) return undefined;
-  context.drawImage(video, (width - seen) / 2, (height - seen) / 2, seen, seen, 0, 0, side, side);
+  // ZXing cannot read about one code in a hundred in a given orientation, however steady the camera is.
+  context.translate(side / 2, side / 2);
+  context.rotate(turns * Math.PI / 2);
+  context.drawImage(video, (width - seen) / 2, (height - seen) / 2, seen, seen, -side / 2, -side / 2, side, side);
   const { data } = context.getImageData(0, 0, side, side), grey = new Uint8ClampedArray(side * side);
   for (let at = 0; at < grey.length; at++) grey[at] = (data[4 * at] + 2 * data[4 * at + 1] + data[4 * at + 2]) / 4;
   const bitmap = new zxing.BinaryBitmap(new zxing.HybridBinarizer(new zxing.RGBLuminanceSource(grey, side, side)));
@@ -33,8 +36,8 @@ async function scan(video, onText, signal) {
     video.srcObject = stream;
     const zxing = await loading, canvas = document.createElement("canvas");
     if (!zxing) return t("Couldn't load this. Try again in a moment.");
-    for (let last; stream.active;) {
-      const text = document.hidden ? undefined : readFrame(zxing, video, canvas);
+    for (let last, turns = 0; stream.active; turns = (turns + 1) % 4) {
+      const text = document.hidden ? undefined : readFrame(zxing, video, canvas, turns);
       if (text && text !== last) onText(last = text);
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     }
