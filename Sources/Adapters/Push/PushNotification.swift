@@ -39,6 +39,16 @@ package struct PushNotification: Hashable, Sendable {
             self.state = state
         }
     }
+    package struct Change: Hashable, Sendable {
+        var seq: Seq
+        /// `edited` or `deleted`.
+        var kind: String
+
+        package init(seq: Seq, kind: String) {
+            self.seq = seq
+            self.kind = kind
+        }
+    }
     /// A UUID derived from the device and the message, so that a repeated notification has the same id.
     package var id: String
     package var kind: Kind
@@ -54,6 +64,8 @@ package struct PushNotification: Hashable, Sendable {
     package var reactor: UserID?
     package var emoji: String?
     package var call: Call?
+    /// In a clear for a browser: the unread message whose notification is out of date.
+    package var change: Change?
     /// Replaces the configured lifetime.
     package var lifetimeSeconds: Int?
 

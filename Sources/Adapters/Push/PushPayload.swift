@@ -30,6 +30,10 @@ extension PushNotification {
             json.field("body", alert.body)
         }
         if let badge { json.field("badge", badge) }
+        if let change {
+            json.field("changed_seq", change.seq)
+            json.field("change", change.kind)
+        }
         json.endObject()
         return json.bytes
     }

@@ -56,7 +56,7 @@ actor WebPushSender {
                     ("ttl", String(notification.lifetimeSeconds ?? lifetimeSeconds)),
                     ("content-encoding", "aes128gcm"),
                     ("content-type", "application/octet-stream"),
-                    ("urgency", notification.kind == .clear ? "low" : "high"),
+                    ("urgency", notification.kind == .clear && notification.change == nil ? "low" : "high"),
                     // With this topic, a notification that is sent twice is kept once while the browser is offline.
                     // At most 32 characters.
                     ("topic", Base64.url(SHA256.hash(data: Data(notification.id.utf8)).prefix(24))),

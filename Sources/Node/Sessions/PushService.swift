@@ -74,7 +74,7 @@ final class PushService: Sendable {
         let retriesLoggedAt = NIOLockedValueBox<[PushProvider: ContinuousClock.Instant]>([:])
 
         func run(_ job: PushJob) async -> PushJobResult {
-            if job.isClear { return await clear(job) }
+            if job.isClear || job.retraction != nil { return await clear(job) }
             if let call = job.call { return await send(call, job) }
             var job = job
             guard let page = await messages(of: job) else { return again(job) }
@@ -170,9 +170,14 @@ final class PushService: Sendable {
             var endings: [DeviceID: PushJobResult.Ending] = [:]
             for device in job.devices where PushTarget(device.registration.target).acceptsClears {
                 let message = MessageID(hash60: 0, seq: job.through)
-                let push = PushNotification(
+                var push = PushNotification(
                     id: job.clearID(for: device.id), kind: .clear, alert: nil, badge: job.badge,
                     conversation: job.key.conversation, message: message, seq: job.through)
+                if let retraction = job.retraction {
+                    // Earlier service workers display every unknown type. To them, this clears no message.
+                    (push.seq, push.badge) = (.zero, nil)
+                    push.change = .init(seq: job.through, kind: retraction.rawValue)
+                }
                 endings[device.id] = await attempt(push, device)
             }
             return result(job, through: job.through) { (endings[$0.id] ?? .done, .zero) }
@@ -213,7 +218,7 @@ final class PushService: Sendable {
             _ ending: (PushJob.Device) -> (PushJobResult.Ending, Seq)
         ) -> PushJobResult {
             PushJobResult(
-                key: job.key, through: through, isClear: job.isClear, isReaction: job.isReaction,
+                key: job.key, through: through, isClear: job.isClear, isUpdate: job.isUpdate,
                 devices: job.devices.map { device in
                     let (ending, told) = ending(device)
                     return PushJobResult.Device(

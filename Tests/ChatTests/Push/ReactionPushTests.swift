@@ -7,7 +7,7 @@ import Vocabulary
 /// Notifications of reactions to Ann's first message to Bob.
 @Suite struct ReactionPushTests {
     private let store: TestStore
-    private var machine = ReactionPushes(
+    private var machine = UpdatePushes(
         partition: PartitionID(1),
         rules: .init(isEnabled: true, graceMilliseconds: 2_000, lifetimeMilliseconds: 86_400_000))
     private let id = MessageID(conversation: annBob, seq: Seq(1))
@@ -38,7 +38,7 @@ import Vocabulary
 
     private mutating func finish(_ job: PushJob, _ ending: PushJobResult.Ending, at tick: UInt64) -> Int {
         let result = PushJobResult(
-            key: job.key, through: job.through, isClear: false, isReaction: true,
+            key: job.key, through: job.through, isClear: false, isUpdate: true,
             devices: [.init(id: phone, registeredAt: Timestamp(1), ending: ending, told: .zero)])
         return machine.finished(result, now: Moment(tick: Tick(tick), wall: Timestamp(2_000))).count
     }

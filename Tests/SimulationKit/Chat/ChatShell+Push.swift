@@ -120,7 +120,7 @@ extension ChatShell {
         guard let push = pushes.removeValue(forKey: id) else { return }
         var result = PushJobResult(
             key: push.job.key, through: push.through, isClear: push.job.isClear,
-            isReaction: push.job.isReaction,
+            isUpdate: push.job.isUpdate,
             devices: push.job.devices.map { device in
                 let (ending, told) = push.endings[device.id] ?? (.done, .zero)
                 return PushJobResult.Device(

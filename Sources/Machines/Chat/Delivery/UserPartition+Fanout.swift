@@ -32,7 +32,7 @@ extension UserPartition {
         _ item: FanoutItem, _ now: Moment, _ reader: ChatReader<View>, _ live: inout LiveBatch
     ) -> [ChatDirective] {
         live.add(deliver(item, reader), of: item)
-        if !item.updates.isEmpty { noteReactions(item, now, reader) }
+        if !item.updates.isEmpty { noteUpdates(item, now, reader) }
         inbox.merge(item, now: now.tick, isHeld: inbox.couldHold(item) && !isUrgent(item, reader))
         privacy.met(item, reader)
         if Mutant.plants(.rowsAckedEarly) {

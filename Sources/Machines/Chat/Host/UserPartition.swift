@@ -18,7 +18,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
     var snapshots = MemberSnapshots()
     var privacy: PrivacyMachine
     var push: PushMachine
-    var reactions: ReactionPushes
+    var updates: UpdatePushes
     var callPushes: CallPushes
     var board: PresenceBoard
     /// Users that are being committed, with the request that asked for each first.
@@ -42,7 +42,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
         self.home = home
         inbox = InboxMerger(partition: partition)
         push = PushMachine(partition: partition, rules: rules)
-        reactions = ReactionPushes(partition: partition, rules: rules)
+        updates = UpdatePushes(partition: partition, rules: rules)
         callPushes = CallPushes(partition: partition, rules: rules)
         self.limits = limits
         privacy = PrivacyMachine(limits: limits)
@@ -62,7 +62,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
     /// For how many milliseconds `tick` has nothing to do, unless something happens.
     func pause(now: Tick) -> UInt64 {
         guard privacy.isQuiet, erasure.isQuiet, autoJoins.isQuiet, names.isDone else { return 0 }
-        guard reactions.isIdle else { return 0 }
+        guard updates.isIdle else { return 0 }
         let writes = min(inbox.pause(now: now), acks.hasPositions ? positionsWrite.pause(now: now) : .max)
         let isQuiet = snapshots.isEmpty && !attendance.isOwed && !acks.hasSeen
         return min(writes, push.pause(now: now), min(rounds.pause, board.pause), isQuiet ? .max : 1_000)

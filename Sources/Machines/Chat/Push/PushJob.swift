@@ -35,7 +35,13 @@ package struct PushJob: Hashable, Sendable {
     /// If set, the job is about the call that the message `through` started.
     package var call: CallPush?
 
+    /// The raw value is the payload's `change`.
+    package enum Retraction: String, Hashable, Sendable { case edited, deleted }
+    /// If set, the job takes back the notification of the message `through`.
+    package var retraction: Retraction?
+
     package var isReaction: Bool { !reactors.isEmpty }
+    package var isUpdate: Bool { isReaction || retraction != nil }
 
     /// All messages that some device has not received come after this.
     package var after: Seq { devices.map(\.after).min() ?? through }
@@ -66,12 +72,12 @@ package struct PushJobResult: Hashable, Sendable {
     package var key: PushKey
     package var through: Seq
     package var isClear: Bool
-    package var isReaction: Bool
+    package var isUpdate: Bool
     package var isCall = false
     package var devices: [Device]
 
-    package init(key: PushKey, through: Seq, isClear: Bool, isReaction: Bool = false, devices: [Device]) {
-        self.isReaction = isReaction
+    package init(key: PushKey, through: Seq, isClear: Bool, isUpdate: Bool = false, devices: [Device]) {
+        self.isUpdate = isUpdate
         self.key = key
         self.through = through
         self.isClear = isClear
@@ -216,6 +222,7 @@ extension PushJob {
     package func clearID(for device: DeviceID) -> String {
         var writer = ByteWriter(capacity: 160)
         writer.write(key.user, device, key.conversation, through)
+        if let retraction { writer.write(retraction.rawValue) }
         return Self.uuid(writer)
     }
 

@@ -6,7 +6,7 @@ extension UserPartition {
     mutating func takePushes<View: StateView>(
         _ now: Moment, _ reader: ChatReader<View>, _ isQuiet: (QuietHours, Timestamp) -> Bool
     ) -> [ChatDirective] {
-        if push.isIdle, reactions.isIdle { return [] }
+        if push.isIdle, updates.isIdle { return [] }
         let (inbox, acks, users) = (inbox, acks, users)
         func isQuietNow(_ user: UserID) -> Bool {
             reader.settings(of: user).quietHours.map { isQuiet($0, now.wall) } ?? false
@@ -15,20 +15,27 @@ extension UserPartition {
             now: now, reader: reader, pending: { inbox.rows(of: $0) },
             positions: { Self.positions(of: $0, acks, reader) }, isQuiet: isQuietNow)
         return messages
-            + reactions.take(
+            + updates.take(
                 now: now, reader: reader, foreground: { users[$0]?.foregroundDevices ?? [] },
                 isQuiet: isQuietNow)
     }
 
     /// Call this before the item is merged into the inbox: an item repeats changes until it is acknowledged.
-    mutating func noteReactions<View: StateView>(
+    mutating func noteUpdates<View: StateView>(
         _ item: FanoutItem, _ now: Moment, _ reader: ChatReader<View>
     ) {
+        guard push.isEnabled else { return }
+        for target in item.targets where item.updates.contains(where: { $0.author == nil }) {
+            guard let row = inbox.row(of: target.user, in: item.conversation, over: reader) else { continue }
+            for update in item.updates where update.rev > row.rev && update.seq > row.read {
+                updates.retract(update, for: target.user, reader: reader, now: now.tick)
+            }
+        }
         for update in item.updates {
             guard let author = update.author, item.targets.contains(where: { $0.user == author }),
                 update.rev > inbox.row(of: author, in: item.conversation, over: reader)?.rev ?? .zero
             else { continue }
-            reactions.note(
+            updates.note(
                 update, foreground: users[author]?.foregroundDevices ?? [], now: now.tick)
         }
     }
@@ -36,6 +43,6 @@ extension UserPartition {
     /// The result of a job that was ordered during this leadership.
     package mutating func pushed(_ result: PushJobResult, now: Moment) -> [ChatDirective] {
         if result.isCall { return callPushes.finished(result, now: now) }
-        return result.isReaction ? reactions.finished(result, now: now) : push.finished(result, now: now)
+        return result.isUpdate ? updates.finished(result, now: now) : push.finished(result, now: now)
     }
 }

@@ -1,11 +1,12 @@
 import Model
 import Vocabulary
 
-/// Decides when the author of a message is notified of reactions to it.
+/// Decides when the author of a message is notified of reactions to it, and when browsers are told that an unread
+/// message was edited or deleted.
 ///
 /// Unlike notifications of messages, these are not replicated: those that wait are lost with the leadership. Reactions
 /// to one message within the grace period cause one notification.
-struct ReactionPushes: Sendable {
+struct UpdatePushes: Sendable {
     private struct Key: Hashable, Comparable, Sendable {
         var row: PushKey
         var seq: Seq
@@ -21,6 +22,7 @@ struct ReactionPushes: Sendable {
         /// Devices that need no further attempt.
         var done: Set<DeviceID> = []
         var attempts = 0
+        var retraction: PushJob.Retraction?
     }
 
     static let waitingMax = 4_096
@@ -48,16 +50,40 @@ struct ReactionPushes: Sendable {
             case .reaction(_?) = update.change
         else { return }
         let key = Key(row: PushKey(user: author, conversation: update.conversation), seq: update.seq)
-        if waiting[key] == nil {
-            guard waiting.count < Self.waitingMax else { return }
-            schedule.add(key, due: now + rules.graceMilliseconds)
-        }
+        guard admit(key, now: now) else { return }
         var entry = waiting[key] ?? Entry(witnesses: foreground)
         entry.reactors = (entry.reactors.filter { $0 != update.user } + [update.user]).suffix(
             Self.reactorsMax)
         entry.witnesses.formIntersection(foreground)
         entry.done = []
         waiting[key] = entry
+    }
+
+    /// Takes a change of a message that `user` has not read, and whose notification may show the old text.
+    mutating func retract<View: StateView>(
+        _ update: UpdateEvent, for user: UserID, reader: ChatReader<View>, now: Tick
+    ) {
+        let key = Key(row: PushKey(user: user, conversation: update.conversation), seq: update.seq)
+        let retraction: PushJob.Retraction
+        switch update.change {
+        case .edited where update.user != user: retraction = .edited
+        case .deleted(.everyone) where update.user != user: retraction = .deleted
+        case .deleted(.me) where update.user == user: retraction = .deleted
+        // Hundreds can expire at once, and browsers allow few pushes that display nothing.
+        case .deleted(.expired) where reader.pushOutbox(key.row)?.shown == update.seq: retraction = .deleted
+        default: return
+        }
+        guard reader.pushRegistrations(of: user).contains(where: { $0.registration.isBrowser }),
+            admit(key, now: now)
+        else { return }
+        waiting[key] = Entry(witnesses: [], retraction: retraction)
+    }
+
+    private mutating func admit(_ key: Key, now: Tick) -> Bool {
+        if waiting[key] != nil { return true }
+        guard waiting.count < Self.waitingMax else { return false }
+        schedule.add(key, due: now + rules.graceMilliseconds)
+        return true
     }
 
     /// The jobs that are due.
@@ -73,12 +99,18 @@ struct ReactionPushes: Sendable {
                 continue
             }
             let user = key.row.user
-            guard let entry = waiting.removeValue(forKey: key), !isQuiet(user),
-                let row = reader.inboxRow(user, key.row.conversation), row.isMember,
-                !row.settings.isMuted(at: now.wall)
+            guard let entry = waiting.removeValue(forKey: key),
+                let row = reader.inboxRow(user, key.row.conversation), row.isMember
             else { continue }
+            let isRetraction = entry.retraction != nil
+            if isRetraction, row.read >= key.seq { continue }
+            if isQuiet(user) || row.settings.isMuted(at: now.wall) {
+                guard isRetraction, reader.pushOutbox(key.row)?.shown ?? .zero >= key.seq else { continue }
+            }
             let informed = entry.done.union(entry.witnesses.intersection(foreground(user)))
-            let devices = reader.pushRegistrations(of: user).filter { !informed.contains($0.device) }
+            let devices = reader.pushRegistrations(of: user).filter {
+                !informed.contains($0.device) && (!isRetraction || $0.registration.isBrowser)
+            }
             var job = PushJob(
                 partition: partition, key: key.row, kind: row.kind, title: row.title,
                 devices: devices.map {
@@ -86,7 +118,8 @@ struct ReactionPushes: Sendable {
                 },
                 through: key.seq, badge: 0, isMuted: false, isClear: false)
             job.reactors = entry.reactors.filter { !reader.isBlocked($0, by: user) }
-            guard job.isReaction, !devices.isEmpty else { continue }
+            job.retraction = entry.retraction
+            guard job.isUpdate, !devices.isEmpty else { continue }
             inFlight[key] = entry
             directives.append(.notify(job))
         }
@@ -104,7 +137,7 @@ struct ReactionPushes: Sendable {
             }
             entry.done.insert(device.id)
         }
-        // A later reaction to the same message takes the place of a retry.
+        // A later change of the same message takes the place of a retry.
         if let pause, let backoff = Self.backoffMilliseconds.dropFirst(entry.attempts).first,
             waiting[key] == nil, waiting.count < Self.waitingMax
         {
@@ -114,4 +147,8 @@ struct ReactionPushes: Sendable {
         }
         return result.removals(now: now)
     }
+}
+
+extension PushRegistration {
+    fileprivate var isBrowser: Bool { if case .webpush = target { true } else { false } }
 }
