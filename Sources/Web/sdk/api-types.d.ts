@@ -607,6 +607,11 @@ export namespace API {
     reason: string;
     /** The plaintext of an end-to-end encrypted message, at most 16384 bytes. Shown as unverified */
     text?: string;
+    /**
+     * A copy of the picture in the message: a JPEG, PNG or WebP file in Base64, at most 65536 characters.
+     * Shown as unverified
+     */
+    picture?: string;
     sender_id?: UserID;
   };
 

@@ -83,6 +83,18 @@ extension TestCluster {
         return cluster.call(.admin(.write(.report(report), nil)))
     }
 
+    @Test func aDisclosureKeepsItsTextAndPictureApart() {
+        let texts: [String?] = [nil, "caf\u{e9}", "a\u{0}b"]
+        let pictures: [String?] = [nil, "AAAA"]
+        for text in texts {
+            #expect(Disclosure(text: text, picture: nil).stored == text)
+            for picture in pictures {
+                let disclosure = Disclosure(text: text, picture: picture)
+                #expect(Disclosure(stored: disclosure.stored) == disclosure)
+            }
+        }
+    }
+
     @Test func theListFindsAnIDInAnyCase() {
         let ids = ["IDA.moss@example.org", "Ida.Moss@example.org", "ida.moss@Example.org"]
         for id in ids + ["Ida.Most@example.org"] {

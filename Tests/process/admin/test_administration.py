@@ -128,7 +128,12 @@ async def test_bad_input_names_the_field_and_changes_nothing(node, admin):
     ]:
         answer = await admin.call(method, path, body=body)
         assert (answer.status, answer.json["error"]["field"]) == (400, field), path
-    for body, field in [({}, "reason"), ({"reason": ""}, "reason"), ({"reason": "r", "text": "x" * 16385}, "text")]:
+    for body, field in [
+        ({}, "reason"),
+        ({"reason": ""}, "reason"),
+        ({"reason": "r", "text": "x" * 16385}, "text"),
+        *[({"reason": "r", "picture": picture}, "picture") for picture in ("", "<b>!", "A" * 65540)],
+    ]:
         answer = await node.rest(1, "POST", f"/v1/messages/{message}/report", body, token=ann["token"])
         assert (answer.status, answer.json["error"]["field"]) == (400, field)
     for route in [

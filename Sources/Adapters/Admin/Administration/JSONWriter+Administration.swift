@@ -162,7 +162,9 @@ extension JSONWriter {
         let isReadable = report.type != .encrypted
         field("content", isReadable ? report.content : "[encrypted]")
         field("truncated", isReadable && report.isTruncated)
-        optional("unverified_text", report.request.disclosedText)
+        let disclosure = Disclosure(stored: report.request.disclosedText)
+        optional("unverified_text", disclosure.text)
+        optional("unverified_picture", disclosure.picture)
     }
 
     private mutating func fields(of entry: AuditEntry, names: [UserID: String]) {

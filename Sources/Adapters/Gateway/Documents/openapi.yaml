@@ -72,7 +72,7 @@ paths:
     post:
       operationId: reportMessage
       summary: Shows a message to the operator. Reporting it again returns the open report unchanged.
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [reason], properties: {reason: {type: string, minLength: 1, description: At most 1000 bytes}, text: {type: string, description: 'The plaintext of an end-to-end encrypted message, at most 16384 bytes. Shown as unverified'}, sender_id: {$ref: '#/components/schemas/UserID'}}}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [reason], properties: {reason: {type: string, minLength: 1, description: At most 1000 bytes}, text: {type: string, description: 'The plaintext of an end-to-end encrypted message, at most 16384 bytes. Shown as unverified'}, picture: {type: string, description: 'A copy of the picture in the message: a JPEG, PNG or WebP file in Base64, at most 65536 characters. Shown as unverified'}, sender_id: {$ref: '#/components/schemas/UserID'}}}}}}
       responses:
         '201': {description: Reported, content: {application/json: {schema: {type: object, required: [report_id], properties: {report_id: {$ref: '#/components/schemas/ID'}}}}}}
         default: {$ref: '#/components/responses/Refusal'}

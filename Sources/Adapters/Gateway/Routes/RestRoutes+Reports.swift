@@ -19,9 +19,14 @@ extension RestRoutes {
         let body = try context.object()
         let reason = try body.text("reason", bytesMax: NewReport.reasonBytesMax)
         let text = try body.optionalText("text", bytesMax: NewReport.textBytesMax)
+        let picture = try body.optionalText("picture", bytesMax: Disclosure.pictureBytesMax)
+        if let picture, picture.isEmpty || Base64.decode(picture.utf8) == nil {
+            throw body.bad("picture", "must be an image file in base64")
+        }
+        let stored = Disclosure(text: text, picture: picture).stored
         let reporter = try await context.actor(request, context.fields())
         try context.admit(reporter, isSend: true)
-        let report = NewReport(message: message, reporter: reporter, reason: reason, disclosedText: text)
+        let report = NewReport(message: message, reporter: reporter, reason: reason, disclosedText: stored)
         let id = try await context.cluster.request(.report(report))
         var json = JSONWriter()
         json.beginObject()

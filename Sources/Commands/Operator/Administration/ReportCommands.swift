@@ -12,6 +12,7 @@ struct ReportCommand: AsyncParsableCommand {
         static let field = "reports"
         static let columns = [
             "report", "time", "group", "sender", "message", "reporter", "reason", "unverified text",
+            "unverified picture",
         ]
 
         var report_id: String
@@ -22,11 +23,12 @@ struct ReportCommand: AsyncParsableCommand {
         var reporter_id: String
         var reason: String
         var unverified_text: String?
+        var unverified_picture: String?
 
         var cells: [String] {
             [
                 report_id, reported_at.text, group_name ?? "", sender_id, content, reporter_id, reason,
-                unverified_text ?? "",
+                unverified_text ?? "", unverified_picture == nil ? "" : "shown in the console",
             ]
         }
 
