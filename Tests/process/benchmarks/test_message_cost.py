@@ -24,7 +24,7 @@ BUDGETS = {
     "entries": 4.2,
     "store_reads": 56,
     "store_writes": 64,
-    "allocations": 2300,
+    "allocations": 1900,
     # A faster machine or disk batches less.
     "peer_frames": 23,
     "log_syncs": 10,
