@@ -51,7 +51,8 @@ struct BenchOptions: ParsableArguments {
         guard (40...60_000).contains(size) else {
             throw ValidationError("--size must be between 40 and 60000")
         }
-        for pid in (pids ?? "").split(separator: ",").compactMap({ Int($0) }) {
+        for text in (pids ?? "").split(separator: ",") {
+            guard let pid = Int(text) else { throw ValidationError("--pids takes numbers, not '\(text)'") }
             try BenchLimits.check("--pids", pid, in: BenchLimits.processID)
         }
         try BenchLimits.check("--seconds", seconds, in: BenchLimits.seconds)

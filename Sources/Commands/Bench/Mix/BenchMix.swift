@@ -35,14 +35,19 @@ struct BenchMix: AsyncParsableCommand {
 
     @OptionGroup var options: BenchOptions
 
-    @Option(help: "Number of stored users, including the active ones.")
+    @Option(help: "Number of stored users, including the active ones; at least 40.")
     var users: Int = 10_000
 
     @Option(
-        help: "Number of users with traffic, a multiple of 20. (default: 640, or as many as --users allows)")
+        help:
+            "Number of users with traffic, a multiple of 20 from 40 on. (default: 640, or as many as --users allows)"
+    )
     var active: Int?
 
-    @Option(help: "Messages per second. (default: 0.034 per active user, for rounds of 44 seconds)")
+    @Option(
+        help:
+            "Messages per second, at most 0.3 per active user. (default: 0.034 each, for rounds of 44 seconds)"
+    )
     var rate: Double?
 
     @Option(
@@ -67,7 +72,8 @@ struct BenchMix: AsyncParsableCommand {
 
     func validate() throws {
         try BenchLimits.check("--users", users, in: 40...50_000_000)
-        try BenchLimits.check("--active", activeUsers, in: 40...min(users, 100_000))
+        try BenchLimits.check("--active", activeUsers, in: 40...100_000)
+        guard activeUsers <= users else { throw ValidationError("--active cannot exceed --users") }
         guard activeUsers.isMultiple(of: MixPopulation.groupSize) else {
             throw ValidationError("--active must be a multiple of 20, the size of a group")
         }

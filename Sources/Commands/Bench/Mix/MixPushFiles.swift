@@ -49,7 +49,7 @@ struct MixPushFiles: Sendable {
         do {
             try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
         } catch {
-            throw BenchFailure("cannot create \(directory): \(error.localizedDescription)")
+            throw BenchFailure("cannot create \(directory); name a writable folder with --push-dir")
         }
         try openssl([
             "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days",
