@@ -159,7 +159,7 @@ async def test_a_plain_photo_resumes_too(stage, line):
     page = await Page.open(stage.browser, f"{line.origin}/#token={stage.cluster.token(bot.id)}")
     stage.pages.append(page)
     await page.shows("Ann", ".side")
-    line.drop_bytes = 100_000
+    line.drop_bytes, line.bits_per_second = 60_000, 1_000_000
     await page.chat("Ann")
     await page.until("the photo has loaded", "!!document.querySelector('.frame:not(:has(.preview)) img')?.naturalWidth")
     assert line.drops > 3
@@ -427,3 +427,16 @@ async def test_group_changes_need_a_connection_and_archiving_waits(pair, line):
     await ann.go(line.origin + "/")
     await ann.until("the server has archived the chat", "window.isArchived")
     await ann.shows("Archived", ".side")
+
+
+async def test_a_first_visit_survives_a_drop(stage, line):
+    line.drop_bytes, line.bits_per_second = 60_000, 1_000_000
+    page = await stage.open("/logo.svg")
+    await page.call("Page.navigate", url=line.origin + "/")
+
+    async def has_dropped():
+        return line.drops
+
+    await poll("the line drops", 30, has_dropped, every=0.01)
+    line.drop_bytes = None
+    await page.shows("Start chatting", "button")
