@@ -7,11 +7,13 @@ the messages and never jumps to the end.
 
 import collections
 import json
+import math
+import traceback
 
 import pytest
 
 import test_bad_line_page
-from checks import poll, say
+from checks import Failed, poll, say
 from encrypted_clients import Clients, urls
 from javascript import Program
 from page_users import PHONE, Page
@@ -170,14 +172,17 @@ class Day:
         await poll(f"{label} is read", WAIT_SECONDS, is_read, 0.2)
         say(f"read up to {label}")
 
+    async def history(self):
+        return await self.js.run(f"({HISTORY})(m2, group)", WAIT_SECONDS)
+
     async def read_unseen(self):
         """The others' messages that a receipt covered before they were on the screen. Deleted ones do not count."""
         reads, unseen = await self.js.run("reads"), []
         for label, seq in await self.js.run("Object.values(sent).map(({ text, seq }) => [text, seq])"):
             versions = {label, label.replace("-", "Edited-")}
-            read_at = min(read["time"] for read in reads if read["seq"] >= seq)
+            read_at = min((read["time"] for read in reads if read["seq"] >= seq), default=math.inf)
             was_seen = any(self.seen_at[each] <= read_at for each in versions & self.seen_at.keys())
-            if versions & self.expected and not was_seen:
+            if versions & self.expected and read_at < math.inf and not was_seen:
                 unseen.append(label)
         return unseen
 
@@ -266,22 +271,38 @@ async def close_the_page_in_a_tunnel(day):
     await day.catch_up()
 
 
-async def test_nothing_is_lost_doubled_or_read_unseen(day):
-    for part in (join, talk, lock_the_phone, look_back, visit_another_chat, close_the_page_in_a_tunnel):
-        await part(day)
-        say(f"read unseen: {await day.read_unseen()}")
+async def check_the_history(day):
+    assert sorted(await day.history()) == sorted(day.expected)
 
-    history = await day.js.run(f"({HISTORY})(m2, group)", WAIT_SECONDS)
-    assert sorted(history) == sorted(day.expected)
+
+async def check_the_direct_chat(day):
     assert await day.js.run(f"({HISTORY})(m0, direct)") == ["Direct-0", "Direct-1", "Elsewhere-29"]
+
+
+async def check_what_the_others_got(day):
     from_ann = "member.got.message.filter((m) => m.conversation_id === group && m.sender.name === 'Ann' && m.encrypted)"
     for labels in await day.js.run(f"members.map((member) => {from_ann}.map(label))"):
         assert labels == ["Mine-0", "Typo-0", "Oops-0", "Photo-0", "Mine-1", "Mine-2"]
     photo = "m2.download(m2.got.message.find((message) => label(message) === 'Photo-0').media[0])"
     assert await day.js.run(f"{photo}.then((file) => file.size)") > 50_000
 
+
+async def check_the_screen(day):
+    history = await day.history()
     passed = await day.scroll_to(history[0], -400)
     say(f"{len(history)} messages, {day.line.drops} drops, bytes: {day.line.carried}")
     assert passed[::-1] == history
-    assert day.doubled == set()
-    assert await day.read_unseen() == []
+
+
+async def test_nothing_is_lost_doubled_or_read_unseen(day):
+    parts = (join, talk, lock_the_phone, look_back, visit_another_chat, close_the_page_in_a_tunnel)
+    checks = (check_the_history, check_the_direct_chat, check_what_the_others_got, check_the_screen)
+    failed = []
+    for part in parts + checks:
+        try:
+            await part(day)
+        except (AssertionError, Failed):
+            failed.append(part.__name__)
+            say(traceback.format_exc())
+        say(f"after {part.__name__}, read unseen: {await day.read_unseen()}")
+    assert (failed, day.doubled, await day.read_unseen()) == ([], set(), [])

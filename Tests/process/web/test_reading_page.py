@@ -23,6 +23,10 @@ IN_VIEW = f"""articles().filter((each) => {{
 }}).map((each) => each.querySelector('.text').firstChild.textContent)"""
 HIDE = """Object.defineProperty(document, 'hidden', { value: %s, configurable: true });
 document.dispatchEvent(new Event('visibilitychange'))"""
+HOLD_HISTORY = """{
+  const send = fetch, held = new Promise((done) => window.release = done);
+  window.fetch = (url, options) => /messages[?]/.test(url) ? held.then(() => send(url, options)) : send(url, options);
+}"""
 # Two minutes of silence as a WAV file.
 SEND_VOICE = """(() => {
   const size = 960_000, words = (...values) => new Uint32Array(values);
@@ -176,6 +180,34 @@ async def test_a_covered_chat_and_a_catch_up_stay_at_the_first_unread_message(cl
     await page.call("Debugger.disable")
     await page.until("all have arrived", "localStorage['martlet view'].includes('Late 39')")
     await club.stays_at("Late")
+
+
+@pytest.mark.slow
+async def test_neither_late_history_nor_a_reply_moves_the_reader(club):
+    page = club.page
+    await page.click("Back")
+    await page.run("void (window.isOld = true)")
+    await page.call("Page.reload")
+    await page.until("the page is new", "!window.isOld && chats().length > 0")
+    await club.burst("Early")
+    await page.until("all have arrived", "localStorage['martlet view'].includes('\"text\":\"Early 39')")
+    await page.run(HOLD_HISTORY)
+    await page.chat("Club")
+    await page.shows("Early 0", ".divider + article")
+    assert "Early 0" in await page.run(IN_VIEW)
+    await page.run(f"{FEED}.scrollTop += 200")
+    place = await page.run(IN_VIEW)
+    unread = 39 - int(place[-1].split()[1])
+    await page.run("release()")
+    await club.has_unread(unread)
+
+    await page.fill("Message", "Mine")
+    await page.click("Send")
+    await page.tick("Mine", "delivered")
+    assert await page.run(IN_VIEW) == place
+    await page.shows(str(unread), ".newest .badge")
+    await page.click("Newest message")
+    await page.until("all are read", "!document.title.startsWith('(')")
 
 
 @pytest.mark.slow

@@ -3,6 +3,7 @@
 /** @import { ConversationEncryption, GroupEvent, Message, Outgoing } from "../../sdk/martlet-types.d.ts" */
 /** @import { Group, Row, Talk } from "./types.d.ts" */
 
+import { backlogIn, noted, readPosition, withoutEmptyBacklog } from "./backlog.js";
 import { countsAsUnread, isBetterOpened, listedText } from "./message.js";
 
 const MENTIONS_KEPT = 20;
@@ -49,14 +50,20 @@ export function listed(talks, isArchived = false) {
 }
 
 /** The count for a conversation's badge. @param {Talk} talk */
-export const unreadIn = ({ unread_count, last_seq, dismissedSeq }) =>
-  dismissedSeq ? Math.max(0, Math.min(unread_count, last_seq - dismissedSeq)) : unread_count;
+export function unreadIn(talk) {
+  const { unread_count, last_seq, dismissedSeq } = talk;
+  return Math.max(backlogIn(talk), dismissedSeq ? Math.min(unread_count, last_seq - dismissedSeq) : unread_count);
+}
+
+/** How far from the end the unread messages begin. @param {Talk} talk */
+export const unreadSpan = (talk) => backlogIn(talk) ? talk.last_seq - readPosition(talk) : unreadIn(talk);
 
 /** The messages up to here are gone or no longer unread. @param {Talk | undefined} talk */
 export const settledSeq = (talk) => !talk ? 0 : talk.unread_count ? talk.goneSeq ?? 0 : talk.last_seq;
 
 /** A reply clears the unread count, but not the receipt that waits for an unreadable message. @param {Talk} talk */
-export const owesReceipt = ({ unread_count, heldSeq = 0, readSeq }) => unread_count > 0 || heldSeq > readSeq;
+export const owesReceipt = (talk) =>
+  talk.unread_count > 0 || backlogIn(talk) > 0 || Number(talk.heldSeq) > talk.readSeq;
 
 /** The last message as the row has it, unless a later one has come. @param {Talk} talk @param {string} me */
 export const lastListed = ({ last_message: last, last_seq }, me) =>
@@ -117,6 +124,7 @@ export function withRow(talk, row) {
 
 /** Makes a message the last one, unless a later one is known. @param {Talk} talk @param {Message} message @returns {Talk} */
 export function withLast(talk, message) {
+  talk = noted(talk, [message]);
   const { last_message: known } = talk;
   if (message.seq < talk.last_seq || known?.seq === message.seq && isBetterOpened(known, message)) return talk;
   // An unreadable one marks the row for a refresh when keys arrive.
@@ -140,7 +148,11 @@ export function withMessage(talk, message, me, now) {
   if (message.seq <= talk.last_seq) return next;
   if (!isMuted(talk, now)) next.archived = false;
   if (message.mine) next.unread_count = 0;
-  if (countsAsUnread(message)) {
+  // The user has answered on another device.
+  if (message.mine && next.waiting.length === talk.waiting.length && message.seq > Number(talk.backlog?.newest)) {
+    next.backlog = undefined;
+  }
+  if (countsAsUnread(message) && message.seq > talk.readSeq) {
     next.unread_count += 1;
     if (message.mentions?.includes(me)) return withMention(next, message.seq, true);
   }
@@ -162,7 +174,7 @@ const without = (waiting, message) => waiting.filter((item) => item.client_messa
 /** After a reload, the history can have a message that still waits for its acknowledgement. @param {Talk} talk @param {readonly Message[]} messages @returns {Talk} */
 export function withStored(talk, messages) {
   const waiting = messages.filter(({ mine }) => mine).reduce(without, talk.waiting);
-  return waiting.length < talk.waiting.length ? { ...talk, waiting } : talk;
+  return noted(waiting.length < talk.waiting.length ? { ...talk, waiting } : talk, messages);
 }
 
 /** @param {Talk} talk @param {Outgoing} item @returns {Talk} */
@@ -190,7 +202,7 @@ export function withRead(talk, seq, messages) {
   const readSeq = Math.max(seq, talk.readSeq);
   const uncounted = messages.filter((message) => message.seq > readSeq && !countsAsUnread(message)).length;
   const unread_count = Math.max(0, Math.min(talk.unread_count, talk.last_seq - readSeq - uncounted));
-  return { ...talk, readSeq, unread_count };
+  return withoutEmptyBacklog({ ...talk, readSeq, unread_count });
 }
 
 /** Has the open conversation fetch its group and its encryption state again. @param {Talk} talk @returns {Talk} */

@@ -12,11 +12,11 @@ export const DWELL_MS = 3_000;
 /** @param {Message} message */
 export const needsReading = (message) => countsAsUnread(message) && !message.unreadable;
 
-/** Starts before the divider, or else before the last `unread` messages. @param {readonly Message[]} messages @param {number} unread @param {number} [divider] @returns {Progress} */
-export function startAt(messages, unread, divider) {
-  const read = messages.filter(countsAsUnread).slice(0, -unread || undefined);
-  return { passed: divider ? divider - 1 : read.at(-1)?.seq ?? 0, shown: [] };
-}
+/** @param {number} passed @returns {Progress} */
+export const startAt = (passed) => ({ passed, shown: [] });
+
+/** @param {readonly Message[]} messages */
+export const startAfter = (messages) => startAt(messages.findLast(countsAsUnread)?.seq ?? 0);
 
 /** @param {Progress} progress @param {number} now */
 const passedAt = ({ passed, shown }, now) =>

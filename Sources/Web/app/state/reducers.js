@@ -4,6 +4,7 @@
 /** @import { HistoryPage, Row, State, Talk } from "./types.d.ts" */
 
 import { withWaitingSettings } from "./actions.js";
+import { backlogIn, readPosition, withBacklog, withoutEmptyBacklog } from "./backlog.js";
 import { callsCut, callsNoticed, callsSeen } from "./calls.js";
 import * as conversations from "./conversations.js";
 import * as drafts from "./drafts.js";
@@ -76,9 +77,11 @@ export function messageArrived(state, id, message, now) {
 
 /** @param {State} state @param {string} id @param {Outgoing} item @returns {State} */
 export function outgoingChanged(state, id, item) {
-  state = changeTalk(state, id, (talk) => conversations.withOutgoing(talk, item));
+  const { messages } = timelineOf(state, id);
+  state = changeTalk(state, id, (talk) => conversations.withOutgoing(withBacklog(talk, messages), item));
   if (item.status !== "sent") return state;
-  return placed(state, id, /** @type {Message} */ ({ ...item, mine: true, files: undefined, conversation_id: id }));
+  state = placed(state, id, /** @type {Message} */ ({ ...item, mine: true, files: undefined, conversation_id: id }));
+  return changeTalk(state, id, withoutEmptyBacklog);
 }
 
 /** @param {State} state @param {string} id @param {number} seq */
@@ -134,7 +137,7 @@ export const presenceChanged = (state, presence) => ({ ...state, presence: withP
 
 /** Forgets a conversation's messages, so that they are fetched again. @param {State} state @param {string} id @returns {State} */
 export function logDiscarded(state, id) {
-  const seqs = { last_seq: 0, readSeq: 0, dismissedSeq: 0, infoSeq: 0, goneSeq: 0 };
+  const seqs = { last_seq: 0, readSeq: 0, dismissedSeq: 0, infoSeq: 0, goneSeq: 0, backlog: undefined };
   state = changeTalk(callsCut(state, id, Infinity), id, (talk) => conversations.outdated({ ...talk, ...seqs }));
   return changeTimeline(state, id, timelines.reset);
 }
@@ -154,7 +157,7 @@ export function pageArrived(state, id, request, page) {
     state = changeTalk(
       state,
       id,
-      (talk) => ({ ...talk, last_seq: page.newestSeq, readSeq: 0, dismissedSeq: 0, goneSeq: 0 }),
+      (talk) => ({ ...talk, last_seq: page.newestSeq, readSeq: 0, dismissedSeq: 0, goneSeq: 0, backlog: undefined }),
     );
     const missed = pending.missed;
     state = changeTimeline(state, id, (each) => ({ ...timelines.reset(each), request: { id: request.id, missed } }));
@@ -171,6 +174,7 @@ export function conversationOpened(state, id) {
 
 /** Takes the counts from which the divider will be placed. @param {State} state @param {string} id @returns {State} */
 export function unreadCounted(state, id) {
-  const talk = talkOf(state, id), unread = conversations.unreadIn(talk);
-  return changeTimeline(state, id, (timeline) => timelines.opened(timeline, unread, talk.last_seq, talk.readSeq));
+  const talk = talkOf(state, id), unread = conversations.unreadSpan(talk);
+  const readSeq = backlogIn(talk) ? readPosition(talk) : talk.readSeq;
+  return changeTimeline(state, id, (timeline) => timelines.opened(timeline, unread, talk.last_seq, readSeq));
 }

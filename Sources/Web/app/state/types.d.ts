@@ -89,6 +89,8 @@ export type Talk = Readonly<
     dismissedSeq: number;
     /** The same, but it stays when the messages are fetched again. */
     heldSeq?: number;
+    /** The seqs above `after` are unread, except own and system messages. `newest` is the last that has arrived. */
+    backlog?: Readonly<{ after: number; newest: number; uncounted: readonly number[] }>;
     /** The messages up to here were cleared or have expired. */
     goneSeq?: number;
     /** The last message that mentioned the user. */

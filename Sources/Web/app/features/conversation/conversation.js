@@ -145,7 +145,7 @@ class Conversation extends Component {
               <button type="button" class="button quiet" onClick=${() => sayIfOffline(setBlocked(session, talk.peer_id, false), toast).then(() => refresh(session, talk.conversation_id).catch(() => {}), toastError)}>${t("Unblock")}</button>`}</p>`
           : rights.needsConsent
           ? html`<${PlaintextQuestion} session=${session} talk=${talk} />`
-          : html`<${Composer} key="composer" talk=${talk} timeline=${timeline} replyTo=${replyTo} session=${session} limit=${limit} ref=${this.setComposer} onSent=${() => this.list?.toNewest()} />`}
+          : html`<${Composer} key="composer" talk=${talk} timeline=${timeline} replyTo=${replyTo} session=${session} limit=${limit} ref=${this.setComposer} onSent=${() => this.list?.showSent()} />`}
         ${isOver && html`<p class="drop">${t("Drop files here to send them")}</p>`}
         ${menu && html`
           <${Menu} label=${t("Message menu")} anchor=${menu.bubble.querySelector(".body")} isAtEnd=${menu.message.mine} showsAnchor

@@ -5,9 +5,10 @@ import { Component, html } from "preact";
 import { eventOf, isCall, isMissedCall } from "../../lib/content.js";
 import { formatNumber, locale, t } from "../../lib/i18n.js";
 import { dayOf, dayText, timeText } from "../../lib/times.js";
-import { owesReceipt, unreadIn } from "../../state/conversations.js";
-import { keyOf, namedIn } from "../../state/message.js";
-import { firstUnseen, needsReading, startAt, viewed } from "../../state/reading.js";
+import { backlogIn, readPosition } from "../../state/backlog.js";
+import { owesReceipt, unreadIn, unreadSpan } from "../../state/conversations.js";
+import { countsAsUnread, keyOf, namedIn } from "../../state/message.js";
+import { firstUnseen, needsReading, startAfter, startAt, viewed } from "../../state/reading.js";
 import { talkOf, timelineOf } from "../../state/state.js";
 import { findMessage, lastReadable } from "../../state/timeline.js";
 import { Icon } from "../../ui/icons.js";
@@ -32,6 +33,8 @@ const NEAR_END = 60;
 const HEADROOM = 80;
 /** Messages that the row has announced usually arrive within this time. */
 const TAIL_MS = 1_000;
+/** The pause before a first page that has failed is requested again. */
+const RETRY_MS = 5_000;
 const WAITING_MAX = 60;
 
 /** The server could put another message in the place of the one that an encrypted reply answers. */
@@ -88,7 +91,7 @@ export class Messages extends Component {
     const { talk, timeline } = this.props, divider = this.box.querySelector(".divider");
     if (!this.box.clientHeight) return;
     this.hasBegun = !timeline.opening;
-    this.progress = startAt(timeline.messages, unreadIn(talk), timeline.divider);
+    this.progress = startAt(timeline.divider ? timeline.divider - 1 : readPosition(talk, timeline.messages));
     if (!this.toPlace()) {
       this.box.scrollTop = divider ? divider.offsetTop - HEADROOM : 0;
       if (!divider) this.follow();
@@ -109,7 +112,7 @@ export class Messages extends Component {
     const { box, props: { talk, timeline, session } } = this;
     if (!box.clientHeight) return;
     const readSeq = isVisible(box) ? 0 : talk.readSeq;
-    const unseen = this.hasBegun && !this.jumps && firstUnseen(this.progress, timeline.messages, performance.now(), readSeq);
+    const unseen = this.progress && !this.jumps && firstUnseen(this.progress, timeline.messages, performance.now(), readSeq);
     const bubble = unseen && bubbleFrom(box, unseen.seq), room = bubble ? offsetIn(box, bubble) - HEADROOM : Infinity;
     if (distanceToEnd(box) < Math.max(1, room + NEAR_END)) return this.toEnd();
     box.scrollTop += Math.max(0, room);
@@ -138,9 +141,11 @@ export class Messages extends Component {
     return bubbles[low] && { bubble: bubbles[low], top: bubbles[low].getBoundingClientRect().top };
   }
 
-  componentDidUpdate(_, __, anchor) {
+  componentDidUpdate(before, _, anchor) {
     const { timeline } = this.props;
     if (timeline.opening) this.hasBegun = false;
+    // The history confirms the divider from which the user has started to read.
+    else if (timeline.divider && timeline.divider === before.timeline.divider && (this.isAtEnd || anchor?.bubble.isConnected)) this.hasBegun ||= !!this.progress;
     if (!this.hasBegun && !timeline.opening) this.begin();
     else if (this.isAtEnd && !(timeline.hasNewer && (timeline.found || this.jumps))) this.follow();
     else if (anchor?.bubble.isConnected) {
@@ -171,10 +176,16 @@ export class Messages extends Component {
     this.jumps--;
     this.skipped = 0;
     this.place = undefined;
-    this.progress = startAt(timelineOf(session.state, talk.conversation_id).messages, 0);
+    this.progress = startAfter(timelineOf(session.state, talk.conversation_id).messages);
     this.toEnd();
     this.setState({ isAtEnd: true });
   };
+
+  /** Sending does not pass over unread messages. */
+  showSent() {
+    const { talk, session } = this.props;
+    if (!unreadIn(talkOf(session.state, talk.conversation_id))) this.toNewest();
+  }
 
   /** Scrolls to the message that was found, once, as soon as it is on the page. */
   showFound() {
@@ -182,7 +193,7 @@ export class Messages extends Component {
     const bubble = found && found !== this.shown && !timeline.opening && this.box.clientHeight && this.box.querySelector(".found");
     if (!bubble) return false;
     this.shown = found;
-    if (unreadIn(talk)) this.skipped = talk.last_seq - unreadIn(talk) + 1;
+    if (unreadIn(talk)) this.skipped = talk.last_seq - unreadSpan(talk) + 1;
     const isLong = bubble.offsetHeight > this.box.clientHeight;
     (isLong && bubble.querySelector("mark") || bubble).scrollIntoView({ block: "center" });
     bubble.focus({ preventScroll: true, focusVisible: false });
@@ -197,7 +208,7 @@ export class Messages extends Component {
     const wasReadingUp = this.isAtEnd === false;
     this.isAtEnd = this.jumps > 0 || this.isNearEnd() && !timeline.hasNewer;
     // Whoever scrolls to the end wants to follow from there.
-    if (wasReadingUp && this.isAtEnd && isVisible(this.box)) this.progress = startAt(timeline.messages, 0);
+    if (wasReadingUp && this.isAtEnd && isVisible(this.box)) this.progress = startAfter(timeline.messages);
     setReadingUp(session, talk.conversation_id, !this.isAtEnd);
     if (this.state.isAtEnd !== this.isAtEnd) this.setState({ isAtEnd: this.isAtEnd });
     this.moveWindow();
@@ -229,15 +240,29 @@ export class Messages extends Component {
     this.progress = viewed(this.progress, top?.seq ?? 0, last, performance.now());
     if (top?.seq <= this.skipped || !unreadIn(talk) || !box.scrollTop && !timeline.hasOlder) this.skipped = 0;
     if (this.skipped || !owesReceipt(talk) && !talk.marked_unread) return;
+    if (!timeline.isFresh) this.tailTimer ??= setTimeout(this.checkTail, RETRY_MS);
+    if (last > talk.readSeq && this.waitsForFrame()) return;
     const showsEnd = this.isAtEnd && !timeline.hasNewer && !bubbleFrom(box, bottom + 1);
     if (showsEnd && !timeline.isFresh && talk.encrypted) return;
     // The state can be ahead of what is drawn, and the row ahead of the messages.
-    const { last_seq } = talkOf(session.state, id), isDrawn = (timeline.stored ?? messages) === current.messages;
-    const isComplete = last_seq <= (messages.at(-1)?.seq ?? 0) || last_seq === this.checkedSeq;
+    const row = talkOf(session.state, id), { last_seq } = row, isDrawn = (timeline.stored ?? messages) === current.messages;
+    const hasGap = backlogIn(row, messages.findLast(countsAsUnread)?.seq) > 0;
+    const isComplete = !hasGap && last_seq <= (messages.at(-1)?.seq ?? 0) || last_seq === this.checkedSeq;
     if (showsEnd && isDrawn && isComplete) return void markAllRead(session, id).catch(() => {});
     if (last) markRead(session, id, Math.min(last, timeline.isFresh ? lastReadable(timeline, talk) : last));
     if (showsEnd && isDrawn) this.tailTimer ??= setTimeout(this.checkTail, TAIL_MS);
   };
+
+  /** A burst is laid out many times for one frame. After its first message, only the layout that is painted counts. */
+  waitsForFrame() {
+    if (this.frame) return this.isDeferred = true;
+    this.isDeferred = false;
+    this.frame = requestAnimationFrame(() => {
+      this.frame = undefined;
+      if (this.isDeferred) this.seen();
+    });
+    return false;
+  }
 
   /** The log can end with messages that this user never gets. Only a page of history tells them from late ones. */
   checkTail = async () => {

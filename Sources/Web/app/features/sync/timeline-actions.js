@@ -5,7 +5,8 @@
 /** @import { Session } from "../../ui/session.js" */
 
 import { forgetPlain } from "../../lib/file-links.js";
-import { placeOf, unreadIn } from "../../state/conversations.js";
+import { backlogIn } from "../../state/backlog.js";
+import { placeOf, unreadIn, unreadSpan } from "../../state/conversations.js";
 import { conversationOpened, logDiscarded, pageArrived, unreadCounted } from "../../state/reducers.js";
 import { changeTalk, changeTimeline, talkOf, timelineOf } from "../../state/state.js";
 import {
@@ -69,16 +70,18 @@ export function loadMore(session, id, side) {
 
 /** Fetches what the row has announced but no event has brought. Returns the row's last seq if it did. @param {Session} session @param {string} id */
 export async function loadTail(session, id) {
-  const { request, isFresh, messages } = timelineOf(session.state, id), { last_seq } = talkOf(session.state, id);
-  if (request || !isFresh || session.chat.state !== "online" || last_seq <= Number(messages.at(-1)?.seq)) {
-    return undefined;
-  }
-  return await loadPage(session, id, { side: "newer" }).catch(() => false) ? last_seq : undefined;
+  const { request, isFresh, messages } = timelineOf(session.state, id), talk = talkOf(session.state, id);
+  if (request || session.chat.state !== "online") return undefined;
+  if (!isFresh) return void await loadIfMissing(session, id);
+  // An own message can overtake earlier ones. A page must not fill only the end of that gap.
+  const hasGap = backlogIn(talk) > 0;
+  if (hasGap ? unreadSpan(talk) > PAGE : talk.last_seq <= Number(messages.at(-1)?.seq)) return undefined;
+  return await loadPage(session, id, hasGap ? {} : { side: "newer" }).catch(() => false) ? talk.last_seq : undefined;
 }
 
 /** Loads the newest page, unless that would skip unread messages of the open conversation. @param {Session} session @param {string} id */
 async function loadFromUnread(session, id) {
-  const talk = talkOf(session.state, id), unread = unreadIn(talk);
+  const talk = talkOf(session.state, id), unread = unreadSpan(talk);
   const isFar = id === session.state.openID && unread > UNREAD_IN_NEWEST_MAX;
   if (isFar) session.dispatch(unreadCounted, id);
   const around = isFar ? firstUnreadSeq({ unread, lastSeq: talk.last_seq }) : undefined;
@@ -194,7 +197,7 @@ export function sendMessage(session, id, content, options) {
   // Notes count as encrypted until the page knows otherwise.
   const isSecretNote = talk.peer_id === session.me && !talk.security && session.account.keys !== "unsupported";
   const promised = (talk.encrypted || talk.isPromised || isSecretNote) && { require_encryption: true };
-  showNewest(session, id);
+  if (!unreadIn(talk)) showNewest(session, id);
   // The `outgoing` event shows a refusal at the bubble.
   session.chat.send(placeOf(talk), content, { ...options, ...promised }).catch(() => {});
 }
