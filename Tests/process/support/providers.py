@@ -187,7 +187,10 @@ class Providers:
             assert not is_visible, "a clear displays nothing"
             conversation = self.clear_ids.setdefault(identity, said["conversation_id"])
             assert conversation == said["conversation_id"], "a clear replaces that of another conversation"
-            self.cleared[name].append(int(badge))
+            if "change" in said:
+                assert badge is None, "an edit or a deletion leaves the badge as it is"
+            else:
+                self.cleared[name].append(int(badge))
         elif not is_visible:
             self.silent[name].append((kind, int(said["seq"])))
         else:
