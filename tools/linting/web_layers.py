@@ -16,7 +16,7 @@ PACKAGES = {"martlet": "sdk/martlet.js", "preact": "app/lib/preact.d.ts", "zxing
 SHARED = "sdk/text/"
 ENTRY_POINTS = ("index.js", "screens.js")
 # The files that the top of app/ may hold. Everything else belongs to a layer or a feature.
-ROOT_FILES = {"app/app.js", "app/kinds.js", "app/screens.js", "app/worker.js"}
+ROOT_FILES = {"app/app.js", "app/kinds.js", "app/public/retry.js", "app/screens.js", "app/worker.js"}
 
 E2EE = "sdk/e2ee/"
 # Like LAYERS, below E2EE. Imports of types may go in any direction.
