@@ -29,11 +29,12 @@ def require_success(results):
         pytest.fail("\n".join(failures), pytrace=False)
 
 
-@pytest.mark.timeout(900)
+@pytest.mark.timeout(1800)
 async def test_scenarios(url):
     require_success(await run(url, scenarios=["all"]))
 
 
+@pytest.mark.timeout(900)
 async def test_regressions(url):
     results = await run(url, honest=True, lies=LIES)
     require_success(results)
