@@ -30,11 +30,11 @@ def test_the_node_serves_the_bundled_files_within_their_limits(shared_cluster):
             body, is_packed = response.read(), response.headers["content-encoding"] == "gzip"
         assert (gzip.decompress(body) if is_packed else body) == path.read_bytes(), path.name
         sizes[path.name] = len(body)
-    lists = re.findall(r"const (?:PAGE|ON_DEMAND)_FILES = (.*)", (pages / "worker.js").read_text())
-    cached, after_sign_in = (re.findall(r'"([\w.-]+)"', each) for each in lists)
+    lists = re.findall(r"const (?:PAGE|ON_DEMAND|RARE)_FILES = (.*)", (pages / "worker.js").read_text())
+    cached, after_sign_in, on_first_use = (re.findall(r'"([\w.-]+)"', each) for each in lists)
     code = {name for name in sizes if name.endswith((".js", ".css"))} - {"worker.js", "martlet-mls.js", "worker-mls.js"}
     code -= {"console.js", "console.css", "guide.css", "zxing.js"}
-    assert code <= {*cached, *after_sign_in} <= set(sizes), "the service worker caches the whole page"
+    assert code <= {*cached, *after_sign_in, *on_first_use} <= set(sizes), "the service worker caches the whole page"
     assert sum(sizes[name] for name in [*cached, "index.html", "worker.js"]) <= 150_000
 
 
