@@ -269,3 +269,23 @@ async def test_pushes_correct_the_notifications_of_a_closed_page(providers, club
     await club.js.run("ann.remove(m).then(() => 0)")
     await relay("deleted")
     await club.notifies()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("jumps", [False, True])
+async def test_more_than_a_page_arrives_while_a_chat_opens(club, jumps):
+    page = club.page
+    await page.click("Back")
+    await page.run("void (window.isOld = true)")
+    await page.call("Page.reload")
+    await page.until("the page is new", "!window.isOld && chats().length > 0")
+    await club.burst("Early")
+    await page.until("all have arrived", "localStorage['martlet view'].includes('\"text\":\"Early 39')")
+    await page.run(HOLD_HISTORY)
+    await page.chat("Club")
+    await club.burst("Late")
+    if jumps:
+        await page.click("Newest message")
+    await page.run("release()")
+    await page.until("the history has arrived", f"{FEED}.ariaBusy !== 'true'")
+    await page.until("the place is right", f"{IN_VIEW}.includes('{'Late 39' if jumps else 'Early 0'}')")

@@ -27,6 +27,9 @@ import { checkRetention } from "./retention-actions.js";
 /** With more unread messages, the newest page would leave too little above the divider. */
 const UNREAD_IN_NEWEST_MAX = PAGE - 10;
 
+/** @param {{ code: string }} error */
+const isGone = ({ code }) => ["not_found", "gone"].includes(code);
+
 /**
  * Loads the page around a message, the next one on a side, or else the newest.
  * @param {Session} session
@@ -44,6 +47,11 @@ async function loadPage(session, id, { around, side } = {}) {
     let page = await history(side && edge ? middleOf(side, edge) : around);
     // The server cuts a page of long messages short at both ends.
     if (edge && !touches(page, edge, edge)) page = await history(edge);
+    // The events can be far behind. Opening at the newest page would then skip unread messages.
+    const { opening } = timelineOf(session.state, id), first = opening?.unread && firstUnreadSeq(opening);
+    if (first && !around && !side && page.next_cursor && page.every(({ seq }) => seq > first)) {
+      page = await history(first).catch((error) => isGone(error) ? page : Promise.reject(error));
+    }
     page.forEach(forgetPlain);
     const isCurrent = timelineOf(session.state, id).request?.id === number;
     session.dispatch(pageArrived, id, { id: number, lastSeq: talk.last_seq }, {
@@ -86,7 +94,7 @@ async function loadFromUnread(session, id) {
   if (isFar) session.dispatch(unreadCounted, id);
   const around = isFar ? firstUnreadSeq({ unread, lastSeq: talk.last_seq }) : undefined;
   await loadPage(session, id, { around })
-    .catch(({ code }) => isFar && ["not_found", "gone"].includes(code) && loadNewest(session, id)).catch(() => {});
+    .catch((error) => isFar && isGone(error) && loadNewest(session, id)).catch(() => {});
 }
 
 /** Discards what is known of a conversation's messages, and fetches them again. @param {Session} session @param {string} id */
@@ -169,7 +177,10 @@ export const setReadingUp = (session, id, isReadingUp) =>
 export async function showNewest(session, id) {
   const marks = { divider: undefined, found: undefined, place: undefined, isReadingUp: false };
   session.dispatch(changeTimeline, id, (timeline) => ({ ...withoutOlderRequest(timeline), ...marks }));
-  if (timelineOf(session.state, id).hasNewer) await loadNewest(session, id).catch(() => {});
+  const { hasNewer, opening } = timelineOf(session.state, id);
+  // The page that is still loading would lead back to the first unread message.
+  if (opening?.unread) session.dispatch(changeTimeline, id, (timeline) => ({ ...timeline, opening: undefined }));
+  if (hasNewer || opening?.unread) await loadNewest(session, id).catch(() => {});
 }
 
 /** Fetches those of the quoted or pinned messages that are not loaded. @param {Session} session @param {string} id @param {readonly string[]} message_ids */
