@@ -27,6 +27,8 @@ final class NodeAdmin: AdminSource {
     let isOpening = NIOLockedValueBox(false)
     /// Why no seed has admitted this node yet.
     let joinProblem = NIOLockedValueBox<String?>(nil)
+    /// Set once all ports are open. A single node can elect its leaders before that.
+    let hasStarted = NIOLockedValueBox(false)
     /// How far this node has come in loading a backup.
     let restoreStatus = NIOLockedValueBox<String?>(nil)
 
@@ -64,7 +66,9 @@ final class NodeAdmin: AdminSource {
             return HealthView(
                 reasons: ["joining the cluster"] + [joinProblem.withLockedValue { $0 }].compactMap(\.self))
         }
-        return HealthView(reasons: joined.readiness.reasons(restoring: restoreStatus.withLockedValue { $0 }))
+        let reasons = joined.readiness.reasons(restoring: restoreStatus.withLockedValue { $0 })
+        let isStarting = reasons.isEmpty && !hasStarted.withLockedValue { $0 }
+        return HealthView(reasons: isStarting ? ["opening the client port"] : reasons)
     }
 
     func cluster(committed: Bool) async throws(AdminRefusal) -> ClusterView {

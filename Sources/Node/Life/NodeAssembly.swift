@@ -198,6 +198,7 @@ final class NodeAssembly: Sendable {
             logger.info("listening for clients", metadata: ["net.address": "\(configuration.listen.client)"])
         }
         ListeningSockets.closeOnExec()
+        admin.hasStarted.withLockedValue { $0 = true }
     }
 
     /// With `cluster.expect_nodes`, waits until an empty node has formed the cluster or has found members to join.
