@@ -207,7 +207,7 @@ export class Messages extends Component {
     if (!this.box.clientHeight) return;
     const wasReadingUp = this.isAtEnd === false;
     this.isAtEnd = this.jumps > 0 || this.isNearEnd() && !timeline.hasNewer;
-    // Whoever scrolls to the end wants to follow from there.
+    // After the user scrolls to the end, the list follows new messages again.
     if (wasReadingUp && this.isAtEnd && isVisible(this.box)) this.progress = startAfter(timeline.messages);
     setReadingUp(session, talk.conversation_id, !this.isAtEnd);
     if (this.state.isAtEnd !== this.isAtEnd) this.setState({ isAtEnd: this.isAtEnd });

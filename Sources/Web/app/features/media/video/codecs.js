@@ -12,7 +12,7 @@ export async function firstSupported(kind, configs) {
   for (const config of configs) {
     if (await kind.isConfigSupported(config).then(({ supported }) => supported, () => false)) return config;
   }
-  throw new Error("the browser lacks a codec");
+  throw new Error("no supported codec found");
 }
 
 /** @param {EncodedVideoChunk | EncodedAudioChunk} chunk @returns {Packet} */
