@@ -1,6 +1,7 @@
 """Reads and writes, and what makes their response in an outage right."""
 
 import json
+import re
 
 from checks import poll
 from documented_api import Request, is_partial
@@ -81,17 +82,36 @@ class Read(Call):
         async def probe():
             answer = await self.request.settle()
             assert answer.status == self.status and self.text in answer.text, answer
-            return self.content(answer)
+            return answer
 
         return await poll(f"the healthy response contains {self.text!r}", 30, probe, every=0.3)
 
     async def before(self):
-        self.expected = await self.healthy()
+        self.earlier = await self.healthy()
 
     async def judge(self):
-        # Lists follow a write with a delay, so the response from before the outage may be the outdated one.
-        if self.outcome == "complete" and (found := self.content(self.answer)) != self.expected:
-            assert found == await self.healthy(), f"got {found}, but a healthy cluster gives {self.expected}"
+        async def catches_up():
+            later = self.content(await self.healthy())
+            assert later == found, f"a healthy cluster gives {later}"
+            return True
+
+        # Lists follow a write or a restart with a delay, so a healthy response may be the outdated one.
+        if self.outcome == "complete" and (found := self.content(self.answer)) != self.content(self.earlier):
+            await poll(f"a healthy cluster gives {found}", 30, catches_up, every=0.3)
+
+
+class Presence(Read):
+    """A connected user's `last_seen` advances, so it must lie between those of the healthy responses."""
+
+    def __init__(self, request):
+        super().__init__(request, '"online"', varying=["last_seen"])
+
+    async def judge(self):
+        await super().judge()
+        if self.outcome == "complete":
+            answers = self.earlier, self.answer, await self.healthy()
+            times = [int(time) for answer in answers for time in re.findall(r'"last_seen":(\d+)', answer.text)]
+            assert len(times) == len(answers) and times == sorted(times), answers
 
 
 class CatchUp(Read):

@@ -1,7 +1,7 @@
 """At least one call of every route. The parameters of a case name the data that `Scene` creates for it."""
 
 from authenticator import Authenticator, encode
-from outage_calls import CatchUp, Read, Write, gets, has, omits, using
+from outage_calls import CatchUp, Presence, Read, Write, gets, has, omits, using
 from outage_scene import BYTES, NOTE, OTHER_BYTES, PASSWORD, TUS, text_to
 
 ENCRYPTED = '"encrypted":true'
@@ -158,8 +158,8 @@ PEOPLE = [
     lambda ann, bob, direct: Write(ann.block(bob.id), has(ann.getConversation(direct), '"blocked":true')),
     lambda ann, bob, direct: Write(
         ann.unblock(bob.id), has(bob.sendMessage(**text_to(ann.id, "quince", "user"))), given=ann.block(bob.id)),
-    lambda ann, online_bob: Read(ann.presence(online_bob.id), '"online"'),
-    lambda ann, online_bob: Read(ann.presences(user_ids=[ann.id, online_bob.id]), '"online"'),
+    lambda ann, online_bob: Presence(ann.presence(online_bob.id)),
+    lambda ann, online_bob: Presence(ann.presences(user_ids=[ann.id, online_bob.id])),
 ]
 
 DEVICES = [
