@@ -7,6 +7,7 @@ import asyncio
 import contextlib
 import json
 import tempfile
+import time
 
 from checks import Failed, check, equal, main, poll, say
 from client import Client
@@ -127,8 +128,9 @@ async def not_told(cluster, providers):
         await idle(cluster)
         await rest(cluster, "PATCH", f"/v1/conversations/{conversation}/settings", {"muted_until": None})
 
+        start, end = (time.strftime("%H:%M", time.gmtime(time.time() + seconds)) for seconds in (-3600, 3600))
         await rest(cluster, "PATCH", "/v1/users/me/settings", {
-            "quiet_hours": {"start": "00:00", "end": "23:59", "time_zone": "UTC"}})
+            "quiet_hours": {"start": start, "end": end, "time_zone": "UTC"}})
         await alice.sent("bob", "quiet")
         await settled(cluster)
         await rest(cluster, "PATCH", "/v1/users/me/settings", {"quiet_hours": None})
