@@ -36,7 +36,8 @@ def headline(results: Measurements) -> str:
     return textwrap.fill(
         f"Three nodes and the load generator, sharing {len(os.sched_getaffinity(0))} cores, sustain "
         f"{figure(results.last('highest')['delivered_per_second'])} direct messages per second for two minutes, "
-        "from 200 senders with up to eight messages in flight each. At 2,000 per second, the "
+        "from 200 senders with up to eight messages in flight each. "
+        "The messages have 100 characters, and are written to disk in batches. At 2,000 per second, the "
         f"median latency from send to delivery is {figure(steady['p50'])} ms, and the 99th percentile is "
         f"{figure(steady['p99'])} ms.",
         120,
