@@ -50,6 +50,7 @@ extension ShardHost {
         replicas[group]?.time = time
         partitions.startLeading(
             group, term: hosted.term, partitionCount: metadata.partitionCount, replicas.state(of: group))
+        announced.insert(group)
         ports.announceLeading(group, term: hosted.term)
     }
 

@@ -39,10 +39,13 @@ extension ShardHost {
         case .leaderChanged(let group): partitions.leaderChanged(of: group)
         case .peerLost(let node):
             partitions.peerLost(node) { replicas.moment(in: $0) }
-            if Feature.release4.isEnabled(at: replicas.featureLevel), !partitions.groups.isEmpty,
+            // The lost response may have been a former leader's `notLeader`.
+            let groups = announced.routed(
+                to: settings.node, leading: partitions.groups, knownLeader: ports.leaders.leader(of:))
+            if Feature.release4.isEnabled(at: replicas.featureLevel), !groups.isEmpty,
                 !Mutant.plants(.dropNotTold)
             {
-                ports.send([.lease(.dropped(partitions.groups))], to: node)
+                ports.send([.lease(.dropped(groups))], to: node)
             }
             partitions.resendFanout { [leaders = ports.leaders] in leaders.leader(of: RaftGroupID($0)) == node
             }

@@ -43,6 +43,7 @@ package struct ShardHost<Ports: ShardPorts> {
 
     /// Groups that are to be led here once this node knows the time.
     var delayed: Set<RaftGroupID> = []
+    var announced = AnnouncedGroups()
     var reads = ConfirmedReads()
     /// What is not counted here stays zero.
     var totals = ShardReport()

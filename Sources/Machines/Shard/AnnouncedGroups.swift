@@ -1,0 +1,16 @@
+import Vocabulary
+
+/// The partitions whose leadership this shard has announced since it started.
+struct AnnouncedGroups {
+    private var groups: Set<RaftGroupID> = []
+
+    mutating func insert(_ group: RaftGroupID) { groups.insert(group) }
+
+    /// The groups whose operations peers send to `node`. A leader that steps down does not announce that, so they keep
+    /// sending to it until another node leads.
+    func routed(to node: NodeID, leading: [RaftGroupID], knownLeader: (RaftGroupID) -> NodeID?)
+        -> [RaftGroupID]
+    {
+        leading + groups.subtracting(leading).filter { (knownLeader($0) ?? node) == node }.sorted()
+    }
+}
