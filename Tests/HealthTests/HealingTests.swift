@@ -154,6 +154,16 @@ struct HealingTests {
         #expect(rig.setAside == [])
     }
 
+    @Test(arguments: [(Tick(5_999), true), (Tick(6_000), false)])
+    func aVerdictIsPublishedOnlyBeforeItExpires(now: Tick, isPublished: Bool) {
+        let triage = Triage(
+            state: HealthRig(3).state, verdict: Verdict(coordinator: node(1), term: Term(1), number: 1),
+            reports: [:], reportingSince: [:], now: .zero)
+        var coordinator = NodeHealth(node: node(1), bootEpoch: 1)
+        let frames = coordinator.decided(triage.decide(), now: now)
+        #expect(frames?.count == (isPublished ? 1 : nil))
+    }
+
     @Test func theLatestFaultGetsTheOnlyPlaceForAProbation() {
         let latest = SetAside(node: node(2), bootEpoch: 0, cause: .brokenLink).healthy(forAnother: 1_000)
         let longest = SetAside(node: node(3), bootEpoch: 0, cause: .brokenLink, relapses: 3)

@@ -157,7 +157,10 @@ package struct NodeHealth: Sendable {
             now: now)
     }
 
-    package mutating func decided(_ result: Triage.Result) -> Outgoing {
+    /// Adopts and publishes a verdict. Returns `nil` if it expired while it was computed: peers date a verdict by its
+    /// arrival, so they would revive faults and probations that are over.
+    package mutating func decided(_ result: Triage.Result, now: Tick) -> Outgoing? {
+        guard now.since(result.at) < Self.validMilliseconds else { return nil }
         leaderless = result.leaderless
         adopt(result.verdict, now: result.at)
         let peers = Set(meters.links.keys).union(reports.keys).filter(understands)

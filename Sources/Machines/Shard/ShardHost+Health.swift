@@ -67,8 +67,10 @@ extension ShardHost {
 
     mutating func announce(_ result: Triage.Result) {
         health.isDeciding = false
-        guard replicas[.metadata]?.isLeader == true else { return }
-        send(ports.withHealth { $0.decided(result) })
+        guard replicas[.metadata]?.isLeader == true,
+            let frames = ports.withHealth({ [now] in $0.decided(result, now: now) })
+        else { return }
+        send(frames)
         for node in result.successors where transferLeadership(of: .metadata, to: node) { break }
     }
 
