@@ -1,0 +1,25 @@
+/// An epoch of a conversation, ordered by generation and then by number.
+package struct Epoch: Sendable, Hashable, Comparable, Codable {
+    package var generation: Int
+    package var number: Int
+
+    package init(generation: Int, number: Int) {
+        self.generation = generation
+        self.number = number
+    }
+
+    /// Reads the fields `generation` and `epoch` of an object.
+    package init(json: JSON) throws {
+        generation = try json.required("generation", \.count)
+        number = try json.required("epoch", \.count)
+    }
+
+    package static let zero = Epoch(generation: 0, number: 0)
+
+    /// The epoch that a commit in this one starts.
+    package var next: Epoch { Epoch(generation: generation, number: min(number, .max - 1) + 1) }
+
+    package static func < (left: Epoch, right: Epoch) -> Bool {
+        (left.generation, left.number) < (right.generation, right.number)
+    }
+}

@@ -1,0 +1,38 @@
+/// What the directory claims about a user. Certificates are checked when a device is used.
+package struct DirectoryEntry: Sendable, Equatable {
+    package let accountKey: String?
+    let claimedDevices: [DeviceProof]
+
+    /// For a user whom a successful response omits.
+    package static let unlisted = DirectoryEntry(userID: "", accountKey: nil, devices: [])
+
+    package init(userID: String, accountKey: String?, devices: [DeviceProof]) {
+        self.accountKey = accountKey
+        // A malformed proof would make the commit that carries it invalid.
+        claimedDevices = devices.filter {
+            $0.userID == userID && $0.accountKey == accountKey && (try? DeviceProof(json: $0.json)) == $0
+        }
+    }
+
+    /// Reads an item of `users` in the response to `POST /v1/encryption/devices`.
+    package init(json: JSON) throws {
+        let key = try json.optional("account_key", \.exactName)
+        accountKey = key
+        let listed = try json.required("devices") { $0.list(limit: Proofs.listLimit, of: \.object) }
+        claimedDevices = listed.compactMap { fields in
+            var proof = JSON.object(fields)
+            proof["user_id"] = json["user_id"]
+            proof["account_key"] = JSON(exact: key)
+            return proof["certificate"].name == nil ? nil : try? DeviceProof(json: proof)
+        }
+    }
+
+    /// The devices that the listed account key certifies.
+    package func devices(certificates: inout CertificateCache) -> [DeviceProof] {
+        claimedDevices.filter { certificates.isCertified($0) }
+    }
+
+    func lists(signatureKey: String?, certificates: inout CertificateCache) -> Bool {
+        claimedDevices.contains { $0.signatureKey == signatureKey && certificates.isCertified($0) }
+    }
+}

@@ -1,0 +1,31 @@
+/// The keys that one user's account keys have named in the decision `former_keys`.
+struct FormerKeys: Sendable, Equatable, Codable {
+    /// Applies to the signers, and to the keys of each.
+    private static let limit = 128
+
+    private var bySigner: [String: [String]] = [:]
+
+    /// The keys that `signers` name, directly or through other named keys.
+    func named(by signers: [String]) -> Set<String> {
+        var (found, waiting) = (Set<String>(), signers)
+        while let signer = waiting.popLast() {
+            waiting += bySigner[signer, default: []].filter { found.insert($0).inserted }
+        }
+        return found
+    }
+
+    /// Statements add up, so that a stolen key cannot withdraw one.
+    mutating func add(_ keys: [String], signer: String) {
+        bySigner[signer] = Array((bySigner[signer, default: []] + keys).unique().prefix(Self.limit))
+    }
+
+    /// Drops the statements that `pin` does not lead to, so that invented keys push out no others.
+    mutating func keepRelevant(to pin: Pin?) {
+        let known = pin.map { $0.everPinned + $0.everOffered } ?? []
+        let signers = (known + named(by: known).sorted()).unique().filter { bySigner[$0] != nil }
+        let kept = Set(signers.prefix(Self.limit))
+        bySigner = bySigner.filter { kept.contains($0.key) }
+    }
+
+    var isOverfull: Bool { bySigner.count > Self.limit }
+}

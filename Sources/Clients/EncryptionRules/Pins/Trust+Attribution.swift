@@ -1,0 +1,79 @@
+/// The account key under which a device counts.
+package struct Attribution: Sendable, Equatable {
+    package let accountKey: String
+    /// For its messages.
+    package let standing: Standing
+    /// For its decisions, shared keys and links.
+    package let authority: Standing
+}
+
+extension Trust {
+    /// Call it for the signer of a share or a note, with a certified proof. Throws `LookupNeeded`.
+    package mutating func attribute(_ device: DeviceProof) throws -> Attribution {
+        try retryable {
+            try $0.attribute(device.accountKey, of: device.userID, signatureKey: device.signatureKey)
+        }
+    }
+
+    /// Call it for each application message, with the roster's proof of its sender. An unknown key suspends a
+    /// verification and raises a notice. Throws `LookupNeeded`.
+    package mutating func attribute(sender: DeviceProof) throws -> Attribution {
+        let attribution = try attribute(sender)
+        if attribution.standing == .unknown {
+            pins.contradicted(sender.userID)
+            if pins[sender.userID]?.offered != nil { usePin(of: sender.userID) }
+            let notice = GroupNotice.unknownKey(user: sender.userID, key: attribution.accountKey)
+            if !notices.contains(notice) { notices.append(notice) }
+        }
+        return attribution
+    }
+
+    /// Nil unless the device may make decisions.
+    mutating func author(_ device: DeviceProof) throws -> CommitEvent.Author? {
+        guard !device.isStandby else { return nil }
+        let found = try attribute(device)
+        guard found.authority != .retired, found.authority != .unknown else { return nil }
+        return .init(user: device.userID, account: found.accountKey, isHeld: found.authority == .held)
+    }
+
+    /// Pins the first keys of a roster, and attributes the new ones that differ from their pins.
+    mutating func meet(_ roster: Roster, after previous: Roster?) throws {
+        let news = roster.users.entries.filter {
+            previous?.users[$0.key] != $0.value && IDs.isUser($0.key)
+                && (1...256).contains($0.value.utf8.count)
+        }
+        guard !news.isEmpty else { return }
+        for user in news where user.key != me { pins.met(user.value, of: user.key) }
+        try requireDirectory(for: news.filter { needsDirectory($0.value, of: $0.key) }.map(\.key))
+        let lastDevices = Dictionary(roster.devices.values.map { ($0.userID, $0.signatureKey) }) { $1 }
+        for user in news {
+            _ = try attribute(user.value, of: user.key, signatureKey: lastDevices[user.key])
+            if keys[user.key] == nil { usePinnedKey(of: user.key) }
+        }
+    }
+
+    func needsDirectory(_ key: String, of user: String) -> Bool {
+        let standing = standing(of: key, user: user)
+        return user != me && (standing == .unknown || standing == .retired)
+    }
+
+    private mutating func attribute(_ claimed: String, of user: String, signatureKey: String?) throws
+        -> Attribution
+    {
+        var key = claimed
+        if needsDirectory(key, of: user) {
+            try requireDirectory(for: [user])
+            if let entry = directory[user], let listed = entry.accountKey {
+                if entry.lists(signatureKey: signatureKey, certificates: &certificates) { key = listed }
+                if key == listed || pins[user] == nil { pins.listed(listed, of: user) }
+            }
+        }
+        if standing(of: key, user: user) == .unknown, pins[user] != nil {
+            pins.learn(from: try requireLog(), about: user)
+        }
+        let standing = standing(of: key, user: user)
+        if standing == .current { usePinnedKey(of: user) }
+        if standing == .held { usePin(of: user) }
+        return Attribution(accountKey: key, standing: standing, authority: authority(of: key, user: user))
+    }
+}

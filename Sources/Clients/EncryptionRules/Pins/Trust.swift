@@ -1,0 +1,110 @@
+/// A question for the server. The function that threw it has changed nothing: put the answer into its `Trust`,
+/// and call it again. No question is asked twice. Never answer with the result of a failed request.
+package enum LookupNeeded: Error, Equatable {
+    /// Look these users up, 200 at a time, and call `Trust.answer(directory:for:)`.
+    case directory([String])
+    /// Fetch all pages of the conversation's `GET /proofs`, and call `Trust.answer(proofs:conversationID:)`.
+    case proofs
+}
+
+/// What the user must be told about a conversation.
+package enum GroupNotice: Sendable, Hashable, Codable {
+    /// If `isOffered`, nothing is sent until the user accepts or verifies a key.
+    case keysChanged(user: String, key: String, isOffered: Bool)
+    /// A message has arrived under a key that is not known as its sender's.
+    case unknownKey(user: String, key: String)
+    /// `isFirstList` marks the readers that the device found when it first entered the group.
+    case readersAdded([String], isFirstList: Bool)
+    case readersRefused([String])
+    case commitRejected
+    case rollback
+}
+
+/// What a device knows about keys while it works on one conversation.
+///
+/// Make one for each page of the log and each attempt to commit, because answers must be newer than the entries
+/// that they judge. Afterwards store `pins` and `keys` and raise `notices`, also after a `GroupRefusal`.
+/// If other conversations can run during a lookup, assign the latest `pins` before calling again.
+package struct Trust: Sendable {
+    package let me: String
+    package var pins: Pins
+    package var keys: KeysInUse
+    package var certificates: CertificateCache
+    package var notices: [GroupNotice] = []
+    package var directory: [String: DirectoryEntry] = [:]
+    private var log: CommitLog?
+
+    /// `pins` must have the user's own key: see `Pins.setOwn`.
+    package init(me: String, pins: Pins, keys: KeysInUse, certificates: CertificateCache = CertificateCache())
+    {
+        self.me = me
+        self.pins = pins
+        self.keys = keys
+        self.certificates = certificates
+    }
+
+    /// Takes the body of the directory's response to a request for `users`.
+    package mutating func answer(directory response: JSON, for users: [String]) throws {
+        var entries: [String: DirectoryEntry] = [:]
+        for listing in try response.required("users", \.array) {
+            entries[try listing.required("user_id", \.exactName)] = try DirectoryEntry(json: listing)
+        }
+        for user in users { directory[user] = entries[user] ?? .unlisted }
+    }
+
+    package mutating func answer(proofs commits: [ListedCommit], conversationID: String) {
+        log = CommitLog(commits, conversationID: conversationID, certificates: &certificates)
+    }
+
+    /// The standing of a key for messages, without any lookup.
+    package func standing(of key: String, user: String) -> Standing {
+        pins.standing(of: key, user: user, inUse: keys[user]?.key, isOwn: user == me)
+    }
+
+    /// The standing for decisions, shared keys and links. After an offer, the pinned key may be a thief's.
+    package func authority(of key: String, user: String) -> Standing {
+        let standing = standing(of: key, user: user)
+        let isDisputed = keys[user]?.announced != nil && pins[user]?.offered != nil
+        return standing == .current && isDisputed ? .retired : standing
+    }
+
+    func requireLog() throws -> CommitLog {
+        guard let log else { throw LookupNeeded.proofs }
+        return log
+    }
+
+    /// Invalid IDs count as unlisted, because the server would refuse the whole request.
+    func unanswered(_ users: [String]) -> [String] {
+        users.filter { directory[$0] == nil && IDs.isUser($0) }.unique()
+    }
+
+    func requireDirectory(for users: [String]) throws {
+        let missing = unanswered(users)
+        if !missing.isEmpty { throw LookupNeeded.directory(missing) }
+    }
+
+    /// Undoes the changes of `body` if it ends with a question.
+    mutating func retryable<Value>(_ body: (inout Trust) throws -> Value) throws -> Value {
+        let before = (pins, keys, notices)
+        do {
+            return try body(&self)
+        } catch let question as LookupNeeded {
+            (pins, keys, notices) = before
+            throw question
+        }
+    }
+
+    mutating func usePinnedKey(of user: String) {
+        guard let pin = pins[user], keys.take(pin, of: user), user != me else { return }
+        notices.append(.keysChanged(user: user, key: pin.key, isOffered: false))
+    }
+
+    /// Takes the pinned key, and announces any offer.
+    mutating func usePin(of user: String) {
+        usePinnedKey(of: user)
+        let offered = pins[user]?.offered
+        if keys.announce(offered, of: user), let offered {
+            notices.append(.keysChanged(user: user, key: offered, isOffered: true))
+        }
+    }
+}
