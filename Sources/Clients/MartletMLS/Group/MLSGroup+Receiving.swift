@@ -1,3 +1,16 @@
+/// A decrypted application message, which gives out its data only after checking its signature.
+package struct MLSUnverifiedMessage: Sendable {
+    fileprivate let data: [UInt8]
+    fileprivate let sender: MLSLeaf
+    fileprivate let signed: AuthenticatedContent
+    fileprivate let context: GroupContext
+
+    package func verify() throws -> MLSReceived {
+        try signed.verify(key: sender.signatureKey, context: context)
+        return .application(data, sender: sender)
+    }
+}
+
 extension MLSGroup {
     /// After a commit, this is the next epoch's state. If the commit removes this member, the state ends instead.
     ///
@@ -23,6 +36,18 @@ extension MLSGroup {
         case .commit(let commit):
             return .commit(try follow(commit, signed, policy))
         }
+    }
+
+    /// Lets the caller check many signatures in parallel, which is most of the work of reading. This uses up the key even of
+    /// a forgery: call it on a copy, and keep that copy only if every message verifies.
+    package mutating func decrypt(application message: [UInt8]) throws -> MLSUnverifiedMessage {
+        try require(!hasEnded, .groupEnded)
+        let (signed, step) = try open(message)
+        guard case .application(let data) = signed.content.body, let step,
+            let sender = signed.content.sender.leafIndex.flatMap(leaf)
+        else { throw MLSError.invalid("not a member's application message") }
+        secretTree.apply(step)
+        return MLSUnverifiedMessage(data: data, sender: sender, signed: signed, context: state.context)
     }
 
     private func open(_ bytes: [UInt8]) throws -> (AuthenticatedContent, SecretTree.Step?) {

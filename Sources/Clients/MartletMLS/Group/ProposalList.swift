@@ -46,6 +46,7 @@ extension Proposal {
             try require(sender == .newMemberCommit, .invalid("content not allowed from this sender"))
         case .groupExtensions(let extensions):
             try extensions.requireDistinctTypes()
+            _ = try (extensions.requiredCapabilities(), extensions.externalSenders())
         }
     }
 }

@@ -43,11 +43,8 @@ extension PublicState {
         case (.member(let index), _):
             return try tree.requireLeaf(index).signatureKey
         case (.external(let index), .proposal):
-            let senders: [ExternalSender]? = try context.extensions.data(of: ExtensionType.externalSenders)
-                .map {
-                    try Reader.decode($0) { try $0.list(limit: Limits.externalSenders) }
-                }
-            guard let senders, senders.indices.contains(index) else {
+            let senders = try context.extensions.externalSenders()
+            guard senders.indices.contains(index) else {
                 throw MLSError.invalid("unknown external sender")
             }
             return senders[index].signatureKey

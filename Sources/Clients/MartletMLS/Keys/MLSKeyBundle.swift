@@ -25,6 +25,7 @@ package struct MLSValidPackage: Equatable, Sendable {
             throw MLSError.invalid("wrong leaf source")
         }
         try value.validate(policy)
+        try value.leaf.requireBasicCredential()
         self.message = message
         reference = value.reference
         notBefore = Int64(clamping: start)

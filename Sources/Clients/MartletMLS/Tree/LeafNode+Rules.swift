@@ -72,10 +72,6 @@ extension LeafNode {
         try require(
             capabilities.versions.contains(protocolVersion) && capabilities.suites.contains(Suite.identifier),
             .invalid("version or suite missing from capabilities"))
-        // Every member must support every credential in use, and this one supports no other.
-        try require(
-            credential.type == Credential.basic && capabilities.credentials.contains(Credential.basic),
-            .unsupported("credential"))
         try extensions.requireDistinctTypes()
         try capabilities.requireSupport(for: extensions)
         if case .keyPackage(let notBefore, let notAfter) = source, notBefore < notAfter {
@@ -86,6 +82,13 @@ extension LeafNode {
             Suite.verify(
                 key: signatureKey, label: "LeafNodeTBS", content: signedBytes(at: position),
                 signature: signature), .badSignature)
+    }
+
+    /// Every member must support every credential in use, and this one supports no other.
+    func requireBasicCredential() throws {
+        try require(
+            credential.type == Credential.basic && capabilities.credentials.contains(Credential.basic),
+            .unsupported("credential"))
     }
 
     func validate(replacing old: LeafNode) throws {

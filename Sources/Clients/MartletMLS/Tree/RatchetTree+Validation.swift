@@ -21,8 +21,7 @@ extension RatchetTree {
 
     /// What must hold between the members in every epoch.
     func validateMembers(groupExtensions: [MLSExtension]) throws {
-        let required = try groupExtensions.data(of: ExtensionType.requiredCapabilities).map(
-            RequiredCapabilities.init(decoding:))
+        let required = try groupExtensions.requiredCapabilities()
         var encryptionKeys = Set<[UInt8]>(minimumCapacity: nodes.count)
         var signatureKeys = Set<[UInt8]>(minimumCapacity: leafCount)
         var identities = Set<[UInt8]>(minimumCapacity: leafCount)
@@ -32,6 +31,7 @@ extension RatchetTree {
             guard case .leaf(let leaf) = node else { continue }
             try require(signatureKeys.insert(leaf.signatureKey).inserted, .invalid("duplicate signature key"))
             try require(identities.insert(leaf.credential.identity).inserted, .invalid("duplicate identity"))
+            try leaf.requireBasicCredential()
             try leaf.capabilities.requireSupport(for: groupExtensions)
             if let required {
                 try require(leaf.capabilities.meets(required), .invalid("required capability missing"))

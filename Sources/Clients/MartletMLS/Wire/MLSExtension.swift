@@ -29,6 +29,15 @@ extension MLSExtension: WireCodable {
 extension [MLSExtension] {
     func data(of type: UInt16) -> [UInt8]? { first { $0.type == type }?.data }
 
+    func requiredCapabilities() throws -> RequiredCapabilities? {
+        try data(of: ExtensionType.requiredCapabilities).map(RequiredCapabilities.init(decoding:))
+    }
+
+    func externalSenders() throws -> [ExternalSender] {
+        guard let data = data(of: ExtensionType.externalSenders) else { return [] }
+        return try Reader.decode(data) { try $0.list(limit: Limits.externalSenders) }
+    }
+
     func requireDistinctTypes() throws {
         try require(count < 2 || Set(map(\.type)).count == count, .invalid("duplicate extension"))
     }
