@@ -29,8 +29,9 @@ const operations = {
   create: async () => void adopt({ group: await mls.createGroup(device) }),
   join: async (welcome) => void adopt(await mls.joinGroup(device, unhex(welcome), keyPackages, ANYONE)),
   joinExternally: async (info) => adopt(await mls.joinExternally(device, unhex(info), ANYONE)).message,
-  async commit(add, remove) {
-    const { message, welcome } = adopt(await mls.createCommit(group, { ...ANYONE, add: add.map(unhex), remove }));
+  async commit(add, remove, renewKeys = true, isPublic = false) {
+    const options = { ...ANYONE, add: add.map(unhex), remove, renewKeys, public: isPublic };
+    const { message, welcome } = adopt(await mls.createCommit(group, options));
     return [message, welcome];
   },
   proposeUpdate: async () => adopt(await mls.propose(group, { type: "update" })).message,

@@ -189,12 +189,10 @@ class OpenMls:
         return self.DECRYPTED if kind == "application" else None
 
 
-class Martlet:
-    """Our own bundle in a Deno process, without a server. Call `close` when done."""
+class Program:
+    """A process that speaks the protocol of Tests/mls/member.js, without a server. Call `close` when done."""
 
-    def __init__(self, bundle, identity):
-        self.identity = identity
-        command = [*DENO, ROOT / "Tests" / "mls" / "member.js", bundle, identity.hex()]
+    def __init__(self, command):
         self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
     def close(self):
@@ -254,3 +252,11 @@ class Martlet:
 
     def export_secret(self, label):
         return bytes.fromhex(self.call("exportSecret", label))
+
+
+class Martlet(Program):
+    """Our own bundle in Deno."""
+
+    def __init__(self, bundle, identity):
+        super().__init__([*DENO, ROOT / "Tests" / "mls" / "member.js", bundle, identity.hex()])
+        self.identity = identity
