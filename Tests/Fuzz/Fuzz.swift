@@ -14,6 +14,7 @@ private let target: any FuzzTarget = {
     case "peer": PeerTarget()
     case "gossip": GossipTarget()
     case "log": LogTarget()
+    case "group": GroupTarget()
     default: fatalError("MARTLET_FUZZ_TARGET names no target; tools/fuzz sets it")
     }
 }()

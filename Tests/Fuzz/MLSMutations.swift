@@ -1,0 +1,1 @@
+../MartletMLSTests/MLSMutations.swift
