@@ -1,0 +1,106 @@
+import Testing
+
+@testable import EncryptionRules
+
+struct CatchUpTests {
+    @Test func followingCatchingUpAndBeingWelcomedAgree() throws {
+        let (world, ann, bob, _) = try World.group()
+        let dan = try world.device("dan")
+        world.members.append("dan")
+        try ann.decide(["admit": ["dan"], "remove": ["cat"], "timer": 86_400_000])
+        try ann.prepare()
+        try dan.decide(["admit": ["eve"]])
+        bob.position = world.log.count
+        let laptop = try world.device("ann", "laptop")
+        for device in [laptop, bob, dan, ann] {
+            try device.prepare()
+            #expect(device.readers == ["ann", "bob", "dan", "eve"])
+            #expect(device.record.state?.timer == 86_400_000)
+        }
+        // Two joins follow, and Bob restates everything, because he returns with knowledge of a removal.
+        #expect(world.log.dropFirst(4).map(\.summary.committer) == [laptop.key, bob.key, bob.key])
+        #expect(laptop.trust.notices == [.readersAdded(["bob", "dan", "eve"], isFirstList: true)])
+        #expect(bob.trust.notices == [.readersAdded(["dan", "eve"], isFirstList: false)])
+    }
+
+    @Test func aWelcomeNeedsOnlyTheProofsAndWorksOnce() throws {
+        let (world, ann, bob, _) = try World.group()
+        #expect(bob.questions == [.proofs])
+        let again = try bob.record.welcomed(
+            to: world.view.epoch, leaves: world.leaves, signer: ann.key, afterSeq: 0, now: 0,
+            trust: &bob.trust)
+        #expect(!again)
+    }
+
+    @Test func decisionsCountOnlyInTheirOwnEpoch() throws {
+        let (world, ann, _, _) = try World.group()
+        try ann.decide(["admit": ["eve"]])
+        world.log[1].listed = ListedCommit(
+            ending: world.view.epoch, afterSeq: 1, proofs: world.log[1].listed.proofs?.text)
+        let laptop = try world.device("bob", "laptop")
+        try laptop.prepare()
+        #expect(laptop.readers == ["ann", "bob", "cat"])
+    }
+
+    @Test func aRemovedUserDecidesNothing() throws {
+        let (world, ann, bob, cat) = try World.group()
+        try ann.decide(["remove": ["cat"]])
+        try cat.decide(["admit": ["cat", "eve"]])
+        for device in [try world.device("bob", "laptop"), bob] {
+            try device.prepare()
+            #expect(device.readers == ["ann", "bob"])
+        }
+    }
+
+    @Test(arguments: ["phone", "another"]) func aReplacedKeyCountsIfItsDeviceHadAFirstKey(name: String) throws
+    {
+        let (world, ann, _, _) = try World.group()
+        try ann.decide(["admit": ["dan"]])
+        let second = try world.device("ann", name, secret: 2)
+        try second.prepare()
+        try second.decide([
+            "admit": ["eve"], "keys": [["user": "ann", "key": JSON(second.proof.accountKey)]],
+        ])
+        try world.device("ann", "third", secret: 3)
+        let laptop = try world.device("bob", "laptop")
+        try laptop.prepare()
+        #expect(laptop.record.admits("dan"))
+        #expect(laptop.record.admits("eve") == (name == "phone"))
+    }
+
+    @Test func aStandbyDecidesNothing() throws {
+        let (world, ann, _, _) = try World.group()
+        let standby = try world.device("bob", DeviceProof.standbyID)
+        try ann.prepare()
+        try standby.decide(["admit": ["eve"]])
+        for device in [try world.device("cat", "laptop"), ann] {
+            try device.prepare()
+            #expect(device.readers == ["ann", "bob", "cat"])
+        }
+    }
+
+    @Test func aLinkAdmitsUntilSomebodyIsRemoved() throws {
+        let (world, ann, bob, _) = try World.group()
+        let secret = [UInt8](repeating: 7, count: 16)
+        let key = try Proofs.Invite(secret: secret, joiner: ann.proof, conversationID: world.id).key
+        try ann.decide(["links": [Link(key: key, tag: "tag", by: "ann", account: ann.proof.accountKey).json]])
+        #expect(try bob.prepare().map(\.inviteKeys) == [[key]])
+        world.members += ["dan", "eve"]
+        try world.device("dan").prepare(inviteSecret: secret)
+        let laptop = try world.device("cat", "laptop")
+        try bob.read()
+        #expect(bob.record.state?.admittedIn["dan"]?.by == "ann")
+        #expect(try laptop.prepare().last?.decisions.keep == ["dan"])
+        try ann.decide(["remove": ["cat"]])
+        #expect(try bob.prepare().map(\.inviteKeys) == [[]])
+        #expect(throws: GroupRefusal.notAdmitted) { try world.device("eve").prepare(inviteSecret: secret) }
+    }
+
+    @Test func aUserWhomNobodyCouldAdmitStartsAgain() throws {
+        let world = try World.group().world
+        world.members = ["dan"]
+        let dan = try world.device("dan")
+        #expect(try dan.prepare().map(\.ending) == [Epoch(generation: 2, number: 0)])
+        #expect(dan.readers == ["dan"])
+    }
+}

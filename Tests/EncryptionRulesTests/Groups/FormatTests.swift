@@ -1,0 +1,124 @@
+import EncryptionRules
+import Testing
+
+struct FormatTests {
+    @Test func vectors() throws {
+        let file = try Vectors.load("formats")
+        for each in try Vectors.cases(file["canonical_json"]) {
+            #expect(
+                JSON(JSON(parsing: try each.required("input", \.text))?.canonicalText) == each["canonical"])
+        }
+        for each in try Vectors.cases(file["direct_conversations"]) {
+            let users = try each.list("users", limit: 2, of: \.text)
+            let id = IDs.directConversation(users[0], users[1])
+            #expect(id == each["id"].text && IDs.isDirect(id) && !IDs.isUUID(id.uppercased()))
+        }
+        for each in try Vectors.cases(file["groups"]) {
+            let id = try IDs.group(
+                creator: each.required("creator", \.text), requestID: each.required("request_id", \.text))
+            #expect(id == each["id"].text && !IDs.isDirect(id))
+        }
+        for each in try Vectors.cases(file["message_ids"]) {
+            let parts = IDs.parts(ofMessage: try each.required("id", \.text))
+            #expect(parts?.seq == each["seq"].count && parts?.restoreNumber == each["restore_number"].count)
+        }
+        for each in try Vectors.cases(file["fingerprints"]) {
+            let fingerprint = try IDs.fingerprint(
+                conversationID: each.required("conversation_id", \.text),
+                senderID: each.required("sender_id", \.text),
+                payload: each["payload"])
+            #expect(fingerprint == each["fingerprint"].text)
+        }
+    }
+
+    @Test(arguments: ["certificate", "absent", "invite", "decisions"])
+    func statements(name: String) throws {
+        let vector = try Vectors.load("statements")[name]
+        let unsigned: JSON = [
+            "user_id": "x", "device_id": "x", "signature_key": "x", "account_key": "x", "certificate": "x",
+            "by": "x",
+            "signature": "x",
+        ]
+        var fields = Vectors.replacing(unsigned, vector["fields"])
+        let (device, id) = (try DeviceProof(json: fields), fields["conversation_id"].text ?? "")
+        fields["signer"] = device.json
+        let statement =
+            switch name {
+            case "certificate": device.statement
+            case "invite": Proofs.Invite.statement(joiner: device, conversationID: id)
+            case "absent":
+                try Proofs.Absent(json: fields).statement(conversationID: id, epoch: Epoch(json: fields))
+            default:
+                try SignedDecisions(json: fields).statement(conversationID: id, epoch: Epoch(json: fields))
+            }
+        let (key, signature) = try (vector.required("key", \.text), vector.required("signature", \.text))
+        let own = try statement.signature(seed: vector.required("seed", \.bytes))
+        #expect(statement.content.canonicalText == vector["content"].text)
+        #expect(
+            statement.isSigned(by: key, signature: signature) && statement.isSigned(by: key, signature: own))
+        #expect(!Statement("other", statement.content).isSigned(by: key, signature: signature))
+    }
+
+    @Test func inviteKeysFollowFromSecrets() throws {
+        let joiner = try World().device("ann").proof
+        for each in try Vectors.cases(Vectors.load("derivations")["invites"]) {
+            let invite = try Proofs.Invite(
+                secret: each.required("secret", \.bytes), joiner: joiner, conversationID: "")
+            #expect(invite.key == each["key"].text)
+        }
+    }
+
+    @Test(arguments: [0, 100]) func depthDoesNotChangeValidity(depth: Int) {
+        func parses(_ text: String) -> Bool {
+            JSON(
+                parsing: String(repeating: #"[{"a":"#, count: depth) + text
+                    + String(repeating: "}]", count: depth)) != nil
+        }
+        for text in ["-0", "1E+400", "1e-400", #" [ {} , [ ] , {"":1,"":null} ] "#, #""\udc00\/""#] {
+            #expect(parses(text))
+        }
+        let invalid = [
+            "", "01", "1.", "+1", "-", "1e", "[1,]", "[1}", "{1:1}", #"{"a":1,}"#, #""\x""#, #""\u12"#,
+            "\"\n\"", "\"\\",
+            "tru", "1 1", "\u{FEFF}1", "1\0",
+        ]
+        for text in invalid { #expect(!parses(text)) }
+    }
+
+    @Test func hugeValuesParse() {
+        func many(_ text: String) -> String { String(repeating: text, count: 50_000) }
+        #expect(JSON(parsing: many("[") + many("]")) != nil)
+        #expect(JSON(parsing: "1." + many("0")) == 1)
+        #expect(JSON(parsing: "1e" + many("9")) == .number(.infinity))
+    }
+
+    @Test func exactTextKeepsStringsApart() throws {
+        let texts = try #require(
+            JSON(parsing: #"["K","\u212a","\u00e9","e\u0301","\ud800","\ufffd","\udb80\udce9"]"#))
+        let exact = try #require(texts.list(limit: 7, of: \.exactText))
+        #expect(Set(exact).count == 7)
+        #expect(JSON(exact: exact) == texts)
+        #expect(JSON(parsing: #"{"K":1,"\u212a":2}"#)?["K"] == 1)
+    }
+
+    @Test func namesAreMeasuredInCodeUnits() {
+        let longest = String(repeating: "😀", count: 128)
+        #expect(JSON(longest).name != nil && JSON(longest + "a").name == nil)
+    }
+
+    @Test func base64() {
+        for text in ["-_8", "+/8=", " -_\n9"] { #expect(Base64URL.decode(text) == [251, 255]) }
+        for text in ["AAAAA", "AA=", "AAAA=", "AA==AA", "AA!"] { #expect(Base64URL.decode(text).isEmpty) }
+    }
+
+    @Test func proofsAreValidated() throws {
+        for text in ["", "[1]", #"{"devices":null,"other":1}"#] {
+            #expect(try Proofs(text: text) == Proofs())
+        }
+        for text in [
+            "1", #"{"invite":[]}"#, #"{"absent":{"users":[["a","b","c"]],"by":"k","signature":"s"}}"#,
+        ] {
+            #expect(throws: MalformedJSON.self) { try Proofs(text: text) }
+        }
+    }
+}

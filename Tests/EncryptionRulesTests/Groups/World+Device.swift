@@ -1,0 +1,154 @@
+import Foundation
+import Testing
+
+@testable import EncryptionRules
+
+extension World {
+    /// The least that a client does around the rules.
+    final class Device {
+        let world: World
+        let proof: DeviceProof
+        let seed: [UInt8]
+        var record: GroupRecord
+        var trust: Trust
+        var position = 0
+        var connection = "first"
+        var questions: [LookupNeeded] = []
+
+        init(world: World, proof: DeviceProof, seed: [UInt8]) {
+            (self.world, self.proof, self.seed) = (world, proof, seed)
+            record = GroupRecord(conversationID: world.id, me: proof.userID)
+            trust = Trust(me: proof.userID, pins: Pins(), keys: KeysInUse())
+            trust.pins.setOwn(proof.accountKey, of: proof.userID)
+        }
+
+        var key: String { proof.signatureKey }
+        var readers: [String] { record.state?.readers.sorted() ?? [] }
+
+        /// Runs `body` without earlier answers, and checks that its questions change nothing.
+        func answering<Value>(_ body: () throws -> Value) throws -> Value {
+            let (before, notices) = ((record, trust.pins, trust.keys), trust.notices)
+            trust = Trust(me: trust.me, pins: trust.pins, keys: trust.keys, certificates: trust.certificates)
+            trust.notices = notices
+            while true {
+                do {
+                    return try body()
+                } catch let question as LookupNeeded {
+                    try #require((record, trust.pins, trust.keys) == before && trust.notices == notices)
+                    questions.append(question)
+                    try world.answer(question, into: &trust)
+                }
+            }
+        }
+
+        func read() throws {
+            record = try Self.reloaded(record)
+            trust.pins = try Self.reloaded(trust.pins)
+            trust.keys = try Self.reloaded(trust.keys)
+            for entry in world.log.dropFirst(position) {
+                position += 1
+                try read(entry)
+            }
+            record.settle(trust: &trust)
+        }
+
+        /// Prepares to send, and returns the commits that this took.
+        @discardableResult func prepare(inviteSecret: [UInt8]? = nil) throws -> [OwnCommit] {
+            var commits: [OwnCommit] = []
+            while let commit = try nextCommit(inviteSecret: inviteSecret) {
+                try #require(commits.count < GroupRecord.attemptsLimit)
+                world.post(commit)
+                commits.append(commit)
+            }
+            return commits
+        }
+
+        func nextCommit(inviteSecret: [UInt8]? = nil) throws -> OwnCommit? {
+            try read()
+            switch record.nextStep(view: world.view, device: proof, connection: connection, trust: &trust) {
+            case .fail(let refusal): throw refusal
+            case .postPending: break
+            case .checkGroup: record.pending = try finish(plan())
+            case .startGeneration: try startGeneration()
+            case .join:
+                let plan = try answering {
+                    try record.planJoin(
+                        view: world.view, leaves: world.leaves, device: proof, inviteSecret: inviteSecret,
+                        trust: &trust)
+                }
+                if case .commit(let commit) = plan { record.pending = commit } else { try startGeneration() }
+            }
+            return record.pending
+        }
+
+        func plan(proposedRemovals: [String] = []) throws -> CommitPlan {
+            try answering {
+                try record.planCommit(
+                    view: world.view, leaves: world.leaves, hasProposals: !proposedRemovals.isEmpty,
+                    proposedRemovals: proposedRemovals, device: proof, now: world.now, trust: &trust)
+            }
+        }
+
+        func finish(_ plan: CommitPlan) throws -> OwnCommit? {
+            var plan = plan
+            while !plan.devicesToClaim.isEmpty { plan.take(world.package) }
+            return try plan.commit(seed: seed)
+        }
+
+        /// Commits decisions that only the web client makes.
+        func decide(_ json: JSON) throws {
+            try read()
+            var commit = OwnCommit(
+                ending: world.view.epoch, device: proof, roster: try #require(record.roster), isJoining: false
+            )
+            commit.decisions = try Decisions(json: json)
+            commit.decisions.at = world.now
+            var proofs = Proofs()
+            proofs.decisions = try SignedDecisions(
+                commit.decisions, signer: proof, seed: seed, conversationID: world.id,
+                epoch: commit.ending.next)
+            commit.proofs = proofs.text
+            commit.authenticatedData = SignedDecisions.authenticatedData(for: proofs.decisions)
+            record.pending = commit
+            world.post(commit)
+            try read()
+        }
+
+        private func startGeneration() throws {
+            record.pending = try finish(
+                answering {
+                    try record.planGeneration(view: world.view, device: proof, now: world.now, trust: &trust)
+                })
+        }
+
+        private func read(_ entry: Entry) throws {
+            var summary = entry.summary
+            let (listed, leaves) = (entry.listed, entry.leaves)
+            if summary.committer == key {
+                guard record.pending?.ending.next == listed.epoch else { return record.dropGroup() }
+                return try answering {
+                    try record.enterPending(
+                        leaves: leaves, afterSeq: listed.seq, position: position, now: world.now,
+                        trust: &trust)
+                }
+            }
+            summary.removesThisDevice = summary.removed.contains(key)
+            let handling = record.handling(listed, hasWelcome: !summary.isExternal, signatureKey: key)
+            if handling.process {
+                _ = try answering { try record.follow(summary, entry: listed, leaves: leaves, trust: &trust) }
+            }
+            guard handling.tryWelcome else { return }
+            _ = try answering {
+                try record.welcomed(
+                    to: listed.epoch, leaves: leaves, signer: summary.committer, afterSeq: listed.seq,
+                    now: world.now, trust: &trust)
+            }
+        }
+
+        private static func reloaded<Value: Codable & Equatable>(_ value: Value) throws -> Value {
+            let loaded = try JSONDecoder().decode(Value.self, from: JSONEncoder().encode(value))
+            #expect(loaded == value)
+            return loaded
+        }
+    }
+}
