@@ -1,0 +1,53 @@
+/// The `backup` beside an account key: the earlier archive keys, and the parcels that a full archive refused.
+package struct AccountBackup: Sendable, Equatable {
+    private static let sizeLimit = 16_384
+    private static let parcelLimit = 20
+
+    private var earlier: String
+    package private(set) var parcels: [ArchiveRecord] = []
+
+    /// Reads the directory's `backup`. A missing or oversized one is empty.
+    package init(text: String?) {
+        let bytes = Base64URL.decode(text ?? "")
+        if bytes.count > Self.sizeLimit {
+            earlier = ""
+        } else if let json = JSON(parsing: bytes), let list = json["parcels"].array {
+            earlier = json["earlier"].text ?? ""
+            parcels = list.compactMap(ArchiveRecord.init(json:))
+        } else {
+            earlier = Base64URL.encode(bytes)
+        }
+    }
+
+    /// The backup to publish with the key of a secret that this device has made. `earlier` is oldest first.
+    package init(
+        secret: AccountSecret, earlier: [ArchiveKey] = [], using random: inout some RandomNumberGenerator
+    ) throws {
+        let keys = JSON.array(earlier.suffix(Keyring.earlierLimit).map(\.json))
+        self.earlier = try secret.archiveKey.seal(keys, name: "backup", using: &random)
+    }
+
+    /// The value for `PUT /v1/users/me/account-key`.
+    package var text: String { parcels.isEmpty ? earlier : Base64URL.encode(withParcels) }
+
+    /// A parcel's data. Look here before asking the archive.
+    package func parcel(_ id: String) -> String? { parcels.last { $0.id == id }?.data }
+
+    package func earlierKeys(under key: ArchiveKey) -> [ArchiveKey]? { key.openKeys(earlier, name: "backup") }
+
+    /// Call this on the listed backup when the archive refuses a parcel with `storage_full`, and publish the
+    /// result. The oldest parcels make room.
+    package func adding(_ parcel: ArchiveRecord) throws -> AccountBackup {
+        var next = self
+        next.parcels = parcels.filter { $0.id != parcel.id }.suffix(Self.parcelLimit - 1) + [parcel]
+        while next.withParcels.count > Self.sizeLimit {
+            guard next.parcels.count > 1 else { throw SealingError.tooLarge(limit: Self.sizeLimit) }
+            next.parcels.removeFirst()
+        }
+        return next
+    }
+
+    private var withParcels: [UInt8] {
+        JSON.object(["earlier": JSON(earlier), "parcels": .array(parcels.map(\.json))]).canonical
+    }
+}

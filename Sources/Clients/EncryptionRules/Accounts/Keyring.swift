@@ -1,0 +1,108 @@
+/// A device's secret, and what it knows about the account's other secrets. Keep it while the device is locked,
+/// because it has the proof that a secret was replaced.
+package struct Keyring: Sendable, Equatable {
+    static let earlierLimit = 200
+
+    package enum Failure: Error, Equatable {
+        /// The directory lists another account key.
+        case notListed
+        case replaced
+    }
+
+    package private(set) var secret: AccountSecret
+    /// Other archive keys, oldest first. They are for reading, and must not go into a backup or a marker.
+    package private(set) var earlier: [ArchiveKey] = []
+    /// The account keys of the last 32 secrets that this device had before, for its own pin and `former_keys`.
+    package private(set) var formerAccountKeys: [String] = []
+    /// The archive keys of the secrets that are proven to be replaced.
+    private var replaced: [ArchiveKey] = []
+
+    /// For a secret that this device has just made. Use `unlocking` for any other.
+    package init(secret: AccountSecret) { self.secret = secret }
+
+    package init?(json: JSON) {
+        guard let secret = AccountSecret(json: json[0]),
+            let earlier = json[1].storedList(of: ArchiveKey.init(json:)),
+            let replaced = json[2].storedList(of: ArchiveKey.init(json:)),
+            let former = json[3].storedList(of: \.text)
+        else { return nil }
+        self.secret = secret
+        self.earlier = earlier
+        self.replaced = replaced
+        formerAccountKeys = former
+    }
+
+    package var json: JSON {
+        JSON(row: [
+            secret.json, JSON(ifAny: earlier.map(\.json)), JSON(ifAny: replaced.map(\.json)),
+            JSON(ifAny: formerAccountKeys.map(JSON.string)),
+        ])
+    }
+
+    /// The present archive key, and then the others from the newest.
+    package var archiveKeys: [ArchiveKey] { [secret.archiveKey] + earlier.reversed() }
+
+    /// A replaced secret is never used or published again.
+    package var isReplaced: Bool { replaced.contains(secret.archiveKey) }
+
+    /// Call this after `learn`, with the directory's account key.
+    package func isUnlocked(listedKey: String?) -> Bool {
+        JSON(listedKey) == JSON(secret.accountKey) && !isReplaced
+    }
+
+    /// Call this at every connection and when the account's devices change, and store the keyring if it changed.
+    /// `records` is the archive's response for `secret.parcelIDs`.
+    package mutating func learn(backup: AccountBackup, records: [ArchiveRecord]) {
+        let parcels = backup.parcels + records
+        let (farewell, markerID, key) = (secret.farewell, secret.markerID, secret.archiveKey)
+        let marked = parcels.lazy.filter { $0.id == markerID }.compactMap {
+            key.openKeys($0.data, name: "marker")
+        }.first
+        let older = ((backup.earlierKeys(under: key) ?? []) + (marked ?? [])).filter { $0 != key }
+        let hasFarewell = parcels.contains { $0.id == farewell.id && $0.data == farewell.data }
+        // Whoever has this secret can list any keys, so they must not displace what the device knows.
+        for key in older {
+            if !earlier.contains(key), earlier.count < 2 * Self.earlierLimit { earlier.append(key) }
+            if !replaced.contains(key), replaced.count < 2 * Self.earlierLimit { replaced.append(key) }
+        }
+        if hasFarewell, !isReplaced { replaced.append(key) }
+    }
+
+    /// Call this with the secret of a recovery code, and store the result. `records` is the archive's response for
+    /// that secret's `parcelIDs`, and `previous` is the stored keyring.
+    package static func unlocking(
+        with secret: AccountSecret, previous: Keyring?, listedKey: String?, backup: AccountBackup,
+        records: [ArchiveRecord]
+    ) throws(Failure) -> Keyring {
+        var next = previous ?? Keyring(secret: secret)
+        if next.secret != secret {
+            let former = next.formerAccountKeys.filter { $0 != secret.accountKey } + [next.secret.accountKey]
+            next.formerAccountKeys = former.suffix(32)
+            next.earlier = (next.earlier.filter { $0 != secret.archiveKey } + [next.secret.archiveKey])
+                .suffix(earlierLimit)
+            next.secret = secret
+        }
+        next.learn(backup: backup, records: records)
+        guard !next.isReplaced else { throw .replaced }
+        guard next.isUnlocked(listedKey: listedKey) else { throw .notListed }
+        return next
+    }
+
+    /// Call this in the place of `unlocking` on an unlocked device. An earlier secret then opens its old records.
+    /// Returns false if nothing shows that the secret was this account's.
+    package mutating func addForReading(_ other: AccountSecret, records: [ArchiveRecord]) -> Bool {
+        guard other != secret else { return true }
+        let (markerID, farewell) = (other.markerID, other.farewell)
+        let marked = records.first { $0.id == markerID }.flatMap {
+            other.archiveKey.openKeys($0.data, name: "marker")
+        }
+        guard marked != nil || replaced.contains(other.archiveKey) || records.contains(farewell) else {
+            return false
+        }
+        for key in (marked ?? []) + [other.archiveKey] where !archiveKeys.contains(key) {
+            earlier.append(key)
+        }
+        earlier = earlier.suffix(2 * Self.earlierLimit)
+        return true
+    }
+}

@@ -1,0 +1,74 @@
+/// What this device knows about an encrypted conversation while it judges messages.
+package struct ChatFacts: Sendable, Equatable {
+    package let conversationID: String
+    package let me: String
+    package let isDirect: Bool
+    package let peer: String?
+    /// The conversation's last seq when this device last joined its MLS group. Until then, the view's `last_seq`.
+    package var deviceJoinSeq: Int
+    package var clusterID: String?
+    /// The device's time.
+    package var now: Int
+
+    /// `peer` may be the server's claim. It is dropped unless it gives the conversation's ID.
+    package init(
+        conversationID: String, me: String, peer: String?, deviceJoinSeq: Int, clusterID: String?, now: Int
+    ) {
+        self.conversationID = conversationID
+        self.me = me
+        isDirect = IDs.isDirect(conversationID)
+        self.peer = peer.flatMap { IDs.directConversation(me, $0) == conversationID ? $0 : nil }
+        self.deviceJoinSeq = deviceJoinSeq
+        self.clusterID = clusterID
+        self.now = now
+    }
+
+    /// Whether a body of `sender` can belong to this conversation.
+    func fits(sender: String, recipient: String? = nil) -> Bool {
+        guard IDs.isUser(sender) else { return false }
+        guard isDirect else { return true }
+        guard let peer, sender == me || sender == peer else { return false }
+        return recipient.map { $0.utf8.elementsEqual((sender == me ? peer : me).utf8) } ?? true
+    }
+}
+
+/// Where encryption began in a conversation. A conversation that has this record is encrypted for good.
+package struct EncryptionStart: Sendable, Equatable {
+    /// No plaintext is shown while this is unknown.
+    package private(set) var seq: Int?
+
+    package init(seq: Int? = nil) { self.seq = seq }
+
+    package init?(json: JSON) {
+        guard json.array != nil else { return nil }
+        seq = json[0].count
+    }
+
+    package var json: JSON { JSON(row: [JSON(seq)]) }
+
+    /// Call this with the `since_seq` of each encrypted view, and the seq of each encrypted message.
+    package mutating func note(seq: Int) { self.seq = min(self.seq ?? seq, seq) }
+}
+
+/// Why something may not be shown. None of these holds receipts back.
+package enum Hidden: Error, Equatable {
+    /// Plaintext where only encrypted content counts.
+    case plaintext
+    /// The payload is of another kind, or for another target.
+    case wrongPayload
+    /// The sender or the recipient does not fit the key or the conversation.
+    case wrongUsers
+    /// The message has been seen under another ID.
+    case replayed
+    case wrongSeq
+    /// The ID is known for another conversation, sender or fingerprint.
+    case otherMessage
+    case outdated
+    case deleted
+    case expired
+    /// Its doubt does not allow it in this place.
+    case doubted
+    /// It changes a message that has not been shown. Fetch and show that, and try again.
+    case unknownTarget
+    case tooManyChanges
+}

@@ -1,0 +1,74 @@
+/// A reaction or an annotation that has passed all checks.
+package struct ShownChange: Sendable, Equatable {
+    /// The emoji, or the annotation's value. Nil removes the annotation.
+    package var value: String?
+    package var closes: String?
+    package var sharedBy: String?
+    /// Mark the message as from before a change of keys.
+    package var marksMessage: Bool
+}
+
+extension MessageRecord {
+    /// Drop a message's plaintext reactions and annotations unless this is true.
+    package var allowsPlaintextChanges: Bool { form == .plaintext && ending == nil }
+
+    /// Call this for each encrypted reaction, live or on a message, after showing the message.
+    package mutating func showReaction(_ body: OpenedBody, userID: String, in chat: ChatFacts) throws(Hidden)
+        -> ShownChange
+    {
+        guard case .reaction(let reaction) = body.payload else { throw .wrongPayload }
+        try checkTarget(in: chat)
+        let isFromEarlierClient =
+            reaction.fingerprint == nil && reaction.revision == nil && !isLater(than: body.key)
+        guard reaction.fingerprint == fingerprint || isFromEarlierClient else { throw .otherMessage }
+        return try accept(body, value: reaction.emoji, of: userID, slot: .reaction(userID: userID), in: chat)
+    }
+
+    /// The same for an annotation that is not private. `kind` and `closes` are those of the server's copy.
+    package mutating func showAnnotation(
+        _ body: OpenedBody, userID: String, kind: String, closes: String?, in chat: ChatFacts
+    ) throws(Hidden) -> ShownChange {
+        guard case .annotation(let annotation) = body.payload, JSON(annotation.name) == JSON(kind),
+            !Self.isPrivate(kind: kind)
+        else { throw .wrongPayload }
+        try checkTarget(in: chat)
+        guard annotation.fingerprint == fingerprint else { throw .otherMessage }
+        var shown = try accept(
+            body, value: annotation.value, of: userID, slot: .annotation(userID: userID, kind: kind), in: chat
+        )
+        if JSON(annotation.closes) == JSON(closes) { shown.closes = closes }
+        return shown
+    }
+
+    func checkTarget(in chat: ChatFacts) throws(Hidden) {
+        try checkPresent(in: chat)
+        guard isShown else { throw .unknownTarget }
+    }
+
+    private mutating func accept(
+        _ body: OpenedBody, value: String?, of userID: String, slot: ChangeSlot, in chat: ChatFacts
+    ) throws(Hidden) -> ShownChange {
+        guard body.payload.target == id, body.key.conversationID == conversationID else {
+            throw .wrongPayload
+        }
+        guard body.key.name.sender == userID, chat.fits(sender: userID) else { throw .wrongUsers }
+        guard !body.key.hasExpired(now: chat.now) else { throw .expired }
+        guard toleratesDoubt(of: body, in: chat) else { throw .doubted }
+        try advance(slot, to: body.version, isDoubted: body.doubt != nil, now: chat.now)
+        track(KeyPlace(body.key.name, position: body.position))
+        return ShownChange(
+            value: value, sharedBy: body.key.sharedBy,
+            marksMessage: body.doubt == .retiredKey && doubt != .retiredKey)
+    }
+
+    private func toleratesDoubt(of body: OpenedBody, in chat: ChatFacts) -> Bool {
+        guard let changeDoubt = body.doubt else { return true }
+        let isBeforeJoin = seq.map { $0 <= chat.deviceJoinSeq } ?? false
+        if body.key.origin.contains(.earlierArchive), !isBeforeJoin { return false }
+        if changeDoubt == .retiredKey {
+            return doubt == .retiredKey || (body.key.isSecondHand && isBeforeJoin)
+        }
+        guard changeDoubt == .shared, let giver = body.key.sharedBy else { return false }
+        return giver == sharedBy || (giver == sender && isBeforeJoin)
+    }
+}

@@ -1,0 +1,121 @@
+import MartletMLS
+
+/// Keys for the bodies of the messages from one seq to another, both included.
+package struct KeyShare: Sendable, Equatable {
+    static let keyLimit = 100
+    /// The most pages of history that a recipient fetches for one share.
+    package static let pageLimit = 5
+
+    package struct Item: Sendable, Equatable {
+        package var name: KeyName
+        package var key: [UInt8]
+        /// The giver's user sent it, and it has no doubt.
+        package var isOwn: Bool
+        package var expiresAt: Int?
+    }
+
+    package var from: Int
+    package var to: Int
+    package var keys: [Item]
+
+    package var json: JSON {
+        let keys = keys.map { item in
+            JSON(fields: [
+                "id": .string(item.name.hash), "key": JSON(bytes: item.key),
+                "sender": JSON(exact: item.name.sender),
+                "own": JSON(ifSet: item.isOwn), "expires_at": JSON(item.expiresAt),
+            ])
+        }
+        return ["from": JSON(from), "to": JSON(to), "keys": .array(keys)]
+    }
+
+    /// Encrypts the share to the recipient's standby. First claim the standby's key package, and check that it is
+    /// valid and has the certified signature key. `reference` and `initKey` are that package's.
+    package func sealed(
+        conversationID: String, signer: DeviceProof, seed: [UInt8], recipient: String, reference: [UInt8],
+        initKey: [UInt8]
+    ) throws -> KeyNote {
+        let context = SealedShare.context(conversationID, signer, recipient)
+        let box = try Suite.encrypt(
+            to: initKey, label: SealedShare.label, context: JSON(exact: context).canonical,
+            plaintext: json.canonical)
+        var share = SealedShare(
+            signer: signer, reference: Base64URL.encode(reference), kem: Base64URL.encode(box.kem),
+            ciphertext: Base64URL.encode(box.ciphertext), signature: "")
+        share.signature = try share.statement(context: context).signature(seed: seed)
+        return .keys(share)
+    }
+}
+
+extension KeyShare {
+    package init?(json: JSON) {
+        let keys = json["keys"].list(limit: Self.keyLimit) { item in
+            try Item(
+                name: KeyName(
+                    hash: item.required("id", \.digest), sender: item.required("sender", \.exactName)),
+                key: Base64URL.decode(item.required("key", \.digest)),
+                isOwn: item.optional("own", \.flag) ?? false,
+                expiresAt: item.optional("expires_at", \.count))
+        }
+        guard let from = json["from"].count, let to = json["to"].count, let keys else { return nil }
+        self.init(from: from, to: to, keys: keys)
+    }
+}
+
+/// A note of the type `keys`.
+package struct SealedShare: Sendable, Equatable {
+    static let label = "martlet share"
+
+    package var signer: DeviceProof
+    /// The ID of the standby's parcel that opens it.
+    package var reference: String
+    var kem: String
+    var ciphertext: String
+    var signature: String
+
+    /// Check this before looking up the parcel, and delete a note that fails.
+    package func isAuthentic(conversationID: String, me: String) -> Bool {
+        JSON(reference).digest != nil && signer.isCertified
+            && statement(context: Self.context(conversationID, signer, me)).isSigned(
+                by: signer.signatureKey, signature: signature)
+    }
+
+    /// `parcel` is the data of the parcel `reference`. Keep the note while that cannot be found, and delete it if
+    /// this returns nil. Otherwise attribute the signer, and go on with `ShareIntake.judge`.
+    package func open(parcel: String, conversationID: String, secret: AccountSecret) -> KeyShare? {
+        let context = JSON(exact: Self.context(conversationID, signer, secret.userID)).canonical
+        guard isAuthentic(conversationID: conversationID, me: secret.userID),
+            let standby = StandbyParcel(ArchiveRecord(id: reference, data: parcel), key: secret.archiveKey),
+            let plaintext = try? Suite.decrypt(
+                privateKey: standby.initPrivateKey, label: Self.label, context: context,
+                kem: Base64URL.decode(kem), ciphertext: Base64URL.decode(ciphertext))
+        else { return nil }
+        return JSON(parsing: plaintext).flatMap(KeyShare.init(json:))
+    }
+
+    static func context(_ conversationID: String, _ signer: DeviceProof, _ recipient: String) -> [String] {
+        [conversationID, signer.userID, signer.signatureKey, recipient]
+    }
+
+    func statement(context: [String]) -> Statement {
+        Statement(Self.label, JSON(exact: context + [reference, kem, ciphertext]))
+    }
+}
+
+extension SealedShare {
+    init(json: JSON) throws {
+        try self.init(
+            signer: DeviceProof(json: json["signer"]), reference: json.required("reference", \.exactName),
+            kem: json.required("kem", \.exactName),
+            ciphertext: json.required("ciphertext", \.exactText),
+            signature: json.required("signature", \.exactName))
+    }
+
+    var json: JSON {
+        [
+            "type": "keys", "signer": signer.json, "reference": JSON(exact: reference),
+            "kem": JSON(exact: kem),
+            "ciphertext": JSON(exact: ciphertext), "signature": JSON(exact: signature),
+        ]
+    }
+}

@@ -1,0 +1,69 @@
+/// One member's waiting `missed` notes in one conversation. They are the server's claims, and only narrow what the
+/// giver knows itself.
+package struct MissedRequest: Sendable, Equatable {
+    package let conversationID: String
+    package let userID: String
+    /// Remember those that were answered but kept, and do not answer again until there is another.
+    package private(set) var noteIDs: [String] = []
+    /// The notes to delete even if the request has to wait.
+    package private(set) var overdueNoteIDs: [String] = []
+    package private(set) var range: MemberRange
+    private(set) var seqs: Set<Int> = []
+    let oldestTime: Int
+
+    init(oldest: ListedNote) {
+        conversationID = oldest.conversationID
+        userID = oldest.userID
+        range = oldest.range
+        oldestTime = oldest.timestamp
+    }
+
+    mutating func add(_ note: ListedNote, seqs: [Int], isOverdue: Bool) {
+        noteIDs.append(note.id)
+        if isOverdue { overdueNoteIDs.append(note.id) }
+        if note.range.deliveredSeq < range.deliveredSeq { range = note.range }
+        self.seqs.formUnion(seqs)
+    }
+
+    /// The lowest seq after `seq` that the request is about. Start with 0, fetch a page of history from the result,
+    /// and go on with that page's last seq.
+    package func nextSeq(after seq: Int) -> Int {
+        let last = min(max(seq, range.joinedSeq), JSON.largestCount)
+        return min(seqs.filter { $0 > last }.min() ?? .max, max(last, range.deliveredSeq) + 1)
+    }
+
+    /// Whether a fetched message is worth opening.
+    package func covers(seq: Int) -> Bool {
+        seq > range.joinedSeq && (seq > range.deliveredSeq || seqs.contains(seq))
+    }
+
+    func names(_ seq: Int) -> Bool { seqs.isEmpty || seqs.contains(seq) }
+}
+
+/// What the giver knows about the member who asks, after preparing the group.
+package struct ShareRecipient: Sendable, Equatable {
+    /// The seq in the state's `members`, or 0 for the peer. Nil for anybody else, or a member who is being removed.
+    package var admissionSeq: Int?
+    /// The epoch in the state's `admitted_in`. Nil in a direct conversation.
+    package var admissionEpoch: Epoch?
+    package var pinnedKey: String?
+    package var hasOfferedKey: Bool
+    package var keyInUse: String?
+    /// The first epoch for the key in use, if the recipient has had another.
+    package var since: Epoch?
+    /// The recipient's standby in the directory.
+    package var standby: DeviceProof?
+
+    package init(
+        admissionSeq: Int?, admissionEpoch: Epoch?, pinnedKey: String?, hasOfferedKey: Bool,
+        keyInUse: String?, since: Epoch?, standby: DeviceProof?
+    ) {
+        self.admissionSeq = admissionSeq
+        self.admissionEpoch = admissionEpoch
+        self.pinnedKey = pinnedKey
+        self.hasOfferedKey = hasOfferedKey
+        self.keyInUse = keyInUse
+        self.since = since
+        self.standby = standby
+    }
+}
