@@ -55,6 +55,15 @@ struct RuleTests {
         }
     }
 
+    @Test func onlyMembersPropose() throws {
+        let add = ContentBody.proposal(.add(try sample.forgePackage()))
+        let outside = try sample.forge(add, device: 4, as: .newMemberProposal)
+        expectError(.invalid("proposal from outside the group"), try sample.members[1].processing(outside))
+        try receive(add)
+        let messages = try [outside, sample.forge(add), sample.forge(plaintext: [])]
+        #expect(try messages.map { try MLSHeader(message: $0).isFromMember } == [false, true, true])
+    }
+
     @Test func keyPackages() throws {
         func add(device: Int = 4, _ edit: (inout KeyPackage) -> Void) throws {
             try commit(.add(sample.forgePackage(device: device, edit)))

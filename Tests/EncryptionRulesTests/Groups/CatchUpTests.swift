@@ -23,9 +23,9 @@ struct CatchUpTests {
         #expect(bob.trust.notices == [.readersAdded(["dan", "eve"], isFirstList: false)])
     }
 
-    @Test func aWelcomeNeedsOnlyTheProofsAndWorksOnce() throws {
+    @Test func aWelcomeLooksUpOnlyItsSignerAndWorksOnce() throws {
         let (world, ann, bob, _) = try World.group()
-        #expect(bob.questions == [.proofs])
+        #expect(bob.questions == [.proofs, .directory(["ann"])])
         let again = try bob.record.welcomed(
             to: world.view.epoch, leaves: world.leaves, signer: ann.key, afterSeq: 0, now: 0,
             trust: &bob.trust)
@@ -68,15 +68,16 @@ struct CatchUpTests {
         #expect(laptop.record.admits("eve") == (name == "phone"))
     }
 
-    @Test func aStandbyDecidesNothing() throws {
+    @Test func aStandbyDecidesOnlyUnderAFirstKey() throws {
         let (world, ann, _, _) = try World.group()
         let standby = try world.device("bob", DeviceProof.standbyID)
         try ann.prepare()
         try standby.decide(["admit": ["eve"]])
-        for device in [try world.device("cat", "laptop"), ann] {
-            try device.prepare()
-            #expect(device.readers == ["ann", "bob", "cat"])
-        }
+        try ann.read()
+        #expect(ann.readers == ["ann", "bob", "cat"])
+        let laptop = try world.device("cat", "laptop")
+        try laptop.prepare()
+        #expect(laptop.readers == ["ann", "bob", "cat", "eve"])
     }
 
     @Test func aLinkAdmitsUntilSomebodyIsRemoved() throws {
@@ -102,5 +103,51 @@ struct CatchUpTests {
         let dan = try world.device("dan")
         #expect(try dan.prepare().map(\.ending) == [Epoch(generation: 2, number: 0)])
         #expect(dan.readers == ["dan"])
+    }
+
+    @Test func aStandbyCanFoundTheState() throws {
+        let world = World()
+        let standby = try world.device("ann", DeviceProof.standbyID)
+        try standby.prepare()
+        let laptop = try world.device("ann", "laptop")
+        try laptop.prepare()
+        #expect(laptop.readers == ["ann", "bob", "cat"])
+    }
+
+    @Test(arguments: [true, false]) func withheldCommitsAdmitNobodyToAGroup(isDirect: Bool) throws {
+        let world = isDirect ? World(id: IDs.directConversation("ann", "bob")) : World()
+        let ann = try world.device("ann")
+        var view = world.view
+        view.epoch = Epoch(generation: 1, number: 3)
+        func start() throws -> OwnCommit? {
+            try ann.finish(
+                ann.answering {
+                    try ann.record.planGeneration(
+                        view: view, device: ann.proof, now: world.now, trust: &ann.trust)
+                })
+        }
+        if isDirect {
+            #expect(try start()?.firstState?.members.keys == ["ann", "bob"])
+        } else {
+            #expect(throws: GroupRefusal.notAdmitted) { try start() }
+        }
+    }
+
+    @Test func malformedProofsLeaveAJoinerNoAbsentUsers() throws {
+        let world = World()
+        let (ann, bob) = try (world.device("ann"), world.device("bob"))
+        world.withoutPackages = ["bob"]
+        try ann.prepare()
+        func users() throws -> [String]? {
+            try bob.answering {
+                try Roster.joining(
+                    world.leaves, in: world.view.epoch, scope: bob.record.scope, trust: &bob.trust)
+            }?.users.keys.sorted()
+        }
+        #expect(try users() == ["ann", "bob"])
+        var entry = world.log[0]
+        entry.listed = ListedCommit(ending: world.view.epoch, afterSeq: 1, proofs: "{")
+        world.log.append(entry)
+        #expect(try users() == ["ann"])
     }
 }

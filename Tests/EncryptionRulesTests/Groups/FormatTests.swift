@@ -121,4 +121,17 @@ struct FormatTests {
             #expect(throws: MalformedJSON.self) { try Proofs(text: text) }
         }
     }
+
+    @Test func onlyBytesMayStartWithAByteOrderMark() throws {
+        let text = "\u{FEFF}{}"
+        #expect(JSON(parsing: Array(text.utf8)) == .object([:]))
+        #expect(JSON(parsing: Array("\u{FEFF}\(text)".utf8)) == nil)
+        #expect(throws: MalformedJSON.self) { try Proofs(text: text) }
+        let signed = try SignedDecisions(json: [
+            "text": .string(text), "signer": World().device("ann").proof.json, "signature": "s",
+        ])
+        #expect(throws: MalformedJSON.self) {
+            try SignedDecisions.bound(signed, to: SignedDecisions.authenticatedData(for: signed))
+        }
+    }
 }

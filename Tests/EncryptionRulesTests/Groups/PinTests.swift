@@ -107,4 +107,22 @@ struct PinTests {
         let sender = try ann.answering { try ann.trust.attribute(sender: old) }
         #expect(sender.standing == .retired)
     }
+
+    @Test func enteringAttributesOnlyAccountKeys() throws {
+        let (world, ann, bob, _) = try World.group()
+        let unlisted = try world.device("bob", secret: 2).proof
+        let listed = try world.device("bob", "phone", secret: 3).proof
+        for (devices, pinned) in [([unlisted], bob.proof), ([listed], listed)] {
+            try ann.answering { try ann.trust.meet(Roster(devices: devices), after: ann.record.roster) }
+            #expect(ann.trust.pins["bob"]?.key == pinned.accountKey)
+        }
+    }
+
+    @Test(arguments: ["A", "B"]) func aKeyInTheRosterCountsFromTheCurrentEpoch(shown: String) {
+        var keys = KeysInUse()
+        _ = keys.take(Pin(key: "A"), of: "bob")
+        keys.enter(Sample.epoch(4), accountKeys: OrderedMap([("bob", shown)]))
+        _ = keys.take(Pin(key: "B"), of: "bob")
+        #expect(keys["bob"]?.since == Sample.epoch(shown == "B" ? 4 : 5))
+    }
 }

@@ -122,6 +122,15 @@ struct ChangeTests {
             try record.showPrivate(older, kind: kind, keyring: keyring, in: Sample.chat)
         }
     }
+
+    @Test(arguments: [true, false]) func aKeyWithoutAnEpochIsNotCompared(isOfMessage: Bool) throws {
+        var record = try Sample.shown {
+            $0.generation = 2
+            if isOfMessage { $0.epochNumber = nil }
+        }
+        let shown = try record.react(nil) { if !isOfMessage { $0.epochNumber = nil } }
+        #expect(shown.value == "👍")
+    }
 }
 
 private func retired(_ key: inout BodyKey) { (key.doubt, key.origin) = (.retiredKey, .archive) }

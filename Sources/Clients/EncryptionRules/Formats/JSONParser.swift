@@ -3,13 +3,19 @@ extension JSON {
     package static let deepestLevel = 64
 
     /// Accepts what ECMAScript's `JSON.parse` accepts. Invalid UTF-8 in a string becomes U+FFFD.
+    /// One byte order mark at the start is dropped.
     package init?(parsing bytes: [UInt8]) {
-        var parser = JSONParser(bytes: bytes)
+        self.init(parsing: bytes, from: bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0)
+    }
+
+    private init?(parsing bytes: [UInt8], from offset: Int) {
+        var parser = JSONParser(bytes: bytes, offset: offset)
         guard let value = try? parser.document() else { return nil }
         self = value
     }
 
-    package init?(parsing text: String) { self.init(parsing: Array(text.utf8)) }
+    /// Text that starts with a byte order mark is invalid.
+    package init?(parsing text: String) { self.init(parsing: Array(text.utf8), from: 0) }
 }
 
 private struct JSONParser {

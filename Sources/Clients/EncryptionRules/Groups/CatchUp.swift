@@ -49,7 +49,7 @@ struct CatchUp {
         let present = joining?.roster.users ?? OrderedMap()
         let eligible = Set(founders + present.keys)
         for (index, entry) in entries.enumerated() {
-            guard let (signer, decisions) = entry.signed, decisions.all == true, !signer.isStandby,
+            guard let (signer, decisions) = entry.signed, decisions.all == true,
                 eligible.contains(signer.userID)
             else { continue }
             firstKeys[signer.userID] = [signer.accountKey]
@@ -96,9 +96,9 @@ struct CatchUp {
     private mutating func author(_ signer: DeviceProof, of decisions: Decisions, trust: inout Trust) throws
         -> CommitEvent.Author?
     {
-        guard !signer.isStandby else { return nil }
         let (user, key) = (signer.userID, signer.accountKey)
         if hasFirstKey(signer) { return .init(user: user, account: key) }
+        guard !signer.isStandby else { return nil }
         if let author = try trust.author(signer) { return author }
         guard let known = firstKeys[user], decisions.keys.contains(.init(user: user, key: key)) else {
             return nil

@@ -90,8 +90,12 @@ extension GroupRecord {
         let entries =
             view.epoch.generation == 0 ? [] : try trust.requireLog().leading(to: view.nextGeneration)
         guard let first = entries.first else {
-            return state
-                ?? .founded(namedReaders.map { [scope.me] + $0 } ?? view.memberIDs, seq: view.lastSeq)
+            if let state { return state }
+            if let named = scope.isDirect ? view.memberIDs.filter(scope.isPeer) : namedReaders {
+                return .founded(([scope.me] + named).unique(), seq: view.lastSeq)
+            }
+            // The server must not get to choose an encrypted group's readers by withholding its commits.
+            return .founded(view.epoch.generation == 0 ? view.memberIDs : [], seq: view.lastSeq)
         }
         if let state = try caughtUp(to: view.nextGeneration, joining: nil, trust: &trust) { return state }
         var users = first.commit.proofs?.users ?? []

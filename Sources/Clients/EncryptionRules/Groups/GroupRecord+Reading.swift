@@ -64,7 +64,6 @@ extension GroupRecord {
             let caughtUp = try record.caughtUp(
                 to: epoch, joining: (next, InviteHolders(leaves, roster: next)), trust: &trust)
             record.state = caughtUp ?? .founded(next.users.keys, seq: seq)
-            try trust.meet(next, after: record.roster)
             let event = CommitEvent(
                 epoch: epoch, seq: seq, author: try trust.author(signer), vouched: vouched)
             record.state?.apply(event, scope: record.scope, pins: &trust.pins)

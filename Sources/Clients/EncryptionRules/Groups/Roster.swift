@@ -83,7 +83,7 @@ package struct Roster: Sendable, Equatable, Codable {
             if let listed { devices[index] = listed }
         }
         var base = OrderedMap<String>()
-        if let last = commits.last(where: { $0.proofs?.isExternal == false }),
+        if let last = commits.last(where: { $0.proofs?.isExternal != true }),
             let absent = last.proofs?.absent,
             leaves.contains(where: { $0.signatureKey == absent.by })
         {

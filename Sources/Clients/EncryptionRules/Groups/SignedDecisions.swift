@@ -62,6 +62,6 @@ package struct SignedDecisions: Sendable, Equatable {
     }
 
     private static func read(_ signed: SignedDecisions?) throws -> Decisions {
-        try Decisions(json: JSON(parsing: bytes(of: signed)) ?? .null)
+        try Decisions(json: JSON(parsing: signed?.text.text ?? "{}") ?? .null)
     }
 }

@@ -111,7 +111,8 @@ extension MessageRecord {
 
     /// Whether a key was sent before this message, and so cannot be meant for it.
     func isLater(than key: BodyKey) -> Bool {
-        Epoch(generation: key.generation, number: key.epochNumber ?? .max) < epoch
+        guard epoch.number > 0, let sentIn = key.epoch else { return false }
+        return sentIn < epoch
     }
 
     private func checkIdentity(

@@ -32,7 +32,7 @@ package struct MessageRecord: Sendable, Equatable {
     package internal(set) var expiresAt: Int?
     package private(set) var keys: [KeyPlace] = []
     package internal(set) var fileIDs: [String] = []
-    /// The earliest epoch of the message's bodies. A shared key counts as the start of its generation.
+    /// The earliest epoch of the message's bodies. Its number is 0 for a shared key, which has no epoch.
     var epoch = Epoch.zero
     /// These two are of the body that was shown last.
     var doubt: KeyDoubt?

@@ -12,6 +12,8 @@ package struct KeyInUse: Sendable, Equatable, Codable {
 package struct KeysInUse: Sendable, Equatable, Codable {
     private var users: [String: KeyInUse] = [:]
     private var epoch = Epoch.zero
+    /// The account keys in the roster of `epoch`.
+    private var rosterKeys = OrderedMap<String>()
 
     package init() {}
 
@@ -21,7 +23,8 @@ package struct KeysInUse: Sendable, Equatable, Codable {
     mutating func take(_ pin: Pin, of user: String) -> Bool {
         guard users[user]?.key != pin.key else { return false }
         let replaces = users[user] != nil
-        let since = replaces || pin.hasHadOtherKeys ? epoch.next : nil
+        let first = rosterKeys[user] == pin.key ? epoch : epoch.next
+        let since = replaces || pin.hasHadOtherKeys ? first : nil
         users[user] = KeyInUse(key: pin.key, since: since, hasReplacedAnother: replaces)
         return replaces || pin.isUnconfirmed
     }
@@ -44,5 +47,6 @@ package struct KeysInUse: Sendable, Equatable, Codable {
             }
         }
         epoch = next
+        rosterKeys = accountKeys
     }
 }

@@ -38,16 +38,19 @@ extension Trust {
 
     /// Pins the first keys of a roster, and attributes the new ones that differ from their pins.
     mutating func meet(_ roster: Roster, after previous: Roster?) throws {
-        let news = roster.users.entries.filter {
+        let otherKeys = roster.devices.values.filter {
+            $0.accountKey != roster.users[$0.userID] && previous?.devices[$0.signatureKey] != $0
+        }.map { (key: $0.userID, value: $0.accountKey) }
+        let userKeys = roster.users.entries.map { (key: $0.key, value: $0.value) }
+        let news = (userKeys + otherKeys).filter {
             previous?.users[$0.key] != $0.value && IDs.isUser($0.key)
                 && (1...256).contains($0.value.utf8.count)
         }
         guard !news.isEmpty else { return }
         for user in news where user.key != me { pins.met(user.value, of: user.key) }
         try requireDirectory(for: news.filter { needsDirectory($0.value, of: $0.key) }.map(\.key))
-        let lastDevices = Dictionary(roster.devices.values.map { ($0.userID, $0.signatureKey) }) { $1 }
         for user in news {
-            _ = try attribute(user.value, of: user.key, signatureKey: lastDevices[user.key])
+            _ = try attribute(user.value, of: user.key, signatureKey: nil)
             if keys[user.key] == nil { usePinnedKey(of: user.key) }
         }
     }

@@ -72,6 +72,8 @@ extension MLSGroup {
     {
         let pending = PendingProposal(
             reference: signed.proposalReference, sender: signed.content.sender, proposal: proposal)
+        // Anybody, including the server, can sign a proposal to add themselves.
+        try require(pending.sender.leafIndex != nil, .invalid("proposal from outside the group"))
         try require(pending.sender != .member(ownIndex), .invalid("own proposal"))
         try require(pendingProposals.count < Limits.pendingProposals, .limitExceeded("pending proposals"))
         try require(

@@ -4,6 +4,8 @@ package struct MLSHeader: Equatable, Sendable {
     package let epoch: UInt64
     package let contentType: MLSContentType
     package let authenticatedData: [UInt8]
+    /// True for any private message. This is only a claim until the message is processed.
+    package let isFromMember: Bool
 
     package init(message: [UInt8]) throws {
         if WireFormat(of: message) == .publicMessage {
@@ -18,6 +20,7 @@ package struct MLSHeader: Equatable, Sendable {
         epoch = content.epoch
         contentType = content.body.type
         authenticatedData = content.authenticatedData
+        isFromMember = content.sender.leafIndex != nil
     }
 }
 
@@ -27,6 +30,7 @@ extension MLSHeader: WireCodable {
         epoch = try reader.uint64()
         contentType = try reader.value()
         authenticatedData = try reader.opaque()
+        isFromMember = true
     }
 
     func write(to writer: inout Writer) {
