@@ -279,11 +279,14 @@ let package = Package(
             ] + gateway + nio + hummingbird),
 
         // Clients: programs that talk to a cluster from outside.
-        // The SDK depends on no other target. It shares ConnectionFailure.swift with SocketErrors by a symbolic link.
+        target("Clients/MartletMLS", [.product(name: "Crypto", package: "swift-crypto")]),
+        target("Clients/EncryptionRules", ["MartletMLS", .product(name: "Crypto", package: "swift-crypto")]),
+        // The SDK depends on no target of the server. It shares ConnectionFailure.swift with SocketErrors by a symbolic link.
         target(
             "Clients/MartletClient",
             [
-                ssl, .product(name: "AsyncHTTPClient", package: "async-http-client"),
+                "MartletMLS", "EncryptionRules", ssl,
+                .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "Crypto", package: "swift-crypto"),
             ] + nio + nioHTTP),
         cold("Clients/CommandKit", ["MartletClient", "NodeConfig", arguments, jwt]),
@@ -321,6 +324,15 @@ let package = Package(
         sdkUser("Sources/Commands/martlet-echo"),
 
         // Programs that the process tests run.
+        .executableTarget(
+            name: "MLSPartnerKit", dependencies: ["MartletMLS"], path: "Tests/MLSPartnerKit",
+            swiftSettings: tested),
+        .executableTarget(
+            name: "SwiftDeviceKit",
+            dependencies: [
+                "MartletClient", "EncryptionRules", .product(name: "NIOCore", package: "swift-nio"),
+            ],
+            path: "Tests/SwiftDeviceKit", swiftSettings: strict),
         sdkUser("Tests/SDKConformanceKit"),
         sdkUser("Tests/SDKCompatibilityKit", [.product(name: "NIOCore", package: "swift-nio")]),
 
@@ -385,6 +397,8 @@ let package = Package(
                 .product(name: "JWTKit", package: "jwt-kit"),
                 .product(name: "Crypto", package: "swift-crypto"),
             ] + nio + nioHTTP),
+        tests("MartletMLSTests", ["MartletMLS"]),
+        tests("EncryptionRulesTests", ["MartletMLS", "EncryptionRules"]),
         tests("MartletClientTests", ["MartletClient"] + nio + nioHTTP),
         tests(
             "CommandTests",

@@ -3,7 +3,7 @@ import NIOCore
 extension ClientCore {
     func dial() {
         guard case .waiting = phase, !isSuspended else { return }
-        isDialDelayed = eventsPastDemand > EventLimits.hard
+        isDialDelayed = max(eventsPastDemand, lanes.count) > EventLimits.hard
         guard !isDialDelayed else { return }
         var endpoint = backoff.endpoint()
         if ignoresBasePath { endpoint.basePath = "" }
@@ -17,6 +17,7 @@ extension ClientCore {
     func open(_ endpoint: Endpoint, token: String, device: String) {
         var target = RawConnection.Target(
             endpoint: endpoint, token: token, device: device, cursor: cursor, prepare: options.prepareChannel)
+        target.wantsDeviceEvents = engine != nil
         target.restoreNumber = restores.number
         let connection = RawConnection(to: target, on: loop.nonisolated(), delegate: self)
         phase = .connecting(connection)

@@ -1,8 +1,13 @@
 import NIOCore
 
 extension ClientCore {
-    /// Passes an event to both sequences.
     func give(_ event: Event) {
+        if let engine, intercept(event, for: engine) { return }
+        deliver(event)
+    }
+
+    /// Passes an event to both sequences.
+    func deliver(_ event: Event) {
         if !areEventsWanted { eventsPastDemand += 1 }
         context.updates.append(event)
         if hasConsumer {
@@ -37,7 +42,9 @@ extension ClientCore {
             hasConsumer = false
             events.finish()
         }
-        let areWanted = (hasEventStreamRoom || !hasConsumer) && context.updates.hasRoom
+        let areWanted =
+            (hasEventStreamRoom || !hasConsumer) && context.updates.hasRoom
+            && lanes.count < EventLimits.hard / 2
         guard areWanted != areEventsWanted else { return }
         areEventsWanted = areWanted
         adjustReading()

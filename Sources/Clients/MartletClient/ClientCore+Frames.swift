@@ -92,6 +92,7 @@ extension ClientCore: RawConnectionDelegate {
         case .message(let message):
             restores.received(messageID: message.messageID)
             if isNew(message.conversationID, message.seq) { return give(event) }
+            if engine != nil { return enqueue(.repeated(message), in: message.conversationID) }
             context.updates.append(repeated: message)
             demandChanged()
         case .restored(let conversation, let seq):
@@ -108,6 +109,7 @@ extension ClientCore: RawConnectionDelegate {
         case .other("profile", _):
             if case .profile(let userID) = Update(event) { context.profiles.remove(userID) }
             give(event)
+        case .other(Event.noticeType, _), .other(Event.decryptedType, _): break
         default: give(event)
         }
     }

@@ -34,6 +34,7 @@ extension ClientCore {
         publish(state ?? (error.code == .unauthenticated ? .signedOut(error) : .closed(error)))
         firstWelcome.take()?.resume(with: .failure(error))
         for ref in waiting { answers.removeValue(forKey: ref)?.fail(error) }
+        if let engine = engine.take() { Task { await engine.close() } }
         context.onEnd(error)
         give(.disconnected(reason: error.message, isFinal: true))
         events.finish()

@@ -88,6 +88,15 @@ final class ClientCore {
     /// A connection that is kept only until its receipts are confirmed.
     var departing: (connection: RawConnection, timer: Scheduled<Void>, done: EventLoopPromise<Void>)?
 
+    // Encryption.
+    var engine: EncryptionEngine?
+    var lanes = FrameLanes()
+    /// Tells the engine of the latest connection. That connection's frames wait for it.
+    var lastSignal: Task<Void, Never>?
+    /// By conversation, the last seq before a message without a key, and the receipts that wait for that key.
+    var receiptLimits: [String: UInt64] = [:]
+    var heldReceipts: [String: [Receipt.Status: UInt64]] = [:]
+
     // Events.
     let events: EventStream.Producer.Source
     var areEventsWanted = true
@@ -143,7 +152,11 @@ final class ClientCore {
     }
 
     func mark(_ status: Receipt.Status, conversationID: String, upTo seq: UInt64, messageID: String? = nil) {
-        let surviving = restores.receiptSeq(seq, in: conversationID, messageID: messageID)
+        var surviving = restores.receiptSeq(seq, in: conversationID, messageID: messageID)
+        if let limit = receiptLimits[conversationID], surviving > limit {
+            heldReceipts[conversationID, default: [:]].merge([status: surviving], uniquingKeysWith: max)
+            surviving = limit
+        }
         guard surviving > 0 else { return }
         receipts.mark(status, conversationID: conversationID, upTo: surviving)
         if receiptsDue == nil { receiptsDue = .now() + options.receiptDelay }

@@ -47,6 +47,17 @@ extension MartletClient {
             Options(endpoints: [Endpoint(parsing: url)], authentication: authentication, store: store))
     }
 
+    /// `connect` for one address, with end-to-end encryption. The store keeps the keys.
+    public static func connect(
+        _ url: String, as authentication: Authentication, store: (any ClientStore)?,
+        encryption: EncryptionMode
+    ) async throws -> MartletClient {
+        var options = Options(
+            endpoints: [try Endpoint(parsing: url)], authentication: authentication, store: store)
+        options.encryption = encryption
+        return try await connect(options)
+    }
+
     /// `connect` for one node, `host:port` or `ws://host:port`, with a token that is never renewed.
     public static func connect(
         _ url: String, token: String, device: String, cursor: String? = nil
@@ -81,7 +92,7 @@ extension MartletClient {
                 // If the session has ended and left the store, these methods can get a new one.
                 guard try await signIn.resumed(method) == nil else { throw error }
                 switch method {
-                case .password, .link: break
+                case .password, .link, .recoveryCode: break
                 case .signUp(_, _, _, let password?, _):
                     let login = Authentication.Method.password(
                         login: stored.session.userID, password: password)
@@ -103,6 +114,7 @@ extension MartletClient {
         let welcome = start(from: try await inbox.restore(), canStartOffline: delay != nil)
         do {
             _ = try await welcome.value(within: delay.map { .nanoseconds($0.nanoseconds) })
+            try await engine?.start()
             try await outbox.restore(userID: userID)
         } catch {
             core.run { $0.close() }

@@ -27,6 +27,8 @@ public final class MartletClient: Sendable {
     let credentials: Credentials?
     let inbox: Inbox
     let outbox: Outbox
+    /// `nil` if encryption is off.
+    let engine: EncryptionEngine?
     let profileCache = ProfileCache()
     private let queue: UpdateQueue
     private let source: EventStream.Producer.Source
@@ -75,9 +77,12 @@ public final class MartletClient: Sendable {
         inbox = Inbox(
             queue: queue, core: core, store: store, status: status, acknowledges: options.acknowledgesDelivery
         )
+        engine =
+            options.encryption == .off
+            ? nil : EncryptionEngine(options: options, api: api, core: core, status: status, store: store)
         let sender = OutboxSender(
             core: core, api: api, status: status, uploader: Uploader(api: api, store: store),
-            checksEveryMessage: options.checksEncryption)
+            engine: engine, checksEveryMessage: options.checksEncryption && engine == nil)
         outbox = Outbox(store: store, sender: sender, updates: queue)
         let stream = EventStream.Producer.makeSequence(
             backPressureStrategy: .init(lowWatermark: EventLimits.low, highWatermark: EventLimits.high),
@@ -101,9 +106,10 @@ public final class MartletClient: Sendable {
             storedCursor: stored?.cursor, storedRestoreNumber: stored?.restoreNumber,
             canStartOffline: canStartOffline
         ) { [weak outbox] error in Task { [outbox] in await outbox?.close(error) } }
-        core.eventLoop.execute { [core, demand, options, source] in
+        core.eventLoop.execute { [core, demand, engine, options, source] in
             let made = ClientCore(
                 options: options, context: context, eventLoop: core.eventLoop, events: source)
+            made.engine = engine
             core.box.value = made
             demand.value = WeakCore(core: made)
             made.start(welcome)
@@ -155,6 +161,7 @@ public final class MartletClient: Sendable {
         await waitForReceipts()
         core.run { $0.close() }
         await outbox.close(ClientError(.closed, "the client was closed"))
+        await engine?.close()
         await waitForDeparture()
     }
 

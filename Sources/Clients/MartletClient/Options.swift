@@ -47,6 +47,10 @@ extension MartletClient {
         /// Whether the outbox checks ``MartletClient/isEncrypted(_:)`` before each plaintext message, so that the server
         /// does not see one that it would refuse. It costs one request per message. Uploads are always checked.
         public var checksEncryption = false
+        /// Which conversations are end-to-end encrypted. Pass a ``store`` too, or the keys end with the program.
+        public var encryption = EncryptionMode.off
+        /// The device's time for encryption, in milliseconds since 1970.
+        package var clock: @Sendable () -> Int64 = { WallClock.milliseconds() }
         /// How long one node may take from the first packet to its `welcome` before the next one is tried.
         package var attemptTimeout: TimeAmount = .seconds(15)
         /// How long `resume` waits for an open connection to respond.

@@ -37,6 +37,8 @@ package final class RawConnection: ChannelInboundHandler {
         package var cursor: String?
         /// Sent if there is no cursor; see ``RestoreWatch``.
         package var restoreNumber: UInt16?
+        /// Asks for the frames `devices_changed` and `key_note`.
+        var wantsDeviceEvents = false
         /// The local address to connect from; `nil` leaves it to the system.
         package var source: SocketAddress?
         /// Runs on the new channel before anything is written, as to add a TLS handler.
@@ -55,7 +57,7 @@ package final class RawConnection: ChannelInboundHandler {
         }
 
         var path: String {
-            "\(endpoint.basePath)/v1/ws?device=\(device.percentEncoded)"
+            "\(endpoint.basePath)/v1/ws?device=\(device.percentEncoded)\(wantsDeviceEvents ? "&device_events=1" : "")"
                 + (cursor.map { "&cursor=\($0.percentEncoded)" } ?? restoreNumber.map { "&restore=\($0)" }
                     ?? "")
         }

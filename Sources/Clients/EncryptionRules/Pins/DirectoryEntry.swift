@@ -27,6 +27,9 @@ package struct DirectoryEntry: Sendable, Equatable {
         }
     }
 
+    /// A message's `recipient_devices`. The server checks no certificate, so this list does not either.
+    package var certifiedDeviceIDs: [String] { claimedDevices.map(\.deviceID) }
+
     /// The devices that the listed account key certifies.
     package func devices(certificates: inout CertificateCache) -> [DeviceProof] {
         claimedDevices.filter { certificates.isCertified($0) }

@@ -70,11 +70,15 @@ extension MartletClient {
 
     /// Signs one of the user's devices out.
     public func revokeDevice(_ deviceID: String) async throws {
+        guard engine == nil else {
+            throw ClientError.unsupported("sign out another device, which replaces the secret")
+        }
         try await api.call(.DELETE, "/v1/users/me/devices/\(deviceID)")
     }
 
     /// Signs in the device that shows this code; see ``Authentication/link(show:)``.
     public func approveLink(code: String) async throws {
+        guard engine == nil else { throw ClientError.unsupported("link a device") }
         try await api.call(.POST, "/v1/links/\(code.bareCode)/approve")
     }
 
@@ -152,6 +156,8 @@ extension MartletClient {
         await outbox.close(reason)
         await inbox.stopStoring()
         try await credentials?.forgetSession()
+        await engine?.close()
+        try await SealedStore.erase(store, userID: userID)
         try await store.removeClientValues()
     }
 }

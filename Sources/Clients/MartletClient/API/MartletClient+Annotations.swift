@@ -1,3 +1,4 @@
+import EncryptionRules
 import NIOHTTP1
 
 extension MartletClient {
@@ -9,6 +10,9 @@ extension MartletClient {
     public func annotate(
         _ messageID: String, kind: String, value: String?, closes: String? = nil
     ) async throws -> AnnotationChange {
+        if let engine, let id = try await engine.encryptedConversation(ofMessage: messageID) {
+            return try await engine.annotate(messageID, in: id, kind: kind, value: value, closes: closes)
+        }
         let path: APIPath = "/v1/messages/\(messageID)/annotations/\(kind)"
         guard let value else { return try await api.call(.DELETE, path).decoded() }
         return try await api.call(.PUT, path, json: ["value": value, "closes": closes]).decoded()
@@ -18,11 +22,12 @@ extension MartletClient {
     public func annotated(kind: String, in conversationID: String? = nil, pageSize: Int = 50) -> Paged<
         Message
     > {
-        api.paged("messages") { cursor in
+        let list: Paged<Message> = api.paged("messages") { cursor in
             APIRequest(
                 .GET, "/v1/users/me/annotations/\(kind)",
                 query: ["conversation_id": conversationID, "limit": pageSize, "cursor": cursor])
         }
+        return checked(list, in: conversationID)
     }
 
     /// Stars a message or takes the star away. Only the user's own devices see it.
@@ -45,9 +50,12 @@ extension MartletClient {
             throw ClientError(
                 .invalid, "a vote must name different options, and only one unless the poll allows more")
         }
-        let vote: JSONObject = ["options": choices.sorted()]
+        var vote = try (["options": choices.sorted()] as JSONObject).text()
+        if try await engine?.isEncrypted(message.conversationID) == true {
+            vote = PollVote.value(options: choices.sorted(), pollHash: try poll(of: message).digest)
+        }
         return try await annotate(
-            message.messageID, kind: Poll.voteKind, value: choices.isEmpty ? nil : vote.text())
+            message.messageID, kind: Poll.voteKind, value: choices.isEmpty ? nil : vote)
     }
 
     /// Ends a poll. Its sender and group admins may do that.

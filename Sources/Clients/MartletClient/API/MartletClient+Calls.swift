@@ -24,6 +24,9 @@ extension MartletClient {
         _ session: CallSession, video: Bool = false, hello: String = "", move: Bool = false,
         recipientID: String? = nil
     ) async throws -> Call {
+        if try await engine?.encrypts(session.conversationID, peer: recipientID) == true {
+            throw ClientError.unsupported("make calls in an encrypted chat")
+        }
         var frame = CallFrame("call_join", session)
         (frame.video, frame.hello, frame.move, frame.recipientID) = (video, hello, move, recipientID)
         return try JSONDecoder().decode(Call.self, from: Data(try await request(frame).utf8))

@@ -11,21 +11,23 @@ public enum HistoryOrder: String, Hashable, Sendable {
 extension MartletClient {
     /// The user's conversations: pinned ones first, then by latest activity. A page has at most 100.
     public func conversations(pageSize: Int = 50) -> Paged<Conversation> {
-        api.paged("conversations") {
+        let list: Paged<Conversation> = api.paged("conversations") {
             APIRequest(.GET, "/v1/conversations", query: ["limit": pageSize, "cursor": $0])
         }
+        return list.transformed { [engine] in try await engine?.check($0) ?? $0 }
     }
 
     /// Returns one conversation, including the fields that lists omit.
     public func conversation(_ conversationID: String) async throws -> Conversation {
-        try await api.call(.GET, "/v1/conversations/\(conversationID)").decoded()
+        try await checked(api.call(.GET, "/v1/conversations/\(conversationID)").decoded(), as: conversationID)
     }
 
     /// Whether the conversation with a user or group is end-to-end encrypted. False if it does not exist yet.
     ///
     /// Throws if the cluster cannot tell, so use this before you send or upload plaintext.
     public func isEncrypted(_ recipient: Recipient) async throws -> Bool {
-        try await api.isEncrypted(conversationID(with: recipient))
+        if let engine { return try await engine.isEncrypted(conversationID(with: recipient)) }
+        return try await api.isEncrypted(conversationID(with: recipient))
     }
 
     /// The ID of the conversation with a user or group, whether or not it exists yet.
@@ -108,8 +110,23 @@ extension MartletClient {
             "marked_unread": isMarkedUnread,
             "disappearing_ms": disappearingMilliseconds,
         ]
-        return try await api.call(.PATCH, "/v1/conversations/\(conversationID)/settings", json: changes)
-            .decoded()
+        let request = try APIRequest(.PATCH, "/v1/conversations/\(conversationID)/settings", json: changes)
+        guard let engine, let timer = disappearingMilliseconds, try await engine.isEncrypted(conversationID)
+        else {
+            return try await checked(api.call(request).decoded(), as: conversationID)
+        }
+        let row = try await engine.setTimer(Int(timer), in: conversationID) { [api] in
+            try await api.call(request).decoded()
+        }
+        return try await checked(row, as: conversationID)
+    }
+
+    private func checked(_ row: Conversation, as conversationID: String) async throws -> Conversation {
+        guard let engine else { return row }
+        guard row.id == conversationID.lowercased(), let row = try await engine.check([row]).first else {
+            throw ClientError.unexpectedResponse
+        }
+        return row
     }
 
     /// Removes a conversation and its messages, or those up to `seq`, from this user's devices only.
@@ -120,7 +137,7 @@ extension MartletClient {
     private func messages(of conversationID: String, order: HistoryOrder, around: String?, pageSize: Int)
         -> Paged<Message>
     {
-        api.paged("messages") { cursor in
+        let list: Paged<Message> = api.paged("messages") { cursor in
             APIRequest(
                 .GET, "/v1/conversations/\(conversationID)/messages",
                 query: [
@@ -128,6 +145,7 @@ extension MartletClient {
                     "around": cursor == nil ? around : nil,
                 ])
         }
+        return checked(list, in: conversationID)
     }
 }
 

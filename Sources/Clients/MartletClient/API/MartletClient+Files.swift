@@ -1,3 +1,4 @@
+import EncryptionRules
 import Foundation
 import NIOCore
 import NIOHTTP1
@@ -16,6 +17,18 @@ extension MartletClient {
         _ file: FileUpload, resumeID: String? = nil, progress: (@Sendable (Double) -> Void)? = nil
     ) async throws -> MediaFile {
         try await Uploader(api: api, store: store).upload(file, resumeID: resumeID) { progress?($0) }
+    }
+
+    /// Uploads a file for a conversation, and encrypts it if that is encrypted. An encrypted upload ignores `resumeID`.
+    public func upload(
+        _ file: FileUpload, to recipient: Recipient, resumeID: String? = nil,
+        progress: (@Sendable (Double) -> Void)? = nil
+    ) async throws -> MediaFile {
+        if let engine, try await engine.encrypts(to: recipient) {
+            return try await engine.upload(file) { progress?($0) }
+        }
+        if engine == nil, try await isEncrypted(recipient) { throw ClientError.encryptionRequired }
+        return try await upload(file, resumeID: resumeID, progress: progress)
     }
 
     /// Downloads a file into memory. `progress` receives the downloaded fraction after each part.
@@ -50,7 +63,10 @@ extension MartletClient {
 
     /// Returns an address for a player or an image view, which needs no token and is valid for six hours.
     public func link(to mediaID: String) async throws -> MediaLink {
-        try await api.call(.GET, "/v1/media/\(mediaID)/link").read { fields in
+        guard try await engine?.file(mediaID) == nil else {
+            throw ClientError.unsupported("link to an encrypted file")
+        }
+        return try await api.call(.GET, "/v1/media/\(mediaID)/link").read { fields in
             // The node may not know its public address or path prefix.
             let given: String = try fields["url"]
             let path = given.ranges(of: "/v1/media/").last.map { given[$0.lowerBound...] }
@@ -63,11 +79,24 @@ extension MartletClient {
 
     /// Returns a new ID for a file that the user can see, without copying the data. Each ID can be used only once.
     public func copyFile(_ mediaID: String) async throws -> MediaFile {
-        try await api.call(.POST, "/v1/media/\(mediaID)/copy").decoded()
+        let copy: MediaFile = try await api.call(.POST, "/v1/media/\(mediaID)/copy").decoded()
+        if var entry = try await engine?.file(mediaID) {
+            entry.mediaID = copy.mediaID
+            try await engine?.add(entry)
+        }
+        return copy
+    }
+
+    private func download(
+        _ mediaID: String, progress: (@Sendable (Double) -> Void)?, take: (Data) throws -> Void
+    ) async throws {
+        var decrypted = try await engine?.file(mediaID).map(DecryptedDownload.init)
+        try await downloadParts(mediaID, progress: progress) { try take(decrypted?.add($0) ?? $0) }
+        if let last = try decrypted?.add(Data(), isLast: true) { try take(last) }
     }
 
     /// Each part is a request of its own, so a failed node costs at most one part.
-    private func download(
+    private func downloadParts(
         _ mediaID: String, progress: (@Sendable (Double) -> Void)?, take: (Data) throws -> Void
     ) async throws {
         var offset: Int64 = 0

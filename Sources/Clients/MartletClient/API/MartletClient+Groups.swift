@@ -1,3 +1,4 @@
+import EncryptionRules
 import NIOHTTP1
 
 extension MartletClient {
@@ -8,12 +9,31 @@ extension MartletClient {
         name: String, members: [String] = [], description: String? = nil, settings: GroupSettings? = nil,
         requestID: String? = nil
     ) async throws -> GroupResult {
+        if try await engine?.policy().prefers == true {
+            throw ClientError.unsupported("create an encrypted group")
+        }
         let body: JSONObject = [
             "request_id": requestID ?? randomID(), "name": name, "member_ids": members,
             "description": description,
             "settings": settings,
         ]
         return try await api.call(.POST, "/v1/groups", json: body).decoded()
+    }
+
+    /// Creates a group without encryption, whatever the default is. That counts as consent to plaintext in it.
+    public func createUnencryptedGroup(
+        name: String, members: [String] = [], description: String? = nil, settings: GroupSettings? = nil,
+        requestID: String? = nil
+    ) async throws -> GroupResult {
+        let requestID = requestID ?? randomID()
+        let body: JSONObject = [
+            "request_id": requestID, "name": name, "member_ids": members, "description": description,
+            "settings": settings, "encrypted": false,
+        ]
+        let group: GroupResult = try await api.call(.POST, "/v1/groups", json: body).decoded()
+        // The ID in the response could be that of another conversation.
+        try await allowPlaintext(.group(IDs.group(creator: userID, requestID: requestID)))
+        return group
     }
 
     /// Returns a group's name, settings and size.
@@ -28,6 +48,9 @@ extension MartletClient {
         avatar: FieldChange<String> = .keep,
         settings: GroupSettings? = nil
     ) async throws -> GroupResult {
+        if settings?.history != nil || settings?.historyLast != nil {
+            try await refuseIfEncrypted(groupID, "change the history setting")
+        }
         let changes: JSONObject = [
             "name": name, "description": description, "avatar": avatar.json, "settings": settings,
         ]
@@ -54,11 +77,14 @@ extension MartletClient {
     /// Adds users to a group, and reports a result for each.
     @discardableResult
     public func addMembers(_ userIDs: [String], to groupID: String) async throws -> GroupResult {
-        try await api.call(.POST, "/v1/groups/\(groupID)/members", json: ["user_ids": userIDs]).decoded()
+        try await refuseIfEncrypted(groupID, "add members")
+        return try await api.call(.POST, "/v1/groups/\(groupID)/members", json: ["user_ids": userIDs])
+            .decoded()
     }
 
     /// Removes a member. Only admins may do this.
     public func removeMember(_ userID: String, from groupID: String) async throws {
+        try await refuseIfEncrypted(groupID, "remove members")
         try await api.call(.DELETE, "/v1/groups/\(groupID)/members/\(userID)")
     }
 
@@ -71,6 +97,7 @@ extension MartletClient {
     public func createInvite(
         to groupID: String, expiresInMilliseconds: Int64? = nil, usesMax: Int? = nil
     ) async throws -> GroupInvite {
+        try await refuseIfEncrypted(groupID, "make invite links")
         let limits: JSONObject = ["expires_in_ms": expiresInMilliseconds, "uses_max": usesMax]
         return try await api.call(.POST, "/v1/groups/\(groupID)/invites", json: limits).decoded()
     }
@@ -82,6 +109,7 @@ extension MartletClient {
 
     /// Revokes one invite.
     public func revokeInvite(code: String, to groupID: String) async throws {
+        try await refuseIfEncrypted(groupID, "revoke invite links")
         let code = code.bareCode
         guard !code.isEmpty else { throw ClientError(.invalid, "the invite code is empty") }
         try await api.call(.DELETE, "/v1/groups/\(groupID)/invites", query: ["code": code])
@@ -90,7 +118,10 @@ extension MartletClient {
     /// Joins a group with an invite, or asks to join if the group approves new members.
     @discardableResult
     public func joinGroup(code: String) async throws -> JoinResult {
-        try await api.call(.POST, "/v1/invites/\(code.bareCode)/join").decoded()
+        guard engine == nil || code.firstRange(of: "#key=") == nil else {
+            throw ClientError.unsupported("join by an invite link")
+        }
+        return try await api.call(.POST, "/v1/invites/\(code.bareCode)/join").decoded()
     }
 
     /// The users who are waiting to join. Only admins can list them.
@@ -102,6 +133,7 @@ extension MartletClient {
 
     /// Approves or rejects a request to join.
     public func answerJoinRequest(of userID: String, in groupID: String, approve: Bool) async throws {
+        if approve { try await refuseIfEncrypted(groupID, "approve members") }
         try await api.call(
             .POST, "/v1/groups/\(groupID)/requests/\(userID)/\(approve ? "approve" : "reject")")
     }

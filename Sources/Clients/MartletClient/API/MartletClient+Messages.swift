@@ -8,7 +8,10 @@ extension MartletClient {
     public func edit(_ messageID: String, text: String, mentions: [String]? = nil) async throws
         -> MessageChange
     {
-        try await api.call(
+        if let engine, let id = try await engine.encryptedConversation(ofMessage: messageID) {
+            return try await engine.edit(messageID, in: id, text: text, isCaption: false, mentions: mentions)
+        }
+        return try await api.call(
             .PATCH, "/v1/messages/\(messageID)", json: ["content": text, "mentions": mentions]
         ).decoded()
     }
@@ -18,7 +21,11 @@ extension MartletClient {
     public func edit(_ messageID: String, caption: String, mentions: [String]? = nil) async throws
         -> MessageChange
     {
-        try await api.call(
+        if let engine, let id = try await engine.encryptedConversation(ofMessage: messageID) {
+            return try await engine.edit(
+                messageID, in: id, text: caption, isCaption: true, mentions: mentions)
+        }
+        return try await api.call(
             .PATCH, "/v1/messages/\(messageID)", json: ["caption": caption, "mentions": mentions]
         ).decoded()
     }
@@ -26,16 +33,21 @@ extension MartletClient {
     /// Deletes a message for this user, or for everyone: senders can do that within 60 hours, group admins at any time.
     @discardableResult
     public func delete(_ messageID: String, forEveryone: Bool) async throws -> MessageChange {
-        try await api.call(
-            .DELETE, "/v1/messages/\(messageID)", query: ["for": forEveryone ? "everyone" : "me"]
-        ).decoded()
+        let request = APIRequest(
+            .DELETE, "/v1/messages/\(messageID)", query: ["for": forEveryone ? "everyone" : "me"])
+        return try await change(messageID, .deleted(forEveryone: forEveryone), by: request)
     }
 
     /// Sets the user's one reaction to a message, or removes it if `emoji` is `nil`.
     @discardableResult
     public func react(to messageID: String, with emoji: String?) async throws -> MessageChange {
         let path: APIPath = "/v1/messages/\(messageID)/reaction"
-        guard let emoji else { return try await api.call(.DELETE, path).decoded() }
+        guard let emoji else {
+            return try await change(messageID, .reaction(emoji: nil), by: APIRequest(.DELETE, path))
+        }
+        if let engine, let id = try await engine.encryptedConversation(ofMessage: messageID) {
+            return try await engine.react(to: messageID, in: id, with: emoji)
+        }
         return try await api.call(.PUT, path, json: ["emoji": emoji]).decoded()
     }
 
@@ -44,8 +56,16 @@ extension MartletClient {
     public func setPinned(_ isPinned: Bool, messageID: String, in conversationID: String) async throws
         -> MessageChange
     {
-        try await api.call(isPinned ? .PUT : .DELETE, "/v1/conversations/\(conversationID)/pins/\(messageID)")
-            .decoded()
+        let request = APIRequest(
+            isPinned ? .PUT : .DELETE, "/v1/conversations/\(conversationID)/pins/\(messageID)")
+        return try await change(messageID, isPinned ? .pinned : .unpinned, by: request)
+    }
+
+    private func change(_ messageID: String, _ kind: MessageChange.Kind, by request: APIRequest) async throws
+        -> MessageChange
+    {
+        let claimed: MessageChange = try await api.call(request).decoded()
+        return try await engine?.confirm(kind, to: messageID, claimed: claimed) ?? claimed
     }
 
     /// Shows a message to the operator, and returns the report's ID. `plaintext` discloses an encrypted message.

@@ -24,6 +24,8 @@ public struct SearchFilter: Hashable, Sendable {
     public var after: Int64?
     /// Only messages with one of these, unless the set is empty.
     public var has: Set<Content>
+    /// The server cannot search encrypted chats. With encryption on, a search that would miss one throws unless this is set.
+    public var skipsEncrypted = false
 
     /// Creates a filter. By default it accepts every message.
     public init(senderID: String? = nil, before: Int64? = nil, after: Int64? = nil, has: Set<Content> = []) {
@@ -45,7 +47,7 @@ extension MartletClient {
     ) -> Paged<Message> {
         find(
             "/v1/search", text: text.isEmpty ? nil : text, in: conversationID, filter: filter,
-            pageSize: pageSize)
+            pageSize: pageSize, scope: conversationID)
     }
 
     /// The messages of a conversation that have files, newest first. It works even if search is turned off.
@@ -54,14 +56,15 @@ extension MartletClient {
     ) -> Paged<Message> {
         find(
             "/v1/conversations/\(conversationID)/attachments", text: nil, in: nil, filter: filter,
-            pageSize: pageSize)
+            pageSize: pageSize, scope: conversationID)
     }
 
     private func find(
-        _ path: APIPath, text: String?, in conversationID: String?, filter: SearchFilter, pageSize: Int
+        _ path: APIPath, text: String?, in conversationID: String?, filter: SearchFilter, pageSize: Int,
+        scope: String?
     ) -> Paged<Message> {
         let has = filter.has.isEmpty ? nil : filter.has.map(\.rawValue).sorted().joined(separator: ",")
-        return api.paged("messages") { cursor in
+        let list: Paged<Message> = api.paged("messages") { cursor in
             APIRequest(
                 .GET, path,
                 query: [
@@ -69,6 +72,18 @@ extension MartletClient {
                     "before": filter.before,
                     "after": filter.after, "has": has, "limit": pageSize, "cursor": cursor,
                 ])
+        }
+        guard engine != nil else { return list }
+        return checked(list, in: scope).transformed {
+            if let scope {
+                try await self.refuseIfEncrypted(scope, "search an encrypted chat")
+            } else if !filter.skipsEncrypted,
+                try await self.conversations(pageSize: 100).contains(where: \.isEncrypted)
+            {
+                throw ClientError.unsupported("search encrypted chats, unless the filter skips them")
+            }
+        } items: {
+            $0
         }
     }
 }

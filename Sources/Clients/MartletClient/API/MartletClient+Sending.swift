@@ -1,3 +1,4 @@
+import EncryptionRules
 import NIOCore
 import NIOHTTP1
 
@@ -17,7 +18,8 @@ extension MartletClient {
     public func send(
         to recipient: Recipient, text: String, files: [String] = [], clientMessageID: String? = nil
     ) async throws -> Sent {
-        if options.authentication != nil || options.store != nil || options.checksEncryption {
+        if options.authentication != nil || options.store != nil || options.checksEncryption || engine != nil
+        {
             let type = files.isEmpty ? "text" : "file"
             return try await send(
                 Draft(content: text, messageType: type, files: files, clientMessageID: clientMessageID),
@@ -69,12 +71,23 @@ extension MartletClient {
     @discardableResult
     public func forward(_ message: Message, to recipient: Recipient) async throws -> Sent {
         guard !message.isDeleted else { throw ClientError(.invalid, "a deleted message cannot be forwarded") }
-        guard !message.isEncrypted else {
+        guard message.messageType != "encrypted" else {
             throw ClientError(.invalid, "an encrypted message cannot be forwarded; encrypt its content again")
         }
         var draft = Draft(content: message.content, messageType: message.messageType, isForwarded: true)
         draft.extras = message.extras
-        for file in message.files { draft.files.append(try await copyFile(file).mediaID) }
+        for id in message.files {
+            let entry = try await engine?.file(id)
+            if try await engine?.encrypts(to: recipient) ?? false == (entry != nil) {
+                draft.files.append(try await copyFile(id).mediaID)
+            } else {
+                // Only one of the two conversations is encrypted.
+                let file = FileUpload(
+                    data: try await download(id), name: entry?.name ?? message.fileName ?? "file",
+                    contentType: entry?.type ?? "application/octet-stream")
+                draft.files.append(try await upload(file, to: recipient).mediaID)
+            }
+        }
         return try await send(draft, to: recipient)
     }
 

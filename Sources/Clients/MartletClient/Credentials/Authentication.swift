@@ -10,6 +10,7 @@ public struct Authentication: Sendable {
         case signUp(name: String, userID: String?, username: String?, password: String?, invite: String?)
         case password(login: String, password: String)
         case link(@Sendable (LinkCode) -> Void)
+        case recoveryCode(String, username: String?)
         case reset(code: String)
         case singleSignOn(SingleSignOn.Response)
     }
@@ -39,6 +40,13 @@ public struct Authentication: Sendable {
     /// Signs in with a username or user ID, or resumes that user's session in the store.
     public static func password(username: String, password: String) -> Self {
         Self(method: .password(login: username, password: password))
+    }
+
+    /// Signs in with the account's recovery code, or resumes the session in the store. It also unlocks a new device.
+    ///
+    /// `username` is needed only if no unlocked device has registered the code with the server yet.
+    public static func recoveryCode(_ code: String, username: String? = nil) -> Self {
+        Self(method: .recoveryCode(code, username: username))
     }
 
     /// Resumes the session in the store. Connecting throws ``ClientError/Code/unauthenticated`` if there is none.

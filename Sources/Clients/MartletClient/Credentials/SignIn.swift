@@ -1,3 +1,4 @@
+import EncryptionRules
 import Foundation
 import NIOCore
 import NIOHTTP1
@@ -38,7 +39,7 @@ struct SignIn {
     func resumed(_ method: Authentication.Method) async throws -> StoredSession? {
         guard let stored: StoredSession = try await store.value(for: .session) else { return nil }
         switch method {
-        case .storedSession, .link: return stored
+        case .storedSession, .link, .recoveryCode: return stored
         case .signUp(_, let userID, let username, _, _):
             // The username can have been set later, so only another one rules the session out.
             let isOtherLogin = username != nil && stored.login != nil && !stored.belongs(to: username)
@@ -117,6 +118,18 @@ struct SignIn {
             return try await post(
                 "/v1/sessions",
                 ["user_id": login, "password": password, "request_id": randomID(), "device_name": deviceName])
+        case .recoveryCode(let text, let username):
+            guard let code = RecoveryCode(typed: text) else { throw ClientError.wrongRecoveryCode }
+            let request = try APIRequest(
+                .POST, "/v1/sessions/challenge", json: ["lookup": code.lookup, "username": username])
+            let (challenge, user): (String, String?) = try await transport.call(request).read {
+                try ($0["challenge"], $0["user_id", default: nil])
+            }
+            guard let user else { throw ClientError.wrongRecoveryCode }
+            let signature = try AccountSecret(userID: user, bytes: code.secret).signIn(challenge: challenge)
+            return try await post(
+                "/v1/sessions/recovery-code",
+                ["user_id": user, "challenge": challenge, "signature": signature, "device_name": deviceName])
         case .reset(let code):
             return try await post(
                 "/v1/sessions/reset", ["code": code, "request_id": randomID(), "device_name": deviceName])

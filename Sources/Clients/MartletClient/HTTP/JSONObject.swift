@@ -55,10 +55,18 @@ struct JSONFields: Decodable {
     init(from decoder: any Decoder) throws { fields = try decoder.container(keyedBy: FieldName.self) }
 }
 
+private let responseKey = CodingUserInfoKey(rawValue: "martlet.response")
+
+extension Decoder {
+    /// Whether the JSON is the server's, and not one that the app has kept.
+    var isReadingResponse: Bool { userInfo.keys.contains { $0 == responseKey } }
+}
+
 extension JSONDecoder {
     /// Reads bytes in base64url, as the server writes them.
     static var api: JSONDecoder {
         let decoder = JSONDecoder()
+        if let responseKey { decoder.userInfo[responseKey] = true }
         decoder.dataDecodingStrategy = .custom { decoder in
             let value = try decoder.singleValueContainer()
             guard let data = Data(anyBase64: try value.decode(String.self)) else {

@@ -25,6 +25,8 @@ extension Message: Codable {
         isPinned = try fields["pinned", default: false]
         isFromBot = try fields["bot", default: false]
         isGroup = try fields["recipient_type", default: "user"] == "group"
+        // The server must not be able to declare a message verified.
+        if !decoder.isReadingResponse { protection = try fields["protection", default: .plaintext] }
     }
 
     /// Encodes the JSON of the API, for an app that keeps messages.
@@ -50,6 +52,7 @@ extension Message: Codable {
         try fields.encode(isDeleted, forKey: "deleted")
         try fields.encode(isForwarded, forKey: "forwarded")
         try fields.encode(isPinned, forKey: "pinned")
+        if protection != .plaintext { try fields.encode(protection, forKey: "protection") }
         try fields.encode(isFromBot, forKey: "bot")
         try fields.encode(isGroup ? "group" : "user", forKey: "recipient_type")
     }

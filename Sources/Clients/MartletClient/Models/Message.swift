@@ -64,6 +64,8 @@ public struct Message: Hashable, Identifiable, Sendable {
     public var isPinned: Bool
     /// Whether an incoming webhook sent it.
     public var isFromBot: Bool
+    /// What this device has verified about it.
+    public var protection = Protection.plaintext
 
     /// The same as ``messageID``.
     public var id: String { messageID }
@@ -101,6 +103,8 @@ public struct Message: Hashable, Identifiable, Sendable {
     /// The content of a text message; empty for other types.
     public var text: String { messageType == "text" ? content : "" }
 
-    /// Whether it is end-to-end encrypted. Only an app with an MLS library can read it, and ``text`` is empty.
-    public var isEncrypted: Bool { messageType == "encrypted" }
+    /// Whether it is end-to-end encrypted. ``protection`` says whether this device could read it.
+    public var isEncrypted: Bool {
+        messageType == "encrypted" || protection != .plaintext && protection != .beforeEncryption
+    }
 }

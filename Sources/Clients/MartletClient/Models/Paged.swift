@@ -88,6 +88,19 @@ public struct Paged<Item: Sendable>: AsyncSequence, Sendable {
         self.fetch = fetch
     }
 
+    /// The same list, with a check before each request and a change to each page.
+    func transformed(
+        after check: @escaping @Sendable () async throws -> Void = {},
+        items: @escaping @Sendable ([Item]) async throws -> [Item]
+    ) -> Paged {
+        Paged(retryTime: retryTime) { cursor in
+            try await check()
+            var page = try await fetch(cursor)
+            page.items = try await items(page.items)
+            return page
+        }
+    }
+
     /// The list, page by page.
     public var pages: Pages { Pages(list: self) }
 

@@ -1,6 +1,7 @@
+import EncryptionRules
 import Foundation
 
-/// A poll and its votes, as the web chat makes them in conversations that are not encrypted.
+/// A poll and its votes.
 public struct Poll: Hashable, Sendable {
     static let voteKind = "vote"
     static let closingKind = "close"
@@ -39,12 +40,18 @@ public struct Poll: Hashable, Sendable {
         voters = options.map { _ in [] }
     }
 
+    /// An encrypted vote names this hash, so that an edit cannot change what the vote means.
+    var digest: String {
+        PollVote.pollHash(question: question, options: options, allowsMultiple: allowsMultiple)
+    }
+
     func accepts(_ choices: [Int]) -> Bool {
         choices.allSatisfy(options.indices.contains) && Set(choices).count == choices.count
             && (allowsMultiple || choices.count <= 1)
     }
 
-    fileprivate mutating func count(_ annotations: [Message.Annotation]) {
+    fileprivate mutating func count(_ annotations: [Message.Annotation], protection: Message.Protection) {
+        let digest = protection == .plaintext ? nil : digest
         struct Vote: Decodable { var options: [Int] }
         for annotation in annotations.sorted(by: { $0.order < $1.order }) {
             if annotation.closes == Self.voteKind {
@@ -53,7 +60,9 @@ public struct Poll: Hashable, Sendable {
             }
             guard annotation.kind == Self.voteKind, let value = annotation.value else { continue }
             guard let vote = try? JSONDecoder().decode(Vote.self, from: Data(value.utf8)),
-                accepts(vote.options)
+                accepts(vote.options),
+                digest.map({ PollVote.options(in: value, pollHash: $0) == vote.options }) != false
+                    || protection == .beforeEncryption && JSON(parsing: value)?["poll"].isNull == true
             else {
                 unreadableCount += 1
                 continue
@@ -74,7 +83,7 @@ extension Message {
         let options = values.compactMap { if case .string(let text) = $0 { text } else { nil } }
         guard options.count == values.count else { return nil }
         var poll = Poll(question: question, options: options, allowsMultiple: allowsMultiple)
-        poll?.count(annotations)
+        poll?.count(annotations, protection: protection)
         return poll
     }
 }

@@ -2,8 +2,8 @@ import Foundation
 
 /// Keeps a client's session, cursor and outbox between launches.
 ///
-/// Keys consist of lowercase ASCII letters, digits and `-`. The values under `session` and `sign-up` are secrets, so an
-/// implementation may keep them in the keychain. Only one client can use a store at a time.
+/// Keys consist of lowercase ASCII letters, digits and `-`. The values under `session`, `sign-up` and `encryption-key`
+/// are secrets, so an implementation may keep them in the keychain. Only one client can use a store at a time.
 public protocol ClientStore: Sendable {
     /// Returns the value of a key, or `nil` if it has none.
     func data(forKey key: String) async throws -> Data?
@@ -39,6 +39,8 @@ struct StoreKey {
     static let identity = StoreKey(name: "identity")
     static let nodes = StoreKey(name: "nodes")
     static let position = StoreKey(name: "position")
+    static let encryptionKey = StoreKey(name: "encryption-key")
+    static let encryptionPrefix = "encryption-"
     static let outboxPrefix = "outbox-"
     static let uploadPrefix = "upload-"
     static let damagedPrefix = "damaged-"
@@ -63,8 +65,7 @@ extension ClientStore {
     func read<Value: Decodable>(
         _ key: StoreKey, as type: Value.Type, isValid: (Value) -> Bool = { _ in true }
     ) async throws -> StoredValue<Value> {
-        guard let data = try await explained("read '\(key.name)'", { try await data(forKey: key.name) })
-        else { return .missing }
+        guard let data = try await bytes(for: key) else { return .missing }
         guard let value = try? JSONDecoder().decode(type, from: data), isValid(value) else {
             return .damaged(data)
         }
@@ -98,6 +99,14 @@ extension ClientStore {
         try await explained("save '\(key.name)'") {
             try await setData(JSONEncoder().encode(value), forKey: key.name)
         }
+    }
+
+    func bytes(for key: StoreKey) async throws -> Data? {
+        try await explained("read '\(key.name)'") { try await data(forKey: key.name) }
+    }
+
+    func setBytes(_ data: Data?, for key: StoreKey) async throws {
+        try await explained("save '\(key.name)'") { try await setData(data, forKey: key.name) }
     }
 
     func remove(_ key: StoreKey) async throws {

@@ -194,8 +194,8 @@ actor Outbox {
         var done = 0.0
         for file in uploads {
             try await sender.waitForConnection()
-            if let record = entries[id]?.record { try await sender.checkPlaintext(record) }
-            let media = try await sender.uploader.upload(file, resumeID: "outbox \(id)") { [done] part in
+            guard let queued = entries[id]?.record else { return }
+            let media = try await sender.upload(file, of: queued) { [done] part in
                 await self.show(progress: (done + part * Double(file.size)) / total, of: id)
             }
             try Task.checkCancellation()

@@ -11,6 +11,7 @@ struct OutboxSender: Sendable {
     let api: API
     let status: ClientStatus
     let uploader: Uploader
+    let engine: EncryptionEngine?
     /// Whether messages need `checkPlaintext` too, and not only uploads.
     let checksEveryMessage: Bool
 
@@ -27,7 +28,32 @@ struct OutboxSender: Sendable {
         if try await api.isEncrypted(id) { throw ClientError.encryptionRequired }
     }
 
+    func upload(_ file: FileUpload, of record: OutboxRecord, progress: @Sendable (Double) async -> Void)
+        async throws -> MediaFile
+    {
+        if let engine, try await engine.encrypts(to: record.recipient) {
+            return try await engine.upload(file, progress: progress)
+        }
+        if engine == nil { try await checkPlaintext(record) }
+        return try await uploader.upload(file, resumeID: "outbox \(record.id)", progress: progress)
+    }
+
     func send(_ record: OutboxRecord) async throws -> Sent {
+        guard let engine else { return try await sendUnchanged(record) }
+        if try await !engine.encrypts(to: record.recipient) {
+            for id in record.draft.files where try await engine.file(id) != nil {
+                throw ClientError(.invalid, "the file \(id) is encrypted, and this conversation is not")
+            }
+            do {
+                return try await sendUnchanged(record)
+            } catch let error as ClientError where error.refusal?.code == "encryption_required" {
+                await engine.noteEncrypted(record.recipient.conversationID(for: record.senderID))
+            }
+        }
+        return try await engine.send(record) { try await transmit($0) }
+    }
+
+    private func sendUnchanged(_ record: OutboxRecord) async throws -> Sent {
         do {
             return try await transmit(record)
         } catch let error as ClientError where error.refusal?.code == "duplicate_mismatch" {

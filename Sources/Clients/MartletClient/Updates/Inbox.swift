@@ -141,6 +141,12 @@ actor Inbox {
         case .message(let message):
             let state = MessageState(message)
             states[message.id] = state == MessageState() ? nil : state
+        case .decrypted(let message) where acknowledges:
+            core.run {
+                $0.mark(
+                    .delivered, conversationID: message.conversationID, upTo: message.seq,
+                    messageID: message.id)
+            }
         case .change(let change):
             var state = states[change.messageID] ?? MessageState()
             state.apply(change)

@@ -38,6 +38,10 @@ public enum Update: Hashable, Sendable {
     case gone(conversationID: String, seqs: ClosedRange<UInt64>)
     /// The cluster was restored from a backup. Discard the conversation's messages above `upToSeq`.
     case restored(conversationID: String, upToSeq: UInt64)
+    /// Keys, readers or the account's devices changed. Show it to the user.
+    case encryption(EncryptionNotice)
+    /// The key of a message that was unreadable has arrived.
+    case decrypted(Message)
     /// The server rejected a typing indicator or a presence subscription.
     case refused(Refusal)
     /// A frame that this release does not know.
@@ -70,6 +74,8 @@ extension Update {
         switch type {
         case "update": return .change(try frame())
         case "annotation": return .annotation(try frame())
+        case Event.noticeType: return .encryption(try frame())
+        case Event.decryptedType: return .decrypted(try frame())
         case "call": return .call(try frame())
         case "call_signal": return .callSignal(try frame())
         case "receipts": return .receiptCounts(try frame())

@@ -1,0 +1,105 @@
+import EncryptionRules
+
+/// The work that no call waits for: the account, notes, missing keys and expired keys.
+extension EncryptionEngine {
+    struct Upkeep {
+        var isClosed = false
+        var isDue = false
+        var seeksKeys = false
+        var pause: Int?
+        var task, timer: Task<Void, Never>?
+        var expiry: (at: Int, task: Task<Void, Never>)?
+        /// Notes that this device has dealt with, and left for the account's other devices.
+        var handledNotes: Set<String> = []
+    }
+
+    private static let hour = 3_600_000
+
+    /// Publishes the device's keys if there is a connection. After an outage, the upkeep does so.
+    func start() async throws {
+        try await load()
+        scheduleExpiry(at: now)
+        guard status.state == .connected else { return }
+        do {
+            try await checkAccount()
+        } catch let error as ClientError where error.isTransient && device.isUnlocked {}
+    }
+
+    func close() async {
+        upkeep.isClosed = true
+        for task in [upkeep.task, upkeep.timer, upkeep.expiry?.task] { task?.cancel() }
+        await closeStore()
+    }
+
+    func connected(_ welcome: Welcome) {
+        (connection, clusterID) = (randomID(), welcome.clusterID)
+        changes += 1
+        scheduleUpkeep(seeksKeys: true)
+    }
+
+    func accountChanged() {
+        changes += 1
+        scheduleUpkeep()
+    }
+
+    func scheduleUpkeep(seeksKeys: Bool = false) {
+        (upkeep.isDue, upkeep.seeksKeys) = (true, upkeep.seeksKeys || seeksKeys)
+        guard upkeep.task == nil, !upkeep.isClosed else { return }
+        upkeep.timer?.cancel()
+        upkeep.task = Task {
+            var isComplete = true
+            while upkeep.isDue, !upkeep.isClosed { isComplete = (try? await doUpkeep()) == true }
+            upkeep.pause = isComplete && device.waiting.isEmpty ? nil : NotePlan.pause(after: upkeep.pause)
+            upkeep.task = nil
+            upkeep.timer = Task { [weak self, pause = upkeep.pause ?? Self.hour] in
+                if (try? await Task.sleep(for: .milliseconds(pause))) != nil {
+                    await self?.scheduleUpkeep(seeksKeys: true)
+                }
+            }
+        }
+    }
+
+    func scheduleExpiry(at time: Int) {
+        guard time < upkeep.expiry?.at ?? .max, !upkeep.isClosed else { return }
+        upkeep.expiry?.task.cancel()
+        let delay = min(max(time - now, 1_000), Self.hour)
+        upkeep.expiry = (
+            time,
+            Task { [weak self] in
+                if (try? await Task.sleep(for: .milliseconds(delay))) != nil {
+                    await self?.removeExpiredKeys()
+                }
+            }
+        )
+    }
+
+    private func removeExpiredKeys() async {
+        upkeep.expiry = nil
+        do {
+            try await save()
+            try await table.removeExpired(at: Int64(now))
+            if let next = try await table.nextExpiry { scheduleExpiry(at: Int(next)) }
+        } catch {
+            scheduleExpiry(at: now + 10_000)
+        }
+    }
+
+    /// Returns whether nothing is left to do. One conversation's failure does not hold up the others.
+    private func doUpkeep() async throws -> Bool {
+        let seeksKeys = upkeep.seeksKeys
+        (upkeep.isDue, upkeep.seeksKeys) = (false, false)
+        guard status.state == .connected else { return true }
+        try await checkAccount()
+        if options.encryption == .adaptive { _ = try await policy() }
+        guard let unlocked else { return true }
+        let areNotesDone = (try? await handleNotes(keyring: unlocked)) == true
+        for id in device.waiting.keys {
+            try? await withChat(id) { chat in
+                if seeksKeys { try await reopenMissing(in: chat) }
+                try await askForKeys(in: chat)
+            }
+        }
+        try await deleteFromArchive(keyring: unlocked)
+        return areNotesDone
+    }
+}

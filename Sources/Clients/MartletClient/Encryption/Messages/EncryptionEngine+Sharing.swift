@@ -1,0 +1,216 @@
+import EncryptionRules
+import MartletMLS
+import NIOHTTP1
+
+/// Asks other members for missing keys, takes their shares, and responds to their requests.
+extension EncryptionEngine {
+    private static let notesMax = 20_000
+
+    /// Records which of these messages have no key, and stops the receipts before the first that is undelivered.
+    func noteMissing(among messages: [Message], in chat: EncryptedChat) async throws {
+        let unread = messages.filter { $0.protection.awaitsKey && $0.senderID != me }
+        guard !unread.isEmpty || device.waiting.keys.contains(chat.id) else { return }
+        let before = chat.missing
+        if let range = unread.isEmpty ? nil : try await range(in: chat) {
+            for message in unread {
+                chat.missing.insert(
+                    seq: Int(message.seq), sender: message.senderID, me: me, range: range,
+                    serverTime: serverTime)
+            }
+        }
+        if chat.missing != before { scheduleUpkeep() }
+        var arrived: [Message] = []
+        let waiting = Set(before.seqs)
+        for message in messages where waiting.contains(Int(message.seq)) && !message.protection.awaitsKey {
+            arrived.append(message)
+        }
+        guard messages.isEmpty || !unread.isEmpty || !arrived.isEmpty else { return }
+        let range = try await range(in: chat)
+        for message in arrived {
+            chat.missing.remove(seq: Int(message.seq))
+            let event = Event(local: Event.decryptedType, message)
+            if message.messageType != "encrypted" { core.run { $0.deliver(event) } }
+        }
+        let limit = range.flatMap {
+            chat.missing.receiptLimit(range: $0, serverTime: serverTime) {
+                !device.isUnlocked || chat.record.state == nil || chat.record.admits($0)
+            }
+        }
+        device.waiting[chat.id] = chat.missing == MissingKeys() ? nil : .some(limit)
+        core.run { [id = chat.id] in $0.limitReceipts(in: id, to: limit) }
+        try await table.set(chat.missing, chat.id)
+    }
+
+    /// Fetches the unreadable messages again, in case their keys can now be found.
+    func reopenMissing(in chat: EncryptedChat) async throws {
+        var done = 0
+        for seq in chat.missing.seqs where seq > done {
+            let page = try await api.messages(of: chat.id, around: String(seq)).page()
+            let missing = Set(chat.missing.seqs)
+            _ = try await open(page.items.filter { missing.contains(Int(clamping: $0.seq)) }, in: chat)
+            if seq <= page.goneUpToSeq ?? 0 {
+                chat.missing.remove(seq: seq)
+            } else {
+                done = Int(clamping: page.items.last?.seq ?? 0)
+            }
+        }
+        try await noteMissing(among: [], in: chat)
+    }
+
+    func askForKeys(in chat: EncryptedChat) async throws {
+        guard let range = try await range(in: chat) else { return }
+        var asked = try await table.get(chat.id) ?? KeyRequests()
+        var requests = asked.askForMissed(chat.missing, range: range, serverTime: serverTime)
+        if !chat.record.scope.isDirect, let state = chat.record.state,
+            let request = asked.askForHistory(
+                chat.missing, range: range, preferred: [state.admittedIn[me]?.by].compactMap(\.self),
+                members: state.readers.filter { $0 != me }, now: now)
+        {
+            requests.append(request)
+        }
+        for request in requests { try await leave(request.note, for: request.userID, in: chat) }
+        try await table.set(asked, chat.id)
+    }
+
+    /// Returns false if a note has to wait, or could not be handled.
+    func handleNotes(keyring: Keyring) async throws -> Bool {
+        var (notes, hasMore) = ([ListedNote](), true)
+        while hasMore, notes.count < Self.notesMax {
+            let page = try await api.json(.GET, "/v1/users/me/notes", query: ["after": notes.last?.id]) {
+                json in
+                json["notes"].list(limit: Self.notesMax, of: ListedNote.init(json:)).map {
+                    ($0, json["has_more"] == true)
+                }
+            }
+            notes += page.0
+            hasMore = page.1 && !page.0.isEmpty
+        }
+        upkeep.handledNotes.formIntersection(notes.map(\.id))
+        let plan = NotePlan(notes, ownAccountKey: keyring.secret.accountKey, serverTime: serverTime)
+        var (finished, isComplete) = (plan.deletions, true)
+        for (note, share, isOverdue) in plan.shares where !upkeep.handledNotes.contains(note.id) {
+            let keepsNote = try? await withChat(note.conversationID) {
+                try await take(share, in: $0, keyring: keyring)
+            }
+            if keepsNote == false || isOverdue { finished.append(note.id) }
+            if keepsNote == true { upkeep.handledNotes.insert(note.id) }
+            isComplete = isComplete && keepsNote != nil
+        }
+        for request in plan.requests
+        where !upkeep.handledNotes.isSuperset(of: request.noteIDs) && isKnownEncrypted(request.conversationID)
+        {
+            let ids = try? await withChat(request.conversationID) { try await respond(to: request, in: $0) }
+            finished += ids ?? request.overdueNoteIDs
+            if let ids { upkeep.handledNotes.formUnion(Set(request.noteIDs).subtracting(ids)) }
+            isComplete = isComplete && ids != nil
+        }
+        try await api.delete(finished, from: "notes")
+        return isComplete
+    }
+
+    /// Returns whether the note stays for the account's other devices, or `nil` if it has to wait.
+    private func take(_ sealed: SealedShare, in chat: EncryptedChat, keyring: Keyring) async throws -> Bool? {
+        guard sealed.isAuthentic(conversationID: chat.id, me: me) else { return false }
+        guard let parcel = try await parcels([sealed.reference]).first(where: { $0.id == sealed.reference })
+        else { return nil }
+        guard let share = sealed.open(parcel: parcel.data, conversationID: chat.id, secret: keyring.secret)
+        else { return false }
+        try await follow(chat)
+        let facts = facts(of: chat)
+        switch try await decide(
+            in: chat, { try $0.judge(share, signer: sealed.signer, in: facts, trust: &$1) })
+        {
+        case .wait: return nil
+        case .drop:
+            try await table.set(KeyRequests?.none, chat.id)
+            return false
+        case .take(let intake):
+            var messages: [Message] = []
+            for try await page in api.messages(of: chat.id, around: String(share.from)).pages.prefix(
+                KeyShare.pageLimit)
+            {
+                messages += page.items.filter { $0.seq >= share.from && $0.seq <= share.to }
+                if page.items.contains(where: { $0.seq >= share.to }) { break }
+            }
+            var keys: [BodyKey] = []
+            for message in messages {
+                guard let record = try await record(of: message.id, in: chat) else { continue }
+                keys += ([message.ciphertext].compactMap(\.self) + message.attachedCiphertexts).compactMap {
+                    intake.key(for: $0.envelope, sender: $0.name.sender, on: record)
+                }
+            }
+            try await keepShared(keys, in: chat, keyring: keyring)
+            _ = try await open(messages, in: chat)
+            return intake.keepsNote
+        }
+    }
+
+    private func keepShared(_ keys: [BodyKey], in chat: EncryptedChat, keyring: Keyring) async throws {
+        let archived = try await searchArchive(
+            for: keys.filter { $0.sharedBy != nil }.map(\.place), in: chat, keyring: keyring)
+        var kept: [BodyKey] = []
+        for shared in keys {
+            try await keep(archived[shared.name] ?? shared, in: chat)
+            if let key = try await key(shared.name, in: chat) { kept.append(key) }
+        }
+        var upload = ArchiveUpload(kept, secret: keyring.secret)
+        var stored = try await api.archived(upload.blockIDs)
+        while let records = try upload.nextWrites(stored: stored, using: &random) {
+            stored = try await api.archive(keys: records)
+        }
+    }
+
+    /// Returns the notes to delete, or `nil` if the request has to wait.
+    private func respond(to request: MissedRequest, in chat: EncryptedChat) async throws -> [String]? {
+        chat.preparation = nil
+        _ = try await prepare(chat)
+        guard var answer = try await decide(in: chat, { try $0.answer(request, trust: &$1) }),
+            let signer = try ownProof()
+        else { return nil }
+        var done = 0
+        while case let next = request.nextSeq(after: done), next <= chat.view?.lastSeq ?? 0 {
+            let messages = try await api.messages(of: chat.id, around: String(next)).page().items.filter {
+                $0.seq >= next
+            }
+            guard let last = messages.last else { break }
+            for case let checked? in try await open(
+                messages.filter { request.covers(seq: Int(clamping: $0.seq)) }, in: chat)
+            {
+                for body in checked.bodies { answer.add(body, seq: Int(checked.message.seq)) }
+                if checked.message.protection.awaitsKey {
+                    answer.addUnopened(seq: Int(checked.message.seq), sender: checked.message.senderID)
+                }
+            }
+            done = Int(clamping: last.seq)
+        }
+        for share in answer.shares {
+            guard let bytes = try await api.claimPackages(of: [answer.standby])[answer.standby],
+                let package = try? MLSValidPackage(message: bytes, now: Int64(serverTime / 1_000)),
+                Base64URL.encode(package.signatureKey) == answer.standby.signatureKey
+            else { return nil }
+            let note = try share.sealed(
+                conversationID: chat.id, signer: signer, seed: Array(device.seed), recipient: request.userID,
+                reference: package.reference, initKey: package.initKey)
+            guard try await leave(note, for: request.userID, in: chat) else { return nil }
+        }
+        return answer.finishedNoteIDs(serverTime: serverTime)
+    }
+
+    @discardableResult
+    private func leave(_ note: KeyNote, for user: String, in chat: EncryptedChat) async throws -> Bool {
+        try await api.send(
+            .POST, "/v1/conversations/\(chat.id)/encryption/notes", note.request(to: user, using: &random))[
+                "user_ids"] == [JSON(user)]
+    }
+
+    /// Returns `nil` if the user is no longer a member.
+    private func range(in chat: EncryptedChat) async throws -> MemberRange? {
+        do {
+            return try await api.json(.GET, "/v1/conversations/\(chat.id)/encryption/range") {
+                MemberRange(json: $0)
+            }
+        } catch let error as ClientError where error.isRejection {
+            return nil
+        }
+    }
+}

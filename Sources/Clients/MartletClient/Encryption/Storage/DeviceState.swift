@@ -1,0 +1,33 @@
+import EncryptionRules
+import Foundation
+
+/// What a device stores for all conversations together.
+struct DeviceState: Codable, Equatable {
+    /// A published key package with its private keys.
+    struct Package: Codable, Equatable {
+        var message, initKey, leafKey: Data
+        var expiresAt: Int
+    }
+
+    /// The seed of the signature key.
+    var seed = Data()
+    var deviceID = ""
+    var keyring: JSON?
+    /// Whether the directory listed the keyring's key at the last lookup.
+    var isUnlocked = false
+    /// By `KeyPackageRef`.
+    var packages: [String: Package] = [:]
+    var lastResortAt, standbyAt: Int?
+    /// The signature keys of the account's devices that need no notice; `nil` before the first lookup.
+    var knownDevices: Set<String>?
+    var pins = Pins()
+    var notices: [EncryptionNotice] = []
+    /// The encrypted conversations, each with the seq at which encryption began, if that is known.
+    var encrypted: [String: Int?] = [:]
+    var plaintextAllowed: Set<String> = []
+    var hasSeenDefault = false
+    /// The conversations with missing keys, and the highest seq that a receipt may name in each.
+    var waiting: [String: Int?] = [:]
+    /// The `KeyPlace` values that are still to be deleted from the archive, by conversation.
+    var archiveDeletions: [String: [JSON]] = [:]
+}

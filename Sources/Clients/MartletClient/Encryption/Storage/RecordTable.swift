@@ -1,0 +1,151 @@
+import NIOCore
+
+/// Small records by name: message keys, pins, and what the device remembers about messages.
+///
+/// A ``ClientStore`` syncs each value separately, so records share pages, in the order in which they were added. A burst
+/// of messages then costs a few writes. Only an index and the recently used pages are in memory.
+actor RecordTable {
+    private static let pageBytes = 64 << 10
+    private static let cachedPagesMax = 64
+    private static let pagePrefix = "records-"
+
+    private struct Record {
+        var value: [UInt8]
+        var expiresAt: Int64
+    }
+
+    private let store: SealedStore
+    private let flushing = AsyncLock()
+    /// The page for each name's hash. Names whose hashes collide share a page.
+    private var index: [Int: Int] = [:]
+    private var cached: [Int: [String: Record]] = [:]
+    /// How often each page has changed. It shows whether a read or a write was overtaken by a change.
+    private var versions: [Int: Int] = [:]
+    private var unwritten: Set<Int> = []
+    private var recentPages: [Int] = []
+    private var earliestExpiry: [Int: Int64] = [:]
+    private var last = (page: 0, bytes: 0)
+
+    init(_ store: SealedStore) async throws {
+        self.store = store
+        let count = try await store.names().count { $0.hasPrefix(Self.pagePrefix) }
+        // Pages are written in order and never removed, so a gap is damage.
+        for page in 0..<count {
+            last = (page, 0)
+            for (name, record) in try await read(page) { note(name, record, on: page) }
+        }
+        if count == 0 { (cached[0], unwritten) = ([:], [0]) }
+    }
+
+    var nextExpiry: Int64? { earliestExpiry.values.min() }
+
+    func bytes(_ name: String) async throws -> [UInt8]? {
+        guard let page = index[name.hashValue] else { return nil }
+        try await load(page)
+        return cached[page]?[name]?.value
+    }
+
+    /// Replaces or removes a record. The change is durable after the next `flush`.
+    func setBytes(_ value: [UInt8]?, _ name: String, expiresAt: Int64? = nil) async throws {
+        guard value != nil || index[name.hashValue] != nil else { return }
+        let page = index[name.hashValue] ?? pageForNewRecord()
+        let record = value.map { Record(value: $0, expiresAt: expiresAt ?? .max) }
+        if let record { note(name, record, on: page) }
+        try await load(page)
+        guard cached[page]?[name]?.value != value else { return }
+        cached[page]?[name] = record
+        changed(page)
+    }
+
+    /// Returns when all earlier changes are durable. After a failure, the next call writes them again.
+    func flush() async throws {
+        await flushing.acquire()
+        defer { flushing.release() }
+        for page in unwritten.sorted() {
+            let version = versions[page]
+            var buffer = ByteBuffer()
+            for (name, record) in cached[page] ?? [:] {
+                buffer.writeField(Array(name.utf8))
+                buffer.writeField(record.value)
+                buffer.writeInteger(record.expiresAt)
+            }
+            try await store.write(Array(buffer.readableBytesView), to: Self.pagePrefix + String(page))
+            if versions[page] == version { unwritten.remove(page) }
+        }
+    }
+
+    func removeExpired(at now: Int64) async throws {
+        for (page, expiry) in earliestExpiry where expiry <= now {
+            try await load(page)
+            cached[page] = cached[page]?.filter { $0.value.expiresAt > now }
+            earliestExpiry[page] = cached[page]?.values.map(\.expiresAt).filter { $0 < .max }.min()
+            changed(page)
+        }
+        try await flush()
+    }
+
+    private func pageForNewRecord() -> Int {
+        if last.bytes >= Self.pageBytes {
+            last = (last.page + 1, 0)
+            changed(last.page)
+            cache([:], as: last.page)
+        }
+        return last.page
+    }
+
+    private func note(_ name: String, _ record: Record, on page: Int) {
+        if index.updateValue(page, forKey: name.hashValue) == nil {
+            last.bytes += name.utf8.count + record.value.count
+        }
+        if record.expiresAt < earliestExpiry[page] ?? .max { earliestExpiry[page] = record.expiresAt }
+    }
+
+    private func changed(_ page: Int) {
+        versions[page, default: 0] += 1
+        unwritten.insert(page)
+    }
+
+    private func load(_ page: Int) async throws {
+        while cached[page] == nil {
+            let version = versions[page]
+            let records = try await read(page)
+            if cached[page] == nil, versions[page] == version { cache(records, as: page) }
+        }
+    }
+
+    private func cache(_ records: [String: Record], as page: Int) {
+        while recentPages.count >= Self.cachedPagesMax,
+            let oldest = recentPages.firstIndex(where: { !unwritten.contains($0) })
+        {
+            cached[recentPages.remove(at: oldest)] = nil
+        }
+        cached[page] = records
+        recentPages.append(page)
+    }
+
+    private func read(_ page: Int) async throws -> [String: Record] {
+        let pageName = Self.pagePrefix + String(page)
+        guard let bytes = try await store.read(pageName) else { throw store.damage(at: pageName) }
+        var buffer = ByteBuffer(bytes: bytes)
+        var records: [String: Record] = [:]
+        while buffer.readableBytes > 0 {
+            guard let name = buffer.readField(), let value = buffer.readField(),
+                let expiry = buffer.readInteger(as: Int64.self)
+            else { throw store.damage(at: pageName) }
+            records[String(decoding: name, as: UTF8.self)] = Record(value: value, expiresAt: expiry)
+        }
+        return records
+    }
+}
+
+extension ByteBuffer {
+    /// Writes bytes after their length.
+    mutating func writeField(_ bytes: [UInt8]) {
+        writeInteger(UInt32(bytes.count))
+        writeBytes(bytes)
+    }
+
+    mutating func readField() -> [UInt8]? {
+        readInteger(as: UInt32.self).flatMap { readBytes(length: Int($0)) }
+    }
+}
