@@ -53,7 +53,7 @@ extension ClientCore {
     func welcomed(_ welcome: Welcome, on connection: RawConnection) {
         // Otherwise one user's queued messages would be sent in another's name.
         if let known = context.status.identity, known.userID != welcome.userID,
-            options.store != nil || options.authentication != nil
+            options.store != nil || options.authentication != nil || engine != nil
         {
             let owner = options.store == nil ? "client" : "store"
             let reason =

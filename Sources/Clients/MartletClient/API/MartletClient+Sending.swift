@@ -78,6 +78,9 @@ extension MartletClient {
         draft.extras = message.extras
         for id in message.files {
             let entry = try await engine?.file(id)
+            guard entry == nil || message.isEncrypted else {
+                throw ClientError(.invalid, "the file \(id) belongs to an encrypted message")
+            }
             if try await engine?.encrypts(to: recipient) ?? false == (entry != nil) {
                 draft.files.append(try await copyFile(id).mediaID)
             } else {

@@ -5,7 +5,7 @@ import Foundation
 extension EncryptionEngine {
     func process(_ items: [UpdateQueue.Item], in id: String) async throws -> [UpdateQueue.Item] {
         guard IDs.isUUID(id) else { return [] }
-        return try await withChat(id) { chat in
+        let results = try await withChat(id) { chat in
             var (results, rest) = ([UpdateQueue.Item](), items[...])
             while let first = rest.first {
                 let run = rest.prefix { $0.message != nil }
@@ -20,16 +20,16 @@ extension EncryptionEngine {
                 {
                     if case .event = item {
                         results.append(.event(.message(checked.message)))
-                    } else if checked.content == nil || checked.message.protection == .verified,
-                        checked.message.isDeleted || checked.message.messageType != "encrypted"
-                    {
-                        // The app gets a repetition as changes, which cannot carry a mark.
+                    } else {
                         results.append(.repeated(checked.message))
                     }
                 }
             }
             return results
         }
+        // Only now, because a failed batch is repeated from its first frame.
+        if items.contains(where: { $0.message?.isEncrypted == true }) { chatsWithEncryptedFrames.insert(id) }
+        return results
     }
 
     func noteDeparture(_ event: GroupEvent, in chat: EncryptedChat) async throws {

@@ -13,6 +13,8 @@ actor EncryptionEngine {
     let status: ClientStatus
     let clientStore: any ClientStore
     let accountLock = AsyncLock()
+    /// Guards the IDs of messages and files, which all conversations share.
+    let idLock = AsyncLock()
     private let storeLock = AsyncLock()
 
     private var storage: (values: SealedStore, table: RecordTable)?
@@ -24,6 +26,7 @@ actor EncryptionEngine {
     private var chats: [String: EncryptedChat] = [:]
     var certificates = CertificateCache()
     var random = SystemRandomNumberGenerator()
+    var chatsWithEncryptedFrames: Set<String> = []
     var lastRevision = 0
     var connection = randomID()
     var clusterID: String?

@@ -1,5 +1,5 @@
 extension Message: Codable {
-    /// Decodes the JSON of the API.
+    /// Decodes the JSON of the API. It restores ``protection``, so trust that only in JSON that the app has encoded.
     public init(from decoder: any Decoder) throws {
         let fields = try decoder.container(keyedBy: FieldName.self)
         conversationID = try fields["conversation_id"]

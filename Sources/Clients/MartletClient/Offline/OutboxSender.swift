@@ -45,7 +45,9 @@ struct OutboxSender: Sendable {
                 throw ClientError(.invalid, "the file \(id) is encrypted, and this conversation is not")
             }
             do {
-                return try await sendUnchanged(record)
+                let sent = try await sendUnchanged(record)
+                try await engine.notePlaintext(sent, to: record.recipient)
+                return sent
             } catch let error as ClientError where error.refusal?.code == "encryption_required" {
                 await engine.noteEncrypted(record.recipient.conversationID(for: record.senderID))
             }

@@ -73,6 +73,8 @@ actor Inbox {
                 current =
                     state.missedChange(in: message).map(Update.change)
                     ?? state.missedAnnotation(in: message).map(Update.annotation)
+                // A change cannot carry the mark of an unconfirmed or unreadable message.
+                if ![.plaintext, .beforeEncryption, .verified].contains(message.protection) { current = nil }
                 if let current { return current }
                 repeated = nil
                 confirm(.message(message))

@@ -54,7 +54,6 @@ final class EncryptedChat {
     /// Keys that may not be stored, and those that the standby has passed on its way.
     var volatileKeys = RecentValues<BodyKey>()
     var standby: StandbyReader?
-    var hasSeenEncryptedFrame = false
     /// The one-time key packages to delete once the state is stored.
     var usedPackages: [String] = []
 

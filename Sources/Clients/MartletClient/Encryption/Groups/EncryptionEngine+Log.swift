@@ -34,22 +34,54 @@ extension EncryptionEngine {
 
     /// Takes the key from an application message of the device's epoch.
     func takeKey(from message: [UInt8], at position: Int?, in chat: EncryptedChat) async throws {
-        guard var group = chat.group, let epoch = chat.record.epoch else { return }
-        if let (data, leaf) = group.receive(message), let proof = chat.record.roster?.devices[leaf.key],
-            !proof.isStandby
-        {
-            let found = try await decide(in: chat) { try $1.attribute(sender: proof) }
-            let sender = KeySender(
-                device: proof, account: found.accountKey, standing: found.standing,
-                isAdmitted: chat.record.admits(proof.userID))
-            if let key = BodyKey.fromLog(
-                data, sender: sender, conversationID: chat.id, epoch: epoch, position: position, now: now)
-            {
-                try await keep(key, in: chat)
-            }
+        guard var group = chat.group else { return }
+        if let (data, leaf) = group.receive(message) {
+            try await keepKey(data, from: leaf, at: position, in: chat)
         }
         // Only now, so that a failed lookup does not lose the key.
         chat.group = group
+    }
+
+    /// Takes the keys of consecutive messages. Signatures are most of the work, so all cores check them. If one entry is
+    /// not a valid application message, they are taken one by one instead.
+    private func takeKeys(from entries: [LogPage.Entry], in chat: EncryptedChat) async throws {
+        guard var group = chat.group else { return }
+        if entries.count > 1,
+            let unverified = try? entries.map({ try group.decrypt(application: $0.message) }),
+            let received = try? await Self.verify(unverified)
+        {
+            for case (let entry, .application(let data, let leaf)) in zip(entries, received) {
+                try await keepKey(data, from: leaf, at: entry.position, in: chat)
+            }
+            chat.group = group
+        } else {
+            for entry in entries { try await takeKey(from: entry.message, at: entry.position, in: chat) }
+        }
+    }
+
+    private static func verify(_ messages: [MLSUnverifiedMessage]) async throws -> [MLSReceived] {
+        var received: [MLSReceived] = []
+        for task in messages.batches(of: 32).map({ batch in Task { try batch.map { try $0.verify() } } }) {
+            received += try await task.value
+        }
+        return received
+    }
+
+    private func keepKey(_ data: [UInt8], from leaf: MLSLeaf, at position: Int?, in chat: EncryptedChat)
+        async throws
+    {
+        guard let epoch = chat.record.epoch, let proof = chat.record.roster?.devices[leaf.key],
+            !proof.isStandby
+        else { return }
+        let found = try await decide(in: chat) { try $1.attribute(sender: proof) }
+        let sender = KeySender(
+            device: proof, account: found.accountKey, standing: found.standing,
+            isAdmitted: chat.record.admits(proof.userID))
+        if let key = BodyKey.fromLog(
+            data, sender: sender, conversationID: chat.id, epoch: epoch, position: position, now: now)
+        {
+            try await keep(key, in: chat)
+        }
     }
 
     private func readPages(_ chat: EncryptedChat, withMembers: Bool) async throws -> LogPage {
@@ -62,13 +94,16 @@ extension EncryptionEngine {
             chat.position = chat.position ?? 0
             // A locked device could not judge its own account's new key, so it reads these entries later.
             guard device.isUnlocked else { return page }
-            for entry in page.entries {
+            var rest = page.entries[...]
+            while let entry = rest.first {
+                let run = entry.commit == nil ? rest.prefix { $0.commit == nil } : rest.prefix(1)
                 if let commit = entry.commit {
                     try await apply(commit, of: entry, in: chat)
-                } else if entry.epoch == chat.record.epoch {
-                    try await takeKey(from: entry.message, at: entry.position, in: chat)
+                } else {
+                    try await takeKeys(from: run.filter { $0.epoch == chat.record.epoch }, in: chat)
                 }
-                chat.position = entry.position
+                chat.position = run.last?.position
+                rest.removeFirst(run.count)
             }
             guard page.hasMore else { return page }
             try await save(chat)

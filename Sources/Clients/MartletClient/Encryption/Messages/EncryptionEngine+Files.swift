@@ -8,22 +8,34 @@ extension EncryptionEngine {
     func file(_ mediaID: String) async throws -> FileEntry? {
         try await load()
         if let known: KnownFile = try await table.get(mediaID) { return known.entry }
-        guard try await table.get("file \(mediaID)", as: String.self) != nil else { return nil }
+        guard try await isEncryptedFile(mediaID) else { return nil }
         throw ClientError.encryption("not_found", "the message with this file was deleted or has expired")
     }
 
-    func keep(_ file: KnownFile, expiresAt: Int? = nil) async throws {
-        let marker = "file \(file.entry.mediaID)"
-        // An ID never gets other content, even after its message is deleted.
-        guard try await table.get(marker) ?? file.entry.hash == file.entry.hash else { return }
-        try await table.set(file.entry.hash, marker)
-        try await table.set(file, file.entry.mediaID, expiresAt: expiresAt)
+    func isEncryptedFile(_ mediaID: String) async throws -> Bool {
+        try await table.get("file \(mediaID)", as: String.self) != nil
+    }
+
+    /// Returns false if the ID is another file's. That holds even after the other file's message is deleted.
+    func keep(_ file: KnownFile, expiresAt: Int? = nil) async throws -> Bool {
+        await idLock.acquire()
+        defer { idLock.release() }
+        let (id, hash) = (file.entry.mediaID, file.entry.hash)
+        guard try await table.get("file \(id)") ?? hash == hash else { return false }
+        try await table.set(hash, "file \(id)")
+        // The key lasts as long as the longest-lived of its messages.
+        let hasMessages =
+            try await table.get(id, as: KnownFile.self).map { $0 != KnownFile($0.entry) } == true
+        let earliest = hasMessages ? try await table.expiry(KnownFile.tag + id) : 0
+        try await table.set(file, id, expiresAt: expiresAt.map { max($0, earliest) })
+        return true
     }
 
     /// Stores the key of an upload or a copy. The server chose the ID, and must not reuse that of another file.
     func add(_ entry: FileEntry) async throws {
-        guard try await file(entry.mediaID) ?? entry == entry else { throw ClientError.unexpectedResponse }
-        try await keep(KnownFile(entry))
+        guard try await !isEncryptedFile(entry.mediaID), try await keep(KnownFile(entry)) else {
+            throw ClientError.unexpectedResponse
+        }
         try await save()
     }
 

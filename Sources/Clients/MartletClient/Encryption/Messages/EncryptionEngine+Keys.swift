@@ -59,16 +59,16 @@ extension EncryptionEngine {
             try await takeKey(from: body.envelope.message ?? [], at: body.envelope.position, in: chat)
         }
         wanted = try await withoutKey(wanted, in: chat)
-        let archived = try await searchArchive(for: wanted.map(\.place), in: chat, keyring: unlocked)
-        for key in archived.values { try await keep(key, in: chat) }
-        let rest = wanted.map(\.place).filter { archived[$0.name] == nil }
-        guard !rest.isEmpty else { return }
         do {
+            let archived = try await searchArchive(for: wanted.map(\.place), in: chat, keyring: unlocked)
+            for key in archived.values { try await keep(key, in: chat) }
+            let rest = wanted.map(\.place).filter { archived[$0.name] == nil }
+            guard !rest.isEmpty else { return }
             for key in try await readAsStandby(for: rest, in: chat, keyring: unlocked) {
                 try await keep(key, in: chat)
             }
         } catch let error as ClientError where error.isRejection {
-            // A former member may no longer read the log.
+            // A refusal leaves the keys missing. For example, a former member may no longer read the log.
         }
     }
 
@@ -97,7 +97,9 @@ extension EncryptionEngine {
             chat.volatileKeys[place.name.text] = nil
         }
         for id in files {
-            try await table.set(table.get(id, as: KnownFile.self)?.without(messageID: record.id), id)
+            try await table.set(
+                table.get(id, as: KnownFile.self)?.without(messageID: record.id), id,
+                expiresAt: table.expiry(KnownFile.tag + id))
         }
         if let seq = record.seq { chat.missing.remove(seq: seq) }
         guard !keys.isEmpty, record.timer == nil else { return }

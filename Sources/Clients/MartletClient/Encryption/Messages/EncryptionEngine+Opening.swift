@@ -53,10 +53,18 @@ extension EncryptionEngine {
         return results
     }
 
-    /// Returns `nil` if the ID is malformed, or known for another conversation.
+    /// Returns `nil` if the ID is malformed, or known for another conversation. A new ID is bound to this one, even
+    /// in a plaintext chat, so that the server cannot later move it into or out of an encrypted one.
     func record(of id: String, in chat: EncryptedChat) async throws -> MessageRecord? {
-        let record = try await table.get(id) ?? MessageRecord(id: id, conversationID: chat.id)
-        return record.conversationID == chat.id && record.seq != nil ? record : nil
+        await idLock.acquire()
+        defer { idLock.release() }
+        if let known: MessageRecord = try await table.get(id) {
+            return known.conversationID == chat.id ? known : nil
+        }
+        let record = MessageRecord(id: id, conversationID: chat.id)
+        guard record.seq != nil else { return nil }
+        try await table.set(record, id)
+        return record
     }
 
     func fetch(_ id: String, in chat: EncryptedChat) async throws -> CheckedMessage? {
@@ -97,9 +105,11 @@ extension EncryptionEngine {
         for file in body.payload.content?.files ?? [] {
             if let known: KnownFile = try await table.get(file.mediaID) { related.files.append(known) }
         }
-        guard let shown = try? rule(related) else { return nil }
+        guard var shown = try? rule(related) else { return nil }
         if let fingerprint = shown.fingerprintToStore { try await table.set(id, fingerprint) }
-        for file in shown.filesToStore { try await keep(file, expiresAt: body.key.expiresAt) }
+        for file in shown.filesToStore {
+            if try await !keep(file, expiresAt: body.key.expiresAt) { shown.content.files = [] }
+        }
         return shown
     }
 
@@ -125,6 +135,11 @@ extension EncryptionEngine {
     private func check(_ claimed: Message, record: inout MessageRecord, in chat: EncryptedChat, isLive: Bool)
         async throws -> CheckedMessage?
     {
+        var claimed = claimed
+        // Otherwise forwarding the server's plaintext could disclose another chat's file.
+        for id in claimed.files where try await isEncryptedFile(id) && !claimed.isEncrypted {
+            claimed.files = []
+        }
         guard isKnownEncrypted(chat.id) else { return CheckedMessage(message: claimed) }
         var checked = CheckedMessage(message: claimed.withoutContent)
         if claimed.messageType == "system" {
@@ -137,7 +152,7 @@ extension EncryptionEngine {
             return checked
         }
         if claimed.isEncrypted {
-            chat.hasSeenEncryptedFrame = chat.hasSeenEncryptedFrame || isLive
+
             try await fill(&checked, from: claimed, record: &record, in: chat)
             guard checked.content != nil else { return checked }
         } else {
@@ -145,7 +160,8 @@ extension EncryptionEngine {
             guard
                 (try? record.showPlaintext(
                     seq: Int(claimed.seq), start: start,
-                    followsEncryptedFrame: isLive && chat.hasSeenEncryptedFrame, in: facts(of: chat))) != nil
+                    followsEncryptedFrame: isLive && chatsWithEncryptedFrames.contains(chat.id),
+                    in: facts(of: chat))) != nil
             else { return nil }
             checked.message = claimed
             (checked.message.protection, checked.message.reactions, checked.message.annotations) = (

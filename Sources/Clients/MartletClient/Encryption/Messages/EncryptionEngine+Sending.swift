@@ -55,13 +55,21 @@ extension EncryptionEngine {
         return sent
     }
 
+    func notePlaintext(_ sent: Sent, to recipient: Recipient) async throws {
+        _ = try await withChat(recipient.conversationID(for: me)) {
+            try await record(of: sent.messageID, in: $0)
+        }
+    }
+
     /// The conversation of a message if changes to it must be encrypted, or `nil` if plaintext is allowed.
     func encryptedConversation(ofMessage messageID: String) async throws -> String? {
         try await load()
         guard IDs.isUUID(messageID) else {
             throw ClientError(.invalid, "a message's ID must be a UUID in lower case")
         }
-        if let record: MessageRecord = try await table.get(messageID) { return record.conversationID }
+        if let id = try await table.get(messageID, as: MessageRecord.self)?.conversationID {
+            return try await encrypts(id) ? id : nil
+        }
         let id = try await api.json(.GET, "/v1/messages/\(messageID)/conversation") {
             $0["conversation_id"].text
         }

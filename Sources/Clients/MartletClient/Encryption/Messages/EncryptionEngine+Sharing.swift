@@ -19,17 +19,16 @@ extension EncryptionEngine {
             }
         }
         if chat.missing != before { scheduleUpkeep() }
-        var arrived: [Message] = []
         let waiting = Set(before.seqs)
-        for message in messages where waiting.contains(Int(message.seq)) && !message.protection.awaitsKey {
-            arrived.append(message)
-        }
+        let arrived = messages.filter { waiting.contains(Int($0.seq)) && !$0.protection.awaitsKey }
         guard messages.isEmpty || !unread.isEmpty || !arrived.isEmpty else { return }
         let range = try await range(in: chat)
         for message in arrived {
             chat.missing.remove(seq: Int(message.seq))
             let event = Event(local: Event.decryptedType, message)
-            if message.messageType != "encrypted" { core.run { $0.deliver(event) } }
+            if message.messageType != "encrypted" {
+                core.run { $0.enqueue(.event(event), in: message.conversationID) }
+            }
         }
         let limit = range.flatMap {
             chat.missing.receiptLimit(range: $0, serverTime: serverTime) {

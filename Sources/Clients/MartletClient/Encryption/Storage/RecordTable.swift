@@ -45,6 +45,13 @@ actor RecordTable {
         return cached[page]?[name]?.value
     }
 
+    /// `Int.max` for a record that does not expire.
+    func expiry(_ name: String) async throws -> Int {
+        guard let page = index[name.hashValue] else { return .max }
+        try await load(page)
+        return Int(cached[page]?[name]?.expiresAt ?? .max)
+    }
+
     /// Replaces or removes a record. The change is durable after the next `flush`.
     func setBytes(_ value: [UInt8]?, _ name: String, expiresAt: Int64? = nil) async throws {
         guard value != nil || index[name.hashValue] != nil else { return }

@@ -19,15 +19,18 @@ actor SealedStore {
             key = SymmetricKey(data: bytes)
             return
         }
-        guard try await !Self.hasValues(store) else { throw Self.damage(at: .encryptionKey, in: store) }
+        guard try await store.bytes(for: .encryptionKey) == nil, try await !Self.hasValues(store) else {
+            throw Self.damage(at: .encryptionKey, in: store)
+        }
         key = SymmetricKey(size: .bits256)
         try await store.save(key.withUnsafeBytes { Data($0) }, for: .encryptionKey)
     }
 
     /// Removes the user's values. Another user's stay, because they may be the only copy of an account's secret.
     static func erase(_ store: any ClientStore, userID: String) async throws {
-        for key in try await store.keys(withPrefix: prefix(of: userID)) { try await store.remove(key) }
-        if try await !hasValues(store) { try await store.remove(.encryptionKey) }
+        let keys = try await store.keys(withPrefix: prefix(of: userID))
+        for key in keys { try await store.remove(key) }
+        if !keys.isEmpty, try await !hasValues(store) { try await store.remove(.encryptionKey) }
     }
 
     func names() async throws -> [String] {

@@ -29,7 +29,8 @@ extension RecordTable {
     func get<Value: StoredRecord>(_ name: String, as: Value.Type = Value.self) async throws -> Value? {
         guard let bytes = try await bytes(Value.tag + name) else { return nil }
         guard let value = JSON(parsing: bytes).flatMap(Value.init(json:)) else {
-            throw ClientError(.storage, "the store has a record that this release cannot read")
+            throw ClientError.encryption(
+                "store_damaged", "the store has a record that this release cannot read", as: .storage)
         }
         return value
     }
