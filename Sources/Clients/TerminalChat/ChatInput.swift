@@ -10,10 +10,30 @@ enum ChatInput: Equatable {
     case sendFile(String)
     case saveFile(to: String?)
     case search(String)
+    case encryption(ChatEncryption.Command)
+    case askForCode
+    case listCommands
     /// An unknown command, or one without its argument.
     case help
 
-    static let helpText = "/with NAME, /search TEXT, /send FILE, /save [FOLDER], /list, /quit; Tab: next chat"
+    static let helpText = "/with NAME, /search TEXT, /send FILE, /save [FOLDER], /list, /help, /quit"
+
+    static let commandList = """
+        /with NAME      open a conversation; Tab opens the next
+        /list           list the conversations
+        /search TEXT    find messages in unencrypted chats
+        /send FILE      send a file
+        /save [FOLDER]  save the latest file
+        /quit           quit
+
+        With --encrypt:
+        /encrypt        encrypt this direct chat
+        /plaintext      allow sending to this chat without encryption
+        /safety [NAME]  show a safety number
+        /readers        show who can read this chat
+        /ok, /accept    dismiss the notice, or accept the key that it offers
+        /code, /unlock  show or enter your recovery code
+        """
 
     init(_ line: String) {
         let text = line.trimmingCharacters(in: .whitespaces)
@@ -27,6 +47,15 @@ enum ChatInput: Equatable {
         case "/send" where !argument.isEmpty: self = .sendFile(argument)
         case "/search" where !argument.isEmpty: self = .search(argument)
         case "/save": self = .saveFile(to: argument.isEmpty ? nil : argument)
+        case "/help": self = .listCommands
+        case "/encrypt" where argument.isEmpty: self = .encryption(.encrypt)
+        case "/plaintext" where argument.isEmpty: self = .encryption(.allowPlaintext)
+        case "/safety": self = .encryption(.safetyNumber(name: argument.isEmpty ? nil : argument))
+        case "/readers": self = .encryption(.readers)
+        case "/ok": self = .encryption(.acknowledge)
+        case "/accept" where argument.isEmpty: self = .encryption(.acceptKey)
+        case "/code" where argument.isEmpty: self = .encryption(.showCode)
+        case "/unlock": self = argument.isEmpty ? .askForCode : .encryption(.unlock(code: argument))
         default: self = command.hasPrefix("/") ? .help : .message(text)
         }
     }

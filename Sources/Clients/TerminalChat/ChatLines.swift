@@ -6,6 +6,8 @@ import NodeConfig
 /// A chat for scripts: requests come in as JSON lines, events go out as JSON lines.
 struct ChatLines {
     let client: MartletClient
+    /// `nil` if the chat runs without keys.
+    let encryption: ChatEncryption?
 
     private struct Request: Decodable {
         var to: String?
@@ -16,6 +18,8 @@ struct ChatLines {
         var id: String?
         var read: String?
         var upToSeq: UInt64?
+        var encryption: ChatEncryption.Request?
+        var notice: ChatLine.Notice?
     }
 
     private static let outputLost =
@@ -49,7 +53,7 @@ struct ChatLines {
         var ending: String?
         for await event in client.events {
             // A message that nobody could read must not be acknowledged.
-            if ChatLine(event)?.write() == false { return Self.outputLost }
+            if ChatLine(event, hasKeys: encryption != nil)?.write() == false { return Self.outputLost }
             switch event {
             case .message(let message): client.markDelivered(message)
             case .group(let change): client.mark(.delivered, conversationID: change.groupID, upTo: change.seq)
@@ -60,6 +64,29 @@ struct ChatLines {
         return ending
     }
 
+    private func respond(to request: Request, ofKind kind: ChatEncryption.Request) async -> ChatLine {
+        guard let encryption else {
+            return .failure(
+                "encryption_off", "encryption is off; \(ChatEncryption.howToStart)", id: request.id)
+        }
+        guard request.text == nil, request.file == nil else {
+            return .failure("invalid_request", "send the message in a request of its own", id: request.id)
+        }
+        do {
+            var recipient = request.to.map(Recipient.group)
+            if let to = request.to, request.group != true {
+                recipient = .user(try await ChatDirectory(client: client).userID(for: to) ?? to)
+            }
+            var line = try await encryption.respond(to: kind, about: recipient, notice: request.notice)
+            line.clientMessageID = request.id
+            return line
+        } catch let error as ClientError {
+            return .failure(error.refusal?.code ?? "unavailable", error.message, id: request.id)
+        } catch {
+            return .failure("invalid_request", ChatFiles.reason(error), id: request.id)
+        }
+    }
+
     /// Carries out one input line; `nil` if it has no response. `userIDs` remembers whom each `to` means.
     private func respond(to line: String, userIDs: inout [String: String]) async -> ChatLine? {
         let decoder = JSONDecoder()
@@ -67,6 +94,7 @@ struct ChatLines {
         guard let request = try? decoder.decode(Request.self, from: Data(line.utf8)) else {
             return .failure("invalid_request", "not a valid JSON request: \(line.prefix(200))", id: nil)
         }
+        if let kind = request.encryption { return await respond(to: request, ofKind: kind) }
         if let conversation = request.read, let seq = request.upToSeq {
             client.mark(.read, conversationID: conversation, upTo: seq)
             return nil
@@ -97,11 +125,14 @@ struct ChatLines {
             var draft = Draft(content: request.text ?? "", clientMessageID: request.id)
             if let path = request.file {
                 draft = try ChatFiles.draft(path, caption: request.text, id: request.id)
-                if try await client.isEncrypted(recipient) {
+                if encryption == nil, try await client.isEncrypted(recipient) {
                     return .failure("encryption_required", ChatScreen.encryptionRequired, id: request.id)
                 }
                 // Unlike the outbox, this gives up when no node responds, so a script always ends.
-                draft.files = [try await client.upload(draft.uploads.removeFirst()).mediaID]
+                let file = draft.uploads.removeFirst()
+                let uploaded =
+                    try await encryption == nil ? client.upload(file) : client.upload(file, to: recipient)
+                draft.files = [uploaded.mediaID]
             }
             let sent = try await client.send(draft, to: recipient)
             var line = ChatLine(type: "sent")
@@ -116,115 +147,5 @@ struct ChatLines {
         } catch {
             return .failure("unavailable", ChatFiles.reason(error), id: request.id)
         }
-    }
-}
-
-/// One line of output. Absent fields are left out; names are those of the protocol.
-struct ChatLine: Encodable {
-    var type: String
-    var userID: String?
-    var conversationID: String?
-    var messageID: String?
-    var seq: UInt64?
-    var upToSeq: UInt64?
-    var senderID: String?
-    var recipientID: String?
-    var recipientType: String?
-    var messageType: String?
-    var content: String?
-    var media: [String]?
-    /// Where a file was saved.
-    var file: String?
-    var timestamp: Int64?
-    var clientMessageID: String?
-    var replyTo: String?
-    var status: String?
-    var lastSeen: Int64?
-    var state: String?
-    var code: String?
-    var message: String?
-    /// The frame as it came, in place of all fields.
-    private var frame: String?
-
-    private enum CodingKeys: String, CodingKey {
-        case type, userID, conversationID, messageID, seq, upToSeq, senderID, recipientID, recipientType,
-            messageType, content, media, file
-        case timestamp, clientMessageID, replyTo, status, lastSeen, state, code, message
-    }
-
-    init(type: String) { self.type = type }
-
-    static func failure(_ code: String, _ message: String, id: String?) -> ChatLine {
-        var line = ChatLine(type: "error")
-        line.code = code
-        line.message = message
-        line.clientMessageID = id
-        return line
-    }
-
-    /// `nil` for what is of no use to a script.
-    init?(_ event: Event) {
-        switch event {
-        case .connected(let welcome):
-            self.init(type: "welcome")
-            userID = welcome.userID
-        case .disconnected(let reason, let isFinal):
-            self.init(type: isFinal ? "closed" : "disconnected")
-            message = reason
-        case .caughtUp: self.init(type: "sync_done")
-        case .cursor: return nil
-        case .message(let news):
-            self.init(type: "message")
-            conversationID = news.conversationID
-            messageID = news.messageID
-            seq = news.seq
-            senderID = news.senderID
-            recipientID = news.recipientID
-            recipientType = news.isGroup ? "group" : "user"
-            messageType = news.messageType
-            content = news.content
-            media = news.files.isEmpty ? nil : news.files
-            timestamp = news.timestamp
-            clientMessageID = news.clientMessageID
-            replyTo = news.replyTo
-        case .receipt(let receipt):
-            self.init(type: "status")
-            conversationID = receipt.conversationID
-            messageID = receipt.messageID
-            seq = receipt.seq
-            userID = receipt.userID
-            status = receipt.status.rawValue
-            timestamp = receipt.timestamp
-        case .presence(let presence):
-            self.init(type: "presence")
-            userID = presence.userID
-            status = presence.isOnline ? "online" : "offline"
-            lastSeen = presence.lastSeen
-        case .typing(let typing):
-            self.init(type: "typing")
-            conversationID = typing.conversationID
-            userID = typing.userID
-            state = typing.hasStarted ? "started" : "stopped"
-        case .refused(let refusal): self = .failure(refusal.code, refusal.message, id: nil)
-        case .restored(let conversation, let seq):
-            self.init(type: "restored")
-            conversationID = conversation
-            upToSeq = seq
-        case .group(let change):
-            self.init(type: "group")
-            frame = change.json
-        case .other(let type, let json):
-            self.init(type: type)
-            frame = json
-        }
-    }
-
-    /// Returns false if standard output does not take the line.
-    func write() -> Bool {
-        let encoder = JSONEncoder()
-        encoder.keyEncodingStrategy = .convertToSnakeCase
-        encoder.outputFormatting = [.withoutEscapingSlashes]
-        guard let data = frame.map({ Data($0.utf8) }) ?? (try? encoder.encode(self)) else { return true }
-        return StandardStream.output.write(String(decoding: data, as: UTF8.self) + "\n")
     }
 }

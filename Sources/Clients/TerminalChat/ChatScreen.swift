@@ -28,7 +28,10 @@ struct ChatScreen {
         var title: String
         var conversationID: String?
         var isGroup = false
+        /// The server's claim, which keeps a chat without keys from sending.
         var isEncrypted = false
+        /// Whether the SDK encrypts what is sent here; `nil` until it has said so.
+        var hasLock: Bool?
         /// While the key is a typed name that is being looked up: the messages written meanwhile.
         var held: [Draft]?
         var entries: [Entry] = []
@@ -56,9 +59,14 @@ struct ChatScreen {
     var isConnected = true
     /// An answer to a command, until the next key.
     var notice = ""
+    var panel: Panel?
+    /// `nil` if the chat runs without keys.
+    var encryption: ChatEncryption.State?
+    /// Whether the draft is the recovery code, which is neither shown nor sent.
+    var isAskingForCode = false
 
     static let encryptionRequired =
-        "encryption_required: this conversation is end-to-end encrypted; use the web chat"
+        "encryption_required: this conversation is end-to-end encrypted; \(ChatEncryption.howToStart)"
     static let lookupDelayed = "the name cannot be looked up right now; retrying"
     private static let entriesMax = 1_000
 
@@ -73,7 +81,15 @@ struct ChatScreen {
     var visibleUsers: Set<String> {
         let talk = open.flatMap { talks[$0] }
         let senders = (talk?.entries.map(\.sender) ?? []) + (found?.messages.map(\.senderID) ?? [])
+        let sharers = talk?.entries.compactMap { $0.message?.sharerID } ?? []
         return Set([user, talk?.typing?.user ?? user] + senders + talks.filter { !$0.value.isGroup }.keys)
+            .union(sharers).union(shownNotice?.userIDs ?? []).union(panel?.userIDs ?? [])
+    }
+
+    /// `nil` while the key is a name that is being looked up.
+    func recipient(_ key: String) -> Recipient? {
+        guard let talk = talks[key], talk.held == nil else { return nil }
+        return talk.isGroup ? .group(key) : .user(key)
     }
 
     mutating func meet(
@@ -138,7 +154,7 @@ struct ChatScreen {
             talks[key]?.typing = nil
             guard message.senderID != user else { break }
             // The sender must not be told that a message was read if it could not be shown.
-            if key == open { return message.isEncrypted ? nil : message }
+            if key == open { return message.isUnreadable ? nil : message }
             talks[key]?.unread += 1
         case .receipt(let receipt) where receipt.userID != user:
             // In groups, ticks would need the receipts of all members.
@@ -162,6 +178,13 @@ struct ChatScreen {
                 let place = talks[key]?.entries.lastIndex(where: { $0.seq == change.seq })
             else { break }
             talks[key]?.entries[place].apply(change)
+        case .other("decrypted", let json) where encryption != nil:
+            guard let message = try? JSONDecoder().decode(Message.self, from: Data(json.utf8)),
+                let key = key(ofConversation: message.conversationID),
+                let place = talks[key]?.entries.lastIndex(where: { $0.seq == message.seq })
+            else { break }
+            talks[key]?.entries[place] = Entry(message)
+            if key == open, message.senderID != user { return message }
         case .restored(let conversation, let last):
             for key in order where talks[key]?.conversationID == conversation {
                 guard var talk = talks[key] else { continue }
@@ -181,16 +204,24 @@ struct ChatScreen {
 
     /// One screen: a title, the end of the conversation or the list, and what is being written.
     func lines(rows: Int, columns: Int, now: Int64) -> [String] {
-        let body =
-            open.map { conversation($0, columns: columns) } ?? found.map { lines(of: $0, columns: columns) }
-            ?? list(columns: columns)
-        let room = max(1, rows - 3)
-        let shown = open == nil ? Array(body.prefix(room)) : Array(body.suffix(room))
+        let body = self.body(columns: columns)
+        let warning = (banner.map { TerminalText.wrapped($0, to: columns) } ?? []).prefix(max(0, rows - 4))
+            .map { "\u{1B}[33m\($0)\u{1B}[0m" }
+        let room = max(1, rows - 3 - warning.count)
+        let shown = open == nil || panel != nil ? Array(body.prefix(room)) : Array(body.suffix(room))
         let empty = Array(repeating: "", count: room - shown.count)
         let title = TerminalText.cut(self.title(now: now), to: columns)
-        let prompt = TerminalText.end(of: draft, within: max(1, columns - 3))
-        return ["\u{1B}[7m" + TerminalText.padded(title, to: columns) + "\u{1B}[0m"] + shown + empty
-            + [TerminalText.cut(notice, to: columns), "> " + prompt]
+        let typed = isAskingForCode ? "Recovery code: " + String(repeating: "*", count: draft.count) : draft
+        let prompt = TerminalText.end(of: typed, within: max(1, columns - 3))
+        let top = "\u{1B}[7m" + TerminalText.padded(title, to: columns) + "\u{1B}[0m"
+        let bottom = [TerminalText.cut(notice, to: columns), "> " + prompt]
+        return [top] + warning + shown + empty + bottom
+    }
+
+    private func body(columns: Int) -> [String] {
+        if let panel { return lines(of: panel, columns: columns) }
+        if let open { return conversation(open, columns: columns) }
+        return found.map { lines(of: $0, columns: columns) } ?? list(columns: columns)
     }
 
     private func title(now: Int64) -> String {
@@ -200,7 +231,7 @@ struct ChatScreen {
             return " \(name(of: user)): Tab or /with NAME opens a conversation"
         }
         let others = talks.values.reduce(0) { $0 + $1.unread }
-        var text = " " + title(of: open) + (talk.isEncrypted ? " (encrypted: use the web chat)" : "")
+        var text = " " + heading(of: open)
         if let typing = talk.typing, typing.until > now {
             text += talk.isGroup ? ": \(name(of: typing.user)) is typing" : " is typing"
         } else if talk.isOnline {
@@ -212,7 +243,8 @@ struct ChatScreen {
     private func list(columns: Int) -> [String] {
         order.compactMap { key in
             guard let talk = talks[key] else { return nil }
-            let last = talk.entries.last.map { "  " + TerminalText.clean($0.text) } ?? ""
+            let last =
+                talk.entries.last.map { "  " + mark(of: $0, in: talk) + TerminalText.clean($0.text) } ?? ""
             let news = talk.unread > 0 ? " (\(talk.unread))" : ""
             return TerminalText.cut(title(of: key) + news + last, to: columns)
         }
@@ -222,7 +254,8 @@ struct ChatScreen {
         guard let talk = talks[key] else { return [] }
         return talk.entries.flatMap { entry in
             let isOwn = entry.sender == user
-            let head = TerminalText.time(entry.timestamp) + " " + (isOwn ? "" : name(of: entry.sender) + ": ")
+            let sender = isOwn ? "" : name(of: entry.sender) + ": "
+            let head = TerminalText.time(entry.timestamp) + " " + mark(of: entry, in: talk) + sender
             var lines = TerminalText.wrapped(
                 head + TerminalText.clean(entry.text, keepsLines: true), to: columns - 4)
             if isOwn, let last = lines.popLast() { lines.append(last + " " + tick(entry, talk)) }
@@ -238,84 +271,5 @@ struct ChatScreen {
         guard let seq = entry.seq else { return "…" }
         if seq <= talk.read { return "\u{1B}[36m✓✓\u{1B}[0m" }
         return seq <= talk.delivered ? "✓✓" : "✓"
-    }
-}
-
-/// Text that strangers wrote, made fit for a terminal.
-enum TerminalText {
-    /// Removes everything that a terminal would take for a command, and characters that reverse a line's
-    /// direction.
-    static func clean(_ text: String, keepsLines: Bool = false) -> String {
-        var result = String.UnicodeScalarView()
-        for scalar in text.unicodeScalars {
-            switch scalar.properties.generalCategory {
-            case .control, .lineSeparator, .paragraphSeparator:
-                result.append(scalar == "\n" && keepsLines ? "\n" : " ")
-            // A zero-width joiner holds emoji together.
-            case .format where scalar != "\u{200D}", .surrogate, .unassigned, .privateUse: break
-            default: result.append(scalar)
-            }
-        }
-        return String(result)
-    }
-
-    /// Columns that a character takes: two for East Asian wide ones and emoji.
-    static func width(_ character: Character) -> Int {
-        guard let first = character.unicodeScalars.first else { return 0 }
-        if character.unicodeScalars.contains("\u{FE0F}") || first.properties.isEmojiPresentation { return 2 }
-        switch first.value {
-        case 0x1100...0x115F, 0x2E80...0xA4CF, 0xAC00...0xD7A3, 0xF900...0xFAFF, 0xFE30...0xFE6F,
-            0xFF00...0xFF60,
-            0xFFE0...0xFFE6, 0x20000...0x3FFFD:
-            return 2
-        default: return 1
-        }
-    }
-
-    static func width(_ text: String) -> Int { text.reduce(0) { $0 + width($1) } }
-
-    static func cut(_ text: String, to columns: Int) -> String {
-        var room = columns
-        return String(
-            text.prefix { character in
-                room -= width(character)
-                return room >= 0
-            })
-    }
-
-    /// The part that is being written: its end stays in sight.
-    static func end(of text: String, within columns: Int) -> String {
-        String(cut(String(text.reversed()), to: columns).reversed())
-    }
-
-    static func padded(_ text: String, to columns: Int) -> String {
-        text + String(repeating: " ", count: max(0, columns - width(text)))
-    }
-
-    static func wrapped(_ text: String, to columns: Int) -> [String] {
-        text.split(separator: "\n", omittingEmptySubsequences: false).flatMap { line in
-            var rest = String(line)
-            var lines: [String] = []
-            repeat {
-                var part = cut(rest, to: max(8, columns))
-                // At a space, if there is one in the second half.
-                if part.count < rest.count, let space = part.lastIndex(of: " "),
-                    part.distance(from: part.startIndex, to: space) > part.count / 2
-                {
-                    part = String(part[...space])
-                }
-                lines.append(part)
-                rest.removeFirst(part.count)
-            } while !rest.isEmpty
-            return lines
-        }
-    }
-
-    static func time(_ milliseconds: Int64) -> String {
-        var seconds = time_t(milliseconds / 1_000)
-        var parts = tm()
-        localtime_r(&seconds, &parts)
-        let text = [parts.tm_hour, parts.tm_min].map { ($0 < 10 ? "0" : "") + String($0) }
-        return text.joined(separator: ":")
     }
 }

@@ -6,15 +6,20 @@ struct ChatSearch: Sendable {
     let messages: [Message]
     private let hasMore: Bool
     private let isPartial: Bool
+    private let skipsEncrypted: Bool
 
-    init(_ text: String, client: MartletClient) async throws {
-        let page = try await client.search(text).page()
+    init(_ text: String, client: MartletClient, skipsEncrypted: Bool) async throws {
+        var filter = SearchFilter()
+        filter.skipsEncrypted = skipsEncrypted
+        self.skipsEncrypted = skipsEncrypted
+        let page = try await client.search(text, filter: filter).page()
         (messages, hasMore, isPartial) = (page.items, page.nextCursor != nil, page.isPartial)
     }
 
     var summary: String {
         let count = messages.count == 1 ? "1 message" : "\(messages.count) messages"
-        return "found \(count)" + (!hasMore ? "" : " so far; add words to narrow the search")
+        return "found \(count)" + (skipsEncrypted ? " in unencrypted chats" : "")
+            + (!hasMore ? "" : " so far; add words to narrow the search")
             + (isPartial ? "; some conversations could not be searched" : "")
     }
 }

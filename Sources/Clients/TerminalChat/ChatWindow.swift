@@ -7,10 +7,14 @@ import NodeConfig
 struct ChatWindow {
     let client: MartletClient
     let peer: String?
+    /// `nil` if the chat runs without keys.
+    let encryption: ChatEncryption?
     private let drafts = AsyncStream.makeStream(of: (Draft, key: String, Recipient).self)
+    /// Asks for the notices to be read again.
+    let encryptionChanges = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
     private var user: String { client.userID }
 
-    private enum News: Sendable {
+    enum News: Sendable {
         case typed([UInt8])
         case heard(Event)
         case listed([Conversation], isPartial: Bool)
@@ -25,6 +29,9 @@ struct ChatWindow {
         /// The response to a command.
         case notice(String)
         case found(ChatSearch)
+        case performed(ChatEncryption.Outcome)
+        case encryptionChanged(ChatEncryption.State)
+        case checked(String, hasLock: Bool)
         case tick
         case ended
     }
@@ -48,9 +55,11 @@ struct ChatWindow {
             },
             Task { await submitDrafts(sink) },
             Task { await loadList(sink) },
+            Task { await followEncryption(sink) },
         ]
         defer { for source in sources { source.cancel() } }
         var screen = ChatScreen(user: user)
+        if encryption != nil { screen.encryption = ChatEncryption.State() }
         var keys = KeyReader()
         var drawn: [String] = []
         var requestedNames: Set<String> = []
@@ -91,12 +100,16 @@ struct ChatWindow {
             case .sent(let id, let key, let sent):
                 screen.talks[key]?.conversationID = sent.conversationID
                 screen.settle(id, in: key, seq: sent.seq, refusal: nil)
+                checkLock(screen, sink)
             case .refused(let id, let key, let reason):
                 screen.settle(id, in: key, seq: nil, refusal: TerminalText.clean(reason))
             case .notice(let text): screen.notice = TerminalText.clean(text)
             case .found(let search):
                 (screen.open, screen.found, screen.notice) = (nil, search, search.summary)
-            case .tick: break
+            case .performed(let outcome): show(outcome, &screen, sink)
+            case .encryptionChanged(let state): show(state, &screen, sink)
+            case .checked(let key, let hasLock): showLock(hasLock, of: key, &screen, sink)
+            case .tick: screen.removeExpired(now: Self.now)
             case .ended: return try Self.reportHeldDrafts(of: screen)
             }
             let unnamed = screen.visibleUsers.subtracting(requestedNames)
@@ -204,17 +217,18 @@ struct ChatWindow {
         }
         if case .connected = event, let open = screen.open { watch(open, screen) }
         if let read = screen.take(event, now: Self.now) { client.markRead(read) }
+        checkEncryption(after: event, screen, sink)
     }
 
     /// False when the chat is over.
     private func press(
         _ key: KeyReader.Key, _ screen: inout ChatScreen, _ sink: AsyncStream<News>.Continuation
     ) -> Bool {
-        screen.notice = ""
+        (screen.notice, screen.panel) = ("", nil)
         switch key {
         case .end: return false
         case .character(let character):
-            if screen.draft.isEmpty { type(true, screen) }
+            if screen.draft.isEmpty, !screen.isAskingForCode { type(true, screen) }
             screen.draft.append(character)
         case .back: _ = screen.draft.popLast()
         case .clear: screen.draft = ""
@@ -222,6 +236,9 @@ struct ChatWindow {
             guard !screen.order.isEmpty else { break }
             let place = screen.open.flatMap { screen.order.firstIndex(of: $0) } ?? -1
             open(screen.order[(place + 1) % screen.order.count], &screen, sink)
+        case .enter where screen.isAskingForCode:
+            if !screen.draft.isEmpty { perform(.unlock(code: screen.draft), &screen, sink) }
+            (screen.draft, screen.isAskingForCode) = ("", false)
         case .enter:
             let input = ChatInput(screen.draft)
             screen.draft = ""
@@ -233,6 +250,9 @@ struct ChatWindow {
             case .open(let name): open(named: name, &screen, sink)
             case .sendFile(let path): send(&screen) { try ChatFiles.draft(path, id: $0) }
             case .saveFile(let path): save(to: path, &screen, sink)
+            case .encryption(let command): perform(command, &screen, sink)
+            case .askForCode: screen.isAskingForCode = true
+            case .listCommands: screen.panel = .help
             case .help: screen.notice = ChatInput.helpText
             case .message(let text): send(&screen) { Draft(content: text, clientMessageID: $0) }
             }
@@ -251,6 +271,7 @@ struct ChatWindow {
         (screen.open, screen.found) = (key, nil)
         screen.talks[key]?.unread = 0
         watch(key, screen)
+        checkLock(screen, sink)
         load(key, &screen, sink)
     }
 
@@ -259,7 +280,7 @@ struct ChatWindow {
         client.subscribePresence(of: [key])
     }
 
-    private func load(_ key: String, _ screen: inout ChatScreen, _ sink: AsyncStream<News>.Continuation) {
+    func load(_ key: String, _ screen: inout ChatScreen, _ sink: AsyncStream<News>.Continuation) {
         guard let talk = screen.talks[key], !talk.isLoaded, let conversation = talk.conversationID else {
             return
         }
@@ -282,9 +303,15 @@ struct ChatWindow {
         let old = entries.filter { $0.messageType != "system" }.map(ChatScreen.Entry.init)
         if entries.contains(where: \.isEncrypted) { screen.talks[key]?.isEncrypted = true }
         let known = Set(old.compactMap(\.seq))
-        screen.talks[key]?.entries = old + talk.entries.filter { $0.seq.map { !known.contains($0) } ?? true }
-        let readable = entries.prefix { !$0.isEncrypted }
-        if let last = readable.last, let conversation = talk.conversationID, key == screen.open {
+        let others = talk.entries.filter { $0.seq.map { !known.contains($0) } ?? true }
+        let first = known.min() ?? 0
+        let earlier = others.filter { $0.seq ?? .max < first }
+        screen.talks[key]?.entries = earlier + old + others.filter { $0.seq ?? .max >= first }
+        // With keys, the SDK knows which unreadable messages may still arrive, and stops the receipt there.
+        let readable = entries.prefix { encryption != nil || !$0.isUnreadable }
+        if let last = readable.last(where: { !$0.isUnreadable }), let conversation = talk.conversationID,
+            key == screen.open
+        {
             client.mark(.read, conversationID: conversation, upTo: last.seq)
         }
     }
@@ -306,7 +333,7 @@ extension ChatWindow {
     private func send(_ draft: Draft, to key: String, _ screen: inout ChatScreen) {
         guard let talk = screen.talks[key] else { return }
         var entry = ChatScreen.Entry(draft, from: user, at: Self.now)
-        if talk.isEncrypted {
+        if talk.isEncrypted, encryption == nil {
             // The server would refuse it too, but would have seen it.
             entry.refusal = ChatScreen.encryptionRequired
         } else if talk.held != nil {
@@ -326,7 +353,7 @@ extension ChatWindow {
                 do {
                     sink.yield(.sent(id, in: key, try await client.send(draft, to: recipient)))
                 } catch {
-                    sink.yield(.refused(id, in: key, ChatFiles.reason(error)))
+                    sink.yield(.refused(id, in: key, Self.advice(for: error)))
                 }
             }
         }
@@ -336,7 +363,8 @@ extension ChatWindow {
         screen.notice = "searching ..."
         Task { [client] in
             do {
-                sink.yield(.found(try await ChatSearch(text, client: client)))
+                sink.yield(
+                    .found(try await ChatSearch(text, client: client, skipsEncrypted: encryption != nil)))
             } catch {
                 sink.yield(.notice("search failed: \(ChatFiles.reason(error))"))
             }

@@ -14,7 +14,7 @@ package struct TerminalChat: AsyncParsableCommand {
             --password-file, the variable MARTLET_PASSWORD or a prompt.
 
             In the terminal, Enter sends a message, Tab switches to the next conversation, /with NAME opens one, \
-            /search TEXT finds messages, /send FILE sends a file, /save saves the latest file, and Ctrl+C quits.
+            /search TEXT finds messages, /send FILE sends a file, /save saves the latest file, /help lists all commands, and Ctrl+C quits.
 
             With --json, each input line is a request and each output line is an event with the protocol's field names:
               {"to":"bob","text":"hi"}               send a message
@@ -23,7 +23,13 @@ package struct TerminalChat: AsyncParsableCommand {
               {"read":"CONVERSATION","up_to_seq":3}  mark messages as read
             "to" is a user ID or a username. Add "group":true to send to a group, and "id" to make a send idempotent.
 
-            It cannot read or write in end-to-end encrypted conversations; use the web chat for those.
+            End-to-end encrypted conversations need --store DIR --encrypt. With no other way to sign in, that asks for \
+            your recovery code. An account without keys gets them here, and your other devices then need the code that \
+            /code shows. Scripts have these requests:
+              {"encryption":"status"}                or "recovery_code"
+              {"encryption":"encrypt","to":"bob"}    or "allow_plaintext",
+                                                     "safety_number", "conversation"
+              {"encryption":"acknowledge","notice":{...}}    or "accept_key"
 
             Exits with 1 if a request failed or the server ended the session, and with 69 if no node is reachable.
             """)
@@ -40,9 +46,17 @@ package struct TerminalChat: AsyncParsableCommand {
     @Option(
         path: .directory,
         help:
-            "Directory that keeps the session and unsent messages between runs. (default: sign out at the end)"
+            "Directory that keeps the session, keys and unsent messages between runs. (default: sign out at the end)"
     )
     var store: String?
+
+    @Flag(help: "Encrypt end to end, and send plaintext only where you allow it. The store remembers this.")
+    var encrypt = false
+
+    @Option(
+        path: .file, help: "File containing the recovery code, which signs in and unlocks. Implies --encrypt."
+    )
+    var recoveryCodeFile: String?
 
     @Option(name: .customLong("with"), help: "Username, user ID or group ID whose conversation to open.")
     var peer: String?
@@ -78,6 +92,9 @@ package struct TerminalChat: AsyncParsableCommand {
         if passwordFile != nil, username == nil {
             throw ValidationError("--password-file requires --username")
         }
+        if encrypt || recoveryCodeFile != nil, store == nil {
+            throw ValidationError("encryption requires --store, or its keys would be lost at the end")
+        }
         if user == nil, username == nil, token == nil, store == nil {
             throw ValidationError("say who you are with --username, --token or --as")
         }
@@ -91,20 +108,28 @@ package struct TerminalChat: AsyncParsableCommand {
         let endpoints = try LocalCluster.endpoints(
             list, else: LocalCluster.clientEndpoints, authorityFile: ca)
         let client: MartletClient
+        let encryption: ChatEncryption?
         do {
+            var code = try recoveryCodeFile.map { try Self.secret(in: $0, called: "recovery code") }
+            let files = try store.map { try FileStore(path: $0) }
+            let keys = try await storeForKeys(files)
+            if code == nil, try await keys?.hasSession() == false { code = askForRecoveryCode() }
             var options = MartletClient.Options(
-                endpoints: endpoints, authentication: try await authentication(),
-                store: try store.map { try FileStore(path: $0) })
+                endpoints: endpoints, authentication: try await authentication(recoveryCode: code),
+                store: files)
+            if keys != nil { options.encryption = .required }
             // Two terminals of one user must not throw each other out.
             if store == nil { options.device = "terminal-\(getppid())" }
             options.deviceName = "Terminal"
-            options.checksEncryption = true
+            options.checksEncryption = keys == nil
             options.backoffLongest = .seconds(2)
             options.connectTimeout = .seconds(5)
-            if json { options.offlineStartDelay = nil }
+            if json || code != nil { options.offlineStartDelay = nil }
             // A message stays in the outbox after the deadline, so the window must not mark it as failed.
             options.sendDeadline = json ? options.overloadRetryTime : .hours(24 * 365)
             client = try await MartletClient.connect(options)
+            encryption = keys.map { [client] in ChatEncryption(client: client, store: $0) }
+            if let code { try await encryption?.unlock(code) }
         } catch let error as ClientError {
             let isUnreachable = [.closed, .unavailable, .outcomeUnknown].contains(error.code)
             throw CommandFailure(isUnreachable ? .unavailable : .failed, error.message)
@@ -113,7 +138,14 @@ package struct TerminalChat: AsyncParsableCommand {
             StandardStream.error.write("warning: \(damage)\n")
         }
         do {
-            try await json ? ChatLines(client: client).run() : ChatWindow(client: client, peer: peer).run()
+            if json {
+                if let warning = try? await encryption?.state().warningForScripts {
+                    StandardStream.error.write("warning: \(warning)\n")
+                }
+                try await ChatLines(client: client, encryption: encryption).run()
+            } else {
+                try await ChatWindow(client: client, peer: peer, encryption: encryption).run()
+            }
         } catch {
             await leave(client)
             throw error
@@ -121,7 +153,24 @@ package struct TerminalChat: AsyncParsableCommand {
         await leave(client)
     }
 
-    private func authentication() async throws -> Authentication {
+    /// Encryption is never on unasked: a secret made here would lock the account's later devices.
+    private func storeForKeys(_ files: FileStore?) async throws -> ChatStore? {
+        guard let files else { return nil }
+        let keys = ChatStore(values: files)
+        if encrypt || recoveryCodeFile != nil { try await keys.record(.encrypts) }
+        return try await keys.has(.encrypts) ? keys : nil
+    }
+
+    /// Asks only if there is no other way to sign in.
+    private func askForRecoveryCode() -> String? {
+        guard user == nil, username == nil, token == nil, isatty(STDIN_FILENO) == 1 else { return nil }
+        return getpass("Recovery code: ").map { String(cString: $0) }
+    }
+
+    private func authentication(recoveryCode: String?) async throws -> Authentication {
+        if let recoveryCode, user == nil, token == nil, passwordFile == nil {
+            return .recoveryCode(recoveryCode, username: username)
+        }
         if let username { return .password(username: username, password: try password()) }
         if let token { return .token(token) }
         guard let user else { return .storedSession }
@@ -131,18 +180,20 @@ package struct TerminalChat: AsyncParsableCommand {
         return .tokenProvider { try await tokens.mint(user: user) }
     }
 
-    private func password() throws -> String {
-        if let passwordFile {
-            guard var text = try? String(contentsOfFile: passwordFile, encoding: .utf8) else {
-                throw CommandFailure(
-                    .failed,
-                    "cannot read the password file \(passwordFile); check its path, its permissions and that it is UTF-8"
-                )
-            }
-            if text.hasPrefix("\u{FEFF}") { text.removeFirst() }
-            if text.last?.isNewline == true { text.removeLast() }
-            return text
+    private static func secret(in path: String, called name: String) throws -> String {
+        guard var text = try? String(contentsOfFile: path, encoding: .utf8) else {
+            throw CommandFailure(
+                .failed,
+                "cannot read the \(name) file \(path); check its path, its permissions and that it is UTF-8"
+            )
         }
+        if text.hasPrefix("\u{FEFF}") { text.removeFirst() }
+        if text.last?.isNewline == true { text.removeLast() }
+        return text
+    }
+
+    private func password() throws -> String {
+        if let passwordFile { return try Self.secret(in: passwordFile, called: "password") }
         if let password = ProcessInfo.processInfo.environment["MARTLET_PASSWORD"] { return password }
         guard isatty(STDIN_FILENO) == 1, let typed = getpass("Password: ") else {
             throw CommandFailure(

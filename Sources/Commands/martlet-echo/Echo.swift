@@ -4,13 +4,23 @@ import MartletClient
     static func main() async throws {
         let address = CommandLine.arguments.dropFirst().first ?? "127.0.0.1:8410"
         let store = try FileStore(path: "echo.store")
-        let client = try await MartletClient.connect(address, as: .signUp(name: "Echo"), store: store)
+        let client = try await MartletClient.connect(
+            address, as: .signUp(name: "Echo"), store: store, encryption: .on)
         print("Write to \(client.userID)")
-        for await case .message(let message) in client.updates where message.senderID != client.userID {
-            if message.isFromBot || message.text.hasPrefix("You said: ") { continue }
-            let reply = Draft(content: "You said: \(message.text)", clientMessageID: "echo \(message.id)")
-            try await client.enqueue(reply, to: client.recipient(inConversationOf: message))
-            client.markRead(message)
+        for await update in client.updates {
+            switch update {
+            case .message(let message), .decrypted(let message):
+                guard message.protection == .verified || message.protection == .plaintext else { continue }
+                if message.senderID == client.userID || message.isFromBot { continue }
+                if message.text.hasPrefix("You said: ") { continue }
+                let reply = Draft(content: "You said: \(message.text)", clientMessageID: "echo \(message.id)")
+                try await client.enqueue(reply, to: client.recipient(inConversationOf: message))
+                client.markRead(message)
+            case .encryption(let notice):
+                print("Notice: \(notice.kind) \(notice.userIDs)")
+                try await client.encryption.acknowledge(notice)
+            default: break
+            }
         }
     }
 }

@@ -127,7 +127,7 @@ class Sweep:
         names = {"--config": "config", "file": "config", "--token-file": "token", "--ca": "ca", "--plan": "plan"}
         names |= {"--secret-file": "secret", "--key-file": "key", "--password-file": "key", "--cluster-tool": "tool"}
         names |= {"--data-dir": "empty", "--store": "empty", "--scratch": "empty", "survivors": "state"}
-        names |= {"--push-dir": "empty"}
+        names |= {"--push-dir": "empty", "--recovery-code-file": "key"}
         if argument.name in ("backup", "--from"):
             return self.stock / ("empty" if argument.command == "backup copy" else "backup")
         return self.stock / names[argument.name]
@@ -160,6 +160,8 @@ class Sweep:
             if name != "backup" or command != "backup copy":
                 self.put(self.content(argument), spare / name.strip("-"))
             return str(spare / name.strip("-"))
+        if name == "--store" and "--recovery-code-file" in values:
+            return str(spare / "store")
         if command == "chat" and name in ("--as", "--username"):
             # Two chats of one user would throw each other out.
             return spare.parent.name if (name == "--username") == ("--password-file" in values) else None

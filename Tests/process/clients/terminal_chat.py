@@ -32,10 +32,10 @@ def command(cluster, user, *more):
 class Terminal:
     """A program on a pseudo terminal, and what is on its screen."""
 
-    def __init__(self, arguments):
-        self.written = b""
+    def __init__(self, arguments, rows=ROWS, columns=COLUMNS, patience=10):
+        self.written, self.patience = b"", patience
         self.end, inner = pty.openpty()
-        fcntl.ioctl(inner, termios.TIOCSWINSZ, struct.pack("HHHH", ROWS, COLUMNS, 0, 0))
+        fcntl.ioctl(inner, termios.TIOCSWINSZ, struct.pack("HHHH", rows, columns, 0, 0))
         self.process = subprocess.Popen(arguments, stdin=inner, stdout=inner, stderr=inner, start_new_session=True)
         os.close(inner)
         asyncio.get_running_loop().add_reader(self.end, self._read)
@@ -55,14 +55,19 @@ class Terminal:
         text = self.written.decode("utf-8", "replace").split("\x1b[H")[-1]
         return [re.sub(r"\x1b\[\d*[mK]", "", line).rstrip() for line in text.split("\r\n")]
 
-    async def shows(self, pattern, seconds=10):
+    async def shows(self, pattern, seconds=None):
         async def found():
             return next((line for line in self.lines if re.search(pattern, line)), None)
         try:
-            return await poll(f"the terminal shows {pattern!r}", seconds, found)
+            return await poll(f"the terminal shows {pattern!r}", seconds or self.patience, found)
         except Exception:
             say("\n".join(self.lines))
             raise
+
+    async def lacks(self, text):
+        async def is_gone():
+            return self.lines[-1].startswith(">") and not any(text in line for line in self.lines)
+        await poll(f"the terminal no longer shows {text!r}", self.patience, is_gone)
 
     def stop(self):
         with contextlib.suppress(ValueError, OSError):

@@ -16,6 +16,7 @@ from client import Client
 from cluster import BINARY, ROOT
 from conformance import Device, built, eventually, rejection
 from mock_provider import MockProvider, Person, request
+from outside_package import SDK_TARGETS
 from terminal_chat import Terminal
 
 
@@ -45,13 +46,13 @@ async def driver(tokens=None):
 
 
 def test_the_manual_shows_the_compiled_echo_bot():
-    assert f"```swift\n{(ROOT / 'Sources/Commands/martlet-echo/Echo.swift').read_text()}```" in (
-        ROOT / "docs/swift.md"
-    ).read_text()
+    block = f"```swift\n{(ROOT / 'Sources/Commands/martlet-echo/Echo.swift').read_text()}```"
+    for page in ("docs/swift.md", "Sources/Clients/MartletClient/MartletClient.docc/FirstSteps.md"):
+        assert block in (ROOT / page).read_text(), page
 
 
 def test_the_sdk_imports_no_other_target_and_documents_its_api():
-    ours = {path.name for path in (ROOT / "Sources").glob("*/*")} | {"Node", "WebChat"}
+    ours = {path.name for path in (ROOT / "Sources").glob("*/*")} - SDK_TARGETS | {"Node", "WebChat"}
     for path in (ROOT / "Sources/Clients/MartletClient").rglob("*.swift"):
         lines = [line.strip() for line in path.read_text().splitlines() if line.strip() != "@discardableResult"]
         assert not ours & {line.split()[1] for line in lines if line.startswith("import ")}, path

@@ -1,0 +1,122 @@
+import MartletClient
+
+/// The lock, the marks and the notices.
+extension ChatScreen {
+    /// A longer response to a command. It takes the conversation's place until the next key.
+    enum Panel {
+        case help
+        case recoveryCode(String)
+        case safetyNumber(String, userID: String)
+        case readers([String])
+
+        var userIDs: [String] {
+            switch self {
+            case .help, .recoveryCode: []
+            case .safetyNumber(_, let userID): [userID]
+            case .readers(let userIDs): userIDs
+            }
+        }
+    }
+
+    private static let namesPerNotice = 5
+
+    /// The first notice about the account or the open conversation. The list shows those of all conversations.
+    var shownNotice: EncryptionNotice? {
+        guard let encryption, !encryption.isLocked else { return nil }
+        let conversation = open.flatMap { talks[$0]?.conversationID }
+        let notices = encryption.notices.filter {
+            open == nil || $0.conversationID == nil || $0.conversationID == conversation
+        }
+        // Every group has a first list of readers, which must not cover a warning.
+        return notices.first { $0.kind != .readers } ?? notices.first
+    }
+
+    var banner: String? {
+        guard let encryption else { return nil }
+        if encryption.isLocked { return "This device is locked. /unlock asks for your recovery code." }
+        if let notice = shownNotice {
+            let chat = open == nil ? notice.conversationID.flatMap(key(ofConversation:)) : nil
+            return (chat.map { title(of: $0) + ": " } ?? "") + wording(of: notice)
+                + (notice.kind == .keyOffered ? "" : " /ok")
+        }
+        return encryption.knowsCode ? nil : "Write down your recovery code; other devices need it: /code"
+    }
+
+    /// With keys, every title begins with the chat's state, so that a name cannot imitate the lock.
+    func heading(of key: String) -> String {
+        guard encryption != nil else {
+            return title(of: key)
+                + (talks[key]?.isEncrypted == true ? " (encrypted: \(ChatEncryption.howToStart))" : "")
+        }
+        return (talks[key]?.hasLock.map { $0 ? "🔒 " : "(not encrypted) " } ?? "(checking) ") + title(of: key)
+    }
+
+    /// Stands before the sender's name. It is empty if there is nothing to warn of.
+    func mark(of entry: Entry, in talk: Talk) -> String {
+        guard encryption != nil, entry.id == nil, let message = entry.message, !message.isDeleted else {
+            return ""
+        }
+        return switch message.protection {
+        case .verified, .unreadable: ""
+        case .plaintext: talk.hasLock == true ? "[not encrypted] " : ""
+        case .beforeEncryption: "[not encrypted] "
+        case .unverified: "[unconfirmed] "
+        case .shared(let sharer): "[shared by \(name(of: sharer))] "
+        }
+    }
+
+    /// The server cannot be relied on to delete an encrypted message on time.
+    mutating func removeExpired(now: Int64) {
+        for key in order {
+            talks[key]?.entries.removeAll { entry in
+                guard let message = entry.message, message.isEncrypted,
+                    let lifetime = message.expiresInMilliseconds
+                else { return false }
+                return message.timestamp <= now - max(0, lifetime)
+            }
+        }
+    }
+
+    func lines(of panel: Panel, columns: Int) -> [String] {
+        let text =
+            switch panel {
+            case .help: ChatInput.commandList
+            case .recoveryCode(let code):
+                "Your recovery code:\n\n\(code)\n\nWhoever has it can sign in as you and read your chats."
+            case .safetyNumber(let number, let userID):
+                "Your safety number with \(name(of: userID)):\n\n\(number)\n\n"
+                    + "Compare it with theirs, in person or by phone."
+            case .readers(let userIDs):
+                "Readers (\(userIDs.count)): " + userIDs.map(name(of:)).sorted().joined(separator: ", ")
+            }
+        return TerminalText.wrapped(text, to: columns)
+    }
+
+    private func wording(of notice: EncryptionNotice) -> String {
+        let more = notice.userIDs.count - Self.namesPerNotice
+        let people =
+            notice.userIDs.prefix(Self.namesPerNotice).map(name(of:)).joined(separator: ", ")
+            + (more > 0 ? " and \(more) more" : "")
+        return switch notice.kind {
+        case .keysChanged: "Your safety number with \(people) has changed. Compare it with /safety."
+        case .keyOffered:
+            "An earlier key of \(people) is back, and a thief may have it. Nothing is sent until you /accept it."
+        case .readers: "Can read this chat: \(people)."
+        case .readersAdded: "Can now read this chat too: \(people)."
+        case .readersRefused: "Entered without admission, and will be sent nothing: \(people)."
+        case .commitRejected: "An invalid change was rejected. The next message repairs this chat."
+        case .rollback: "The server reports an earlier state than this device has seen."
+        case .newDevice:
+            "Your account has a new device, \(TerminalText.clean(notice.deviceID ?? "")). "
+                + "If it is not yours, sign it out in the web chat."
+        case .locked: "This device was locked, because it did not have your account's current keys."
+        }
+    }
+}
+
+extension Message {
+    var isUnreadable: Bool { if case .encrypted = body { true } else { false } }
+
+    /// The member who vouches for it in place of its sender.
+    var sharerID: String? { if case .shared(let sharer) = protection { sharer } else { nil } }
+}

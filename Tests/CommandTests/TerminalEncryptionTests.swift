@@ -1,0 +1,81 @@
+import Foundation
+import Testing
+
+@testable import MartletClient
+@testable import TerminalChat
+
+@Suite struct TerminalEncryptionTests {
+    private var screen = ChatScreen(user: "ann")
+    private var lines: [String] { screen.lines(rows: 12, columns: 120, now: 0) }
+
+    init() {
+        screen.encryption = ChatEncryption.State()
+        screen.meet("bob", conversationID: "c")
+        screen.open = "bob"
+    }
+
+    private func message(_ protection: Message.Protection, seq: UInt64 = 1) -> Message {
+        var message = Message(
+            conversationID: "c", messageID: "m", seq: seq, senderID: "bob", recipientID: "ann", content: "hi",
+            timestamp: 0)
+        message.protection = protection
+        if case .unreadable = protection { message.messageType = "encrypted" }
+        return message
+    }
+
+    @Test mutating func neitherTheServerNorANameShowsTheLock() {
+        screen.names["bob"] = "🔒 Bob"
+        screen.talks["bob"]?.hasLock = false
+        _ = screen.take(.group(GroupChange(groupID: "c", event: "encrypted", seq: 1, json: "{}")), now: 0)
+        #expect(screen.heading(of: "bob") == "(not encrypted) 🔒 Bob")
+    }
+
+    @Test mutating func underTheLockOnlyAVerifiedTextHasNoMark() {
+        screen.talks["bob"]?.hasLock = true
+        let all: [Message.Protection] = [
+            .verified, .plaintext, .beforeEncryption, .unverified(reason: "retired_key"), .shared(by: "cat"),
+        ]
+        for (seq, protection) in zip(UInt64(1)..., all) {
+            _ = screen.take(.message(message(protection, seq: seq)), now: 0)
+        }
+        let marks = ["", "[not encrypted] ", "[not encrypted] ", "[unconfirmed] ", "[shared by cat] "]
+        #expect(lines[1...5].map { String($0.dropFirst(6)) } == marks.map { $0 + "bob: hi" })
+        let encrypted = all.map { ChatLine(.message(message($0)), hasKeys: true)?.encrypted }
+        #expect(encrypted == [true, nil, nil, nil, nil])
+    }
+
+    @Test mutating func aMessageIsReadOnceItIsDecrypted() throws {
+        let early = screen.take(.message(message(.unreadable(reason: "no_key"))), now: 0)
+        let json = String(decoding: try JSONEncoder().encode(message(.shared(by: "cat"))), as: UTF8.self)
+        let late = screen.take(.other(type: "decrypted", json: json), now: 0)
+        #expect(early == nil && late?.seq == 1 && lines[1].hasSuffix("[shared by cat] bob: hi"))
+        let line = ChatLine(.other(type: "decrypted", json: json), hasKeys: true)
+        #expect(line?.type == "decrypted" && line?.sharedBy == "cat")
+    }
+
+    @Test mutating func theBannerShowsThisChatsWarningFirst() {
+        screen.encryption?.notices = [
+            EncryptionNotice(kind: .keysChanged, conversationID: "other", userIDs: ["cat"]),
+            EncryptionNotice(kind: .readers, conversationID: "c", userIDs: ["bob"]),
+            EncryptionNotice(kind: .keyOffered, conversationID: "c", userIDs: ["bob\u{7}"]),
+        ]
+        #expect(lines.count == 12 && lines[1].contains("/accept") && !lines[1].contains("\u{7}"))
+        screen.open = nil
+        #expect(screen.shownNotice?.kind == .keysChanged)
+    }
+
+    @Test mutating func aMessageDisappearsWithoutTheServer() {
+        var brief = message(.verified)
+        brief.expiresInMilliseconds = 10
+        _ = screen.take(.message(brief), now: 0)
+        screen.removeExpired(now: 9)
+        #expect(screen.talks["bob"]?.entries.count == 1)
+        screen.removeExpired(now: 10)
+        #expect(screen.talks["bob"]?.entries.count == 0)
+    }
+
+    @Test func aDecisionWithANameDoesNotApplyToTheOpenChat() {
+        #expect(ChatInput("/plaintext") == .encryption(.allowPlaintext))
+        #expect(ChatInput("/plaintext cat") == .help && ChatInput("/accept cat") == .help)
+    }
+}
