@@ -199,7 +199,7 @@ export async function checkBanners(life, device, chat) {
 /** A verification is on all of the account's devices. */
 async function checkVerifications(life, device) {
   const { model } = life, { name, isReleased } = ownerOf(model, device.id);
-  if (isReleased || !isWorking(device)) return;
+  if (isReleased || device.isSwift || !isWorking(device)) return;
   for (const contact of Object.keys(model.people).filter((each) => hasVerified(model, name, each))) {
     const { verified, changed } = await life.devices[device.id]
       .use((client) => client.encryption.safetyNumber(life.users[contact]));

@@ -41,12 +41,12 @@ export class Device {
     await this.use((client) => client.encryption.status());
     if (!options) return;
     // A session that could not be stored ends with the app, so the person signs in again.
-    if (!this.#storedSession() && this.disk.hasFailed) return this.start(options);
-    this.device_id = this.#storedSession().device_id;
+    if (!this.storedSession() && this.disk.hasFailed) return this.start(options);
+    this.device_id = this.storedSession().device_id;
   }
 
   #launch(options) {
-    const life = this.#life, { connect } = life.sdkOf(this.owner);
+    const life = this.#life;
     return this.#repeating(async () => {
       this.stop();
       this.opened.clear();
@@ -61,8 +61,12 @@ export class Device {
       const encryption = life.model.people[this.owner].isReleased ? "default" : "required";
       const all = { url: life.urls, store: this.#store, encryption, ...options };
       // Nothing can arrive between `connect` and the first listener.
-      this.#client = await run.enter(() => connect(all).then((client) => this.#listen(client)));
+      this.#client = await run.enter(() => this.connect(all, run).then((client) => this.#listen(client)));
     });
+  }
+
+  connect(options) {
+    return this.#life.sdkOf(this.owner).connect(options);
   }
 
   #listen(client) {
@@ -83,7 +87,7 @@ export class Device {
 
   /** The app may first have to find out that its stored session has ended, unless a restore has brought that back. */
   async signInAgain(mayResume = false) {
-    while (this.#storedSession()) {
+    while (this.storedSession()) {
       await this.#launch().catch((error) =>
         ["unauthenticated", "signed_out"].includes(error.code) || Promise.reject(error)
       );
@@ -203,7 +207,7 @@ export class Device {
     return !!JSON.parse(line ?? "[]")[1];
   }
 
-  #storedSession() {
+  storedSession() {
     const lines = fs.readFileSync(this.#store, "utf8").split("\n").filter((line) => line.startsWith('["session"'));
     return JSON.parse(lines.at(-1) ?? "[]")[1];
   }
@@ -212,7 +216,7 @@ export class Device {
   async expire() {
     const refresh = (refresh_token) =>
       this.#life.request(this.owner, "POST", "/v1/sessions/refresh", { refresh_token });
-    const first = this.#storedSession().refresh_token;
+    const first = this.storedSession().refresh_token;
     let token = first;
     for (let count = 0; count < 3; count++) token = (await refresh(token)).refresh_token;
     await refresh(first).catch((error) => error.status === 401 || Promise.reject(error));

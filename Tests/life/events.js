@@ -7,6 +7,7 @@
 //   refusals(model, ...words)    optional: error codes with which the product may refuse it; it is then not applied
 //   mayMeetKill                  optional: a node may be killed while it is in progress
 //   isOperation                  optional: it waits for the cluster or for other lives
+//   isSwift                      optional: only the seeds for Swift have it
 
 import * as accidents from "./events/accidents.js";
 import * as accounts from "./events/accounts.js";
@@ -21,6 +22,7 @@ import * as messages from "./events/messages.js";
 import * as outbox from "./events/outbox.js";
 import * as phones from "./events/phones.js";
 import * as removals from "./events/removals.js";
+import * as swift from "./events/swift.js";
 
 export const EVENTS = {
   ...messages,
@@ -36,4 +38,16 @@ export const EVENTS = {
   ...outbox,
   ...accidents,
   ...removals,
+  ...swift,
 };
+
+/** What the Swift SDK leaves to other clients. */
+const NOT_IN_SWIFT = [
+  ...["create", "importChat", "add", "invite", "join", "approve", "letIn", "remove"],
+  ...["link", "newKeys", "revoke", "addPasskey", "renewPasskey", "passkeyUnlock"],
+  ...Object.keys({ ...contacts, ...calls, ...outbox }),
+];
+
+/** An event's choices, without those that a Swift device cannot take. The first word names the device that acts. */
+export const choicesOf = (event, model) =>
+  EVENTS[event].choices(model).filter(([id]) => !(model.devices[id]?.isSwift && NOT_IN_SWIFT.includes(event)));

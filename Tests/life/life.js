@@ -13,6 +13,7 @@ import { hasKeys, newDeviceID, newModel, people } from "./model.js";
 import { Questions } from "./questions.js";
 import { apply, closingStep, format, isPossible } from "./story.js";
 import { realFetch } from "./surroundings.js";
+import { SwiftDevice } from "./swift-device.js";
 
 const PASSWORD = "correct horse battery";
 const POLL_MS_MAX = 1_000;
@@ -143,8 +144,10 @@ export class Life {
     }
   }
 
-  addDevice(id, owner) {
-    return this.devices[id] = new Device(this, id, owner);
+  addDevice(id, owner, isSwift = false) {
+    return this.devices[id] = isSwift
+      ? new SwiftDevice(this, id, owner, this.#sdks.swift)
+      : new Device(this, id, owner);
   }
 
   sdkOf(name) {

@@ -1,5 +1,6 @@
 // Runs one job of the life test for Tests/process/encryption/life.py. Both sides write lines of JSON.
-// In: the job { urls, current, released, seeds, stories, concurrency, patience, shrink, trace }, then { id, value }.
+// In: the job { urls, current, released, swift, seeds, swift_seeds, stories, concurrency, patience, shrink, trace },
+// then { id, value }.
 // Out: { result } for each life, and { id, call, values } for what the cluster's operator must do.
 
 import process from "node:process";
@@ -31,7 +32,7 @@ function call(name, ...values) {
 const job = await calls[0].promise, { urls, concurrency } = job;
 replaceGlobals();
 const load = (folder) => import(pathToFileURL(folder + "/martlet.js"));
-const sdks = { current: await load(job.current), released: await load(job.released) };
+const sdks = { current: await load(job.current), released: await load(job.released), swift: job.swift };
 const operator = new Operator(call, urls);
 
 /** Calls `onEnd` with each story, the steps that were played, the failure if there was one, and the exemptions. */
@@ -43,7 +44,11 @@ const playAll = (stories, patience, onEnd) =>
     onEnd(story, life.played, failure, life.exemptions);
   });
 
-const seeds = new Map([...job.seeds.map((seed) => [invent(seed), seed]), ...job.stories.map((text) => [parse(text)])]);
+const seeds = new Map([
+  ...job.seeds.map((seed) => [invent(seed), seed]),
+  ...job.swift_seeds.map((seed) => [invent(seed, true), seed + " for Swift"]),
+  ...job.stories.map((text) => [parse(text)]),
+]);
 const failed = [];
 await playAll([...seeds.keys()], 1_000 * job.patience, (story, played, failure, exemptions) => {
   const seed = seeds.get(story);

@@ -55,6 +55,7 @@ export function write(model, chat, device) {
 /** Former members keep the text that they had. */
 export function rewrite(model, message, device) {
   const chat = model.chats[message.chat], text = message.text = `${message.id} edited in ${model.step}`;
+  message.editedOn = device.id;
   message.secrets.push(model.people[message.author].secret);
   for (const [name, copy] of Object.entries(message.copies)) {
     if (chat.members[name]) Object.assign(copy, { text }, keyFor(model, chat, name, device));
@@ -157,6 +158,11 @@ export function forgetDevice(model, device) {
 /** Whether a person's history has the message. */
 export const isListed = ({ copies }, name) => !!copies[name] && !copies[name].isCleared;
 
+/** The Swift SDK asks no questions, so it gives only what the device itself has encrypted, to unchanged keys. */
+const givesUnasked = (model, { id, wipedAt }, message, name) =>
+  id === (message.editedOn ?? message.device) && message.step > model.chats[message.chat].members[name].since &&
+  !(wipedAt > message.step) && !model.people[name].hasChangedKeys;
+
 /** Whether a device must come to read the message, if nothing else happens. */
 export function isPromised(model, message, device, asked = []) {
   const name = device.owner, copy = message.copies[name], { isReleased } = model.people[name];
@@ -176,6 +182,7 @@ export function isPromised(model, message, device, asked = []) {
   return !isReleased && !model.people[giver].isReleased && !asked.includes(giver) &&
     isAdmitted(chat, name) && isAdmitted(chat, giver) && knowsOf(chat, device, giver) &&
     devicesOf(model, giver).some((each) =>
+      (!each.isSwift || givesUnasked(model, each, message, name)) &&
       mayVouch(each) && knowsOf(chat, each, name) && isPromised(model, message, each, [...asked, name])
     );
 }

@@ -85,7 +85,8 @@ export class Questions {
     const { model } = this.#life, { name, isReleased } = ownerOf(model, id), asked = [];
     const held = readersBesides(model, chat, name).filter((contact) => this.mustHold(name, contact));
     const result = await this.act(id, chat, work, asked);
-    if (held.length && !asked.includes("keys_changed")) {
+    // A verification does not hold the Swift SDK back.
+    if (held.length && !model.devices[id].isSwift && !asked.includes("keys_changed")) {
       throw new Failure("not held", `${id} writes to the new keys of ${held}, whom ${name} had verified`);
     }
     if (!isReleased && model.chats[chat]?.isEncrypted === false && !this.#consents[pairOf(name, chat)]) {
@@ -158,7 +159,7 @@ export class Questions {
     const life = this.#life, { model } = life, name = model.devices[id].owner;
     const { code, step } = this.#accepted[pairOf(name, contact)] ?? {};
     if (model.people[contact].wasRolledBack) return true;
-    if (!hasVerified(model, name, contact)) return false;
+    if (model.devices[id].isSwift || !hasVerified(model, name, contact)) return false;
     // The server's time must not decide whether a verification is newer than a change of keys, so the person does.
     if (model.people[name].hadWrongDate && model.people[contact].hasChangedKeys) return true;
     // Signing a device out keeps only the verifications of keys that had been accepted where that was done.
@@ -173,6 +174,8 @@ export class Questions {
     await device.use(async ({ encryption }) =>
       encryption.verify(user_id, (await encryption.safetyNumber(user_id)).number, isVerified)
     );
+    // The Swift SDK does not tell the account's other devices.
+    if (life.model.devices[id].isSwift) return;
     this.#accepted[pairOf(device.owner, contact)] = { code: life.code(contact), step: life.model.step };
   }
 
@@ -253,7 +256,7 @@ export class Questions {
   async waitForHold(name, contact, chat, isHeld) {
     const life = this.#life;
     if (life.model.people[contact].isReleased) return;
-    for (const { id } of devicesOf(life.model, contact).filter(isWorking)) {
+    for (const { id } of devicesOf(life.model, contact).filter((each) => isWorking(each) && !each.isSwift)) {
       await life.until("held_by", async () => {
         const { held_by } = await life.devices[id].use((client) =>
           client.encryption.conversation(life.place(id, chat))

@@ -1,7 +1,7 @@
 // A story is a list of steps, each `{ number, event, words }`. As text, it reads "1 send ann0 ann+bob; 2 lose bob0".
 
 import { generator } from "../mls/support.js";
-import { EVENTS } from "./events.js";
+import { choicesOf, EVENTS } from "./events.js";
 import { devices, hasKeys, isAtHand, newModel, noteLateDevices, people } from "./model.js";
 import { passTime } from "./promises.js";
 import { noteKeysMet } from "./trust.js";
@@ -21,7 +21,7 @@ export const parse = (text) =>
   });
 
 export const isPossible = (model, { event, words }) =>
-  EVENTS[event].choices(model).some((choice) => choice.join(" ") === words.join(" "));
+  choicesOf(event, model).some((choice) => choice.join(" ") === words.join(" "));
 
 export function apply(model, { number, event, words }) {
   model.step = number;
@@ -37,19 +37,29 @@ export function possiblePart(story) {
   return story.filter((step) => isPossible(model, step) && (apply(model, step), true));
 }
 
-export function invent(seed) {
+/** The choices that name a Swift device or its owner come several times. */
+function favouringSwift(model, choices) {
+  const names = devices(model).filter(({ isSwift }) => isSwift).flatMap(({ id, owner }) => [id, owner]);
+  const isFavoured = (words) => words.join().split(/[,+]/).some((word) => names.includes(word));
+  return choices.flatMap((words) => Array(isFavoured(words) ? 4 : 1).fill(words));
+}
+
+export function invent(seed, hasSwift = false) {
   const { below, pick } = generator(seed), model = newModel(), story = [];
+  const events = Object.entries(EVENTS).filter(([, { isSwift }]) => hasSwift || !isSwift);
   // Each seed favours other events, so that rare ones meet each other.
-  const tickets = Object.entries(EVENTS).flatMap(([event, { weight }]) =>
+  const tickets = events.flatMap(([event, { weight }]) =>
     Array(Math.round(5 * weight * (event === "send" ? 1 : pick([0.4, 1, 1, 2.5])))).fill(event)
   );
   const backUp = seed % RESTORE_EVERY ? Infinity : 10 + below(15);
   const [save, load] = seed % (2 * RESTORE_EVERY) ? ["fallBehind", "loseMajority"] : ["backUp", "restore"];
-  const earliest = Object.entries({ create: 1, [save]: backUp, [load]: backUp + 2 + below(12) });
+  const first = hasSwift ? { firstSignInSwift: 1, recoverSwift: 1 } : {};
+  const earliest = Object.entries({ ...first, create: 1, [save]: backUp, [load]: backUp + 2 + below(12) });
   while (story.length < STEPS) {
     const number = story.length + 1;
-    const isDue = earliest.length > 0 && number >= earliest[0][1] && EVENTS[earliest[0][0]].choices(model).length > 0;
-    const event = isDue ? earliest.shift()[0] : pick(tickets), words = pick(EVENTS[event].choices(model));
+    const isDue = earliest.length > 0 && number >= earliest[0][1] && choicesOf(earliest[0][0], model).length > 0;
+    const event = isDue ? earliest.shift()[0] : pick(tickets);
+    const words = pick(favouringSwift(model, choicesOf(event, model)));
     if (!words) continue;
     story.push({ number, event, words });
     apply(model, story.at(-1));

@@ -32,7 +32,7 @@ const getting = (isChosen) => (model) =>
     hasDevice(model, name) ? (hasRoom(model, name) ? [[name]] : []) : Array(6).fill([name])
   );
 
-const newDevice = (life, name) => life.addDevice(newDeviceID(life.model, name), name);
+const newDevice = (life, name, isSwift) => life.addDevice(newDeviceID(life.model, name), name, isSwift);
 
 function startOver(model, { id, owner }) {
   // Nothing tells a new device that a key which was both made and lost since the person's admission was theirs.
@@ -53,8 +53,8 @@ function startOver(model, { id, owner }) {
 export const firstSignIn = {
   weight: 2,
   choices: getting((person) => !hasKeys(person)),
-  async perform(life, name) {
-    const device = newDevice(life, name);
+  async perform(life, name, isSwift) {
+    const device = newDevice(life, name, isSwift);
     await device.start(life.password(name));
     await life.saveCode(device);
   },
@@ -76,8 +76,8 @@ export const link = {
 export const recover = {
   weight: 3,
   choices: getting(hasKeys),
-  async perform(life, name) {
-    const device = newDevice(life, name), recovery_code = life.code(name);
+  async perform(life, name, isSwift) {
+    const device = newDevice(life, name, isSwift), recovery_code = life.code(name);
     if (!life.model.people[name].isReleased) return device.start({ recovery_code });
     await device.start(life.password(name));
     await device.use((client) => client.encryption.restore(recovery_code));
@@ -89,8 +89,8 @@ export const recover = {
 export const signIn = {
   weight: 2,
   choices: getting((person, model) => hasKeys(person) && staysLocked(model, person.name)),
-  async perform(life, name) {
-    const device = newDevice(life, name);
+  async perform(life, name, isSwift) {
+    const device = newDevice(life, name, isSwift);
     await device.start(life.password(name));
     if (await device.use((client) => client.encryption.status()) !== "locked") {
       throw new Failure("keys", `${device.id} has replaced the account's keys by itself`);
@@ -164,7 +164,7 @@ export const revoke = {
     // Only a device that has seen the last replacement knows which of those that have missed it were to get the secret.
     const wasThere = (model.devices[id].unlockedAt ?? model.step) <= person.secret;
     for (const device of devicesOf(model, person.name).filter((each) => each.id !== id && each.isUnlocked)) {
-      if (device.isUnlisted || device.lacksPackage || device.secret !== person.secret && !wasThere) {
+      if (device.isSwift || device.isUnlisted || device.lacksPackage || device.secret !== person.secret && !wasThere) {
         mayMissSecret(device);
       }
     }

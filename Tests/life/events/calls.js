@@ -5,7 +5,7 @@ import { send } from "./messages.js";
 
 /** `[caller, chat, callee]`. Those with a new phone come several times. */
 function choices(model) {
-  const able = workingDevices(model).filter(({ id }) => !ownerOf(model, id).isReleased);
+  const able = workingDevices(model).filter(({ id, isSwift }) => !ownerOf(model, id).isReleased && !isSwift);
   return Object.values(model.chats).filter(({ isEncrypted }) => isEncrypted).flatMap((chat) => {
     const present = able.filter(({ owner }) => isAdmitted(chat, owner));
     return present.flatMap((one) =>

@@ -138,8 +138,8 @@ export const invite = {
 /** Whether an admin's list shows the group's link as ended; undefined if no list can say that. */
 async function isListedAsEnded(life, chat) {
   const { model } = life, [code] = life.invites[chat.invite.step].split("#");
-  const admin = workingDevices(model).find(({ id, owner }) =>
-    chat.admins.includes(owner) && isAdmitted(chat, owner) && !ownerOf(model, id).isReleased
+  const admin = workingDevices(model).find(({ id, owner, isSwift }) =>
+    !isSwift && chat.admins.includes(owner) && isAdmitted(chat, owner) && !ownerOf(model, id).isReleased
   );
   // The released client does not tell the members which code a key is for.
   if (!admin || ownerOf(model, chat.invite.device).isReleased) return undefined;

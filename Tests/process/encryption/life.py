@@ -1,6 +1,7 @@
 """Runs the life test (Tests/life) on three nodes. docs/testing.md describes it.
 
 Tests/process/run life --seed 1-200                  seeds, or one
+Tests/process/run life --swift-seed 1-40             other lives, in which some devices use the Swift SDK
 Tests/process/run life --story 'STORY' --trace       the story that a failure printed, with the clients' requests
 """
 
@@ -21,9 +22,11 @@ from backup import back_up, empty, restore, succeed
 from checks import poll
 from cluster import BINARY, ROOT, Cluster
 from encrypted_clients import urls
-from javascript import bundle, node
-from lying_server import seed_range
+from javascript import node
+from lying_server import SOURCES, bundle_sdk, seed_range
 from recover import quiet, whole
+from reducers import Recording
+from swift_device import KIT
 
 HARNESS = ROOT / "Tests" / "life"
 RELEASED = ROOT / "Tests" / "process" / "compatibility" / "fixtures" / "b561689-sdk.tar.xz"
@@ -34,7 +37,8 @@ ENVIRONMENT = {
     "MARTLET_LIMITS_TRUSTED_PROXIES": "127.0.0.1",
 }
 # `patience` and `shrink` are in seconds.
-DEFAULTS = {"seeds": [], "stories": [], "concurrency": 6, "patience": 45, "shrink": 240, "trace": False}
+DEFAULTS = {"concurrency": 6, "patience": 45, "shrink": 240, "trace": False}
+DEFAULTS |= {"seeds": [], "swift_seeds": [], "stories": []}
 
 
 class Operations:
@@ -93,17 +97,20 @@ class Operations:
         await self.cluster.ready(*self.cluster.numbers)
 
 
-async def run(cluster, on_result=None, **work):
+async def run(cluster, recording, on_result=None, **work):
     """Returns the result of each life, and then the shorter stories of those that failed."""
     results = []
     with tempfile.TemporaryDirectory(prefix="martlet-life-") as folder:
         with tarfile.open(RELEASED) as archive:
             archive.extractall(folder, filter="data")
-        job = DEFAULTS | {"urls": urls(cluster), "current": str(bundle().parent), "released": folder} | work
+        current = pathlib.Path(folder, "current")
+        current.mkdir()
+        bundle_sdk(recording.instrumented(SOURCES), current)
+        job = DEFAULTS | {"urls": urls(cluster), "current": str(current), "released": folder, "swift": KIT} | work
         operations = Operations(cluster, pathlib.Path(folder))
-        process = await asyncio.create_subprocess_exec(
-            *node("--no-warnings", str(HARNESS / "main.js")), stdin=subprocess.PIPE, stdout=subprocess.PIPE, limit=2**26
-        )
+        command = node("--no-warnings", recording.node_option, str(HARNESS / "main.js"))
+        pipe = subprocess.PIPE
+        process = await asyncio.create_subprocess_exec(*command, stdin=pipe, stdout=pipe, limit=2**26)
 
         def answer(number, value):
             process.stdin.write(json.dumps({"id": number, "value": value}).encode() + b"\n")
@@ -152,6 +159,7 @@ def show(result):
 async def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seed", dest="seeds", type=seed_range, action="extend")
+    parser.add_argument("--swift-seed", dest="swift_seeds", type=seed_range, action="extend")
     parser.add_argument("--story", dest="stories", action="append")
     parser.add_argument("--concurrency", type=int, help="the number of lives at a time")
     parser.add_argument("--patience", type=int, help="seconds to wait for a client")
@@ -159,12 +167,16 @@ async def main():
     parser.add_argument("--sdk", dest="current", help="the absolute path of a folder with another martlet.js to test")
     parser.add_argument("--trace", action="store_true", help="print the requests and events of each life that fails")
     work = {name: value for name, value in vars(parser.parse_args()).items() if value is not None}
-    if not work.keys() & {"seeds", "stories"}:
+    if not work.keys() & {"seeds", "swift_seeds", "stories"}:
         parser.error("name a seed or a story")
     cluster = Cluster(3, environment={"MARTLET_BINARY": BINARY} | ENVIRONMENT)
     try:
         await cluster.up()
-        results = await run(cluster, show, **work)
+        with Recording() as recording:
+            results = await run(cluster, recording, show, **work)
+            # Another SDK is not instrumented, and a story need not have an encrypted chat.
+            if not recording.is_empty:
+                await recording.compare()
     finally:
         for number in cluster.numbers:
             await cluster.tool("kill", str(number), may_fail=True)

@@ -61,16 +61,17 @@ def documents():
     return {name: yaml.safe_load((DOCUMENTS / f"{name}.yaml").read_text()) for name in ("openapi", "asyncapi")}
 
 
-async def run(url, sources=SOURCES, on_result=None, **work):
+async def run(url, sources=SOURCES, on_result=None, recording=None, **work):
     """Returns the result of each run. `work` has fields of main.js's job. `sources` can be a changed copy."""
     job = {"concurrency": 4, "honest": False, "seeds": [], "sweeps": [], "match": "", "lies": [], "scenarios": []}
     job |= {"stories": [], "encryption": "required", "shrinks": False}
     results = []
     with tempfile.TemporaryDirectory(prefix="martlet-sdk-") as folder:
-        bundle_sdk(sources, pathlib.Path(folder))
+        bundle_sdk(recording.instrumented(sources) if recording else sources, pathlib.Path(folder))
         job |= work | {"url": url, "bundle": folder, "sources": str(TOOLS), "documents": documents()}
+        options = ["--no-warnings", *([recording.node_option] if recording else [])]
         process = await asyncio.create_subprocess_exec(
-            *node("--no-warnings", str(HARNESS / "main.js")), stdin=subprocess.PIPE, stdout=subprocess.PIPE, limit=2**26
+            *node(*options, str(HARNESS / "main.js")), stdin=subprocess.PIPE, stdout=subprocess.PIPE, limit=2**26
         )
         try:
             process.stdin.write(json.dumps(job).encode())

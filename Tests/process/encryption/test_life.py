@@ -3,26 +3,42 @@
 import pytest
 
 from life import ENVIRONMENT, HARNESS, describe, run, summary
+from reducers import Recording
 
 pytestmark = pytest.mark.cluster(nodes=3, environment=ENVIRONMENT)
 
 # Stories that once failed.
 REGRESSIONS = [line for line in (HARNESS / "regressions.txt").read_text().splitlines() if not line.startswith("#")]
+# Each kind of accident on a Swift device, because one seed has only some.
+SWIFT_ACCIDENTS = """1 firstSignInSwift dan; 2 create ann0 bob,dan all open; 3 send dan1 g2; 4 copyStore dan1;
+    5 setDate dan1 +2d; 6 leave bob0 g2; 7 failWrites dan1 1 3; 8 send dan1 g2; 9 revertStore dan1; 10 start dan1;
+    11 edit dan1 m8; 12 goOffline dan1; 13 add ann0 g2 cat; 14 send cat0 g2; 15 failCatchUp dan1 2 4;
+    16 meetProxy dan1 404; 17 send ann0 g2; 18 leaveProxy dan1; 19 expire dan1; 20 signInAgain dan1; 21 send dan1 g2;
+    22 wipe dan1 keys; 23 start dan1; 24 enterCode dan1; 25 send dan1 g2"""
 
 
 async def require_success(cluster, **work):
-    results = await run(cluster, trace=True, **work)
-    print(summary(results))
-    if failures := [describe(result) for result in results if "failure" in result]:
-        pytest.fail("\n".join(failures), pytrace=False)
+    with Recording() as recording:
+        results = await run(cluster, recording, trace=True, **work)
+        print(summary(results))
+        if failures := [describe(result) for result in results if "failure" in result]:
+            pytest.fail("\n".join(failures), pytrace=False)
+        await recording.compare()
 
 
 @pytest.mark.timeout(900)
 async def test_seeds(cluster):
-    await require_success(cluster, seeds=list(range(1, 13)), stories=REGRESSIONS, shrink=120)
+    stories = [*REGRESSIONS, SWIFT_ACCIDENTS]
+    await require_success(cluster, seeds=list(range(1, 13)), swift_seeds=[1], stories=stories, shrink=120)
 
 
 @pytest.mark.slow
 @pytest.mark.timeout(3600)
 async def test_many_seeds(cluster):
     await require_success(cluster, seeds=list(range(1, 201)))
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(3600)
+async def test_many_seeds_with_swift(cluster):
+    await require_success(cluster, swift_seeds=list(range(1, 25)))

@@ -7,6 +7,7 @@ import pytest
 
 from encrypted_clients import urls
 from lying_server import ENVIRONMENT, HARNESS, SOURCES, describe, run, summary
+from reducers import Recording
 
 pytestmark = pytest.mark.cluster(partitions=4, environment=ENVIRONMENT)
 
@@ -29,9 +30,15 @@ def require_success(results):
         pytest.fail("\n".join(failures), pytrace=False)
 
 
+async def run_with_both_reducers(url, **work):
+    with Recording() as recording:
+        require_success(await run(url, recording=recording, **work))
+        await recording.compare()
+
+
 @pytest.mark.timeout(1800)
 async def test_scenarios(url):
-    require_success(await run(url, scenarios=["all"]))
+    await run_with_both_reducers(url, scenarios=["all"])
 
 
 @pytest.mark.timeout(900)
@@ -43,13 +50,13 @@ async def test_regressions(url):
 
 @pytest.mark.timeout(900)
 async def test_adversaries(url):
-    require_success(await run(url, seeds=SEEDS, stories=STORIES))
+    await run_with_both_reducers(url, seeds=SEEDS, stories=STORIES)
 
 
 @pytest.mark.slow
 @pytest.mark.timeout(7200)
 async def test_adversaries_with_many_seeds(url):
-    require_success(await run(url, seeds=list(range(SEEDS[-1] + 1, 501))))
+    await run_with_both_reducers(url, seeds=list(range(SEEDS[-1] + 1, 501)))
 
 
 @pytest.mark.slow

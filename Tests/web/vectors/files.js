@@ -47,6 +47,18 @@ export function inClientForm(value) {
   });
 }
 
+const SPECIFIED_NAMES = { ...mapFields(NAMES, (name, renamed) => [renamed, name]), isInvited: "invited" };
+
+/** The reverse of `inClientForm`. */
+export function inSpecifiedForm(value) {
+  if (!value || typeof value !== "object") return value;
+  if (Symbol.iterator in value) return Array.from(value, inSpecifiedForm);
+  return mapFields(value, (name, each) => [
+    SPECIFIED_NAMES[name] ??= name.replace(/[A-Z]/g, (letter) => "_" + letter.toLowerCase()),
+    name === "decisions" ? each : inSpecifiedForm(each),
+  ]);
+}
+
 /** The client leaves these out, where the specification has 0. */
 export const clientState = (state) => ({
   ...inClientForm(state),
