@@ -6,8 +6,8 @@ import Testing
 enum Vectors {
     /// The file `name`.json, with its abbreviations expanded.
     static func load(_ name: String) throws -> JSON {
-        var root = URL(filePath: #filePath)
-        for _ in 0..<3 { root.deleteLastPathComponent() }
+        // tools/build compiles a copy of the sources, so #filePath is not in the checkout.
+        let root = URL(filePath: FileManager.default.currentDirectoryPath)
         let data = try Data(contentsOf: root.appending(path: "docs/encryption-protocol/vectors/\(name).json"))
         let file = try #require(JSON(parsing: [UInt8](data)))
         return expand(file, values: file["values"], number: nil)

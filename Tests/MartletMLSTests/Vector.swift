@@ -13,8 +13,7 @@ struct Vector {
 
     private static let folder =
         ProcessInfo.processInfo.environment["MLS_VECTORS"].map { URL(fileURLWithPath: $0) }
-        ?? URL(fileURLWithPath: #filePath).appendingPathComponent("../../../../shared/vectors/mls")
-        .standardized
+        ?? URL(fileURLWithPath: "../shared/vectors/mls")
 
     static var available: ConditionTrait {
         .enabled(
