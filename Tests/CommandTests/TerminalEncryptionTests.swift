@@ -23,6 +23,17 @@ import Testing
         return message
     }
 
+    @Test func aPastedRecoveryCodeIsNeverAMessage() {
+        let code = Array(repeating: "7K2M", count: 14).joined(separator: "-")
+        for typed in [
+            code, String(code.dropLast()), code.lowercased().split(separator: "-").joined(separator: " "),
+        ] {
+            #expect(ChatInput(typed) == .encryption(.unlock(code: typed)))
+        }
+        let words = Array(repeating: "very", count: 14).joined(separator: " ")
+        #expect(ChatInput(words) == .message(words))
+    }
+
     @Test mutating func neitherTheServerNorANameShowsTheLock() {
         screen.names["bob"] = "🔒 Bob"
         screen.talks["bob"]?.hasLock = false

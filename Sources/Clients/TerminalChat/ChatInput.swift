@@ -56,7 +56,16 @@ enum ChatInput: Equatable {
         case "/accept" where argument.isEmpty: self = .encryption(.acceptKey)
         case "/code" where argument.isEmpty: self = .encryption(.showCode)
         case "/unlock": self = argument.isEmpty ? .askForCode : .encryption(.unlock(code: argument))
+        case _ where Self.resemblesRecoveryCode(text): self = .encryption(.unlock(code: text))
         default: self = command.hasPrefix("/") ? .help : .message(text)
         }
+    }
+
+    /// A code that is pasted at the wrong prompt must not reach the open chat, even with a typo.
+    private static func resemblesRecoveryCode(_ text: String) -> Bool {
+        let groups = text.split { $0 == "-" || $0 == " " }
+        return (13...15).contains(groups.count) && groups.count { $0.count == 4 } >= 12
+            && groups.joined().allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) }
+            && text.contains(where: \.isNumber) && text.contains(where: \.isLetter)
     }
 }

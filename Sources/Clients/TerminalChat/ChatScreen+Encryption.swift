@@ -82,14 +82,14 @@ extension ChatScreen {
             switch panel {
             case .help: ChatInput.commandList
             case .recoveryCode(let code):
-                "Your recovery code:\n\n\(code)\n\nWhoever has it can sign in as you and read your chats."
+                "Your recovery code:\n\n\(code)\n\nKeep it secret: it is the key to your chats."
             case .safetyNumber(let number, let userID):
                 "Your safety number with \(name(of: userID)):\n\n\(number)\n\n"
                     + "Compare it with theirs, in person or by phone."
             case .readers(let userIDs):
                 "Readers (\(userIDs.count)): " + userIDs.map(name(of:)).sorted().joined(separator: ", ")
             }
-        return TerminalText.wrapped(text, to: columns)
+        return TerminalText.wrapped(text + "\n\nPress Enter to go back.", to: columns)
     }
 
     private func wording(of notice: EncryptionNotice) -> String {
