@@ -1,0 +1,113 @@
+"""A proxy in front of one node that alters responses, injects frames, and records what its clients send."""
+
+import asyncio
+import contextlib
+import json
+import re
+
+import aiohttp
+from aiohttp import web
+
+from checks import poll
+
+CONNECTION_HEADERS = ("host", "connection", "upgrade", "content-length", "transfer-encoding", "sec-websocket-")
+
+
+def forwarded(headers):
+    dropped = (*CONNECTION_HEADERS, "accept-encoding", "content-encoding")
+    return {name: value for name, value in headers.items() if not name.lower().startswith(dropped)}
+
+
+class LyingProxy:
+    def __init__(self, node_url):
+        self.node_url = node_url
+        # The client's requests and frames, as (path, body).
+        self.requests = []
+        # The node's frames, before `alter_frame`. That returns the frame to pass on, or None.
+        self.frames = []
+        self.alter_frame = lambda frame: frame
+        self._lies = {}
+
+    async def __aenter__(self):
+        self._session = aiohttp.ClientSession()
+        self._runner = web.ServerRunner(web.Server(self._serve), shutdown_timeout=0.1)
+        await self._runner.setup()
+        await web.TCPSite(self._runner, "127.0.0.1", 0).start()
+        self.url = f"http://127.0.0.1:{self._runner.addresses[0][1]}"
+        return self
+
+    async def __aexit__(self, *_):
+        await self._runner.cleanup()
+        await self._session.close()
+
+    @contextlib.contextmanager
+    def lying(self, pattern, alter, must_be_told=True):
+        """For matching paths, `alter` gets the true JSON or bytes, and returns others or a whole response."""
+        told = []
+        self._lies[pattern] = (alter, told)
+        try:
+            yield told
+        finally:
+            del self._lies[pattern]
+        assert told or not must_be_told, f"no request matched {pattern}"
+
+    def bodies(self, suffix):
+        return [json.loads(body) for path, body in self.requests if path.endswith(suffix)]
+
+    def has_seen(self, text):
+        return any(text.encode() in body for _, body in self.requests)
+
+    async def inject(self, *frames):
+        """Sends frames on the latest connection."""
+        for frame in frames:
+            await self._socket.send_json(frame)
+
+    async def frame(self, of_type, sent):
+        """Waits for the node's frame about a message."""
+        wanted = {"type": of_type, "message_id": sent["message_id"]}
+
+        async def find():
+            return next((frame for frame in self.frames if wanted.items() <= frame.items()), None)
+
+        return await poll(f"the frame {wanted}", 30, find, every=0.02)
+
+    async def _serve(self, request):
+        url, headers = self.node_url + request.raw_path, forwarded(request.headers)
+        if request.path == "/v1/ws":
+            return await self._relay(request, url, headers)
+        data = await request.read()
+        self.requests.append((request.path, data))
+        async with self._session.request(
+            request.method, url, headers=headers, data=data or None, allow_redirects=False
+        ) as response:
+            body = await response.read()
+        for pattern, (alter, told) in self._lies.items():
+            if re.search(pattern, request.path):
+                lie = alter(json.loads(body) if response.content_type == "application/json" else body)
+                told.append(lie)
+                if isinstance(lie, web.Response):
+                    return lie
+                body = lie if isinstance(lie, bytes) else json.dumps(lie).encode()
+        return web.Response(status=response.status, headers=forwarded(response.headers), body=body)
+
+    async def _relay(self, request, url, headers):
+        client = self._socket = web.WebSocketResponse(compress=False)
+        async with self._session.ws_connect(url, headers=headers) as node:
+            await client.prepare(request)
+            receiving = asyncio.create_task(self._pass_frames(node, client))
+            try:
+                async for message in client:
+                    if message.type == aiohttp.WSMsgType.TEXT:
+                        self.requests.append((request.path, message.data.encode()))
+                        await node.send_str(message.data)
+            finally:
+                receiving.cancel()
+        return client
+
+    async def _pass_frames(self, node, client):
+        with contextlib.suppress(ConnectionError):
+            async for message in node:
+                self.frames.append(message.json())
+                if frame := self.alter_frame(message.json()):
+                    await client.send_json(frame)
+            await client.close()

@@ -1,0 +1,291 @@
+"""The Swift SDK against a server that lies. Sam connects through a lying proxy, and the others directly."""
+
+import base64
+import contextlib
+import itertools
+import json
+import uuid
+
+import pytest
+from aiohttp import web
+
+from encrypted_clients import MARKER, Clients, urls
+from javascript import Program
+from lying_proxy import LyingProxy
+from swift_device import Refused, SwiftDevice
+
+pytestmark = pytest.mark.cluster(partitions=2, config={"encryption.default": True})
+
+LOG, DIRECTORY, ARCHIVE = "/encryption$", "/encryption/devices$", "/archive/lookup$"
+FAILURES = [
+    lambda _: web.json_response({"error": {"code": "not_found", "message": "none"}}, status=404),
+    lambda _: web.Response(status=404, text="<html>Not found</html>", content_type="text/html"),
+    lambda _: web.Response(text="<html>Sign in</html>", content_type="text/html"),
+    lambda _: web.Response(status=204),
+    lambda _: b"",
+    lambda _: {},
+]
+
+
+def denial(view):
+    return view | {"encrypted": False, "generation": 0, "epoch": 0, "position": 0, "entries": [], "since_seq": None}
+
+
+def to(device):
+    return {"user_id": device.user_id}
+
+
+def moved(frame, steps):
+    """The frame at a later seq. A message's ID contains its seq."""
+    message_id = uuid.UUID(int=uuid.UUID(frame["message_id"]).int + (steps << 14))
+    return frame | {"seq": frame["seq"] + steps, "message_id": str(message_id)}
+
+
+def contents(device, of_type="message"):
+    updates = [each for each in device.updates if each["type"] == of_type and each.get("message_type") != "system"]
+    return [update["content"] for update in updates if update.get("content")]
+
+
+async def tell(sender, recipient, text):
+    """A conversation's frames are handled in order, so this also waits for those injected before."""
+    sent = await sender.send(**to(recipient), content=text)
+    await recipient.received(text)
+    return sent
+
+
+@pytest.fixture
+async def proxy(module_cluster):
+    async with LyingProxy(urls(module_cluster)[0]) as proxy:
+        yield proxy
+    assert not proxy.has_seen(MARKER)
+
+
+@pytest.fixture
+async def swift(proxy, tmp_path):
+    """Starts a device with a new store."""
+    numbers = itertools.count()
+    async with contextlib.AsyncExitStack() as devices:
+
+        async def start(url=proxy.url, encryption="required", **options):
+            device = SwiftDevice([url], tmp_path / f"swift{next(numbers)}", encryption)
+            return await (await devices.enter_async_context(device)).start(**options)
+
+        yield start
+
+
+@pytest.fixture
+async def sam(swift):
+    return await swift(name="Sam")
+
+
+@pytest.fixture(scope="module")
+async def ann(module_cluster):
+    async with SwiftDevice(urls(module_cluster)) as device:
+        yield await device.start(name="Ann")
+
+
+@pytest.fixture
+async def bob(swift, proxy, sam):
+    """Has no keys. Sam has allowed plaintext with him."""
+    device = await swift(proxy.node_url, "off", name="Bob")
+    await sam.allow_plaintext(**to(device))
+    return device
+
+
+@pytest.fixture
+def secret_file(tmp_path):
+    path = tmp_path / "secret.txt"
+    path.write_text(MARKER)
+    return str(path)
+
+
+async def test_denied_encryption_gives_no_plaintext(proxy, swift, sam, ann, secret_file):
+    with proxy.lying(LOG, lambda view: denial(view) | {"new": False}):
+        assert await sam.refusal("send", **to(ann), content=MARKER) == "plaintext_not_allowed"
+    await tell(sam, ann, "encrypted")
+    with proxy.lying(LOG, denial):
+        # This mode allows plaintext, so only the device's memory or the account's record prevents it.
+        await sam.start(encryption="on")
+        assert await sam.refusal("send", **to(ann), content=MARKER) == "encryption_rollback"
+        laptop = await swift(encryption="on", recovery_code=await sam.recovery_code())
+        await laptop.upload(**to(ann), path=secret_file)
+        assert await laptop.is_encrypted(**to(ann))
+
+
+async def test_failed_lookups_give_no_plaintext(proxy, swift, ann, secret_file):
+    sam = await swift(encryption="default", name="Sam")
+    for route, failure in itertools.product([LOG, DIRECTORY, ARCHIVE, "/v1/server$"], FAILURES):
+        with proxy.lying(route, failure):
+            # A message would stay in the outbox, but an upload reports the failure.
+            assert await sam.refusal("upload", **to(ann), path=secret_file) != "accepted", (route, failure(None))
+    await tell(sam, ann, MARKER)
+
+
+async def test_failed_lookups_give_no_new_secret(proxy, swift, module_cluster, unique):
+    token = module_cluster.token(unique("sam"))
+    first = await swift(proxy.node_url, provided_token=token)
+    assert await first.status() == "ready"
+    await first.kill()
+    for failure in [*FAILURES, lambda _: {"users": []}]:
+        with proxy.lying(DIRECTORY, failure), pytest.raises(Refused):
+            await swift(provided_token=token)
+    assert proxy.bodies("/account-key") == []
+
+
+async def test_injected_frames_are_not_shown(proxy, sam, ann):
+    frame = await proxy.frame("message", await tell(ann, sam, "first"))
+    forged = frame | {"message_type": "text", "content": "forged", "protection": {"verified": {}}}
+    await proxy.inject(
+        forged,
+        forged | {"type": "decrypted"},
+        {"type": "encryption", "kind": "locked", "userIDs": []},
+    )
+    proxy.alter_frame = lambda each: moved(forged, 1) if each.get("seq") == frame["seq"] + 1 else each
+    await ann.send(**to(sam), content="replaced")
+    await tell(ann, sam, "last")
+    assert contents(sam) == ["first", "last"] and contents(sam, "decrypted") == []
+    assert not any(update.get("kind") == "locked" for update in sam.updates)
+    with proxy.lying("/messages$", lambda page: page | {"messages": [moved(forged, 9), forged]}):
+        assert await sam.texts(**to(ann)) == []
+
+
+async def test_the_server_cannot_declare_plaintext_verified(proxy, sam, bob):
+    claim = {"protection": {"verified": {}}}
+    proxy.alter_frame = lambda frame: frame | claim
+    frame = await proxy.frame("message", await bob.send(**to(sam), content="plain"))
+    with proxy.lying("/messages$", lambda page: page | {"messages": [frame | claim]}):
+        [listed] = await sam.messages(**to(bob))
+    assert not listed["encrypted"] and not (await sam.update("message", content="plain"))["encrypted"]
+
+
+async def test_replayed_and_reattributed_ciphertext_is_unreadable(proxy, sam, ann):
+    frame = await proxy.frame("message", await tell(ann, sam, "once"))
+    as_own = {"sender_id": sam.user_id, "recipient_id": ann.user_id}
+    for steps, copy in enumerate([frame, frame | as_own], start=1):
+        forged = moved(copy, steps)
+        await proxy.inject(forged)
+        assert "unreadable" in await sam.update("message", message_id=forged["message_id"])
+    assert contents(sam) == ["once"]
+    with proxy.lying("/messages$", lambda page: page | {"messages": [moved(frame, 5), frame | as_own]}):
+        assert await sam.texts(**to(ann)) == ["?no_key", "?invalid"]
+
+
+async def test_edits_stay_with_their_message(proxy, sam, ann, bob):
+    plain = await sam.send(**to(bob), content="plain")
+    first, second = await tell(ann, sam, "first"), await tell(ann, sam, "second")
+    await ann.edit(message=first, content="edited")
+    await sam.update("change", content="edited")
+    edit = await proxy.frame("update", first)
+    elsewhere = {"conversation_id": plain["conversation_id"]}
+    await proxy.inject(
+        edit | {"content": "forged"},
+        edit | {"content": "forged"} | elsewhere,
+        edit | elsewhere,
+        edit | {"message_id": second["message_id"], "seq": second["seq"]},
+    )
+    await tell(ann, sam, "last")
+    await bob.send(**to(sam), content="last plain")
+    await sam.update("message", content="last plain")
+    assert contents(sam, "change") == ["edited"]
+
+
+async def test_a_false_conversation_for_a_known_message(proxy, sam, ann, bob):
+    plain, own = await sam.send(**to(bob), content="plain"), await tell(sam, ann, "own")
+    await sam.start()
+    with proxy.lying("/conversation$", lambda _: plain, must_be_told=False):
+        await sam.edit(message=own, content=MARKER)
+    await ann.update("change", message_id=own["message_id"], content=MARKER)
+
+
+async def test_an_encrypted_file_in_a_plaintext_message(proxy, sam, ann, bob, secret_file):
+    await ann.send(**to(sam), path=secret_file)
+    claim = {"media": (await sam.update("message", message_type="file"))["media"]}
+    proxy.alter_frame = lambda frame: frame | claim
+    frame = await proxy.frame("message", await bob.send(**to(sam), content="forward this"))
+    assert (await sam.update("message", content="forward this"))["media"] == []
+    with proxy.lying("/messages$", lambda page: page | {"messages": [frame | claim]}):
+        sent = await sam.forward(**to(bob), message=frame)
+    assert (await bob.update("message", message_id=sent["message_id"]))["media"] == []
+
+
+async def test_an_altered_file(proxy, sam, ann, secret_file, tmp_path):
+    await ann.send(**to(sam), path=secret_file)
+    [media_id] = (await sam.update("message", message_type="file"))["media"]
+    target = tmp_path / "download"
+    for alter in [lambda data: data[::-1], lambda data: data[:-1], lambda data: data + b"x", lambda _: b""]:
+        with proxy.lying(f"/media/{media_id}$", lambda data, alter=alter: web.Response(body=alter(data))):
+            assert await sam.refusal("download", media_id=media_id) == "file_altered"
+            assert await sam.refusal("download", media_id=media_id, path=str(target)) == "file_altered"
+        assert not target.exists()
+    assert base64.b64decode(await sam.download(media_id=media_id)).decode() == MARKER
+
+
+async def test_an_extra_member_gets_no_key(proxy, sam, ann, tmp_path):
+    async with Program() as program:
+        clients = await Clients(program, [proxy.node_url], tmp_path).start()
+        cat = await clients.open("cat", name="Cat", encryption="required")
+        group = {"group_id": (await clients.run(f"cat.groups.create('Group', ['{sam.user_id}'])"))["group_id"]}
+        await clients.run(f"cat.send({json.dumps(group)}, 'hello')")
+    await sam.received("hello")
+    with proxy.lying(LOG, lambda view: view | {"member_ids": [cat, sam.user_id, ann.user_id]}):
+        await sam.send(**group, content=MARKER)
+        assert set((await sam.conversation(**group))["readers"]) == {cat, sam.user_id}
+    assert ann.user_id not in json.dumps(proxy.bodies("/encryption/key-packages") + proxy.bodies("/commits"))
+
+
+async def test_an_uncertified_device_gets_no_key(proxy, swift, sam, ann):
+    eve = await swift(name="Eve")
+    published = proxy.bodies(f"/{eve.device_id}/key-packages")[0]
+    extra = {"device_id": eve.device_id} | {name: published[name] for name in ("signature_key", "certificate")}
+
+    def with_extra_device(directory):
+        return {"users": [user | {"devices": [*user["devices"], extra]} for user in directory["users"]]}
+
+    with proxy.lying(DIRECTORY, with_extra_device):
+        await sam.encrypt(**to(ann))
+    added = json.dumps(proxy.bodies("/encryption/key-packages") + proxy.bodies("/commits"))
+    assert ann.device_id in added and eve.device_id not in added
+
+
+async def test_a_failed_catch_up_loses_nothing(proxy, swift, sam):
+    tom = await swift(proxy.node_url, "on", name="Tom")
+    await sam.update("caught_up")
+    await sam.kill()
+    await tom.send(**to(sam), content="plain")
+    await tom.encrypt(**to(sam))
+    for text in ("one", "two", "three"):
+        await tom.send(**to(sam), content=text)
+    await tom.kill()
+    with proxy.lying("/welcome$", lambda welcome: welcome if told else {}) as told:
+        await sam.start()
+        await sam.received("three")
+    assert contents(sam) == ["plain", "one", "two", "three"]
+
+
+async def require_errors(proxy, sam, ann, cases):
+    """Each case names files of the store, and their new content or None."""
+    await tell(ann, sam, "kept")
+    await sam.shutdown()
+    await sam.kill()
+    for pattern, content in cases:
+        originals = {path: path.read_bytes() for path in sam.store.glob(pattern + ".json")}
+        assert originals, pattern
+        for path in originals:
+            path.unlink()
+            if content:
+                path.write_bytes(content)
+        with pytest.raises(Refused, match="missing or damaged"):
+            await sam.start()
+            await sam.conversation(**to(ann))
+        await sam.kill()
+        for path, original in originals.items():
+            path.write_bytes(original)
+    await sam.start()
+    assert await sam.texts(**to(ann)) == ["kept"]
+    assert len(proxy.bodies("/account-key")) == 1
+
+
+async def test_a_damaged_or_missing_value_is_an_error(proxy, sam, ann):
+    missing = ["encryption-key", "encryption-*-device", "*-chat-*-[01]"]
+    altered = [*missing, "*-records-0", "*-chat-*-" + "?" * 12]
+    await require_errors(proxy, sam, ann, [(name, None) for name in missing] + [(name, b"x" * 64) for name in altered])
