@@ -267,6 +267,8 @@ async def require_errors(proxy, sam, ann, cases):
     await tell(ann, sam, "kept")
     await sam.shutdown()
     await sam.kill()
+    # A repeated frame would find the damage first, and end the client before the call does.
+    proxy.alter_frame = lambda frame: None if "conversation_id" in frame or "group_id" in frame else frame
     for pattern, content in cases:
         originals = {path: path.read_bytes() for path in sam.store.glob(pattern + ".json")}
         assert originals, pattern
@@ -289,3 +291,37 @@ async def test_a_damaged_or_missing_value_is_an_error(proxy, sam, ann):
     missing = ["encryption-key", "encryption-*-device", "*-chat-*-[01]"]
     altered = [*missing, "*-records-0", "*-chat-*-" + "?" * 12]
     await require_errors(proxy, sam, ann, [(name, None) for name in missing] + [(name, b"x" * 64) for name in altered])
+
+
+@pytest.mark.parametrize("name", ["*-records-0", "*-chat-*-" + "?" * 12])
+async def test_a_missing_last_page_or_head_is_an_error(proxy, sam, ann, name):
+    await require_errors(proxy, sam, ann, [(name, None)])
+
+
+async def test_an_unknown_message_is_not_edited_in_plaintext(proxy, swift, sam, ann, bob):
+    plain, own = await sam.send(**to(bob), content="plain"), await tell(sam, ann, "own2")
+    proxy.alter_frame = lambda frame: None if frame["type"] == "message" else frame
+    laptop = await swift(recovery_code=await sam.recovery_code())
+    with proxy.lying("/conversation$", lambda _: plain):
+        await laptop.refusal("edit", message=own, content="private edit")
+    assert not proxy.has_seen("private edit")
+
+
+async def test_a_recovery_code_never_leads_to_a_new_secret(proxy, swift, sam):
+    code = await sam.recovery_code()
+    await sam.kill()
+    with proxy.lying(DIRECTORY, lambda _: {"users": [to(sam) | {"devices": []}]}), contextlib.suppress(Refused):
+        await swift(recovery_code=code)
+    assert len({body["account_key"] for body in proxy.bodies("/account-key")}) == 1
+
+
+@pytest.mark.parametrize("is_plain", [True, False])
+async def test_a_false_confirmation_redirects_no_edit(proxy, sam, ann, bob, is_plain):
+    own = await tell(sam, ann, f"target {is_plain}")
+    claim = {name: own[name] for name in ("message_id", "seq")}
+    proxy.alter_frame = lambda frame: frame | claim if frame["type"] == "sent" else frame
+    with contextlib.suppress(Refused):
+        with proxy.lying("/messages$", lambda page: page | {"messages": []}, must_be_told=False):
+            sent = await sam.send(**to(bob if is_plain else ann), content="other")
+        await sam.edit(message=sent, content="redirected")
+    assert (await ann.texts(**to(sam)))[0] == f"target {is_plain}"

@@ -18,6 +18,8 @@ extension ClientError {
         "plaintext_not_allowed", "this conversation is not encrypted, and the user has not allowed plaintext")
     static let peerWithoutKeys = encryption("encryption_unavailable", "this user has no encryption keys")
     static let unreadableTarget = encryption("unreadable", "this device cannot read or verify that message")
+    static let falseConfirmation = encryption(
+        "invalid_response", "the server confirmed the message under another message's ID")
     static let unexpectedResponse = ClientError(
         .unavailable, "the server's response is incomplete or inconsistent")
 

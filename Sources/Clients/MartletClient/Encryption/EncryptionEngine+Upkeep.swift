@@ -53,7 +53,7 @@ extension EncryptionEngine {
             upkeep.task = nil
             upkeep.timer = Task { [weak self, pause = upkeep.pause ?? Self.hour] in
                 if (try? await Task.sleep(for: .milliseconds(pause))) != nil {
-                    await self?.scheduleUpkeep(seeksKeys: true)
+                    await self?.repeatUpkeep()
                 }
             }
         }
@@ -71,6 +71,12 @@ extension EncryptionEngine {
                 }
             }
         )
+    }
+
+    /// Key packages age on a quiet connection too, so this also checks the account.
+    private func repeatUpkeep() {
+        checkedChanges = nil
+        scheduleUpkeep(seeksKeys: true)
     }
 
     private func removeExpiredKeys() async {
@@ -97,6 +103,13 @@ extension EncryptionEngine {
             try? await withChat(id) { chat in
                 if seeksKeys { try await reopenMissing(in: chat) }
                 try await askForKeys(in: chat)
+            }
+        }
+        for id in device.unannounced {
+            // The lock waits for the outcome of the first commit.
+            try await withChat(id) { _ in
+                if isKnownEncrypted(id) { try await choose(.encrypted(conversationID: id)) }
+                device.unannounced.remove(id)
             }
         }
         try await deleteFromArchive(keyring: unlocked)

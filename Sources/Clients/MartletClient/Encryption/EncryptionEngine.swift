@@ -102,6 +102,8 @@ actor EncryptionEngine {
             ratchets: chat.group.map { Data($0.messageState) })
         guard head != saved.head else { return }
         do {
+            // A slot without a head is damage, so an empty head goes first.
+            if saved.head == .init() { try await values.setValue(saved.head, "chat-\(chat.id)") }
             if head.slot != saved.head.slot {
                 try await values.setValue(chat.state, "chat-\(chat.id)-\(head.slot % 2)")
             }
@@ -158,7 +160,13 @@ actor EncryptionEngine {
     }
 
     private func restore(_ chat: EncryptedChat, from values: SealedStore) async throws {
-        let head: EncryptedChat.Head = try await values.value("chat-\(chat.id)") ?? .init()
+        let stored: EncryptedChat.Head? = try await values.value("chat-\(chat.id)")
+        for slot in 0...1 where stored == nil {
+            if try await values.read("chat-\(chat.id)-\(slot)") != nil {
+                throw values.damage(at: "chat-\(chat.id)")
+            }
+        }
+        let head = stored ?? .init()
         let name = "chat-\(chat.id)-\(head.slot % 2)"
         guard
             let state = head.slot == 0

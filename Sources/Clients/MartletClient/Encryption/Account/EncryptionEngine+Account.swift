@@ -33,8 +33,7 @@ extension EncryptionEngine {
         var listing = try await ownListing()
         if keyring == nil, case .recoveryCode(let code, _)? = options.authentication?.method {
             try await take(code, listing: listing)
-        }
-        if keyring == nil, listing["account_key"].isNull {
+        } else if keyring == nil, listing["account_key"].isNull {
             keyring = Keyring(secret: try AccountSecret(userID: me, using: &random))
         }
         try await save()

@@ -211,6 +211,8 @@ extension EncryptionEngine {
         guard chat.record.pending != nil, let pending = chat.state.pending else { return }
         let isFirst = !isKnownEncrypted(chat.id)
         noteEncrypted(chat.id)
+        if isFirst { device.unannounced.insert(chat.id) }
+        defer { if isFirst { scheduleUpkeep() } }
         try await save(chat)
         do {
             try await api.send(.POST, "/v1/conversations/\(chat.id)/encryption/commits", pending.request)
@@ -221,6 +223,6 @@ extension EncryptionEngine {
             if isFirst, !page.isEncrypted, chat.record.epoch == nil { device.encrypted[chat.id] = nil }
             throw error
         }
-        if isFirst { try await choose(.encrypted(conversationID: chat.id)) }
+
     }
 }

@@ -56,8 +56,11 @@ extension EncryptionEngine {
     }
 
     func notePlaintext(_ sent: Sent, to recipient: Recipient) async throws {
-        _ = try await withChat(recipient.conversationID(for: me)) {
+        let known = try await withChat(recipient.conversationID(for: me)) {
             try await record(of: sent.messageID, in: $0)
+        }
+        guard known?.conversationID == sent.conversationID, known?.form != .opened else {
+            throw ClientError.falseConfirmation
         }
     }
 
@@ -73,7 +76,10 @@ extension EncryptionEngine {
         let id = try await api.json(.GET, "/v1/messages/\(messageID)/conversation") {
             $0["conversation_id"].text
         }
-        return try await encrypts(id) ? id : nil
+        if try await encrypts(id) { return id }
+        // The server could name any chat in which the user has allowed plaintext.
+        guard try await !policy().requires else { throw ClientError.unreadableTarget }
+        return nil
     }
 
     func edit(_ messageID: String, in id: String, text: String, isCaption: Bool, mentions: [String]?)
@@ -206,6 +212,9 @@ extension EncryptionEngine {
             guard sent.conversationID == id, var record = try await record(of: sent.messageID, in: chat),
                 record.seq == Int(clamping: sent.seq)
             else { return false }
+            let fingerprint = IDs.fingerprint(
+                conversationID: id, senderID: me,
+                payload: ["client_message_id": JSON(sealed.id), "timestamp": JSON(sealed.timestamp)])
             guard sent.isDuplicate || record.isShown else {
                 return try await open([own], in: chat).first??.message.protection
                     != .unreadable(reason: "invalid")
@@ -213,14 +222,14 @@ extension EncryptionEngine {
             // The stored copy can be an earlier attempt's, with another timestamp.
             if let place = own.ciphertext?.place { record.track(place) }
             try await table.set(record, record.id)
+            if record.fingerprint == fingerprint { return true }
             guard let stored = try await fetch(sent.messageID, in: chat), let content = stored.content else {
-                return true
+                return !record.isShown || (record.sender == me && record.isGone(now: now))
             }
             return stored.message.senderID == me && content.clientMessageID == sealed.id
         }
         guard isConsistent else {
-            throw ClientError.encryption(
-                "invalid_response", "the server confirmed the message under another message's ID")
+            throw ClientError.falseConfirmation
         }
     }
 

@@ -138,9 +138,14 @@ extension EncryptionEngine {
                     intake.key(for: $0.envelope, sender: $0.name.sender, on: record)
                 }
             }
-            try await keepShared(keys, in: chat, keyring: keyring)
+            var keepsNote = intake.keepsNote
+            do {
+                try await keepShared(keys, in: chat, keyring: keyring)
+            } catch let error as ClientError where error.refusal?.code == "storage_full" {
+                keepsNote = true
+            }
             _ = try await open(messages, in: chat)
-            return intake.keepsNote
+            return keepsNote
         }
     }
 
@@ -208,7 +213,7 @@ extension EncryptionEngine {
             return try await api.json(.GET, "/v1/conversations/\(chat.id)/encryption/range") {
                 MemberRange(json: $0)
             }
-        } catch let error as ClientError where error.isRejection {
+        } catch let error as ClientError where ["not_member", "not_found"].contains(error.refusal?.code) {
             return nil
         }
     }

@@ -24,6 +24,8 @@ struct DeviceState: Codable, Equatable {
     var notices: [EncryptionNotice] = []
     /// The encrypted conversations, each with the seq at which encryption began, if that is known.
     var encrypted: [String: Int?] = [:]
+    /// Those that this device has encrypted, and not yet recorded as the account's choice.
+    var unannounced: Set<String> = []
     var plaintextAllowed: Set<String> = []
     var hasSeenDefault = false
     /// The conversations with missing keys, and the highest seq that a receipt may name in each.

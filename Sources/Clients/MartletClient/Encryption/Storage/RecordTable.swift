@@ -25,10 +25,14 @@ actor RecordTable {
     private var recentPages: [Int] = []
     private var earliestExpiry: [Int: Int64] = [:]
     private var last = (page: 0, bytes: 0)
+    /// Shows that the last pages are missing.
+    private var storedCount = 0
 
     init(_ store: SealedStore) async throws {
         self.store = store
-        let count = try await store.names().count { $0.hasPrefix(Self.pagePrefix) }
+        let listed = try await store.names().count { $0.hasPrefix(Self.pagePrefix) }
+        storedCount = try await store.value("page-count") ?? 0
+        let count = max(listed, storedCount)
         // Pages are written in order and never removed, so a gap is damage.
         for page in 0..<count {
             last = (page, 0)
@@ -77,6 +81,10 @@ actor RecordTable {
                 buffer.writeInteger(record.expiresAt)
             }
             try await store.write(Array(buffer.readableBytesView), to: Self.pagePrefix + String(page))
+            if page >= storedCount {
+                try await store.setValue(page + 1, "page-count")
+                storedCount = page + 1
+            }
             if versions[page] == version { unwritten.remove(page) }
         }
     }
