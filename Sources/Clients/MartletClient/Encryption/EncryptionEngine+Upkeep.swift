@@ -107,12 +107,9 @@ extension EncryptionEngine {
         }
         for id in device.unannounced {
             // The lock waits for the outcome of the first commit.
-            try await withChat(id) { _ in
-                if isKnownEncrypted(id) { try await choose(.encrypted(conversationID: id)) }
-                device.unannounced.remove(id)
-            }
+            try? await withChat(id) { _ in try await announceEncryption(of: id) }
         }
         try await deleteFromArchive(keyring: unlocked)
-        return areNotesDone
+        return areNotesDone && device.unannounced.isEmpty
     }
 }

@@ -78,6 +78,11 @@ extension EncryptionEngine {
         return rows
     }
 
+    func announceEncryption(of id: String) async throws {
+        if isKnownEncrypted(id) { try await choose(.encrypted(conversationID: id)) }
+        device.unannounced.remove(id)
+    }
+
     func choose(_ choice: AccountChoice) async throws {
         if let unlocked { try await api.archive(choice.record(under: unlocked.secret, using: &random)) }
     }

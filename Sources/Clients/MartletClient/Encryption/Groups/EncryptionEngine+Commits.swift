@@ -216,6 +216,7 @@ extension EncryptionEngine {
         try await save(chat)
         do {
             try await api.send(.POST, "/v1/conversations/\(chat.id)/encryption/commits", pending.request)
+            if isFirst { try? await announceEncryption(of: chat.id) }
         } catch let error as ClientError where error.isRejection {
             if error.isStale { return }
             let page = try await readLog(chat)

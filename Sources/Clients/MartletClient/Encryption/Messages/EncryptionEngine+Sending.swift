@@ -56,10 +56,13 @@ extension EncryptionEngine {
     }
 
     func notePlaintext(_ sent: Sent, to recipient: Recipient) async throws {
-        let known = try await withChat(recipient.conversationID(for: me)) {
+        guard sent.conversationID == recipient.conversationID(for: me) else {
+            throw ClientError.falseConfirmation
+        }
+        let known = try await withChat(sent.conversationID) {
             try await record(of: sent.messageID, in: $0)
         }
-        guard known?.conversationID == sent.conversationID, known?.form != .opened else {
+        guard known?.form == .unseen || known?.form == .plaintext else {
             throw ClientError.falseConfirmation
         }
     }
@@ -95,6 +98,11 @@ extension EncryptionEngine {
         else {
             throw ClientError(
                 .invalid, "only the text or the caption of the user's own message can be edited")
+        }
+        if let expected: String = try await table.get("sent \(messageID)"),
+            expected != content.clientMessageID
+        {
+            throw ClientError.falseConfirmation
         }
         var fields = JSON(parsing: content.content) ?? [:]
         (fields["text"], fields["caption"]) = (text.isEmpty ? .null : JSON(text), .null)
@@ -224,6 +232,8 @@ extension EncryptionEngine {
             try await table.set(record, record.id)
             if record.fingerprint == fingerprint { return true }
             guard let stored = try await fetch(sent.messageID, in: chat), let content = stored.content else {
+                // The claim cannot be checked yet, so an edit checks it.
+                if !record.isShown { try await table.set(sealed.id, "sent \(record.id)") }
                 return !record.isShown || (record.sender == me && record.isGone(now: now))
             }
             return stored.message.senderID == me && content.clientMessageID == sealed.id
