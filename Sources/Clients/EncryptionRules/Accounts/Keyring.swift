@@ -60,7 +60,7 @@ package struct Keyring: Sendable, Equatable {
         }.first
         let older = ((backup.earlierKeys(under: key) ?? []) + (marked ?? [])).filter { $0 != key }
         let hasFarewell = parcels.contains { $0.id == farewell.id && $0.data == farewell.data }
-        // Whoever has this secret can list any keys, so they must not displace what the device knows.
+        // A holder of this secret can list any keys, so they must not displace what the device knows.
         for key in older {
             if !earlier.contains(key), earlier.count < 2 * Self.earlierLimit { earlier.append(key) }
             if !replaced.contains(key), replaced.count < 2 * Self.earlierLimit { replaced.append(key) }

@@ -23,7 +23,7 @@ package struct ArchiveSearch: Sendable {
 
     /// The IDs to look up, or nil when the search is over.
     package mutating func nextLookup() -> [String]? {
-        // A copy under the present key takes precedence, so the search for one goes on.
+        // A copy under the present key takes precedence, so the search continues.
         let missing = wanted.filter { found[$0.name]?.origin.contains(.earlierArchive) ?? true }
         guard round < 2, !missing.isEmpty else { return nil }
         round += 1

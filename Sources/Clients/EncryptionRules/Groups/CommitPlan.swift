@@ -103,7 +103,7 @@ package struct CommitPlan: Sendable {
     /// The `peer_id` for the first commit of a direct conversation.
     package var peer: String? { scope.isDirect ? recipients.users.last : nil }
 
-    /// A payload's `waiting`: the server's members who lack admission or an account key.
+    /// A payload's `waiting`: the server's members without admission or an account key.
     package var waiting: [String] {
         recipients.listed.filter { !recipients.accounts.contains($0) }.suffix(128)
     }

@@ -2,7 +2,7 @@
 package enum GroupRefusal: Error, Equatable {
     /// The user is not a member, or the conversation is closed.
     case inactive
-    /// The device lacks the secret of the account key that the directory lists.
+    /// The device does not have the secret of the account key that the directory lists.
     case locked
     /// The server is behind this device.
     case rollback

@@ -23,7 +23,7 @@ struct Recipients: Sendable {
             listed = [scope.me, peer].unique()
             users = listed
         } else {
-            // A view without this user lacks the list, and that must not remove everybody.
+            // A member list without this user is incomplete, and must not remove everybody.
             guard view.memberIDs.contains(scope.me) else { throw GroupRefusal.inactive }
             listed = view.memberIDs
             users = ([scope.me] + listed.filter(base.state.isReader)).unique()

@@ -20,7 +20,7 @@ extension Payload {
         /// From `MessageTimer.choose`.
         package var expiresIn: Int?
         package var files: [FileEntry] = []
-        /// The server's members who lack admission or an account key. The last 128 are sent.
+        /// The server's members without admission or an account key. The last 128 are sent.
         package var waiting: [String] = []
 
         package init(clientMessageID: String, timestamp: Int, messageType: String, content: String) {
