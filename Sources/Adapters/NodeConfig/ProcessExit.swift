@@ -25,5 +25,5 @@ extension ConfigurationFailure: ProcessEnding {
 
 /// The version of this software, as nodes tell it to each other and to people.
 package enum SoftwareVersion {
-    package static let text = "0.4.0"
+    package static let text = "0.5.0"
 }

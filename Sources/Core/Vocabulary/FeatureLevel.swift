@@ -24,7 +24,7 @@ package enum Feature: UInt32, Hashable, Sendable, CaseIterable {
     case release4 = 6
     /// Level 7: the additions of version 0.4.0.
     case release5 = 7
-    /// Level 8: the additions of the version after 0.4.0.
+    /// Level 8: the additions of version 0.5.0.
     case release6 = 8
 
     /// The cluster's level from which on it may be used.
