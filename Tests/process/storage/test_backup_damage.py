@@ -135,7 +135,9 @@ async def test_a_partition_from_an_earlier_generation_lists_its_later_uploads(or
 
 async def test_history_that_all_generations_share_costs_only_its_messages(original, tmp_path):
     first = listings(original.folder, "generations/000001.json")
-    victims = [piece(each["hash"]) for listing in first for each in listing["history"]["pieces"]]
+    # IDs are random, so all chats can be in the same partition.
+    histories = [listing["history"] for listing in first if "history" in listing]
+    victims = [piece(each["hash"]) for history in histories for each in history["pieces"]]
     lost = await damage_and_restore(original, tmp_path, victims, random.Random(0), "--partitions", "4")
     assert {each["kind"] for each in lost} == {"history", "messages"}
     counts = {each["id"]: each.get("count") for each in lost}
