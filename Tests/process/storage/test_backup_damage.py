@@ -74,7 +74,7 @@ async def damage_and_restore(original, tmp_path, victims, chance, *options):
     node = ExtraNode(file)
     try:
         await cluster.ready(5)
-        await assert_restored(original, {(each["kind"], each.get("id")): each for each in lost})
+        await assert_restored(original, {(each["kind"], each.get("id")): each for each in lost}, victims)
     finally:
         node.kill()
     return lost
@@ -85,7 +85,13 @@ def partition_of(identifier):
     return str(int(identifier[0], 16) // 8)
 
 
-async def assert_restored(original, lost):
+def unlisted(folder, victims):
+    """The partitions that have lost both copies of their listing, so that a restore cannot name their uploads."""
+    names = [each["hashes"][0] for each in json.loads((folder / "manifest.json").read_text())["partitions"]]
+    return {str(number) for number, name in enumerate(names) if {piece(name), f"spares/{name}"} <= set(victims)}
+
+
+async def assert_restored(original, lost, victims):
     cluster = original.cluster
     shortened = {number for number in "01" if {("partition", number), ("generation", None)} & lost.keys()}
     for group, expected in original.chats.items():
@@ -101,6 +107,7 @@ async def assert_restored(original, lost):
             assert (await cluster.rest(5, "POST", "/v1/messages", body, user="ann")).json["seq"] == len(found) + 1
     for file in original.files:
         touched = partition_of(file[2]) in shortened or ("history", partition_of(file[2])) in lost
+        touched |= partition_of(file[0]) in shortened & unlisted(original.folder, victims)
         if ("upload", file[0]) not in lost and not touched:
             await assert_served(cluster, [file], nodes=[5])
 
