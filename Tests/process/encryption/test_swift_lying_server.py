@@ -325,3 +325,19 @@ async def test_a_false_confirmation_redirects_no_edit(proxy, sam, ann, bob, is_p
             sent = await sam.send(**to(bob if is_plain else ann), content="other")
         await sam.edit(message=sent, content="redirected")
     assert (await ann.texts(**to(sam)))[0] == f"target {is_plain}"
+
+
+async def test_a_false_duplicate_of_an_unseen_message_redirects_no_edit(proxy, swift, sam, ann):
+    own = await tell(sam, ann, "unseen")
+    claim = {"message_id": own["message_id"], "seq": own["seq"], "duplicate": True}
+    proxy.alter_frame = lambda frame: {"sent": frame | claim, "message": None}.get(frame["type"], frame)
+    laptop = await swift(recovery_code=await sam.recovery_code())
+    with proxy.lying("/messages$", lambda page: page | {"messages": []}):
+        sent = await laptop.send(**to(ann), content="other")
+    assert await laptop.refusal("edit", message=sent, content="redirected") == "invalid_response"
+
+
+async def test_plaintext_is_not_confirmed_for_another_chat(proxy, sam, ann, bob):
+    claim = {"conversation_id": (await tell(sam, ann, "elsewhere"))["conversation_id"]}
+    proxy.alter_frame = lambda frame: frame | claim if frame["type"] == "sent" else frame
+    assert await sam.refusal("send", **to(bob), content="plain") == "invalid_response"
