@@ -1,10 +1,13 @@
 """A rolling upgrade under load, while browsers run the released page in encrypted chats and in a call.
 
+The files are in a bucket. A backup that the release has made is restored at the end.
+
 The first run builds the released package, unless MARTLET_OLD_BINARY names a released program.
 """
 
 import asyncio
 import os
+import subprocess
 
 import pytest
 
@@ -13,9 +16,11 @@ from checks import poll
 from client import Client, Sender, verify
 from cluster import BINARY
 from encrypted_clients import MARKER, files_with
+from fault_reports import set_aside
 from page_steps import LOCK, create_group, send_picture, shows_messages, shows_picture, sign_up, start_chat
 from page_users import Page
 from released_build import released_program
+from stored_files import assert_served, config_of, prepare_restore, share
 from test_call_page import browser, permit  # noqa: F401
 
 VERSION = "document.querySelector('meta[name=page-version]')?.content"
@@ -36,9 +41,17 @@ async def upgrade(cluster, number):
     await poll(f"the cluster is healthy with the new node {number}", 60, is_healthy)
 
 
-async def test_nothing_is_lost_and_pages_keep_their_drafts(start_cluster, browser):  # noqa: F811
+async def watch_health(cluster, seen):
+    """Records who is set aside in each view. A probation lasts for 20 seconds, so none falls between two views."""
+    while True:
+        views = await asyncio.gather(*(cluster.admin(n, "/cluster") for n in cluster.numbers), return_exceptions=True)
+        seen += [set_aside(view) for view in views if isinstance(view, dict)]
+        await asyncio.sleep(0.5)
+
+
+async def test_nothing_is_lost_and_pages_keep_their_drafts(start_cluster, browser, bucket):  # noqa: F811
     old = os.environ.get("MARTLET_OLD_BINARY") or str(released_program())
-    config = {"encryption.default": True, "limits.drain_ms": 2000}
+    config = {"encryption.default": True, "limits.drain_ms": 2000} | bucket.config
     cluster = await start_cluster(nodes=3, config=config, environment={"MARTLET_BINARY": old})
     origins = [f"http://127.0.0.1:{cluster.client_port(number)}" for number in cluster.numbers]
     pages = ann, bob, cat = [await Page.open(browser, origin) for origin in origins]
@@ -78,6 +91,14 @@ async def test_nothing_is_lost_and_pages_keep_their_drafts(start_cluster, browse
                 await shows_messages(reader, *texts)
 
     await talk("Before")
+    files = [await share(cluster, 3_000_000)]
+    await start_chat(cat, "Ann")
+    await send_picture(cat, 200, "An old picture")
+    await cat.chat("Club")
+    backup = [old, "backup", *bucket.backup(), "--config", config_of(cluster)]
+    await asyncio.to_thread(subprocess.run, backup, check=True)
+    seen = []
+    watch = asyncio.create_task(watch_health(cluster, seen))
     people = [f"user{number}" for number in range(6)]
     for person in people:
         await (await Client(cluster, person, 1).open()).close()
@@ -87,6 +108,8 @@ async def test_nothing_is_lost_and_pages_keep_their_drafts(start_cluster, browse
         await asyncio.gather(upgrade(cluster, number), talk(f"While node {number} restarts"))
         await talk(f"After node {number}")
         await hear_each_other()
+        files.append(await share(cluster, 100_000))
+        await assert_served(cluster, files)
     for page in (ann, bob):
         await page.click("Return to call")
     await see_each_other()
@@ -128,4 +151,20 @@ async def test_nothing_is_lost_and_pages_keep_their_drafts(start_cluster, browse
     assert not await cat.run(is_new)
     await bob.chat("Ann")
     await shows_messages(bob, "Only for Bob")
+    await ann.chat("Cat")
+    await shows_picture(ann, 200)
     assert files_with(MARKER, cluster.directory) == []
+    assert all(bucket.keys(media) for media, _, _ in files)
+    assert watch.cancel() and seen and not any(seen), "no healthy node is set aside"
+
+    await cluster.tool("down")
+    for key in bucket.keys(files[0][0]):
+        bucket.server.client.delete_object(Bucket=bucket.name, Key=key)
+    await prepare_restore(cluster, 3, *bucket.backup(), "--take-over")
+    await cluster.up()
+    await assert_served(cluster, files[:1])
+    del texts[3:]
+    for page in pages:
+        await page.chat("Club")
+        await shows_messages(page, *texts)
+    await talk("After the restore")
