@@ -80,6 +80,7 @@ SCRIPTS = [
     slow("upgrade", seconds=3 * 3600),
     slow("released_package", root("netns", "cgroup"), seconds=3 * 3600),
     slow("../chaos/chaos", root("netns", "loop")),
+    slow("soak --periods 4 --period-seconds 45", root("netns")),
     slow("hostile", root),
     slow("rebuild --megabytes 200"),
     slow("restore_share --megabytes 200"),

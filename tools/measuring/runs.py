@@ -50,6 +50,7 @@ COMMANDS = {
     "page": f"MARTLET_TEST_CHATS=500 {RUN} test_web_benchmark -m slow -s",
     "calls": f"{RUN} call_speed",
     "faults": f"{RUN} test_fault_benchmark -m slow -s -k three_nodes",
+    "soak": f"{RUN} soak",
 }
 
 

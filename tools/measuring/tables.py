@@ -263,6 +263,22 @@ def faults(results: Measurements) -> str:
     return table(heading, *map(row, measured))
 
 
+def soak(results: Measurements) -> str:
+    found = results.last("soak", test="soak")
+    run = found["mix"]
+    share = 10_000 * run["within_second"] // run["connected_recipients"] / 100
+    memory, files = (", ".join(f"{each:.0f}" for each in found[name]) for name in ("memory_mb", "open_files"))
+    return table(
+        ["Measurement", "Result"],
+        ["Messages, and their deliveries to devices", f"{run['messages']:,} and {run['deliveries']:,}"],
+        ["Lost, duplicated or out of order", str(run["lost"] + run["duplicates"] + run["reordered"])],
+        ["Delivered within 1 s, if the recipient was connected", f"{share:g}%"],
+        ["Latency of those deliveries, p50 / p99", latency(run["send_to_deliver_ms"])],
+        ["Memory of the node that never crashes, median of each half hour", f"{memory} MB"],
+        ["Its open files", files],
+    )
+
+
 Block = Callable[[Measurements], str]
 
 
@@ -273,5 +289,5 @@ def with_origin(block: Block) -> Block:
 
 TABLES: dict[str, Block] = {
     each.__name__: with_origin(each)
-    for each in (load, mix, comparison, chat_servers, cluster, connections, storage, page, clients, faults)
+    for each in (load, mix, comparison, chat_servers, cluster, connections, storage, page, clients, faults, soak)
 } | {"headline": headline, "capacity": capacity, "partitions": partitions}

@@ -48,6 +48,18 @@ class PeerNetwork(Host):
         )
         return host
 
+    def share_loopback(self) -> None:
+        """Sends the nodes' TCP connections to 127.0.0.1 here instead, to servers that listen only on that address."""
+
+        def translate(host: Host, hook: str, rule: str) -> None:
+            host.set("ipv4/conf/all/route_localnet", 1)
+            host.nft(f"table ip loopback {{ chain {hook} {{ type nat hook {hook} priority 0; {rule}; }}; }}")
+
+        translate(self, "prerouting", f"ip daddr {GATEWAY} ip protocol tcp dnat to 127.0.0.1")
+        for host in self.hosts.values():
+            translate(host, "output", f"ip daddr 127.0.0.1 ip protocol tcp dnat to {GATEWAY}")
+            translate(host, "postrouting", f"ip saddr 127.0.0.1 ip daddr {GATEWAY} masquerade")
+
     def command(self, *words: str) -> list[str]:
         """The command line that runs a client here."""
         return ["nsenter", f"--net={path_of(self)}", *words]

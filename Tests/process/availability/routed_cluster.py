@@ -1,4 +1,4 @@
-"""Nodes on hosts of their own, which find each other through DNS and keep their data in memory. Needs root."""
+"""Nodes on hosts of their own, which find each other through DNS. Needs root."""
 
 import asyncio
 import contextlib
@@ -31,8 +31,8 @@ PATIENCE = 60
 MOUNTS = """
     mount --bind ../resolv.conf /etc/resolv.conf
     mount --bind ../nsswitch.conf /etc/nsswitch.conf
-    mount -t tmpfs -o size=32G,mode=700 data data
 """
+DATA_IN_MEMORY = "mount -t tmpfs -o size=32G,mode=700 data data"
 
 
 def needs_hosts(test: Callable) -> Callable:
@@ -58,16 +58,23 @@ class Node:
         return self.name
 
     def start(self, zone: str | None) -> None:
-        (self.home / "data").mkdir(parents=True)
+        (self.home / "data").mkdir(0o700, parents=True)
         self.config.write_text(yaml.safe_dump(self._settings(zone)))
         init = [PROGRAM, "init", "--config", str(self.config), "--expect-nodes", str(len(self.cluster.nodes))]
-        script = "\n".join([MOUNTS, shlex.join(init) if self.number == 1 else "", 'exec "$@"'])
+        self.host = self.cluster.network.add(self.number)
+        self.launch(shlex.join(init) if self.number == 1 else "")
+
+    def launch(self, preparation: str = "") -> None:
+        """Also restarts a killed node, provided that its data is on disk."""
+        script = "\n".join([MOUNTS, "" if self.cluster.on_disk else DATA_IN_MEMORY, preparation, 'exec "$@"'])
+        variables = self.cluster.environment | {"SLOW_SYNC_FLAG": str(self.slow_sync_flag)}
+        variables["LD_PRELOAD"] = f"{self.cluster.folder}/slow_sync.so {variables.get('LD_PRELOAD', '')}"
         command = [
             *("unshare", "--mount", "sh", "-ec", script, "sh", *UNPRIVILEGED, "setpriv", "--pdeathsig=KILL"),
-            *("env", f"LD_PRELOAD={self.cluster.folder}/slow_sync.so", f"SLOW_SYNC_FLAG={self.slow_sync_flag}"),
+            *("env", *(f"{name}={value}" for name, value in variables.items())),
             *(PROGRAM, "node", "--config", self.config),
         ]
-        with self.cluster.network.add(self.number).entered(), self.log.open("w") as log:
+        with self.host.entered(), self.log.open("a") as log:
             self.process = subprocess.Popen(
                 command, cwd=self.home, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True
             )
@@ -136,7 +143,10 @@ class Node:
 
 
 class RoutedCluster:
-    def __init__(self, folder: Path, network: PeerNetwork, count: int, partitions: int) -> None:
+    def __init__(
+        self, folder: Path, network: PeerNetwork, count: int, partitions: int, environment: Json, on_disk: bool
+    ) -> None:
+        self.environment, self.on_disk = environment, on_disk
         self.folder, self.network, self.partitions = folder, network, partitions
         self.nodes = [Node(self, number) for number in range(1, count + 1)]
         self.keys = {name: secrets.token_hex(32) for name in ("gossip.key", "auth.secret", "admin.token")}
@@ -167,7 +177,7 @@ class RoutedCluster:
 
         return await poll("the metadata group has a leader", PATIENCE, probe)
 
-    async def settle(self) -> None:
+    async def settle(self, seconds: float = 2 * PATIENCE) -> None:
         async def probe() -> bool:
             for node in self.nodes:
                 assert await node.is_ready(), f"{node} is not ready"
@@ -177,7 +187,7 @@ class RoutedCluster:
                 assert not (view["moves"] or view["under_replicated"] or view.get("faults")), view
             return True
 
-        await poll("all nodes are healthy and lead partitions", 2 * PATIENCE, probe, every=0.25)
+        await poll("all nodes are healthy and lead partitions", seconds, probe, every=0.25)
 
     def show_logs(self) -> None:
         for node in self.nodes:
@@ -185,12 +195,14 @@ class RoutedCluster:
 
 
 @contextlib.asynccontextmanager
-async def routed_cluster(count: int = 3, partitions: int = 16, zones: str = "") -> AsyncIterator[RoutedCluster]:
-    """Each letter of `zones` is the zone of one node."""
+async def routed_cluster(
+    count: int = 3, partitions: int = 16, zones: str = "", environment: Json | None = None, on_disk: bool = False
+) -> AsyncIterator[RoutedCluster]:
+    """Each letter of `zones` is the zone of one node. By default, the nodes keep their data in memory."""
     with contextlib.ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="martlet-routed-")))
         network = stack.enter_context(contextlib.closing(PeerNetwork()))
-        cluster = RoutedCluster(folder, network, count, partitions)
+        cluster = RoutedCluster(folder, network, count, partitions, environment or {}, on_disk)
         cluster.write_shared_files()
         listener = network.socket()
         listener.bind(("", 53))
