@@ -3,8 +3,8 @@
     Tests/process/run soak [--periods 24] [--period-seconds 300] [--seed N]
 
 A fault lasts for two fifths of its period. Node 1 gets every fault except crashes, which would hide a leak.
-The run fails if a message is lost, duplicated or out of order, or if the cluster does not recover. A run of at least two
-hours also fails if the memory or the open files of node 1 keep growing. `tools/figures soak` publishes the results.
+The run fails if a message is lost, duplicated or out of order, or if the cluster does not recover. A run of two hours
+or more also fails if the memory or the open files of node 1 keep growing. `tools/figures soak` publishes the results.
 """
 
 import argparse
