@@ -109,6 +109,7 @@ extension RatchetTree {
 
     /// The secrets of the ancestors that both leaves have, checked against the tree's keys.
     func sharedSecrets(first: [UInt8], committer: Int, reader: Int) throws -> PathSecrets {
+        try require(!first.isEmpty, .invalid("empty path secret"))
         let shared = filteredPath(committer).map(\.node).filter {
             TreeMath.leaves(below: $0).contains(reader)
         }
