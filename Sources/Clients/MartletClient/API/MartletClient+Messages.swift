@@ -35,6 +35,8 @@ extension MartletClient {
     public func delete(_ messageID: String, forEveryone: Bool) async throws -> MessageChange {
         let request = APIRequest(
             .DELETE, "/v1/messages/\(messageID)", query: ["for": forEveryone ? "everyone" : "me"])
+        // A chat whose encryption is broken must still allow deletions.
+        try? await engine?.locateKeys(of: messageID)
         return try await change(messageID, .deleted(forEveryone: forEveryone), by: request)
     }
 

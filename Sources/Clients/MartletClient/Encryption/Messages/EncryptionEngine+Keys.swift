@@ -87,6 +87,16 @@ extension EncryptionEngine {
             senderPin: device.pins[body.name.sender]?.key)
     }
 
+    /// Call this before deleting a message. Only the server's copy has the position of a key that this device has made,
+    /// and the position names its block in the archive.
+    func locateKeys(of messageID: String) async throws {
+        try await load()
+        guard let record: MessageRecord = try await table.get(messageID),
+            record.keys.contains(where: { $0.position == nil })
+        else { return }
+        _ = try await withChat(record.conversationID) { try await fetch(messageID, in: $0) }
+    }
+
     /// Deletes the keys of a message, its changes and its files.
     func end(_ record: inout MessageRecord, as reason: MessageRecord.Ending, in chat: EncryptedChat)
         async throws

@@ -29,10 +29,7 @@ extension EncryptionEngine {
         try await withChat(id) { chat in
             chat.notePeer(among: [record.recipient.peer].compactMap(\.self))
             guard let quoted = draft.replyTo else { return }
-            guard let known = try await shownRecord(of: quoted, in: chat) else {
-                throw ClientError.unreadableTarget
-            }
-            content.replyFingerprint = known.replyFingerprint
+            content.replyFingerprint = try await intendedRecord(of: quoted, in: chat).replyFingerprint
         }
         var sealed = record
         sealed.draft = Draft(
@@ -98,11 +95,6 @@ extension EncryptionEngine {
         else {
             throw ClientError(
                 .invalid, "only the text or the caption of the user's own message can be edited")
-        }
-        if let expected: String = try await table.get("sent \(messageID)"),
-            expected != content.clientMessageID
-        {
-            throw ClientError.falseConfirmation
         }
         var fields = JSON(parsing: content.content) ?? [:]
         (fields["text"], fields["caption"]) = (text.isEmpty ? .null : JSON(text), .null)
@@ -202,11 +194,25 @@ extension EncryptionEngine {
     private func target(_ messageID: String, slot: ChangeSlot, in chat: EncryptedChat) async throws -> (
         record: MessageRecord, revision: Int
     ) {
+        let record = try await intendedRecord(of: messageID, in: chat)
+        lastRevision = record.nextRevision(in: slot, lastOwn: lastRevision, now: now)
+        return (record, lastRevision)
+    }
+
+    /// Fails if the server has confirmed one of this device's sends with the ID of another message.
+    private func intendedRecord(of messageID: String, in chat: EncryptedChat) async throws -> MessageRecord {
+        if let expected: String = try await table.get("sent \(messageID)") {
+            guard let stored = try await fetch(messageID, in: chat) else {
+                throw ClientError.unreadableTarget
+            }
+            guard stored.message.senderID == me, stored.content?.clientMessageID == expected else {
+                throw ClientError.falseConfirmation
+            }
+        }
         guard let record = try await shownRecord(of: messageID, in: chat) else {
             throw ClientError.unreadableTarget
         }
-        lastRevision = record.nextRevision(in: slot, lastOwn: lastRevision, now: now)
-        return (record, lastRevision)
+        return record
     }
 
     /// Remembers the ID of a sent message, unless the server has given it that of another.
@@ -232,7 +238,10 @@ extension EncryptionEngine {
             try await table.set(record, record.id)
             if record.fingerprint == fingerprint { return true }
             guard let stored = try await fetch(sent.messageID, in: chat), let content = stored.content else {
-                // The claim cannot be checked yet, so an edit checks it.
+                // The claim cannot be checked yet, so `intendedRecord` checks it later.
+                if let earlier: String = try await table.get("sent \(record.id)") {
+                    return earlier == sealed.id
+                }
                 if !record.isShown { try await table.set(sealed.id, "sent \(record.id)") }
                 return !record.isShown || (record.sender == me && record.isGone(now: now))
             }
