@@ -83,7 +83,7 @@ class LyingProxy:
             body = await response.read()
         for pattern, (alter, told) in self._lies.items():
             if re.search(pattern, request.path):
-                lie = alter(json.loads(body) if response.content_type == "application/json" else body)
+                lie = alter(json.loads(body) if body and response.content_type == "application/json" else body)
                 told.append(lie)
                 if isinstance(lie, web.Response):
                     return lie

@@ -2,6 +2,7 @@
 
 import base64
 import contextlib
+import hashlib
 import itertools
 import json
 import uuid
@@ -9,6 +10,7 @@ import uuid
 import pytest
 from aiohttp import web
 
+from checks import poll
 from encrypted_clients import MARKER, Clients, urls
 from javascript import Program
 from lying_proxy import LyingProxy
@@ -311,8 +313,69 @@ async def test_a_recovery_code_never_leads_to_a_new_secret(proxy, swift, sam):
     code = await sam.recovery_code()
     await sam.kill()
     with proxy.lying(DIRECTORY, lambda _: {"users": [to(sam) | {"devices": []}]}), contextlib.suppress(Refused):
-        await swift(recovery_code=code)
+        laptop = await swift(recovery_code=code)
+        await laptop.start()
+        assert await laptop.status() == "locked"
     assert len({body["account_key"] for body in proxy.bodies("/account-key")}) == 1
+
+
+@pytest.mark.parametrize("has_marker", [True, False])
+async def test_a_new_recovery_code_ends_the_old_secret(proxy, swift, tmp_path, has_marker):
+    async with Program() as program:
+        js = await Clients(program, [proxy.node_url], tmp_path).start()
+        await js.sign_up("cat")
+        old_code = await js.run("cat.encryption.recoveryCode()")
+        with proxy.lying(DIRECTORY, lambda listing: listing) as listings:
+            laptop = await swift(recovery_code=old_code)
+        await laptop.kill()
+        new_code = await js.run("cat.encryption.replaceKeys().then(() => cat.encryption.recoveryCode())")
+    farewell = proxy.bodies("/archive/lookup")[0]["ids"][1]
+
+    def without_proof(found):
+        return {"records": [each for each in found["records"] if has_marker and each["id"] != farewell]}
+
+    with proxy.lying(ARCHIVE, without_proof):
+        if not has_marker:
+            with proxy.lying(DIRECTORY, lambda found: {"users": [each | {"backup": None} for each in found["users"]]}):
+                await laptop.start()
+                await laptop.unlock(recovery_code=new_code)
+        with proxy.lying(DIRECTORY, lambda _: listings[-1]):
+            await laptop.start()
+            for code in (new_code, old_code):
+                assert await laptop.refusal("unlock", recovery_code=code) == "wrong_recovery_code"
+                assert await laptop.status() == "locked"
+    await laptop.unlock(recovery_code=new_code)
+    assert await laptop.recovery_code() == new_code
+
+
+async def test_a_locked_device_of_either_sdk_makes_no_secret(proxy, swift, module_cluster, unique, tmp_path):
+    token = module_cluster.token(unique("sam"))
+    first = await swift(proxy.node_url, provided_token=token)
+    assert await first.status() == "ready"
+    laptop = await swift(provided_token=token)
+    denied = proxy.lying(DIRECTORY, lambda _: {"users": [to(first) | {"devices": []}]})
+    for condition in (contextlib.nullcontext(), denied):
+        with condition:
+            await laptop.start(provided_token=token)
+            assert await laptop.status() == "locked"
+            async with Program() as program:
+                js = await Clients(program, [proxy.url], tmp_path).start()
+                await js.open("web", token=token, encryption="required")
+                assert await js.run("web.encryption.status()") == "locked"
+    assert proxy.bodies("/account-key") == []
+
+
+async def test_deleting_an_own_message_looks_for_its_block_in_the_archive(proxy, sam, ann):
+    own = await tell(sam, ann, "to be deleted")
+    envelope = json.loads([frame for frame in proxy.bodies("/ws") if "content" in frame][-1]["content"])
+    digest = hashlib.sha256(base64.urlsafe_b64decode(envelope["body"] + "==")).digest()
+    single_id = base64.urlsafe_b64encode(digest).decode().rstrip("=")
+    await sam.delete(message=own)
+
+    async def lookups():
+        return [body["ids"] for body in proxy.bodies("/lookup") if single_id in body["ids"]]
+
+    assert len((await poll("the key is looked up", 30, lookups))[-1]) == 3, "two single records and the block"
 
 
 @pytest.mark.parametrize("is_plain", [True, False])
@@ -335,6 +398,7 @@ async def test_a_false_duplicate_of_an_unseen_message_redirects_no_edit(proxy, s
     with proxy.lying("/messages$", lambda page: page | {"messages": []}):
         sent = await laptop.send(**to(ann), content="other")
     assert await laptop.refusal("edit", message=sent, content="redirected") == "invalid_response"
+    assert await laptop.refusal("react", message=sent, emoji="x") == "invalid_response"
 
 
 async def test_plaintext_is_not_confirmed_for_another_chat(proxy, sam, ann, bob):

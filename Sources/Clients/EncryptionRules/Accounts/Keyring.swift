@@ -54,10 +54,8 @@ package struct Keyring: Sendable, Equatable {
     /// `records` is the archive's response for `secret.parcelIDs`.
     package mutating func learn(backup: AccountBackup, records: [ArchiveRecord]) {
         let parcels = backup.parcels + records
-        let (farewell, markerID, key) = (secret.farewell, secret.markerID, secret.archiveKey)
-        let marked = parcels.lazy.filter { $0.id == markerID }.compactMap {
-            key.openKeys($0.data, name: "marker")
-        }.first
+        let (farewell, key) = (secret.farewell, secret.archiveKey)
+        let marked = Self.marked(by: secret, in: parcels)
         let older = ((backup.earlierKeys(under: key) ?? []) + (marked ?? [])).filter { $0 != key }
         let hasFarewell = parcels.contains { $0.id == farewell.id && $0.data == farewell.data }
         // A holder of this secret can list any keys, so they must not displace what the device knows.
@@ -65,7 +63,16 @@ package struct Keyring: Sendable, Equatable {
             if !earlier.contains(key), earlier.count < 2 * Self.earlierLimit { earlier.append(key) }
             if !replaced.contains(key), replaced.count < 2 * Self.earlierLimit { replaced.append(key) }
         }
-        if hasFarewell, !isReplaced { replaced.append(key) }
+        if hasFarewell { retireSecret() }
+    }
+
+    /// Call this with every secret that the user enters, even if the directory does not list it. Its marker names the
+    /// secrets that it has replaced.
+    package mutating func learn(fromMarkerOf other: AccountSecret, records: [ArchiveRecord]) {
+        for key in Self.marked(by: other, in: records) ?? [] where key != other.archiveKey {
+            if key == secret.archiveKey { retireSecret() }
+            if !replaced.contains(key), replaced.count < 2 * Self.earlierLimit { replaced.append(key) }
+        }
     }
 
     /// Call this with the secret of a recovery code, and store the result. `records` is the archive's response for
@@ -80,6 +87,7 @@ package struct Keyring: Sendable, Equatable {
             next.formerAccountKeys = former.suffix(32)
             next.earlier = (next.earlier.filter { $0 != secret.archiveKey } + [next.secret.archiveKey])
                 .suffix(earlierLimit)
+            next.retireSecret()
             next.secret = secret
         }
         next.learn(backup: backup, records: records)
@@ -92,11 +100,8 @@ package struct Keyring: Sendable, Equatable {
     /// Returns false if nothing shows that the secret was this account's.
     package mutating func addForReading(_ other: AccountSecret, records: [ArchiveRecord]) -> Bool {
         guard other != secret else { return true }
-        let (markerID, farewell) = (other.markerID, other.farewell)
-        let marked = records.first { $0.id == markerID }.flatMap {
-            other.archiveKey.openKeys($0.data, name: "marker")
-        }
-        guard marked != nil || replaced.contains(other.archiveKey) || records.contains(farewell) else {
+        let marked = Self.marked(by: other, in: records)
+        guard marked != nil || replaced.contains(other.archiveKey) || records.contains(other.farewell) else {
             return false
         }
         for key in (marked ?? []) + [other.archiveKey] where !archiveKeys.contains(key) {
@@ -104,5 +109,16 @@ package struct Keyring: Sendable, Equatable {
         }
         earlier = earlier.suffix(2 * Self.earlierLimit)
         return true
+    }
+
+    private mutating func retireSecret() {
+        if !isReplaced { replaced.append(secret.archiveKey) }
+    }
+
+    private static func marked(by secret: AccountSecret, in records: [ArchiveRecord]) -> [ArchiveKey]? {
+        let id = secret.markerID
+        return records.lazy.filter { $0.id == id }.compactMap {
+            secret.archiveKey.openKeys($0.data, name: "marker")
+        }.first
     }
 }

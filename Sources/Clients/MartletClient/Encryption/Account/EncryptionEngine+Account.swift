@@ -32,8 +32,9 @@ extension EncryptionEngine {
         guard checkedChanges != target else { return }
         var listing = try await ownListing()
         if keyring == nil, case .recoveryCode(let code, _)? = options.authentication?.method {
+            device.hasAccountKey = true
             try await take(code, listing: listing)
-        } else if keyring == nil, listing["account_key"].isNull {
+        } else if keyring == nil, !device.hasAccountKey {
             keyring = Keyring(secret: try AccountSecret(userID: me, using: &random))
         }
         try await save()
@@ -87,6 +88,7 @@ extension EncryptionEngine {
             throw ClientError.unexpectedResponse
         }
         backup = AccountBackup(text: listing["backup"].text)
+        if !listing["account_key"].isNull { device.hasAccountKey = true }
         return listing
     }
 
@@ -95,14 +97,16 @@ extension EncryptionEngine {
         guard let code = RecoveryCode(typed: text) else { return false }
         let secret = try AccountSecret(userID: me, bytes: code.secret)
         let (records, listed) = (try await api.archived(secret.parcelIDs), listing["account_key"].text)
+        keyring?.learn(fromMarkerOf: secret, records: records)
         if keyring?.isUnlocked(listedKey: listed) == true {
             return keyring?.addForReading(secret, records: records) == true
         }
+        try updateLock(listedKey: listed)
+        try await save()
         guard
             let next = try? Keyring.unlocking(
                 with: secret, previous: keyring, listedKey: listed, backup: backup, records: records)
         else { return false }
-        try updateLock(listedKey: listed)
         keyring = next
         return true
     }

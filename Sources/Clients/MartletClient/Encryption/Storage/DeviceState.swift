@@ -15,6 +15,8 @@ struct DeviceState: Codable, Equatable {
     var keyring: JSON?
     /// Whether the directory listed the keyring's key at the last lookup.
     var isUnlocked = false
+    /// The account is known to have a key, so a directory that lists none permits no new secret.
+    var hasAccountKey = false
     /// By `KeyPackageRef`.
     var packages: [String: Package] = [:]
     var lastResortAt, standbyAt: Int?

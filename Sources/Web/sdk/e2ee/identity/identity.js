@@ -42,6 +42,7 @@ import { bequeath, findSuccessors } from "./succession.js";
  * @property {Bytes} seed Of the device's signature key.
  * @property {DeviceProof} [proof] Set while the server lists the secret's key.
  * @property {boolean} [isResumed] The device has signed in again, and does not know yet whether its secret is current.
+ * @property {boolean} [hasSeenKey] The account has had a key, so a directory that lists none permits no new secret.
  * @property {string} [joinedWith] The certificate with which the device has joined all conversations.
  * @property {LastResort} [lastResort]
  * @property {number} [standbyAt] When this device last gave the standby a key package.
@@ -276,7 +277,9 @@ export class Identity {
   /** @param {Listing} listing @param {boolean} [isSigningOut] */
   async #publish(listing, isSigningOut) {
     const listed = listing.account_key;
-    if (!listed && !this.#secrets.present && !this.#secrets.next) await this.#makeSecret();
+    if (!this.#secrets.present && !this.#secrets.next && !this.#saved.hasSeenKey) {
+      await (listed ? this.#save({ hasSeenKey: true }) : this.#makeSecret());
+    }
     await this.#findSuccessors(listing);
     await this.ownDevices.noteListing(listing, offeredSecret(this.#secrets)?.account);
     await this.#apply({ type: "listed", listed });
