@@ -19,7 +19,7 @@ from cluster import BINARY, ROOT, Cluster
 
 EXAMPLES = ROOT / "cluster-configs"
 PROMETHEUS = ROOT / ".build" / "prometheus"
-COMPARISON = re.compile(r"\s(?:<|>|==|!=|<=|>=)\s[\d.e+]+$")
+COMPARISON = re.compile(r"\s(?:<|>|==|!=|<=|>=)\s[\d.e+]+(?=$| or )")
 
 
 def installed():
