@@ -5,6 +5,8 @@ extension EncryptionEngine {
     struct Upkeep {
         var isClosed = false
         var isDue = false
+        /// The conversations whose missing keys were sought since the device was unlocked.
+        var searchedChats: Set<String> = []
         var seeksKeys = false
         var pause: Int?
         var task, timer: Task<Void, Never>?
@@ -101,7 +103,9 @@ extension EncryptionEngine {
         let areNotesDone = (try? await handleNotes(keyring: unlocked)) == true
         for id in device.waiting.keys {
             try? await withChat(id) { chat in
-                if seeksKeys { try await reopenMissing(in: chat) }
+                // A request can make its recipient ask their user, so the device first tries its own means.
+                if seeksKeys || !upkeep.searchedChats.contains(id) { try await reopenMissing(in: chat) }
+                upkeep.searchedChats.insert(id)
                 try await askForKeys(in: chat)
             }
         }

@@ -132,6 +132,7 @@ extension EncryptionEngine {
         device.isUnlocked = keyring?.isUnlocked(listedKey: listedKey) == true
         let deviceID = status.identity?.deviceID ?? ""
         if let unlocked {
+            if !wasUnlocked { upkeep.searchedChats = [] }
             if device.pins[me]?.key != unlocked.secret.accountKey {
                 device.pins.setOwn(unlocked.secret.accountKey, replaced: unlocked.formerAccountKeys, of: me)
             }
