@@ -35,7 +35,7 @@ extension MessageRecord {
         using random: inout some RandomNumberGenerator
     ) throws -> String {
         let json = JSON(fields: [
-            "value": JSON(value), "fingerprint": JSON(fingerprint), "revision": JSON(revision),
+            "value": JSON(value), "fingerprint": JSON(annotationFingerprint), "revision": JSON(revision),
         ])
         return try keyring.secret.archiveKey.seal(json, name: recordName(kind), using: &random)
     }
@@ -50,7 +50,10 @@ extension MessageRecord {
             let json = keyring.archiveKeys.lazy.compactMap({ $0.open(sealed, name: name) }).first,
             let value = json["value"].text
         else { throw .wrongPayload }
-        guard json["fingerprint"] == JSON(fingerprint) else { throw .otherMessage }
+        let named = json["fingerprint"].text
+        guard isTarget(named: named) || (named == "unknown" && form != .plaintext) else {
+            throw .otherMessage
+        }
         let version = ChangeVersion(generation: 0, revision: json["revision"].count ?? 0, position: 0)
         try advance(.annotation(userID: chat.me, kind: kind), to: version, isDoubted: false, now: chat.now)
         return value

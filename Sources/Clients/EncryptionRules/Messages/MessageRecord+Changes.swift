@@ -20,7 +20,7 @@ extension MessageRecord {
         try checkTarget(in: chat)
         let isFromEarlierClient =
             reaction.fingerprint == nil && reaction.revision == nil && !isLater(than: body.key)
-        guard reaction.fingerprint == fingerprint || isFromEarlierClient else { throw .otherMessage }
+        guard isTarget(named: reaction.fingerprint) || isFromEarlierClient else { throw .otherMessage }
         return try accept(body, value: reaction.emoji, of: userID, slot: .reaction(userID: userID), in: chat)
     }
 
@@ -32,7 +32,7 @@ extension MessageRecord {
             !Self.isPrivate(kind: kind)
         else { throw .wrongPayload }
         try checkTarget(in: chat)
-        guard annotation.fingerprint == fingerprint else { throw .otherMessage }
+        guard isTarget(named: annotation.fingerprint) else { throw .otherMessage }
         var shown = try accept(
             body, value: annotation.value, of: userID, slot: .annotation(userID: userID, kind: kind), in: chat
         )

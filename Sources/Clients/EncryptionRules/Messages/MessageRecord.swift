@@ -55,6 +55,13 @@ package struct MessageRecord: Sendable, Equatable {
     /// The `reply_fingerprint` of a reply to this message.
     package var replyFingerprint: String? { form == .plaintext ? "none" : fingerprint }
 
+    /// The device has seen this encrypted message only as an edit by an earlier release, which has no fingerprint.
+    package var isFingerprintUnknown: Bool { isShown && form != .plaintext && fingerprint == nil }
+
+    package var annotationFingerprint: String? { isFingerprintUnknown ? "unknown" : fingerprint }
+
+    func isTarget(named: String?) -> Bool { isFingerprintUnknown ? named != nil : named == fingerprint }
+
     /// Seek and take no key for a message that is gone.
     package func isGone(now: Int) -> Bool { ending != nil || (expiresAt ?? .max) <= now }
 

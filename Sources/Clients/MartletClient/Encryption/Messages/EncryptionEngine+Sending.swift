@@ -119,7 +119,9 @@ extension EncryptionEngine {
         let response = try await post(in: id) { chat, _ in
             let (record, revision) = try await target(messageID, slot: .reaction(userID: me), in: chat)
             return .reaction(
-                .init(target: messageID, emoji: emoji, fingerprint: record.fingerprint, revision: revision))
+                .init(
+                    target: messageID, emoji: emoji, fingerprint: record.fingerprint,
+                    revision: record.isFingerprintUnknown ? nil : revision))
         } request: { envelope in
             try await api.send(
                 .POST, "/v1/messages/\(messageID)/encrypted",
@@ -139,7 +141,8 @@ extension EncryptionEngine {
                 let (record, revision) = try await target(messageID, slot: slot, in: chat)
                 return .annotation(
                     .init(
-                        target: messageID, name: kind, value: value, fingerprint: record.fingerprint,
+                        target: messageID, name: kind, value: value,
+                        fingerprint: record.annotationFingerprint,
                         closes: closes,
                         generation: chat.record.epoch?.generation, revision: revision, expiresIn: record.timer
                     ))
