@@ -107,6 +107,9 @@ extension EncryptionEngine {
             let next = try? Keyring.unlocking(
                 with: secret, previous: keyring, listedKey: listed, backup: backup, records: records)
         else { return false }
+        // A device that does not have this secret yet counts as new when it gets it.
+        let certified = try DirectoryEntry(json: listing).devices(certificates: &certificates)
+        device.knownDevices?.formIntersection(certified.map(\.signatureKey))
         keyring = next
         return true
     }
