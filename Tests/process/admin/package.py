@@ -6,6 +6,7 @@ The machine boots systemd. Needs root.
 """
 
 import argparse
+import json
 import pathlib
 import re
 import subprocess
@@ -56,6 +57,22 @@ async def ready(debian, base):
         raise
 
 
+async def exchange_encrypted(debian):
+    def chat(name):
+        return f"martlet chat --config {CONFIGURATION} --as {name} --store /root/{name} --encrypt --json"
+
+    async def received():
+        return [line for line in debian.read("/root/dan.txt").splitlines() if "only for Dan" in line]
+
+    debian.run(f"""echo '{{"encryption":"status"}}' | {chat("dan")}""")
+    debian.run(f"""echo '{{"to":"dan","text":"only for Dan"}}' | {chat("cat")}""")
+    debian.run(f"mkfifo input; {chat('dan')} <>input >dan.txt & echo $! >/run/chat")
+    lines = await poll("the terminal chat receives a message", 60, received)
+    debian.run("kill $(cat /run/chat)")
+    check(json.loads(lines[0]).get("encrypted"), "the installed program sends and reads an encrypted message", lines)
+    equal(debian.run("grep -rl 'only for Dan' /var/lib/martlet", may_fail=True), "", "the node never has its text")
+
+
 async def lives(debian, package):
     """One node through an upgrade, a removal and a purge."""
     base = free_base_port()
@@ -86,6 +103,7 @@ async def lives(debian, package):
     path = f"/v1/conversations/{sent['conversation_id']}/messages"
     rows = request(base + 10, "GET", path, token=token)[1]["messages"]
     equal([row["content"] for row in rows], ["still here?"], "and the messages")
+    await exchange_encrypted(debian)
 
     debian.run("systemctl start martlet-backup && systemctl enable --now martlet-backup.timer")
     debian.run("systemctl enable martlet-offsite")
