@@ -7,12 +7,41 @@
 //   lost    the person may read it, but nothing promises that; `exemption` says why
 //   denied  the person must not read it
 
-import { devicesOf, hasKeys, isAdmitted, isSignedIn, isWorking, knowsOf, messagesIn, ownerOf } from "./model.js";
+import {
+  devicesOf,
+  hasKeys,
+  isAdmitted,
+  isAtHand,
+  isSignedIn,
+  isWorking,
+  knowsOf,
+  messagesIn,
+  ownerOf,
+} from "./model.js";
 import { hasMissedKeysOf } from "./trust.js";
 
 const copiesOf = (model, name) => Object.values(model.messages).filter(({ copies }) => copies[name]);
 
 const lost = (exemption) => ({ key: "lost", exemption });
+
+/** Whether a device is sure to take a member for a reader. */
+const accepts = (chat, device, name) =>
+  knowsOf(chat, device, name) && !chat.members[name].missedBy?.includes(device.id);
+
+/**
+ * An unsigned admission counts only on the devices that follow its commit. After a restore, none follows the commit that
+ * starts the generation, and a device that the server has forgotten has no leaf (decisions.md, "The first state").
+ */
+function noteMissedAdmission(model, chat, name, giver) {
+  const member = chat.members[name];
+  if (member.unsignedAt !== model.step) return;
+  const misses = ({ id, isUnlisted }) =>
+    model.people[giver].isReleased ? chat.isRestarting || isUnlisted : chat.members[giver].missedBy?.includes(id);
+  member.missedBy = Object.keys(chat.members)
+    .filter((each) => each !== name && !model.people[each].isReleased)
+    .flatMap((each) => devicesOf(model, each).filter(isAtHand).filter(misses).map(({ id }) => id));
+  if (member.missedBy.length) chat.mayRestart = member.mayBeDistrusted = true;
+}
 
 /** How a member gets the key of what is written now. */
 function keyFor(model, chat, name, sender) {
@@ -21,7 +50,7 @@ function keyFor(model, chat, name, sender) {
   if (!chat.isEncrypted) return { key: "plain" };
   if (admission !== "yes") return admission === "no" ? { key: "denied" } : lost("unsure");
   if (mayBeDistrusted && name !== author && model.people[author].isReleased) return lost("unsigned");
-  if (!model.people[author].isReleased && !knowsOf(chat, sender, name)) return lost("unsigned");
+  if (!model.people[author].isReleased && !accepts(chat, sender, name)) return lost("unsigned");
   if (!hasKeys(model.people[name])) return { key: "owed", giver: author };
   // A standby whose welcome retention has removed is renewed when its user writes.
   if (chat.trimmedAt && name !== author) return { key: "owed", giver: author };
@@ -101,6 +130,7 @@ const canGive = ({ copies }, giver) => copies[giver]?.key === "held";
 
 /** Call this when a person joins a group or is admitted to it. `giver` has admitted the person, if anybody has. */
 export function welcome(model, chat, name, giver) {
+  noteMissedAdmission(model, chat, name, giver);
   const { admission, since } = chat.members[name];
   for (const message of messagesIn(model, chat.id)) {
     const { text, copies } = message, copy = copies[name];
@@ -180,10 +210,10 @@ export function isPromised(model, message, device, asked = []) {
   const { secret } = model.people[giver];
   const mayVouch = ({ unlockedAt }) => giver !== message.author || secret < message.step || unlockedAt < secret;
   return !isReleased && !model.people[giver].isReleased && !asked.includes(giver) &&
-    isAdmitted(chat, name) && isAdmitted(chat, giver) && knowsOf(chat, device, giver) &&
+    isAdmitted(chat, name) && isAdmitted(chat, giver) && accepts(chat, device, giver) &&
     devicesOf(model, giver).some((each) =>
       (!each.isSwift || givesUnasked(model, each, message, name)) &&
-      mayVouch(each) && knowsOf(chat, each, name) && isPromised(model, message, each, [...asked, name])
+      mayVouch(each) && accepts(chat, each, name) && isPromised(model, message, each, [...asked, name])
     );
 }
 
