@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import re
 import socket
 import struct
 import time
@@ -22,6 +23,8 @@ class BadLine:
     def __init__(self, port=None, drop_bytes=None, drop_seconds=None, bits_per_second=None):
         self.drop_bytes, self.drop_seconds, self.bits_per_second = drop_bytes, drop_seconds, bits_per_second
         self.carried, self.drops = {"up": 0, "down": 0}, 0
+        # How much of an upload the server has, according to each of its responses.
+        self.upload_offsets = []
         self.port, self._is_cut, self._writers = port, False, set()
         self._since_drop, self._free_at = 0, {"up": 0, "down": 0}
 
@@ -70,6 +73,8 @@ class BadLine:
     async def _carry(self, reader, writer, direction):
         with contextlib.closing(writer), contextlib.suppress(OSError):
             while data := await reader.read(PACKET_BYTES if self.bits_per_second else 16_384):
+                if direction == "down":
+                    self.upload_offsets += map(int, re.findall(rb"\nupload-offset: (\d+)\r", data))
                 if self.bits_per_second:
                     start = max(self._free_at[direction], time.monotonic())
                     self._free_at[direction] = start + 8 * len(data) / self.bits_per_second

@@ -145,7 +145,10 @@ async def test_128_kbits_with_two_drops_a_minute_and_a_reload(pair, line, tmp_pa
     await has_saved(tmp_path / "ann", 120)
     carried = {direction: line.carried[direction] - before[direction] for direction in before}
     print(f"downloaded after {time.monotonic() - start:.0f} s, {line.drops} drops, {carried}")
-    assert line.drops >= 2 and all(SIZE < each < 1.45 * SIZE for each in carried.values()), "nothing starts again"
+    assert line.drops >= 2 and SIZE < carried["down"] < 1.45 * SIZE, "the download does not start again"
+    assert line.upload_offsets.count(0) == 1 and max(line.upload_offsets) >= SIZE, "nor does the upload"
+    # Chromium repeats a request whose connection was reset. So each drop, and the reload, can cost a piece of 128 KiB.
+    assert carried["up"] < 1.1 * SIZE + (line.drops + 1) * 2**17
 
 
 @pytest.mark.slow
