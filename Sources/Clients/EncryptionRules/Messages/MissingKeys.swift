@@ -25,7 +25,7 @@ package struct MemberRange: Sendable, Equatable {
     func isUndelivered(_ seq: Int) -> Bool { seq > joinedSeq && seq > deliveredSeq }
 }
 
-/// The messages of other users in one conversation whose keys this device lacks.
+/// The messages of other users in one conversation whose keys this device does not have.
 package struct MissingKeys: Sendable, Equatable {
     private static let limit = 50_000
 

@@ -81,7 +81,7 @@ package struct KeyRequests: Sendable, Equatable {
 
     /// The `history` note that is due. Call this together with `askForMissed`, in a group.
     /// - Parameters:
-    ///   - preferred: This user's admitter or the link's maker, and then whoever added the user, if known.
+    ///   - preferred: This user's admitter or the link's maker, then the member who added the user, if known.
     ///   - members: The other present members.
     ///   - now: The device's time.
     package mutating func askForHistory(

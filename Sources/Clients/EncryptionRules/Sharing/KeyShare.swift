@@ -81,7 +81,7 @@ package struct SealedShare: Sendable, Equatable {
     }
 
     /// `parcel` is the data of the parcel `reference`. Keep the note while that cannot be found, and delete it if
-    /// this returns nil. Otherwise go on with `GroupRecord.judge`.
+    /// this returns nil. Otherwise continue with `GroupRecord.judge`.
     package func open(parcel: String, conversationID: String, secret: AccountSecret) -> KeyShare? {
         let context = JSON(exact: Self.context(conversationID, signer, secret.userID)).canonical
         guard isAuthentic(conversationID: conversationID, me: secret.userID),

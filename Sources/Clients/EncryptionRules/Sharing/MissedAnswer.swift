@@ -52,7 +52,7 @@ package struct MissedAnswer: Sendable {
         }
     }
 
-    /// Call this for each fetched message whose key this device lacks.
+    /// Call this for each fetched message whose key this device does not have.
     package mutating func addUnopened(seq: Int, sender: String) {
         if sender == me, request.covers(seq: seq) { leavesSome = true }
     }

@@ -26,7 +26,7 @@ package struct MissedRequest: Sendable, Equatable {
     }
 
     /// The lowest seq after `seq` that the request is about. Start with 0, fetch a page of history from the result,
-    /// and go on with that page's last seq.
+    /// and continue from that page's last seq.
     package func nextSeq(after seq: Int) -> Int {
         let last = min(max(seq, range.joinedSeq), JSON.largestCount)
         return min(seqs.filter { $0 > last }.min() ?? .max, max(last, range.deliveredSeq) + 1)
