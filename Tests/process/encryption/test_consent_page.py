@@ -72,6 +72,8 @@ async def test_plaintext_needs_consent_once_per_account(stage):
     await anns.tap("dialog .danger", "Forward")
     await bobs.chat("News")
     await bobs.shows("Agreed", "article")
+    # Until the page knows that the chat needs consent, it asks at the refused reaction instead of in a dialog.
+    await bobs.shows(QUESTION, ".read-only")
     await bobs.menu("Agreed")
     await bobs.tap(".quick button", "👍")
     await bobs.tap("dialog .danger", "Send without encryption")
