@@ -49,10 +49,10 @@ def without(value, names):
 
 
 class Call:
-    """`given` is a request that prepares the data."""
+    """`given` is a request that prepares the data. Only a call that `writes` can have an unknown outcome."""
 
-    def __init__(self, request: Request, given: Request | None):
-        self.request, self.given = request, given
+    def __init__(self, request: Request, given: Request | None, writes: bool):
+        self.request, self.given, self.writes = request, given, writes
         self.answer = None
 
     @property
@@ -60,7 +60,7 @@ class Call:
         answer = self.answer
         if answer.status == 503 and (answer.code == "unavailable" or answer.json is None):
             return "unavailable"
-        if answer.status == 504 and isinstance(self, Write):
+        if answer.status == 504 and self.writes:
             return "unavailable"
         return "partial" if is_partial(answer) else "complete"
 
@@ -68,8 +68,8 @@ class Call:
 class Read(Call):
     """The healthy response has `status` and contains `text`. `varying` names fields that differ at every call."""
 
-    def __init__(self, request, text="", *, given=None, status=200, varying=()):
-        super().__init__(request, given)
+    def __init__(self, request, text="", *, given=None, status=200, varying=(), writes=False):
+        super().__init__(request, given, writes)
         self.text, self.status, self.varying = text, status, varying
 
     def content(self, answer):
@@ -132,7 +132,7 @@ class Write(Call):
     """
 
     def __init__(self, request, effect, text="", *, given=None, is_single_use=False):
-        super().__init__(request, given)
+        super().__init__(request, given, writes=True)
         self.effect, self.text, self.is_single_use = effect, text, is_single_use
 
     async def before(self):
@@ -145,7 +145,8 @@ class Write(Call):
                 return
             answer = await self.request.settle()
             # The failed attempt may have taken effect, and some writes then refuse a repetition.
-            if answer.status >= 400 and await self.effect():
+            if answer.status >= 400:
+                await poll(f"the attempt before {answer} took effect", 30, self.effect, every=0.3)
                 return
         assert answer.status < 400 and (self.text in answer.text or is_partial(answer)), f"got {answer}"
         await poll(f"the effect of {answer} is there", 30, lambda: self.effect(answer), every=0.3)

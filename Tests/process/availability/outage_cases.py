@@ -27,7 +27,7 @@ MESSAGES = [
     lambda ann, bob, new_direct: Write(
         ann.sendMessage(**text_to(bob.id, "quince", "user")), has(bob.getConversation(new_direct), "quince")),
     lambda ann, bob, new_direct: Read(
-        ann.sendMessage(**text_to(bob.id, "quince", "user")), given=bob.block(ann.id), status=403),
+        ann.sendMessage(**text_to(bob.id, "quince", "user")), given=bob.block(ann.id), status=403, writes=True),
     lambda ann, message, history: Write(ann.editMessage(message, content="quince"), has(history, "quince")),
     lambda ann, message, history: Write(ann.deleteMessage(message, **{"for": "everyone"}), omits(history, "kumquat")),
     lambda ann, message, history: Write(ann.react(message, emoji="🍊"), has(history, "🍊")),
@@ -101,7 +101,7 @@ GROUPS = [
 
 ENCRYPTION = [
     lambda ann, encrypted_group: Read(ann.getEncryption(encrypted_group, after=0, members=1), ENCRYPTED),
-    lambda ann, encrypted_group: Read(ann.sendMessage(**text_to(encrypted_group, "quince")), status=409),
+    lambda ann, encrypted_group: Read(ann.sendMessage(**text_to(encrypted_group, "quince")), status=409, writes=True),
     lambda ann, bob, new_direct: Write(
         ann.commit(new_direct, generation=1, epoch=0, commit=BYTES, group_info=BYTES, peer_id=bob.id),
         has(bob.getEncryption(new_direct), ENCRYPTED)),
@@ -124,7 +124,7 @@ ENCRYPTION = [
         ann.listKeys(user_ids=[ann.id, bob.id]), BYTES, given=bob.publishKeyPackages(bob.device, **PACKAGES)),
     lambda ann, bob: Read(
         ann.claimKeyPackages(devices=[{"user_id": bob.id, "device_id": bob.device}]), OTHER_BYTES,
-        given=bob.publishKeyPackages(bob.device, **PACKAGES)),
+        given=bob.publishKeyPackages(bob.device, **PACKAGES), writes=True),
     lambda ann: Write(ann.archive(records=[RECORD]), has(ann.lookUpArchive(ids=[BYTES]), OTHER_BYTES)),
     lambda ann: Read(ann.lookUpArchive(ids=[BYTES]), OTHER_BYTES, given=ann.archive(records=[RECORD])),
     lambda ann: Write(
@@ -132,7 +132,7 @@ ENCRYPTION = [
         given=ann.archive(records=[RECORD])),
     lambda ann: Write(ann.uploadKeys(ann.device, **PREKEYS), has(ann.keyStock(ann.device), '"signed_prekey_id":7')),
     lambda ann: Read(ann.keyStock(ann.device), '"signed_prekey_id":7', given=ann.uploadKeys(ann.device, **PREKEYS)),
-    lambda ann, bob: Read(ann.takeKeys(bob.id), bob.device, given=bob.uploadKeys(bob.device, **PREKEYS)),
+    lambda ann, bob: Read(ann.takeKeys(bob.id), bob.device, given=bob.uploadKeys(bob.device, **PREKEYS), writes=True),
 ]
 
 PEOPLE = [
@@ -145,7 +145,7 @@ PEOPLE = [
     lambda ann, username: Read(ann.getOwnProfile(), username),
     lambda ann, bob: Write(ann.setProfile(name="Quince"), has(bob.getProfile(ann.id), "Quince")),
     lambda ann, free_name: Write(ann.setProfile(username=free_name), has(ann.findPeople(query=free_name), ann.id)),
-    lambda bob, username: Read(bob.setProfile(username=username), status=409),
+    lambda bob, username: Read(bob.setProfile(username=username), status=409, writes=True),
     lambda scene, backend, new_id: Write(
         backend.createUser(new_id, name="Quince"), has(scene.admin(f"/users/{new_id}"), "Quince")),
     lambda backend, bob, received, history: Write(backend.deleteUser(bob.id), omits(history, "kumquat")),

@@ -13,7 +13,11 @@ async def sign_up(cluster: Cluster, request_id: str, username: str, **more: str)
 
 
 async def username_of(cluster: Cluster, session: Answer) -> str | None:
-    account = await cluster.rest(1, "GET", "/v1/users/me/account", token=session.json["token"])
+    async def read() -> Answer | None:
+        answer = await cluster.rest(1, "GET", "/v1/users/me/account", token=session.json["token"])
+        return answer if answer.status != 503 else None
+
+    account = await poll("the account's partition responds", 30, read)
     assert account.status == 200
     return account.json.get("username")
 

@@ -13,6 +13,12 @@ async def sign_up(page, name):
     await page.has(".side .search")
 
 
+async def await_keys(page):
+    """Signing up waits only briefly for this. A chat that a peer opens earlier asks for consent to plaintext."""
+    is_published = "(e) => e.name.endsWith('/key-packages') && e.responseStatus >= 200 && e.responseStatus < 300"
+    await page.until("the keys are published", f"performance.getEntriesByType('resource').some({is_published})")
+
+
 async def choose_person(page, name):
     await page.fill("Search", name)
     buttons = "[...document.querySelectorAll('.side li button')]"

@@ -10,7 +10,16 @@ import pytest
 from call_support import CHROMIUM_OPTIONS
 from chromium import Browser
 from notifications import notifications
-from page_steps import create_group, send_picture, shows_messages, shows_picture, shows_results, sign_up, start_chat
+from page_steps import (
+    await_keys,
+    create_group,
+    send_picture,
+    shows_messages,
+    shows_picture,
+    shows_results,
+    sign_up,
+    start_chat,
+)
 from page_users import PHONE, Stage, picture
 from test_call_page import OBSERVE, permit, sounds
 from webchat import CAMERA
@@ -78,6 +87,7 @@ async def phone(stage, name, path="/"):
 
 async def pair(stage):
     ann, bob = await phone(stage, "Ann"), await phone(stage, "Bob")
+    await await_keys(bob)
     await start_chat(ann, "Bob")
     await ann.fill("Message", "Hello")
     await ann.click("Send")

@@ -12,7 +12,7 @@ import pytest
 
 from administration import Operator
 from firefox import firefox
-from page_steps import shows_picture, sign_up, start_chat
+from page_steps import await_keys, shows_picture, sign_up, start_chat
 from page_users import PHONE, Stage
 
 pytestmark = [pytest.mark.cluster(config={"encryption.default": True}), pytest.mark.packages("ffmpeg")]
@@ -82,6 +82,7 @@ async def pair(stage):
     ann, bob = await stage.open("/", **PHONE), await stage.open("/", dark=True, **PHONE)
     await sign_up(ann, "Ann")
     await sign_up(bob, "Bob")
+    await await_keys(bob)
     await start_chat(ann, "Bob")
     await ann.fill("Message", "Hi")
     await ann.click("Send")
