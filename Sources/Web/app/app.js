@@ -150,7 +150,7 @@ class App extends Component {
     this.route();
     afterSignIn(session, options);
     recoverImports(session);
-    preload(() => loadScreens().finally(keepCopies).then(() => new Promise((done) => setTimeout(done, wait))).then(loadEmoji));
+    preload(() => loadScreens().finally(keepCopies).then(loadEmoji));
     if (query.has("invite")) this.join(inviteCode(), options);
   };
 
