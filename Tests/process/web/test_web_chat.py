@@ -12,6 +12,7 @@ import pytest
 
 from firefox import firefox
 from javascript import ROOT
+from page_steps import await_keys
 from page_users import PHONE, Page, Stage, picture
 from test_hooks import post
 
@@ -579,6 +580,14 @@ ISOLATION = """{
     running++;
     return result.finally(() => running--);
   };
+  // Long timers from before the isolation belong to other work, such as the search index.
+  for (const name of ["setTimeout", "setInterval"]) {
+    const start = window[name];
+    window[name] = (callback, delay, ...values) => {
+      const isOtherWork = !isIsolated && delay > 1000;
+      return start(() => isIsolated && isOtherWork || callback(...values), delay);
+    };
+  }
   window.WebSocket = class extends WebSocket {
     constructor(...values) {
       super(...values);
@@ -592,8 +601,7 @@ ISOLATION = """{
 
 async def test_a_message_renders_only_its_own_conversation(stage):
     ann, bob, cleo, dan = await stage.users("Ann", "Bob", "Cleo", "Dan")
-    for sender in (bob, cleo, dan):
-        await sender.send(ann, "Hello")
+    earlier = {sender: await sender.send(ann, "Hello") for sender in (bob, cleo, dan)}
     rows = (await ann.sees("/conversations", lambda found: len(found["conversations"]) == 3))["conversations"]
     others = {row["last_message_at"] for row in rows if row["title"] != "Dan"}
     page = await stage.open("/v1/server")
@@ -602,7 +610,12 @@ async def test_a_message_renders_only_its_own_conversation(stage):
     await page.chat("Bob")
     await page.shows("Hello", "article")
     await page.has('li[aria-label="Bob"]')
-    # Responses and presence may render their own conversations.
+    # Catch-up, code that arrives, responses and presence may render their own conversations. The emoji load last.
+    for sender, message in earlier.items():
+        await sender.sees(f"/messages/{message['message_id']}/info", lambda info: "delivered_at" in str(info))
+    await await_keys(page)
+    await page.until("all code has loaded", "performance.getEntriesByName(origin + '/emoji.txt').length")
+    await page.until("Bob's message is read", "document.title.startsWith('(2)')")
     await page.until("no request is running", "isolate()")
     await page.run("new Promise(requestIdleCallback).then(() => new Promise(requestAnimationFrame))")
     # Whatever renders a row or a list of messages works out the day of their timestamps.
