@@ -278,7 +278,7 @@ export class Identity {
   async #publish(listing, isSigningOut) {
     const listed = listing.account_key;
     if (!this.#secrets.present && !this.#secrets.next && !this.#saved.hasSeenKey) {
-      await (listed ? this.#save({ hasSeenKey: true }) : this.#makeSecret());
+      await (listed || this.#host.recovery_code ? this.#save({ hasSeenKey: true }) : this.#makeSecret());
     }
     await this.#findSuccessors(listing);
     await this.ownDevices.noteListing(listing, offeredSecret(this.#secrets)?.account);
