@@ -26,6 +26,13 @@ struct ChangeTests {
         #expect(throws: Hidden.unknownTarget) { try record.react() }
     }
 
+    @Test mutating func aReactionCanPrecedeAnEarlierClientsEdit() throws {
+        record = Sample.record()
+        try record.receive(Sample.body(.edit(target: record.id, Sample.content { $0.clientMessageID = nil })))
+        #expect(record.isFingerprintUnknown)
+        #expect(try record.react(nil) { $0.epochNumber = 4 }.value == "👍")
+    }
+
     @Test func anAnnotationAgreesWithTheServersCopy() throws {
         let body = try Sample.body(
             .annotation(

@@ -18,8 +18,9 @@ extension MessageRecord {
     {
         guard case .reaction(let reaction) = body.payload else { throw .wrongPayload }
         try checkTarget(in: chat)
-        let isFromEarlierClient =
-            reaction.fingerprint == nil && reaction.revision == nil && !isLater(than: body.key)
+        // A message that is known only by an edit can be older than its recorded epoch.
+        let isInTime = isFingerprintUnknown || !isLater(than: body.key)
+        let isFromEarlierClient = reaction.fingerprint == nil && reaction.revision == nil && isInTime
         guard isTarget(named: reaction.fingerprint) || isFromEarlierClient else { throw .otherMessage }
         return try accept(body, value: reaction.emoji, of: userID, slot: .reaction(userID: userID), in: chat)
     }
