@@ -223,6 +223,7 @@ struct RuleTests {
         expectError(.notWelcomed, try MLSGroup.join(sample.forgeEpoch().welcome, as: SampleGroup.bundle(4)))
         let welcomes = try [
             "wrong path secret": sample.forgeEpoch(pathSecret: zeros),
+            "empty path secret": sample.forgeEpoch(pathSecret: []),
             "wrong confirmation tag": sample.forgeEpoch(info: { $0.confirmationTag = zeros }),
             "own leaf missing from the tree": sample.forgeEpoch(tree: { $0.remove([3]) }),
         ]
