@@ -316,6 +316,20 @@ async def test_further_devices_of_a_swift_account(js, ann, sam, swift):
     await sam.sees(["one", "re one", "two", "three", "re three"], **ann)
 
 
+async def test_a_known_device_is_announced_again_under_a_new_secret(js, sam, swift):
+    code = await sam.recovery_code()
+    laptop = await swift(recovery_code=code)
+    await sam.update("encryption", kind="new_device", device_id=laptop.device_id)
+    for notice in await sam.notices():
+        await sam.acknowledge(notice=notice)
+    await js.open("phone", recovery_code=code)
+    code = await js.run("phone.encryption.replaceKeys().then(() => phone.encryption.recoveryCode())")
+    # The laptop could be the stolen device that the new secret was meant to lock out.
+    await laptop.unlock(recovery_code=code)
+    await sam.unlock(recovery_code=code)
+    assert laptop.device_id in [each["device_id"] for each in await sam.notices() if each["kind"] == "new_device"]
+
+
 async def test_a_locked_device_holds_its_receipts(js, ann, swift):
     bob = await js.person("bob", password=PASSWORD)
     code = await js.run("bob.encryption.recoveryCode()")

@@ -309,13 +309,19 @@ async def test_an_unknown_message_is_not_edited_in_plaintext(proxy, swift, sam, 
     assert not proxy.has_seen("private edit")
 
 
-async def test_a_recovery_code_never_leads_to_a_new_secret(proxy, swift, sam):
+async def test_a_recovery_code_never_leads_to_a_new_secret(proxy, swift, sam, tmp_path):
     code = await sam.recovery_code()
     await sam.kill()
-    with proxy.lying(DIRECTORY, lambda _: {"users": [to(sam) | {"devices": []}]}), contextlib.suppress(Refused):
-        laptop = await swift(recovery_code=code)
-        await laptop.start()
-        assert await laptop.status() == "locked"
+    with proxy.lying(DIRECTORY, lambda _: {"users": [to(sam) | {"devices": []}]}):
+        with contextlib.suppress(Refused):
+            laptop = await swift(recovery_code=code)
+            await laptop.start()
+            assert await laptop.status() == "locked"
+        for options in ({"recovery_code": code}, {}):
+            async with Program() as program:
+                js = await Clients(program, [proxy.url], tmp_path).start()
+                await js.open("web", **options)
+                assert await js.run("web.encryption.status()") == "locked"
     assert len({body["account_key"] for body in proxy.bodies("/account-key")}) == 1
 
 
@@ -399,6 +405,15 @@ async def test_a_false_duplicate_of_an_unseen_message_redirects_no_edit(proxy, s
         sent = await laptop.send(**to(ann), content="other")
     assert await laptop.refusal("edit", message=sent, content="redirected") == "invalid_response"
     assert await laptop.refusal("react", message=sent, emoji="x") == "invalid_response"
+
+
+async def test_a_false_confirmation_with_a_deleted_id_redirects_no_reaction(proxy, sam, ann):
+    own = await tell(sam, ann, "deleted")
+    await sam.delete(message=own)
+    claim = {name: own[name] for name in ("message_id", "seq")}
+    proxy.alter_frame = lambda frame: frame | claim if frame["type"] == "sent" else frame
+    sent = await sam.send(**to(ann), content="other")
+    assert await sam.refusal("react", message=sent, emoji="x") == "invalid_response"
 
 
 async def test_plaintext_is_not_confirmed_for_another_chat(proxy, sam, ann, bob):

@@ -107,9 +107,8 @@ extension EncryptionEngine {
             let next = try? Keyring.unlocking(
                 with: secret, previous: keyring, listedKey: listed, backup: backup, records: records)
         else { return false }
-        // A device that does not have this secret yet counts as new when it gets it.
-        let certified = try DirectoryEntry(json: listing).devices(certificates: &certificates)
-        device.knownDevices?.formIntersection(certified.map(\.signatureKey))
+        // Any device that has the new secret could be the one that it was meant to lock out.
+        if keyring?.secret != secret { device.knownDevices?.removeAll() }
         keyring = next
         return true
     }

@@ -4,7 +4,7 @@ import MartletMLS
 
 /// One conversation's state in the ``EncryptionEngine``. Hold `lock` while using it.
 final class EncryptedChat {
-    /// The part that changes with each epoch.
+    /// The part that changes with each epoch. As in `DeviceState`, a new field must be optional.
     struct State: Codable, Equatable {
         var record: GroupRecord
         var keys = KeysInUse()

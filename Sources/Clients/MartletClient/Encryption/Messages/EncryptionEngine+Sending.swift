@@ -245,8 +245,11 @@ extension EncryptionEngine {
                 if let earlier: String = try await table.get("sent \(record.id)") {
                     return earlier == sealed.id
                 }
-                if !record.isShown { try await table.set(sealed.id, "sent \(record.id)") }
-                return !record.isShown || (record.sender == me && record.isGone(now: now))
+                guard !record.isShown || (record.sender == me && record.isGone(now: now)) else {
+                    return false
+                }
+                try await table.set(sealed.id, "sent \(record.id)")
+                return true
             }
             return stored.message.senderID == me && content.clientMessageID == sealed.id
         }

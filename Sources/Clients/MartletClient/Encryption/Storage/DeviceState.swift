@@ -1,7 +1,8 @@
 import EncryptionRules
 import Foundation
 
-/// What a device stores for all conversations together.
+/// What a device stores for all conversations together. A new field must be optional: decoding ignores default values,
+/// so it would reject existing stores.
 struct DeviceState: Codable, Equatable {
     /// A published key package with its private keys.
     struct Package: Codable, Equatable {
