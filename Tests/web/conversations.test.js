@@ -152,6 +152,13 @@ Deno.test("an admin counts the people whom an approval would let read", () => {
   assert.equal(applicants({ ...talk, group: { role: "member" } }, ME), 0);
 });
 
+Deno.test("an unread mention is marked if its row arrives first", () => {
+  const listed = stateWith({ last_seq: 3, unread_count: 1 });
+  const after = (seq) => talkOf(arrive(listed, message(seq, { mentions: [ME] })), CHAT);
+  assert.deepEqual([after(3).mentionSeq, after(3).unread_count], [3, 1]);
+  assert.equal(after(2).mentionSeq, 0);
+});
+
 Deno.test("the list's mention mark follows edits and deletions", () => {
   let state = arrive(stateWith({}), message(1, { mentions: [ME] }), message(2), message(3, { mentions: [ME] }));
   const after = (seq, fields) => {

@@ -145,18 +145,19 @@ export function withMessage(talk, message, me, now) {
   if (talk.security?.waiting.length && !message.unreadable) next.securityChanges += 1;
   // After a broken connection, the user's message can come back before its acknowledgement.
   if (message.mine) next.waiting = without(talk.waiting, message);
-  if (message.seq <= talk.last_seq) return next;
+  const isMention = countsAsUnread(message) && message.seq > talk.readSeq && !!message.mentions?.includes(me);
+  if (message.seq <= talk.last_seq) {
+    // A row that arrived first has counted this message, but says nothing about mentions.
+    return isMention && message.seq > talk.last_seq - talk.unread_count ? withMention(next, message.seq, true) : next;
+  }
   if (!isMuted(talk, now)) next.archived = false;
   if (message.mine) next.unread_count = 0;
   // The user has answered on another device.
   if (message.mine && next.waiting.length === talk.waiting.length && message.seq > Number(talk.backlog?.newest)) {
     next.backlog = undefined;
   }
-  if (countsAsUnread(message) && message.seq > talk.readSeq) {
-    next.unread_count += 1;
-    if (message.mentions?.includes(me)) return withMention(next, message.seq, true);
-  }
-  return next;
+  if (countsAsUnread(message) && message.seq > talk.readSeq) next.unread_count += 1;
+  return isMention ? withMention(next, message.seq, true) : next;
 }
 
 /** Notes whether a message mentions the user. An edit or a deletion can change that. @param {Talk} talk @param {number} seq @param {boolean} isMentioned @returns {Talk} */
