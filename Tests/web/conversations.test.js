@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import {
   applicants,
   blank,
+  isNews,
   listed,
   unreadTotal,
   withListedLast,
@@ -157,6 +158,13 @@ Deno.test("an unread mention is marked if its row arrives first", () => {
   const after = (seq) => talkOf(arrive(listed, message(seq, { mentions: [ME] })), CHAT);
   assert.deepEqual([after(3).mentionSeq, after(3).unread_count], [3, 1]);
   assert.equal(after(2).mentionSeq, 0);
+});
+
+Deno.test("an unread message is news, whether it or its row arrives first", () => {
+  const isNewsAfter = (row) => isNews(talkOf(stateWith(row), CHAT), message(3));
+  assert.equal(isNewsAfter({ last_seq: 2, unread_count: 0 }), true);
+  assert.equal(isNewsAfter({ last_seq: 3, unread_count: 1 }), true);
+  assert.equal(isNewsAfter({ last_seq: 4, unread_count: 1 }), false);
 });
 
 Deno.test("the list's mention mark follows edits and deletions", () => {

@@ -134,8 +134,12 @@ export function withLast(talk, message) {
   return { ...next, last_message_preview: listedText(message), last_message_unverified: message.unverified };
 }
 
-/** Whether the user should be told about a message that has just arrived. @param {Talk} talk @param {Message} message */
-export const isNews = (talk, message) => message.seq > talk.last_seq && countsAsUnread(message);
+/**
+ * Whether the user should be told about a message that has just arrived. Its row may have arrived first, and counted it.
+ * @param {Talk} talk
+ * @param {Message} message
+ */
+export const isNews = (talk, message) => message.seq > talk.last_seq - talk.unread_count && countsAsUnread(message);
 
 /** @param {Talk} talk @param {Message} message @param {string} me @param {number} now @returns {Talk} */
 export function withMessage(talk, message, me, now) {
@@ -145,11 +149,9 @@ export function withMessage(talk, message, me, now) {
   if (talk.security?.waiting.length && !message.unreadable) next.securityChanges += 1;
   // After a broken connection, the user's message can come back before its acknowledgement.
   if (message.mine) next.waiting = without(talk.waiting, message);
-  const isMention = countsAsUnread(message) && message.seq > talk.readSeq && !!message.mentions?.includes(me);
-  if (message.seq <= talk.last_seq) {
-    // A row that arrived first has counted this message, but says nothing about mentions.
-    return isMention && message.seq > talk.last_seq - talk.unread_count ? withMention(next, message.seq, true) : next;
-  }
+  const isMention = isNews(talk, message) && message.seq > talk.readSeq && !!message.mentions?.includes(me);
+  // A row that arrived first has counted this message, but says nothing about mentions.
+  if (message.seq <= talk.last_seq) return isMention ? withMention(next, message.seq, true) : next;
   if (!isMuted(talk, now)) next.archived = false;
   if (message.mine) next.unread_count = 0;
   // The user has answered on another device.
