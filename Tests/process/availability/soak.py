@@ -33,6 +33,8 @@ LASTING = ("cut_link", "isolated", "no_udp", "packet_loss", "flapping", "slow_dn
 LEVEL_SECONDS = 7200
 # From the second quarter of a run to its last.
 GROWTH_MAX = 1.2
+# A socket's state in /proc/net/tcp.
+ESTABLISHED = "01"
 # What a node chooses by itself, unless a library is preloaded, as the one for slow syncs is here.
 HEAP = {"LD_PRELOAD": "libjemalloc.so.2", "MALLOC_CONF": "background_thread:true,max_background_threads:1"}
 
@@ -90,6 +92,13 @@ def resources(node: Node) -> dict[str, int]:
     return {"memory_mb": kibibytes * 1024 // 1_000_000, "open_files": len(list((process / "fd").iterdir()))}
 
 
+def client_connections(node: Node) -> int:
+    if node.process.poll() is not None:
+        return 0
+    sockets = (line.split() for line in Path(f"/proc/{node.process.pid}/net/tcp").read_text().splitlines())
+    return sum(local.endswith(f":{CLIENT:04X}") and state == ESTABLISHED for _, local, _, state, *_ in sockets)
+
+
 def quarters(values: list[int]) -> list[float]:
     ends = [len(values) * quarter // 4 for quarter in range(5)]
     return [statistics.median(values[start:end]) for start, end in itertools.pairwise(ends)]
@@ -112,7 +121,10 @@ async def test() -> None:
     samples: list[dict[str, int]] = []
 
     async def take_sample() -> None:
-        samples.append(resources(cluster.nodes[0]))
+        used = resources(cluster.nodes[0])
+        # Faults move clients between nodes, which alone can double a node's open files.
+        elsewhere = sum(map(client_connections, cluster.nodes[1:]))
+        samples.append(used | {"open_files_with_all_clients": used["open_files"] + elsewhere})
 
     with tempfile.TemporaryDirectory() as folder:
         # By default, the cache's size depends on the machine.
@@ -127,8 +139,8 @@ async def test() -> None:
             # After several relapses, a node's probation lasts for about ten minutes.
             await cluster.settle(720)
     if seconds >= LEVEL_SECONDS:
-        for name, values in used.items():
-            check(values[3] <= GROWTH_MAX * values[1], f"{name} levels off", values)
+        for name in ("memory_mb", "open_files_with_all_clients"):
+            check(used[name][3] <= GROWTH_MAX * used[name][1], f"{name} levels off", used[name])
 
 
 if __name__ == "__main__":
