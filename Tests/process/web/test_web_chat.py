@@ -477,11 +477,20 @@ async def test_selecting_forwarding_and_settings(stage):
 
     await page.click("Settings")
     await page.tap("summary", "Notifications")
+    # The first change succeeds, but its response arrives only after the second has failed.
+    await page.run("""window.fetch = ((real) => async (url, options) => {
+      if (options?.method !== 'PATCH') return real(url, options);
+      if (window.respond) return Response.json({ error: { code: 'novel', message: 'RAW TEXT' } }, { status: 400 });
+      const held = new Promise((resolve) => window.respond = resolve), body = await (await real(url, options)).json();
+      window.isHeld = true;
+      return held.then(() => Response.json(body));
+    })(fetch); 0""")
     await page.switch("Quiet hours")
+    await page.until("the response is held", "!!window.isHeld")
     await ann.sees("/users/me/settings", lambda found: (found["quiet_hours"] or {}).get("start") == "22:00")
-    await page.run("""window.fetch = ((real) => (url, options) => options?.method !== 'PATCH' ? real(url, options)
-      : Response.json({ error: { code: 'novel', message: 'RAW TEXT' } }, { status: 400 }))(fetch); 0""")
     await page.switch("Quiet hours")
+    await page.shows("Something went wrong", "[role=alert]")
+    await page.run("respond(); new Promise((resolve) => setTimeout(resolve, 300))")
     await page.shows("Something went wrong", "[role=alert]")
     await page.pick("Language", "Deutsch")
     await page.shows("Einstellungen")

@@ -23,8 +23,10 @@ export function useAction(texts) {
     setBusy(true);
     setProblem("");
     try {
-      const result = await sayIfOffline(action(), setProblem);
-      setProblem("");
+      let notice = "";
+      const result = await sayIfOffline(action(), (text) => setProblem(notice = text));
+      // Another action may have failed meanwhile.
+      setProblem((/** @type {string} */ shown) => shown === notice ? "" : shown);
       return result;
     } catch (/** @type {any} */ error) {
       // The dialog may have been closed while the request was retried.
