@@ -128,15 +128,16 @@ async def test_a_restore_into_a_bucket_stalls_visibly_while_a_node_lacks_it(
     await cluster.start(2)
 
     async def status(number: int = 1) -> str:
-        return (await run("status", "--config", config_of(cluster, number))).stdout
+        return await succeed("status", "--config", config_of(cluster, number))
 
-    async def is_stalled() -> bool:
-        return "NOT READY: the restore is stalled" in await status()
+    async def shows(number: int, line: str) -> bool:
+        return line in await status(number)
 
-    await poll("the status shows the stall", 30, is_stalled)
+    await poll("the status shows the stall", 30, lambda: shows(1, "NOT READY: the restore is stalled"))
     log = pathlib.Path(cluster.directory, "node1", "output.txt")
     await eventually("the log names the node", lambda: "node2 has no bucket" in log.read_text())
-    assert "NOT READY: a restore is under way" in await status(2)
+    # A joining node responds to its peers before it has the cluster's metadata.
+    await poll("the other node shows the restore", 30, lambda: shows(2, "NOT READY: a restore is under way"))
     await restart_node(cluster, 2, bucket.config)
     assert "NOT READY" not in await status()
     await assert_served(cluster, shared)
