@@ -147,7 +147,7 @@ async def from_the_package_to_three_servers(hosts):
         server.run("systemctl start martlet-backup")
         diagnoses(server, "the doctor is content with three servers", {})
         old = serial(server, "10.0.0.1")
-        server.run(RENEW)
+        internet.with_challenge(server, RENEW)
         await renewed(server, old, *addresses)
         check(
             "acme-challenge" in hosts["host3"].read("/var/log/nginx/access.log"),

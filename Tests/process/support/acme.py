@@ -11,7 +11,7 @@ import shutil
 import subprocess
 from unittest import mock
 
-from checks import poll
+from checks import Failed, poll
 from chromium import Browser
 from cluster import ROOT
 
@@ -36,6 +36,7 @@ pebble-challtestsrv -dns01 {ADDRESS}:53 -management 127.0.0.1:8055 -defaultIPv4 
 PEBBLE_VA_NOSLEEP=1 PEBBLE_AUTHZREUSE=0 PEBBLE_WFE_NONCEREJECT=0 \
     pebble -config pebble.json -dnsserver {ADDRESS}:53 >pebble.log 2>&1 &
 """
+CHALLENGE = "Attempting to validate w/ HTTP"
 CLONE_NEWNET = 0x40000000
 
 
@@ -56,6 +57,16 @@ class Internet:
         """Replaces the A records of a name."""
         for action, more in [("clear-a", {})] + [("add-a", {"addresses": addresses})] * bool(addresses):
             self.machine.run(f"curl -fsS -d '{json.dumps({'host': name} | more)}' http://127.0.0.1:8055/{action}")
+
+    def with_challenge(self, machine, command):
+        """Repeats a successful certbot command if Pebble made no challenge: even with reuse turned off, it reuses one
+        valid authorization in a hundred."""
+        before = self.machine.read("pebble.log").count(CHALLENGE)
+        for _ in range(5):
+            machine.run(command)
+            if self.machine.read("pebble.log").count(CHALLENGE) > before:
+                return
+        raise Failed("Pebble made no challenge")
 
     def connect(self, machine, default_authority=DIRECTORY):
         """The machine asks this DNS server and trusts Pebble. certbot's default is never the real Let's Encrypt."""
