@@ -228,6 +228,8 @@ async def album_and_poll(friends: Friends, ann: Page) -> None:
       await people.Bob.vote((await people.Bob.history(crew))[0], [1]);
     """)
     await ann.shows("When do we row?", "article")
+    # The list stops following new messages if the album has been in view only briefly.
+    await ann.run("find('button', 'Newest message')?.click()")
     await ann.tap(".poll-option", "At nine")
     sheet("album", album, await still(ann), colours=192)
 
