@@ -2,6 +2,14 @@ import EncryptionRules
 import Testing
 
 struct FormatTests {
+    @Test(arguments: ["generation", "epoch"]) func aLoggedEpochLeavesRoomForTheNext(field: String) throws {
+        var view: JSON = ["generation": 1, "epoch": 1]
+        view[field] = JSON(JSON.largestCount - 1)
+        #expect(try Epoch(logged: view) == Epoch(json: view))
+        view[field] = JSON(JSON.largestCount)
+        #expect(throws: MalformedJSON()) { try Epoch(logged: view) }
+    }
+
     @Test func vectors() throws {
         let file = try Vectors.load("formats")
         for each in try Vectors.cases(file["canonical_json"]) {

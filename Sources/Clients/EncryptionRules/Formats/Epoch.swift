@@ -14,6 +14,13 @@ package struct Epoch: Sendable, Hashable, Comparable, Codable {
         number = try json.required("epoch", \.count)
     }
 
+    /// Reads the server's view or an entry of its log. A device stores and signs the next generation or epoch, so
+    /// those must be counts too.
+    package init(logged json: JSON) throws {
+        try self.init(json: json)
+        guard max(generation, number) < JSON.largestCount else { throw MalformedJSON() }
+    }
+
     package static let zero = Epoch(generation: 0, number: 0)
 
     /// The epoch that a commit in this one starts.

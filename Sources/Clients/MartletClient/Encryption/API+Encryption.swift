@@ -22,12 +22,12 @@ struct LogPage: Sendable {
 
     init(_ json: JSON, after start: Int) throws {
         isEncrypted = try json.required("encrypted", \.flag)
-        epoch = try Epoch(json: json)
+        epoch = try Epoch(logged: json)
         position = try json.required("position", \.count)
         hasMore = try json.required("has_more", \.flag)
         var last = start
         entries = try json.required("entries", \.array).map { item in
-            let (position, epoch) = try (item.required("position", \.count), Epoch(json: item))
+            let (position, epoch) = try (item.required("position", \.count), Epoch(logged: item))
             guard position > last, item["kind"] == "commit" || item["kind"] == "application" else {
                 throw MalformedJSON()
             }

@@ -1,16 +1,19 @@
 // The form that the server's responses to the engine must have. Their content is still only a claim.
 
-import { conform, count, flag, list, name, number, object, oneOf, text } from "../../schema.js";
+import { conform, count, flag, list, name, number, object, oneOf, text, where } from "../../schema.js";
 import { failure } from "./errors.js";
 
 /** @import { Schema } from "../../schema.js" */
 /** @import { Host, Json, Listing } from "../types.d.ts" */
 
+/** A generation or an epoch. A device stores and signs the next one, so that must be a count too. */
+const ordinal = where((value) => Number.isSafeInteger(value) && value >= 0 && value < Number.MAX_SAFE_INTEGER);
+
 const ENTRY = object({
   position: count,
   kind: oneOf(["commit", "application"]),
-  generation: count,
-  epoch: count,
+  generation: ordinal,
+  epoch: ordinal,
   after_seq: count,
   timestamp: number,
 }, { message: text, proofs: text, welcome: flag });
@@ -20,8 +23,8 @@ export const VIEW = object({
   encrypted: flag,
   since_seq: count,
   last_seq: count,
-  generation: count,
-  epoch: count,
+  generation: ordinal,
+  epoch: ordinal,
   position: count,
   member_epoch: count,
   disappearing_ms: count,
