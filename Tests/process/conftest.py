@@ -23,7 +23,7 @@ from cluster import BINARY, ROOT, Cluster
 pytest_plugins = ["buckets", "workers", "resuming"]
 
 # Chromium cannot open a page on a system without any font.
-BROWSER_PACKAGES = ("chromium", "fonts-dejavu-core")
+BROWSER_PACKAGES = ("chromium", "chromium-headless-shell", "fonts-dejavu-core")
 
 
 def pytest_addoption(parser):
@@ -34,6 +34,13 @@ def pytest_addoption(parser):
 def area_of(item):
     marker = item.get_closest_marker("area")
     return marker.args[0] if marker else item.path.parent.name
+
+
+def pytest_generate_tests(metafunc):
+    """A test with its own `full_browser` marker gets its own instance of the `browser` fixture, not the file's."""
+    is_marked = any(marker.name == "full_browser" for marker in metafunc.definition.own_markers)
+    if is_marked and "browser" in metafunc.fixturenames:
+        metafunc.parametrize("browser", ["full"], indirect=True, ids=[pytest.HIDDEN_PARAM], scope="function")
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -154,15 +161,28 @@ def unique():
 
 @pytest.fixture(scope="session")
 async def shared_browser(tmp_path_factory):
-    chromium = Browser(tmp_path_factory.mktemp("chromium"))
-    await chromium.start()
-    yield chromium
-    await chromium.stop()
-    shutil.rmtree(chromium.directory, ignore_errors=True)
+    """`await shared_browser(full)` returns the worker's Chromium of that kind, which starts when it is first needed."""
+    started = {}
+
+    async def get(full):
+        if full not in started:
+            chromium = Browser(tmp_path_factory.mktemp("chromium"), full=full)
+            await chromium.start()
+            started[full] = chromium
+        return started[full]
+
+    yield get
+    for chromium in started.values():
+        await chromium.stop()
+        shutil.rmtree(chromium.directory, ignore_errors=True)
 
 
 @pytest.fixture(scope="module")
-async def browser(shared_browser):
-    """The worker's headless Chromium. The pages and profiles of one file are closed after its last test."""
-    yield shared_browser
-    await shared_browser.reset()
+async def browser(request, shared_browser):
+    """The headless shell, or with the marker `full_browser` all of Chromium. chromium.py says how they differ.
+
+    The pages and profiles of one file are closed after its last test, and around a test with a marker of its own.
+    """
+    chromium = await shared_browser(full=bool(request.node.get_closest_marker("full_browser")))
+    yield chromium
+    await chromium.reset()

@@ -274,6 +274,7 @@ async def test_a_promise_of_encryption_is_never_broken_silently(stage):
     await anns.shows("Chats with webhooks can't be encrypted", ".notice")
 
 
+@pytest.mark.full_browser
 async def test_a_push_cannot_put_text_into_an_encrypted_chat(stage):
     ann, bob = await stage.users("Ann", "Bob")
     group = await ann.group("Club", bob)

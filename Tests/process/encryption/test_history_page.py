@@ -85,6 +85,7 @@ async def test_the_list_and_search_on_a_new_device(stage):
     assert "Ann" in await second.run("document.querySelector('.preview').textContent")
 
 
+@pytest.mark.full_browser
 async def test_the_worker_decrypts_a_push_and_stores_nothing(stage):
     page = await stage.open("/", **PHONE)
     await stage.browser.call(

@@ -106,6 +106,7 @@ async def open_section(page, name):
     await page.tap("summary", name)
 
 
+@pytest.mark.full_browser
 async def test_a_passkey_brings_everything_back_also_after_the_secret_is_replaced(stage):
     ann = await ann_with_a_chat(stage, has_prf=True, **PHONE)
     await ann.shows("Your passkey is ready.")

@@ -1,4 +1,8 @@
-"""A headless Chromium (apt-get install chromium), driven by its DevTools protocol over a socket of its own."""
+"""A headless Chromium (apt-get install chromium), driven by its DevTools protocol over a socket of its own.
+
+The headless shell (chromium-headless-shell) is the same engine without the browser around it, and needs less CPU time.
+It always denies notifications and wake locks, and has cameras and microphones only with --use-fake-ui-for-media-stream.
+"""
 
 import asyncio
 import contextlib
@@ -17,13 +21,19 @@ from checks import Failed, poll
 COSTLY_FEATURES = "WebUIOmniboxPopup WebUIOmniboxAimPopup PreloadTopChromeWebUI InitialWebUI WebUIReloadButton".split()
 # Chromium heeds only the last --disable-features, so a test that passes its own must repeat these.
 LEAN = ("--disable-features=" + ",".join(COSTLY_FEATURES), "--no-first-run", "--disable-background-networking")
+# Debian's script in /usr/bin runs this as a child, which would survive when the script is killed.
+SHELL = "/usr/lib/chromium/chromium-headless-shell"
 
 
 class Browser:
-    """One Chromium with any number of pages, in a directory of its own. `network` enters its network namespace."""
+    """One Chromium with any number of pages, in a directory of its own. `network` enters its network namespace.
 
-    def __init__(self, directory, options=(), network=contextlib.nullcontext):
+    With `full=False` it is the headless shell.
+    """
+
+    def __init__(self, directory, options=(), network=contextlib.nullcontext, full=True):
         self.directory, self.options, self.network = pathlib.Path(directory), options, network
+        self.full = full
         self.listeners = {}
         # By session: called with every event's method and parameters.
         self.handlers = {}
@@ -31,9 +41,10 @@ class Browser:
         self._answers = {}
 
     async def start(self):
-        program = shutil.which("chromium") or shutil.which("chromium-browser") or shutil.which("google-chrome")
+        names = ("chromium", "chromium-browser", "google-chrome") if self.full else (SHELL, "chrome-headless-shell")
+        program = next(filter(None, map(shutil.which, names)), None)
         if program is None:
-            raise Failed("Chromium is not installed: apt-get install chromium")
+            raise Failed("Chromium is not installed: apt-get install chromium chromium-headless-shell")
         with self.network():
             self.process = subprocess.Popen(
                 [program, "--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage",
