@@ -109,6 +109,7 @@ async def show(pages: list[Page], *texts: str) -> None:
         await page.until(f"the messages are {texts}", f"{MESSAGES}.join() === {json.dumps(','.join(texts))}")
 
 
+@pytest.mark.full_browser
 async def test_the_tutorial_works_as_printed(reader, providers, browser, tmp_path_factory):
     for step in (1, 2, 3):
         await reader.follow(step)
