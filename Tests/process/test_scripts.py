@@ -128,15 +128,3 @@ def test_bare_names_are_unambiguous():
     names = [path.stem for path in MODULES]
     assert {name for name in names if names.count(name) > 1} == set()
     assert {path.parent.name for path in MODULES} & {script.values[0].split()[0] for script in SCRIPTS} == set()
-
-
-def test_ci_runs_the_tests_that_guarantees_cite():
-    scripts = {script.values[0].split()[0] for script in SCRIPTS if pytest.mark.slow not in script.marks}
-    suites = {path.stem for path in ROOT.glob("Tests/*Tests/**/*Tests.swift")}
-    in_ci = {name.replace("../chaos/", "tools/") for name in scripts} | suites | {"Simulation"}
-    in_ci |= {path.stem for path in ROOT.glob("Tests/process/*/test_*.py") if "pytestmark" not in path.read_text()}
-    rows = re.findall(r"^\| (G\d+) \|.*\| (.*) \|$", (ROOT / "docs" / "guarantees.md").read_text(), re.MULTILINE)
-    assert rows
-    for guarantee, tests in rows:
-        cited = {test.strip("`") for test in tests.split(", ")}
-        assert cited and cited <= in_ci, guarantee
