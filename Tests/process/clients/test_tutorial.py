@@ -19,7 +19,7 @@ from checks import poll
 from cluster import BINARY, ROOT, free_base_port
 from javascript import node
 from notifications import notifications
-from page_push import SUBSCRIPTION, Payloads
+from web_push import SUBSCRIPTION, Payloads
 from page_users import Page
 
 TUTORIAL = (ROOT / "docs" / "tutorial.md").read_text()

@@ -8,7 +8,6 @@ import tempfile
 from PIL import Image
 
 from account_steps import operator
-from page_push import SUBSCRIPTION
 from page_steps import LOCK, choose_person, start_chat
 from page_users import PHONE, Page, Stage
 from picture_scenes import Friends, beside, dismiss_banners, make_it_evening, resize, save, still
@@ -16,6 +15,7 @@ from providers import Providers
 from push import configure
 from test_import_page import choose
 from test_links_page import film, scan
+from web_push import SUBSCRIPTION
 
 SECRET = "document.querySelector('.secret')?.textContent"
 AGENTS = {"android": "Chrome Android", "iphone": "Safari iPhone", "computer": "Firefox Windows"}

@@ -34,7 +34,6 @@ from picture_scenes import (
     show_seconds_as_minutes,
     still,
 )
-from webchat import address
 from window import Window
 
 FRAMES_A_SECOND = 8
@@ -160,7 +159,7 @@ async def plug(stage):
     """An animation: Ann writes on while the node of her page is killed."""
     cluster = stage.cluster
     ann = await person(stage, "Ann Lindqvist", width=390, height=560)
-    stage.origin = address(cluster, 2, "")
+    stage.origin = f"http://127.0.0.1:{cluster.page_port(2)}"
     bob = await person(stage, "Bob Okafor", width=390, height=560, dark=True)
     await start_chat(ann, "Bob Okafor")
     await ann.say("Shall we try it?")

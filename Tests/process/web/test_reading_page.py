@@ -8,11 +8,11 @@ from checks import poll
 from encrypted_clients import Clients, urls
 from javascript import Program
 from notifications import notifications
-from page_push import SUBSCRIPTION, Payloads
 from page_steps import sign_up
 from page_users import PHONE, Stage
 from push import configure
 from test_history_page import STORED
+from web_push import SUBSCRIPTION, Payloads
 
 pytestmark = pytest.mark.cluster(nodes=1, config={"encryption.default": True, "limits.send_burst": 1_000})
 
@@ -223,6 +223,7 @@ async def test_a_chat_whose_last_message_is_hidden_can_be_read(club):
 
 
 @pytest.mark.slow
+@pytest.mark.full_browser
 async def test_the_page_corrects_its_notifications(club):
     await club.allow_notifications()
     await club.send("At six")
@@ -243,6 +244,7 @@ async def providers(cluster, tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.full_browser
 async def test_pushes_correct_the_notifications_of_a_closed_page(providers, club):
     page, stage, workers = club.page, club.stage, []
     await page.run(SUBSCRIPTION.replace("SUBSCRIPTION", json.dumps(providers.subscription())))
