@@ -19,8 +19,8 @@ from checks import poll
 from cluster import BINARY, ROOT, free_base_port
 from javascript import node
 from notifications import notifications
-from web_push import SUBSCRIPTION, Payloads
 from page_users import Page
+from web_push import SUBSCRIPTION, Payloads
 
 TUTORIAL = (ROOT / "docs" / "tutorial.md").read_text()
 MESSAGES = "[...document.querySelectorAll('#messages li')].map((e) => e.textContent)"
