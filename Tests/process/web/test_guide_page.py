@@ -18,13 +18,13 @@ def test_every_bold_text_is_a_label_of_the_page():
 
 async def test_the_page_links_to_a_guide_that_needs_only_the_node(shared_cluster, browser):
     stage = Stage(shared_cluster, browser)
-    welcome = await stage.open("/", **PHONE)
-    url = await welcome.until("the welcome screen has the link", LINK)
+    page = await stage.open("/", **PHONE)
+    url = await page.until("the welcome screen has the link", LINK)
     [ann] = await stage.users("Ann")
-    page = await ann.open(**PHONE)
+    await page.go(f"{stage.origin}/?again#token={shared_cluster.token(ann.id)}")
     await page.click("Settings")
     assert await page.until("the settings have the link", LINK) == url
-    assert [each for each in welcome.requested.values() if "guide" in each] == []
+    assert [each for each in page.requested.values() if "guide" in each] == []
 
     await page.go(url)
     await page.shows("Get back in after losing your phone", "h2")
