@@ -35,6 +35,7 @@ Deno.test("commands, paths, formulas and smileys stay as typed", () => {
       "^_^ ^_^ -_- -_- *_* ¯\\_(ツ)_/¯ *️⃣ and *️⃣",
       "don`t and won`t, `this' and `that'",
       "f*ck th*t p***word",
+      "* a * *no\nend*",
     ]
   ) assert.equal(shown(text), text);
 });
@@ -52,6 +53,7 @@ Deno.test("emphasis", () => {
         '"<strong>Hello</> there" ⚠️<strong>Disk (db7)</> Level:<strong>high</>',
       ],
       ["*yes*/*no* これは*大事*です", "<strong>yes</>/<strong>no</> これは<strong>大事</>です"],
+      ["*bold _both_* `a *b*`", "<strong>bold <em>both</></> <code>a *b*</>"],
       ["*do not* rm *.log", "<strong>do not</> rm *.log"],
       ["*never use rm -rf* here, ls is *safe*", "<strong>never use rm -rf</> here, ls is <strong>safe</>"],
       ["- *milk*\n-eggs *now* -- *all*", "- <strong>milk</>\n-eggs <strong>now</> -- <strong>all</>"],
@@ -90,6 +92,19 @@ Deno.test("the formatter and search find the same links", () => {
     assert.equal(hasLink(text), links.length > 0);
   }
   assert.deepEqual(targets(parse("www.bücher.example"), "link"), ["https://www.xn--bcher-kva.example/"]);
+});
+
+Deno.test("a link ends before punctuation and other scripts, and only web addresses are links", () => {
+  for (
+    const [text, expected] of [
+      ["見てhttps://example.com/a。次は", "見て<link>https://example.com/a</>。次は"],
+      ["https://example.com/wiki/東京、", "<link>https://example.com/wiki/東京</>、"],
+      ["https://example.com/_x_،", "<link>https://example.com/_x_</>،"],
+      ["see https://example.org/a?b=c).", "see <link>https://example.org/a?b=c</>)."],
+      ["```\n*x*\n```\n_www.example.com_", "<pre>*x*</><em><link>www.example.com</></>"],
+      ["javascript:alert(1) data:text/html,a", "javascript:alert(1) data:text/html,a"],
+    ]
+  ) assert.equal(shown(text), expected);
 });
 
 Deno.test("long repetitions lose no text", () => {

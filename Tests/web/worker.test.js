@@ -83,6 +83,15 @@ test("if the worker has ended before that, reading the chat closes both, but not
 
 const push = (data) => new Promise((waitUntil) => listeners.push({ data: { json: () => data }, waitUntil }));
 
+test("a push for a call that has stopped ringing still shows something, and then closes it", async () => {
+  for (const state of ["stopped", "ringing"]) {
+    await push({ type: "call", conversation_id: "stopped", call_id: "late", state, title: "Ann" });
+    assert.deepEqual(shown.map(({ silent, data }) => [silent, data.isRinging]), [[true, false]], state);
+    pass(31_000);
+    assert.deepEqual(shown, [], state);
+  }
+});
+
 test("a notification follows its own message, and the server cannot write its edit", async () => {
   const clear = { type: "clear", conversation_id: "changes", seq: 0, changed_seq: 5 };
   await tell({ type: "message", conversation_id: "changes", seq: 5, body: "first" });
