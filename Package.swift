@@ -34,12 +34,8 @@ let hummingbird: [Target.Dependency] = [
 ]
 let wire: [Target.Dependency] = ["Codec", "Model", "ClientProtocol", "PeerProtocol", "PeerFrames"]
 let ssl: Target.Dependency = .product(name: "NIOSSL", package: "swift-nio-ssl")
-let pushing: [Target.Dependency] = [
-    .product(name: "AsyncHTTPClient", package: "async-http-client"),
-    .product(name: "JWTKit", package: "jwt-kit"),
-    .product(name: "Crypto", package: "swift-crypto"),
-    .product(name: "NIOSSL", package: "swift-nio-ssl"),
-]
+let httpClient: Target.Dependency = .product(name: "AsyncHTTPClient", package: "async-http-client")
+let crypto: Target.Dependency = .product(name: "Crypto", package: "swift-crypto")
 let log: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let arguments: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 let jwt: Target.Dependency = .product(name: "JWTKit", package: "jwt-kit")
@@ -50,9 +46,7 @@ let routes: [Target.Dependency] =
     ["Vocabulary", "Codec", "Sealing", "Model", "Requests", "ClientProtocol", "NodeConfig", log] + nio
     + nioHTTP + hummingbird
 let fetching: [Target.Dependency] = [
-    ssl, .product(name: "AsyncHTTPClient", package: "async-http-client"),
-    .product(name: "Crypto", package: "swift-crypto"),
-    .product(name: "CryptoExtras", package: "swift-crypto"),
+    ssl, httpClient, crypto, .product(name: "CryptoExtras", package: "swift-crypto"),
 ]
 let gateway: [Target.Dependency] = ["Requests", "GatewayCore", "Accounts", "Imports", "Previews", "Gateway"]
 
@@ -86,7 +80,7 @@ func basic(_ path: String, _ dependencies: [Target.Dependency]) -> Target {
 }
 
 /// A target that no message passes through, in a node or in the load generator. The development build compiles it
-/// without optimization.
+/// without optimization. Every other release build, such as the package or an app's build of the SDK, optimizes it.
 func cold(_ path: String, _ dependencies: [Target.Dependency]) -> Target {
     let cold = target(path, dependencies)
     if isDevelopment { cold.swiftSettings = strict + [.unsafeFlags(["-Onone"])] }
@@ -171,7 +165,7 @@ let package = Package(
         // The target spans Sources/WebChat and Sources/Web, because SwiftPM notices a new file only inside a target.
         .target(
             name: "WebChat", path: "Sources",
-            exclude: ["Adapters", "Clients", "Commands", "Core", "Machines", "Node", "System"],
+            exclude: ["Adapters", "Clients", "Commands", "Core", "Machines", "Node", "NodeCore", "System"],
             swiftSettings: strict,
             plugins: ["BundlePages"]),
 
@@ -229,15 +223,15 @@ let package = Package(
             ] + nio),
         // The client port: what all routes share, then its subjects, then the server.
         hot("Adapters/GatewayCore", routes + ["ClientSession", "SocketErrors", jwt] + fetching),
-        target(
+        cold(
             "Adapters/Accounts", routes + ["GatewayCore", "Registration", "SocketErrors", jwt] + fetching),
-        target(
+        cold(
             "Adapters/Imports",
             [
                 "Vocabulary", "Codec", "Sealing", "Model", "Requests", "ClientProtocol", "GatewayCore",
                 "Accounts",
             ]),
-        target("Adapters/Previews", routes + ["GatewayCore", "TextEncoding", "CDecompression"] + fetching),
+        cold("Adapters/Previews", routes + ["GatewayCore", "TextEncoding", "CDecompression"] + fetching),
         hot(
             "Adapters/Gateway",
             routes + [
@@ -251,45 +245,49 @@ let package = Package(
                 "PortSecurity", "WebChat", "Backup", "Requests", "TextEncoding", log,
                 lifecycle, .product(name: "HummingbirdTLS", package: "hummingbird"),
             ] + nio + hummingbird),
-        target("Adapters/Push", ["Vocabulary", "Codec", "Model", "SocketErrors"] + pushing + nio + nioHTTP),
         target(
+            "Adapters/Push",
+            ["Vocabulary", "Codec", "Model", "SocketErrors", httpClient, jwt, crypto, ssl] + nio + nioHTTP),
+        cold(
             "Adapters/ObjectStorage",
             [
-                "Codec", "Sealing", "NodeConfig", "SocketErrors", ssl,
-                .product(name: "AsyncHTTPClient", package: "async-http-client"),
-                .product(name: "Crypto", package: "swift-crypto"),
+                "Codec", "Sealing", "NodeConfig", "SocketErrors", ssl, httpClient, crypto,
             ] + nio + nioHTTP),
-        target(
+        cold(
             "Adapters/Backup",
             [
                 "Vocabulary", "Codec", "Sealing", "Model", "PeerProtocol", "Storage", "NodeConfig",
                 "ObjectStorage",
             ]),
 
-        // Node: the actors around the machines.
+        // Node: the actors around the machines. NodeCore does not wait for Gateway, so the two compile in parallel.
         hot(
+            "NodeCore",
+            [
+                "Vocabulary", "Codec", "Sealing", "Membership", "Placement", "Consensus", "Chat", "Snapshots",
+                "Shard", "Health", "Storage", "RocksStorage", "SearchIndex", "Observability", "NodeConfig",
+                "PeerTransport", "Push", "GatewayCore", "Model", "ClientProtocol", "PeerProtocol",
+                "PeerFrames",
+                log,
+            ] + nio),
+        cold(
             "Node",
             [
-                "Vocabulary", "Codec", "Sealing", "Model", "ClientProtocol", "PeerProtocol", "PeerFrames",
-                "Membership", "Placement", "Consensus", "Chat", "ClientSession", "Snapshots", "Shard",
-                "Health", "Storage",
-                "RocksStorage", "SearchIndex",
-                "Observability", "NodeConfig", "PeerTransport", "Push", "Admin", "Backup",
-                "PortSecurity", "ObjectStorage", log, lifecycle,
+                "NodeCore", "Vocabulary", "Codec", "Sealing", "Model", "ClientProtocol", "PeerProtocol",
+                "PeerFrames", "Membership", "Placement", "Consensus", "Chat", "ClientSession", "Snapshots",
+                "Shard", "Health", "Storage", "RocksStorage", "SearchIndex", "Observability", "NodeConfig",
+                "PeerTransport", "Push", "Admin", "Backup", "PortSecurity", "ObjectStorage", log, lifecycle,
             ] + gateway + nio + hummingbird),
 
         // Clients: programs that talk to a cluster from outside.
-        target("Clients/MartletMLS", [.product(name: "Crypto", package: "swift-crypto")]),
-        target("Clients/EncryptionRules", ["MartletMLS", .product(name: "Crypto", package: "swift-crypto")]),
+        target("Clients/MartletMLS", [crypto]),
+        cold("Clients/EncryptionRules", ["MartletMLS", crypto]),
         // The SDK depends on no target of the server. It shares ConnectionFailure.swift with SocketErrors by a symbolic link.
-        target(
+        target("Clients/ClientTransport", [ssl, httpClient] + nio + nioHTTP),
+        cold(
             "Clients/MartletClient",
-            [
-                "MartletMLS", "EncryptionRules", ssl,
-                .product(name: "AsyncHTTPClient", package: "async-http-client"),
-                .product(name: "Crypto", package: "swift-crypto"),
-            ] + nio + nioHTTP),
-        cold("Clients/CommandKit", ["MartletClient", "NodeConfig", arguments, jwt]),
+            ["ClientTransport", "MartletMLS", "EncryptionRules", ssl, httpClient, crypto] + nio + nioHTTP),
+        cold("Clients/CommandKit", ["ClientTransport", "NodeConfig", arguments, jwt]),
         cold(
             "Clients/TerminalChat",
             ["CommandKit", "MartletClient", "NodeConfig", arguments] + nio),
@@ -298,23 +296,25 @@ let package = Package(
         target(
             "Commands/Bench",
             [
-                "Codec", "CommandKit", "Consensus", "MartletClient", "NodeConfig", "Vocabulary", arguments,
+                "Codec", "CommandKit", "Consensus", "ClientTransport", "NodeConfig", "Vocabulary", arguments,
                 ssl, .product(name: "Histogram", package: "hdrhistogram-swift"),
             ] + nio + nioHTTP),
         cold(
             "Commands/DevCluster",
-            ["CommandKit", "MartletClient", "Node", "NodeConfig", arguments] + nio + nioHTTP),
+            ["CommandKit", "MartletClient", "Node", "NodeCore", "NodeConfig", arguments] + nio + nioHTTP),
         cold(
             "Commands/Operator",
             [
-                "Vocabulary", "Sealing", "Model", "Admin", "Backup", "Node", "NodeConfig", "Observability",
+                "Vocabulary", "Sealing", "Model", "Admin", "Backup", "Node", "NodeCore", "NodeConfig",
+                "Observability",
                 "MartletClient", "ClientProtocol", "ObjectStorage",
-                "CommandKit", arguments, log, ssl, .product(name: "Crypto", package: "swift-crypto"),
+                "CommandKit", arguments, log, ssl, crypto,
             ] + nio + nioHTTP),
         .executableTarget(
             name: "martlet",
             dependencies: [
-                "Bench", "CommandKit", "DevCluster", "Node", "NodeConfig", "Operator", "TerminalChat",
+                "Bench", "CommandKit", "DevCluster", "Node", "NodeCore", "NodeConfig", "Operator",
+                "TerminalChat",
                 arguments,
             ],
             path: "Sources/Commands/martlet", swiftSettings: strict, linkerSettings: linkedIn),
@@ -370,7 +370,7 @@ let package = Package(
             "NodeTests",
             [
                 "Vocabulary", "Chat", "Storage", "RocksStorage", "PeerTransport", "Gateway", "NodeConfig",
-                "Node", log,
+                "Node", "NodeCore", log,
             ] + wire + nio),
         tests("NodeConfigTests", ["Vocabulary", "NodeConfig"]),
         tests("ObjectStorageTests", ["NodeConfig", "ObjectStorage"]),
@@ -393,17 +393,16 @@ let package = Package(
             [
                 "Vocabulary", "Codec", "Push",
                 .product(name: "NIOHTTP2", package: "swift-nio-http2"),
-                .product(name: "NIOSSL", package: "swift-nio-ssl"),
-                .product(name: "JWTKit", package: "jwt-kit"),
-                .product(name: "Crypto", package: "swift-crypto"),
+                ssl, jwt, crypto,
             ] + nio + nioHTTP),
         tests("MartletMLSTests", ["MartletMLS"]),
         tests("EncryptionRulesTests", ["MartletMLS", "EncryptionRules"]),
-        tests("MartletClientTests", ["MartletClient"] + nio + nioHTTP),
+        tests("MartletClientTests", ["MartletClient", "ClientTransport"] + nio + nioHTTP),
         tests(
             "CommandTests",
             [
                 "Bench", "CommandKit", "DevCluster", "Operator", "TerminalChat", "MartletClient",
+                "ClientTransport",
                 "NodeConfig",
                 arguments,
             ] + nio + nioHTTP),
@@ -413,8 +412,9 @@ let package = Package(
 
 // When it merges the ends of two branches that throw, the optimizer of Swift 6.3 can produce an async function that it then
 // crashes on ("While splitting coroutine").
-package.targets.first { $0.name == "Node" }?.swiftSettings?
-    .append(.unsafeFlags(["-Xllvm", "-sink-common-insts=false"]))
+for target in package.targets where ["Node", "NodeCore"].contains(target.name) {
+    target.swiftSettings?.append(.unsafeFlags(["-Xllvm", "-sink-common-insts=false"]))
+}
 
 /// The names of all targets and products that a target is built from, including its own.
 func ingredients(of root: Target, among targets: [Target]) -> (targets: Set<String>, products: Set<String>) {

@@ -5,6 +5,7 @@ import NIOHTTP1
 import NodeConfig
 import Testing
 
+@testable import ClientTransport
 @testable import MartletClient
 @testable import Operator
 

@@ -1,5 +1,6 @@
 import Testing
 
+@testable import ClientTransport
 @testable import MartletClient
 
 @Suite struct EndpointTests {

@@ -1,6 +1,7 @@
 import NIOCore
 import Testing
 
+@testable import ClientTransport
 @testable import MartletClient
 
 /// What the server writes is understood; what it never writes does no harm.

@@ -2,6 +2,7 @@ import NIOCore
 import NIOHTTP1
 import Testing
 
+@testable import ClientTransport
 @testable import MartletClient
 
 @Suite struct RESTConnectionTests {

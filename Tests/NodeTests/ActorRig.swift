@@ -7,7 +7,7 @@ import Storage
 import Vocabulary
 
 @testable import Chat
-@testable import Node
+@testable import NodeCore
 
 /// Leads a cluster's only partition with real actors, on a real event loop. It has a virtual clock, and a list instead of
 /// Raft.

@@ -6,7 +6,7 @@ import Testing
 import Vocabulary
 
 @testable import Chat
-@testable import Node
+@testable import NodeCore
 
 private let ann = UserID(unchecked: "ann")
 private let bob = UserID(unchecked: "bob")

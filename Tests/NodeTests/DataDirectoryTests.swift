@@ -8,6 +8,7 @@ import Testing
 import Vocabulary
 
 @testable import Node
+@testable import NodeCore
 
 @Suite
 struct DataDirectoryTests {

@@ -2,7 +2,7 @@ import PeerProtocol
 import Testing
 import Vocabulary
 
-@testable import Node
+@testable import NodeCore
 
 @Suite
 struct HeartbeatSplitterTests {

@@ -2,7 +2,7 @@ import PeerFrames
 import Testing
 import Vocabulary
 
-@testable import Node
+@testable import NodeCore
 
 @Suite
 struct LeaderTableTests {

@@ -2,7 +2,7 @@ import Model
 import Testing
 import Vocabulary
 
-@testable import Node
+@testable import NodeCore
 
 /// Quiet hours are those of the user's own clock, summer time included.
 struct LocalTimeTests {

@@ -1,7 +1,7 @@
 import Testing
 import Vocabulary
 
-@testable import Node
+@testable import NodeCore
 
 struct MemberRosterTests {
     /// A closure in a generic box is wrapped once more with each reading, and the last call needs all the stack.

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Node
+@testable import NodeCore
 
 struct TurnRationTests {
     private var ration = TurnRation(workMax: 256)

@@ -6,6 +6,7 @@ import Testing
 import Vocabulary
 
 @testable import Node
+@testable import NodeCore
 
 /// A stored row that does not decode ends the process with the table's name and number, and with an exit code that
 /// tells damage from a newer build's work.

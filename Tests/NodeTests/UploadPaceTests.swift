@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Node
+@testable import NodeCore
 
 struct UploadPaceTests {
     private let start: UInt64 = 50_000_000

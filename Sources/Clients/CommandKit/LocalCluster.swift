@@ -1,6 +1,6 @@
 import ArgumentParser
+import ClientTransport
 import Foundation
-import MartletClient
 
 /// The local cluster as `tools/cluster` lays it out; both variables move it.
 package enum LocalCluster {

@@ -56,7 +56,9 @@ package struct ReceiptLedger: Sendable {
             mark.writtenSeq = mark.seq
             marks[key] = mark
             refs[ref] = key
-            return FrameText.status(key.status, conversationID: key.conversationID, upTo: mark.seq, ref: ref)
+            return FrameText.status(
+                key.status == .read ? .read : .delivered, conversationID: key.conversationID, upTo: mark.seq,
+                ref: ref)
         }
     }
 

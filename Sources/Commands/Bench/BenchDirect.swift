@@ -1,6 +1,6 @@
 import ArgumentParser
+import ClientTransport
 import CommandKit
-import MartletClient
 import NIOCore
 
 /// `martlet bench direct`: pairs of users write to each other across the nodes.

@@ -1,5 +1,5 @@
+import ClientTransport
 import CommandKit
-import MartletClient
 import NIOCore
 
 /// Pairs of users on one loop: the first of each pair writes, the second receives and acknowledges.

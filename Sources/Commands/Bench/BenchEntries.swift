@@ -1,5 +1,5 @@
+import ClientTransport
 import Foundation
-import MartletClient
 import NIOHTTP1
 
 /// Counts a cluster's Raft entries by the commit indexes of its partitions. These mean the same in every release, which

@@ -1,5 +1,5 @@
 import ArgumentParser
-import MartletClient
+import ClientTransport
 import NIOCore
 
 /// `martlet bench fill`: a cluster that has been used for a while.

@@ -1,5 +1,5 @@
+import ClientTransport
 import CommandKit
-import MartletClient
 import NIOCore
 
 /// Users that connect one after the other, a few at a time, write to some of those before them, and leave.

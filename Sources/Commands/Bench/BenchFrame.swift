@@ -1,4 +1,4 @@
-import MartletClient
+import ClientTransport
 import NIOCore
 
 /// What a benchmark reads out of one server frame, without making a single string on the hot path.

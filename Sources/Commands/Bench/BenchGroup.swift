@@ -1,6 +1,6 @@
 import ArgumentParser
+import ClientTransport
 import CommandKit
-import MartletClient
 import NIOCore
 import NIOHTTP1
 

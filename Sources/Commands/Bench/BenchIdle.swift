@@ -1,6 +1,6 @@
 import ArgumentParser
+import ClientTransport
 import CommandKit
-import MartletClient
 import NIOCore
 
 /// `martlet bench idle`: what a connection costs that does nothing.

@@ -1,5 +1,5 @@
+import ClientTransport
 import CommandKit
-import MartletClient
 import NIOCore
 
 /// Many connections to one node that only ping and watch presence.

@@ -1,6 +1,6 @@
 import ArgumentParser
+import ClientTransport
 import CommandKit
-import MartletClient
 import NIOCore
 
 /// `martlet bench isolated`: direct messages that are so far apart that they share no work, as people send them.

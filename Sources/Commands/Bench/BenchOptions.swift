@@ -1,7 +1,7 @@
 import ArgumentParser
+import ClientTransport
 import CommandKit
 import Foundation
-import MartletClient
 
 /// What every benchmark takes.
 struct BenchOptions: ParsableArguments {

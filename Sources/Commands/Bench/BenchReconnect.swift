@@ -1,7 +1,7 @@
 import ArgumentParser
+import ClientTransport
 import CommandKit
 import Foundation
-import MartletClient
 import NIOCore
 
 /// `martlet bench reconnect`: a node dies, and everybody comes back at once.

@@ -1,6 +1,6 @@
+import ClientTransport
 import CommandKit
 import Foundation
-import MartletClient
 import NIOCore
 
 /// Many devices that lose their connections at the same moment, and a few probes that keep theirs.

@@ -1,7 +1,7 @@
+import ClientTransport
 import CommandKit
 import Dispatch
 import Foundation
-import MartletClient
 import NIOCore
 import NIOPosix
 

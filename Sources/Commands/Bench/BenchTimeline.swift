@@ -1,5 +1,5 @@
+import ClientTransport
 import Foundation
-import MartletClient
 
 /// Latencies by the second in which each message was meant to be sent, so that an outage shows where it began.
 struct BenchTimeline: Sendable {

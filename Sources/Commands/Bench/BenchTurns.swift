@@ -1,5 +1,5 @@
+import ClientTransport
 import Foundation
-import MartletClient
 import NIOHTTP1
 
 /// One reading of a node's histogram of event loop turns.

@@ -3,6 +3,7 @@ import CommandKit
 import Foundation
 import Node
 import NodeConfig
+import NodeCore
 
 /// Where a command takes its configuration from.
 struct ConfigurationOptions: ParsableArguments {

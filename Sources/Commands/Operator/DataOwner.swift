@@ -4,6 +4,7 @@ import CoreFoundation
 import Foundation
 import Node
 import NodeConfig
+import NodeCore
 
 /// The user whose directory root is about to use. A service that runs as that user cannot open what root writes there.
 struct DataOwner {

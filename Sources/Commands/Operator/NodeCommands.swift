@@ -4,6 +4,7 @@ import Foundation
 import Logging
 import Node
 import NodeConfig
+import NodeCore
 import Observability
 
 struct RunNode: AsyncParsableCommand {

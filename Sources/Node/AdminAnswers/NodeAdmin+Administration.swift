@@ -6,6 +6,7 @@ import GatewayCore
 import Logging
 import Model
 import NIOCore
+import NodeCore
 import Requests
 import Vocabulary
 

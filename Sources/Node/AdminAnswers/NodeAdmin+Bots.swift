@@ -1,6 +1,7 @@
 import Admin
 import Model
 import NodeConfig
+import NodeCore
 import Sealing
 import Vocabulary
 

@@ -1,5 +1,6 @@
 import Admin
 import Model
+import NodeCore
 import Vocabulary
 
 extension NodeAdmin {

@@ -2,6 +2,7 @@ import Admin
 import Consensus
 import Model
 import NodeConfig
+import NodeCore
 import Vocabulary
 
 extension NodeAdmin: MediaSource {

@@ -9,6 +9,7 @@ import Model
 import NIOConcurrencyHelpers
 import NIOCore
 import NodeConfig
+import NodeCore
 import Observability
 import PeerProtocol
 import PeerTransport

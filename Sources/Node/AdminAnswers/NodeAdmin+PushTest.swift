@@ -1,6 +1,7 @@
 import Admin
 import Foundation
 import Model
+import NodeCore
 import Push
 import Vocabulary
 

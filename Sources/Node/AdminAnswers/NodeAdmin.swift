@@ -4,6 +4,7 @@ import Consensus
 import Health
 import Logging
 import NIOConcurrencyHelpers
+import NodeCore
 import Observability
 import PeerProtocol
 import PeerTransport
@@ -158,7 +159,7 @@ final class NodeAdmin: AdminSource {
     }
 
     private func view(
-        _ member: ClusterMember, isSelf: Bool, gossip: MemberView?, leaders: Int, replicas: Int
+        _ member: ClusterMember, isSelf: Bool, gossip: NodeCore.MemberView?, leaders: Int, replicas: Int
     ) -> Admin.MemberView {
         let addresses = gossip?.record.addresses
         var view = Admin.MemberView(

@@ -5,6 +5,7 @@ import Consensus
 import Foundation
 import Model
 import NodeConfig
+import NodeCore
 import PeerProtocol
 import RocksStorage
 import Storage

@@ -1,4 +1,5 @@
 import Foundation
+import NodeCore
 
 /// A marker file shows that a backup is being restored into a data directory.
 extension DataDirectory {

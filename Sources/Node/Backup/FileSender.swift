@@ -2,6 +2,7 @@ import Admin
 import Backup
 import Model
 import NodeConfig
+import NodeCore
 import ObjectStorage
 import Vocabulary
 

@@ -8,6 +8,7 @@ import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 import NodeConfig
+import NodeCore
 import PeerFrames
 import PeerProtocol
 import PeerTransport

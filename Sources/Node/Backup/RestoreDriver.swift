@@ -5,6 +5,7 @@ import Consensus
 import Logging
 import Model
 import NIOConcurrencyHelpers
+import NodeCore
 import ObjectStorage
 import Vocabulary
 

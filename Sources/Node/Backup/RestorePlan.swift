@@ -2,6 +2,7 @@ import Backup
 import Codec
 import Foundation
 import Model
+import NodeCore
 
 /// The file `RESTORE_PLAN` in the first node's data directory: a restore that this node still has to finish. It contains the
 /// backup's key and credentials, and is removed at the end.

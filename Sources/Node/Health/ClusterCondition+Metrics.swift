@@ -2,6 +2,7 @@ import Admin
 import Consensus
 import Health
 import NIOConcurrencyHelpers
+import NodeCore
 import Vocabulary
 
 extension ClusterCondition {

@@ -1,5 +1,6 @@
 import Consensus
 import Health
+import NodeCore
 import PeerProtocol
 import Vocabulary
 

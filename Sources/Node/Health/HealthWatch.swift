@@ -2,6 +2,7 @@ import GatewayCore
 import Health
 import Logging
 import NIOCore
+import NodeCore
 import Vocabulary
 
 /// Logs faults, and sends clients to other nodes while this one should not serve them.

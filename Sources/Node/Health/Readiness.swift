@@ -1,6 +1,7 @@
 import Consensus
 import Health
 import NIOConcurrencyHelpers
+import NodeCore
 import Vocabulary
 
 /// Whether clients should use this node. A fault counts only if they may be better off on another node (rule V5).

@@ -1,5 +1,6 @@
 import Logging
 import NIOCore
+import NodeCore
 import PeerFrames
 import PeerProtocol
 import PeerTransport

@@ -1,6 +1,7 @@
 import Foundation
 import NIOConcurrencyHelpers
 import NIOPosix
+import NodeCore
 import PeerProtocol
 import PeerTransport
 import Vocabulary

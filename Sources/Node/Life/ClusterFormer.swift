@@ -1,6 +1,7 @@
 import Consensus
 import Foundation
 import NodeConfig
+import NodeCore
 import Storage
 import Vocabulary
 

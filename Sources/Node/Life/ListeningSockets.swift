@@ -1,6 +1,7 @@
 import Glibc
 import NIOCore
 import NodeConfig
+import NodeCore
 
 /// Explains why a port could not be opened, and keeps child processes from inheriting the node's ports.
 ///

@@ -9,6 +9,7 @@ import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 import NodeConfig
+import NodeCore
 import ObjectStorage
 import Observability
 import PeerProtocol
@@ -246,7 +247,7 @@ final class NodeAssembly: Sendable {
                 loop: loop, index: index, ports: ports, limits: configuration.limits,
                 bootEpoch: identity.bootEpoch)
         }
-        connect(ports: ports, shards: shards, hosts: hosts)
+        ports.connect(shards: shards, hosts: hosts)
         log.onPinned { groups in
             for shard in ports.shards { shard.post(.restate(groups)) }
         }
@@ -337,7 +338,7 @@ final class NodeAssembly: Sendable {
             forwarder: Forwarder(ports: ports, roster: roster, transport: transport, loop: loops[0]),
             handover: handover, profile: configuration.profile(of: node), expelled: recoveries.lostNodes,
             alive: { roster.alive() })
-        ports.drainOrders.pass(to: actions)
+        ports.onDrain { actions.setDraining($0, answer: $1) }
         for shard in shards { try await shard.loop.submit { shard.assumeIsolated { $0.start() } }.get() }
         disk.start(on: loops[0])
         media.start()
@@ -401,16 +402,6 @@ final class NodeAssembly: Sendable {
             }
             return ShardActor(settings, parts)
         }
-    }
-
-    private func connect(ports: NodePorts, shards: [ShardActor], hosts: [NodeHostActor]) {
-        ports.connect(
-            shards: shards.map { shard in
-                LoopMailbox(loop: shard.loop) { inputs in shard.assumeIsolated { $0.receive(inputs) } }
-            },
-            hosts: hosts.map { host in
-                LoopMailbox(loop: host.loop) { inputs in host.assumeIsolated { $0.receive(inputs) } }
-            })
     }
 
     private func restore(

@@ -2,6 +2,7 @@ import Foundation
 import Logging
 import NIOCore
 import NodeConfig
+import NodeCore
 import PeerFrames
 import PeerProtocol
 import PeerTransport

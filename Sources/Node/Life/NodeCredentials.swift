@@ -1,6 +1,7 @@
 import GatewayCore
 import Logging
 import NodeConfig
+import NodeCore
 import ObjectStorage
 import Push
 import Sealing

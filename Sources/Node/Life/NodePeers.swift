@@ -2,6 +2,7 @@ import Logging
 import Membership
 import NIOCore
 import NodeConfig
+import NodeCore
 import PeerFrames
 import PeerProtocol
 import PeerTransport

@@ -1,5 +1,6 @@
 import Foundation
 import NodeConfig
+import NodeCore
 import Vocabulary
 
 /// Moves a damaged node out of its data directory, so that the next start joins the cluster as a new node (rules D6,

@@ -3,6 +3,7 @@ import ClientProtocol
 import Logging
 import NIOCore
 import NodeConfig
+import NodeCore
 import PeerFrames
 import Vocabulary
 

@@ -5,6 +5,7 @@ import Logging
 import NIOCore
 import NIOPosix
 import NodeConfig
+import NodeCore
 import PeerTransport
 import RocksStorage
 import Shard

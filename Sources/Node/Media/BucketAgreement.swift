@@ -3,6 +3,7 @@ import Logging
 import Model
 import NIOConcurrencyHelpers
 import NodeConfig
+import NodeCore
 import ObjectStorage
 import PeerFrames
 import PeerTransport

@@ -5,6 +5,7 @@ import Foundation
 import Logging
 import Model
 import NIOConcurrencyHelpers
+import NodeCore
 import Observability
 import PeerTransport
 import Vocabulary

@@ -1,5 +1,6 @@
 import Chat
 import Model
+import NodeCore
 import ObjectStorage
 import PeerFrames
 import Storage

@@ -2,6 +2,7 @@ import Admin
 import Chat
 import Logging
 import Model
+import NodeCore
 import ObjectStorage
 import Observability
 import Sealing

@@ -3,6 +3,7 @@ import Gateway
 import Model
 import NIOCore
 import NodeConfig
+import NodeCore
 import Storage
 import Vocabulary
 

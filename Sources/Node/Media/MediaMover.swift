@@ -1,6 +1,7 @@
 import Chat
 import Consensus
 import NIOConcurrencyHelpers
+import NodeCore
 import PeerFrames
 import PeerProtocol
 import PeerTransport

@@ -4,6 +4,7 @@ import Logging
 import Model
 import NIOConcurrencyHelpers
 import NIOCore
+import NodeCore
 import Observability
 import PeerFrames
 import PeerTransport

@@ -1,6 +1,7 @@
 import Logging
 import Model
 import NIOConcurrencyHelpers
+import NodeCore
 import Observability
 import Vocabulary
 

@@ -5,6 +5,7 @@ import Gateway
 import Logging
 import NIOConcurrencyHelpers
 import NIOCore
+import NodeCore
 import PeerFrames
 import PeerTransport
 import Shard

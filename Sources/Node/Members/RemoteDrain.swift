@@ -1,7 +1,7 @@
 import Admin
 import Consensus
-import NIOConcurrencyHelpers
 import NIOCore
+import NodeCore
 import PeerFrames
 import PeerProtocol
 import PeerTransport
@@ -29,19 +29,12 @@ extension RunningNode {
     }
 }
 
-/// Receives such orders from other nodes.
-final class DrainOrders: Sendable {
-    private let actions = NIOLockedValueBox<OperatorActions?>(nil)
-
-    func pass(to actions: OperatorActions) { self.actions.withLockedValue { $0 = actions } }
-
-    func take(_ isDraining: Bool, answer: @escaping @Sendable (ControlAnswer) -> Void) {
-        guard let actions = actions.withLockedValue({ $0 }) else {
-            return answer(.refused("the member is still starting"))
-        }
+extension OperatorActions {
+    /// Handles such a request from another node.
+    func setDraining(_ isDraining: Bool, answer: @escaping @Sendable (ControlAnswer) -> Void) {
         Task {
             do throws(AdminRefusal) {
-                try await actions.carryOut(isDraining ? .drain : .undrain)
+                try await carryOut(isDraining ? .drain : .undrain)
                 answer(.committed)
             } catch {
                 answer(.refused(error.message))

@@ -2,6 +2,7 @@ import Codec
 import Consensus
 import Foundation
 import NodeConfig
+import NodeCore
 import PeerProtocol
 import RocksStorage
 import Storage

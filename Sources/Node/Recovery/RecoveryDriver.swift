@@ -3,6 +3,7 @@ import Foundation
 import Logging
 import Model
 import NIOConcurrencyHelpers
+import NodeCore
 import Vocabulary
 
 /// The file `RECOVERY_PENDING`, which `martlet recover apply` leaves on every survivor. While it exists, the node admits

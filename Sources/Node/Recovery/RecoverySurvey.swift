@@ -1,5 +1,6 @@
 import Consensus
 import Foundation
+import NodeCore
 import PeerProtocol
 import RocksStorage
 import Storage

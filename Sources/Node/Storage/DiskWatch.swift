@@ -4,6 +4,7 @@ import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 import NodeConfig
+import NodeCore
 import Observability
 import PeerTransport
 import Shard

@@ -9,11 +9,13 @@ import json
 import os
 import pathlib
 import re
+import subprocess
 import time
 
 import pytest
 
 from checks import figures, goal, poll
+from cluster import ROOT
 from encrypted_clients import Clients, urls
 from javascript import Program
 from large_group import publish_crowd
@@ -36,6 +38,15 @@ READ = """(async (options, count) => {
     if (texts.push(message.encrypted && !message.unverified && message.text) === count) done(texts);
   }));
 })"""
+
+
+@pytest.fixture(autouse=True)
+def optimized_sdk(monkeypatch, tmp_path):
+    """The development build does not optimize the SDK, but an app's release build does."""
+    if "MARTLET_KITS" not in os.environ:
+        copy = ["bash", "-c", 'cp "$SWIFT_SCRATCH/release/SwiftDeviceKit" "$0"', tmp_path]
+        subprocess.run([ROOT / "tools/build", "--package", "--product", "SwiftDeviceKit", "--", *copy], check=True)
+        monkeypatch.setattr("swift_device.KIT", str(tmp_path / "SwiftDeviceKit"))
 
 
 def cost(process, began):

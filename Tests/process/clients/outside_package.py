@@ -5,7 +5,7 @@ import subprocess
 
 from cluster import ROOT
 
-SDK_TARGETS = {"MartletClient", "MartletMLS", "EncryptionRules"}
+SDK_TARGETS = {"MartletClient", "ClientTransport", "MartletMLS", "EncryptionRules"}
 VERSION = "99.0.0"
 MANIFEST = """// swift-tools-version: 6.2
 import PackageDescription

@@ -11,10 +11,11 @@ import time
 from urllib.parse import urlencode
 
 from account_steps import operator
+from api_steps import eventually, sign_up
 from checks import poll
 from client import Client
 from cluster import BINARY, ROOT
-from conformance import Device, built, eventually, rejection
+from conformance import Device, built, rejection
 from mock_provider import MockProvider, Person, request
 from outside_package import SDK_TARGETS
 from terminal_chat import Terminal
@@ -51,9 +52,14 @@ def test_the_manual_shows_the_compiled_echo_bot():
         assert block in (ROOT / page).read_text(), page
 
 
+def sdk_sources():
+    folders = (ROOT / "Sources/Clients" / name for name in ("MartletClient", "ClientTransport"))
+    return [path for folder in folders for path in folder.rglob("*.swift")]
+
+
 def test_the_sdk_imports_no_other_target_and_documents_its_api():
-    ours = {path.name for path in (ROOT / "Sources").glob("*/*")} - SDK_TARGETS | {"Node", "WebChat"}
-    for path in (ROOT / "Sources/Clients/MartletClient").rglob("*.swift"):
+    ours = {path.name for path in (ROOT / "Sources").glob("*/*")} - SDK_TARGETS | {"Node", "NodeCore", "WebChat"}
+    for path in sdk_sources():
         lines = [line.strip() for line in path.read_text().splitlines() if line.strip() != "@discardableResult"]
         assert not ours & {line.split()[1] for line in lines if line.startswith("import ")}, path
         for before, line in zip(["", *lines], lines, strict=False):
@@ -61,7 +67,7 @@ def test_the_sdk_imports_no_other_target_and_documents_its_api():
 
 
 def test_our_chat_programs_use_no_package_api_of_the_sdk():
-    sdk = "".join(path.read_text() for path in (ROOT / "Sources/Clients/MartletClient").rglob("*.swift"))
+    sdk = "".join(path.read_text() for path in sdk_sources())
     types = re.findall(r"^package (?:final )?(?:struct|class|enum|protocol) (\w+)", sdk, re.MULTILINE)
     members = ["percentEncoded", "basePath", "attemptTimeout", "isTransient", "writeJSONString", "writeDecimal"]
     assert "RawConnection" in types
@@ -302,14 +308,13 @@ async def test_the_remaining_calls_and_single_sign_on(start_cluster, tmp_path):
 
 
 async def test_the_terminal_chat_signs_in_and_shows_names(shared_cluster, unique, tmp_path):
-    async def sign_up(name):
-        body = {"request_id": unique(name), "name": name, "password": "pass word"}
-        session = (await shared_cluster.rest(1, "POST", "/v1/accounts", body)).json
+    async def account(name):
+        session = (await sign_up(shared_cluster, name, password="pass word")).json
         body = {"username": unique(name.split()[0].lower() + ".")}
         assert (await shared_cluster.rest(1, "PATCH", "/v1/users/me", body, token=session["token"])).status == 200
         return session
 
-    ann, bob = await sign_up("Ann Lee"), await sign_up("Bob Søren")
+    ann, bob = await account("Ann Lee"), await account("Bob Søren")
     body = {"client_message_id": "1", "recipient_type": "user", "recipient_id": ann["user_id"]}
     sent = await shared_cluster.rest(
         1, "POST", "/v1/messages", body | {"message_type": "text", "content": "Hi"}, token=bob["token"]

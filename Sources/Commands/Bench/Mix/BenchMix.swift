@@ -1,6 +1,6 @@
 import ArgumentParser
+import ClientTransport
 import CommandKit
-import MartletClient
 import NIOCore
 
 /// `martlet bench mix`: a population with groups, receipts, presence, push, and phones that come and go.

@@ -1,5 +1,5 @@
+import ClientTransport
 import CommandKit
-import MartletClient
 import NIOCore
 
 /// Takes the devices of a stored population through the stages of the mix, on one loop.

@@ -1,5 +1,5 @@
+import ClientTransport
 import CommandKit
-import MartletClient
 import NIOCore
 
 /// A phone or desktop. It keeps its cursor, sends receipts, and moves to the next node if its connection ends.

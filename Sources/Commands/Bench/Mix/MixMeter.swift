@@ -1,4 +1,4 @@
-import MartletClient
+import ClientTransport
 import NIOCore
 import NIOHTTP1
 

@@ -1,5 +1,5 @@
+import ClientTransport
 import CommandKit
-import MartletClient
 import NIOCore
 import NIOHTTP1
 

@@ -1,6 +1,6 @@
+import ClientTransport
 import CommandKit
 import Foundation
-import MartletClient
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1

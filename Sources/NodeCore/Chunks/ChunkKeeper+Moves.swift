@@ -1,0 +1,49 @@
+import Chat
+import Consensus
+import Logging
+import Observability
+import PeerFrames
+import Vocabulary
+
+/// Chunks on their way to the new replicas of a partition.
+extension ChunkKeeper {
+    /// Has a new replica put a chunk on its disk.
+    ///
+    /// - Parameter voters: of the partition, which should have it.
+    package func give(_ place: ChunkPlace, to node: NodeID, voters: [NodeID]) async -> MediaHandover.Answer {
+        switch await peers.ask(.hold(place), of: node) {
+        case .held: return .held
+        case .full, .bytes, nil: return .notYet
+        // Then this node has it not either, or the link broke.
+        case .missing: if await repair(place) { return .notYet }
+        }
+        for voter in voters {
+            let isThere = await has(place, on: voter)
+            guard isThere == false || isThere == nil && isGivenUp(voter) else { return .notYet }
+        }
+        logger.error(
+            "file chunk lost: no replica has it",
+            metadata: Logger.Metadata(keyed: [
+                .mediaID: "\(place.media)", .partition: "\(place.partition)",
+            ]))
+        return .lost
+    }
+
+    /// Whether a node has a chunk; `nil` when it does not answer.
+    package func has(_ place: ChunkPlace, on other: NodeID) async -> Bool? {
+        let question = ChunkRequest.read(place, offset: 0, count: 0)
+        switch other == node ? await answer(question, from: node) : await peers.ask(question, of: other) {
+        case .bytes: return true
+        case nil: return nil
+        default: return false
+        }
+    }
+
+    /// Whether an operator, or the cluster after a while, has stopped waiting for a node that is away.
+    private func isGivenUp(_ node: NodeID) -> Bool {
+        guard let member = state.metadata.members[node]?.state, member != .up, member != .joining else {
+            return false
+        }
+        return !peers.others.contains(node)
+    }
+}

@@ -1,0 +1,40 @@
+import Chat
+import Model
+import Synchronization
+import Vocabulary
+
+/// The `FileLedger` of each partition whose files this node audits. The event loops write to them as they apply entries.
+package final class FileLedgers: Sendable {
+    private let ledgers = Mutex<[PartitionID: FileLedger]>([:])
+
+    /// Call this on the partition's loop, before the transaction is written.
+    func note<Base>(_ transaction: StateTransaction<Base>, of group: RaftGroupID) {
+        guard let changes = FileChanges(transaction), let partition = group.partition else { return }
+        update(partition) { $0.apply(changes) }
+    }
+
+    /// Call this on the partition's loop, with a page that was just read there. The first one opens the ledger.
+    package func count(_ page: MediaInventory, after: MediaID?, of partition: PartitionID) {
+        ledgers.withLock {
+            $0[partition, default: FileLedger(revision: page.revision)].count(page, after: after)
+        }
+    }
+
+    /// Does nothing if the partition has no ledger: a new one doubts all files.
+    @discardableResult
+    package func update<R: Sendable>(_ partition: PartitionID, _ body: (inout FileLedger) -> R) -> R? {
+        ledgers.withLock { ledgers in
+            guard let index = ledgers.index(forKey: partition) else { return nil }
+            return body(&ledgers.values[index])
+        }
+    }
+
+    package func keep(only partitions: Set<PartitionID>) {
+        ledgers.withLock { ledgers in ledgers = ledgers.filter { partitions.contains($0.key) } }
+    }
+
+    /// Of all files, by kind.
+    package var bytes: [String: Int] {
+        ledgers.withLock { $0.values.reduce(into: [:]) { $0.merge($1.bytes, uniquingKeysWith: +) } }
+    }
+}

@@ -1,0 +1,29 @@
+import Consensus
+import NIOConcurrencyHelpers
+import Vocabulary
+
+/// The readings of the peers' clocks, shared by all event loops of this node.
+package final class SharedClocks: Sendable {
+    private let clocks: NIOLockedValueBox<PeerClocks>
+
+    init(node: NodeID) { clocks = NIOLockedValueBox(PeerClocks(node: node)) }
+
+    /// A copy of the current readings.
+    package var known: PeerClocks { clocks.withLockedValue { $0 } }
+
+    /// The time that the members last agreed on.
+    func settledTime(at tick: Tick) -> Timestamp? { known.settledTime(at: tick) }
+
+    /// Records the time that the members agree on.
+    func settle(_ members: [NodeID], wall: Timestamp, now: Tick) {
+        clocks.withLockedValue { $0.settle(members, wall: wall, now: now) }
+    }
+
+    func answered(
+        by peer: NodeID, sent: Tick, wall: Timestamp, agreed: Timestamp?, own: Timestamp, now: Tick
+    ) {
+        clocks.withLockedValue {
+            $0.answered(by: peer, sent: sent, wall: wall, agreed: agreed, own: own, now: now)
+        }
+    }
+}

@@ -1,0 +1,25 @@
+import Foundation
+import NIOCore
+import Storage
+import Vocabulary
+
+/// The node's clocks: monotonic ticks for the machines, wall time for what people see.
+package struct NodeClock: Sendable {
+    private let start = NIODeadline.now()
+
+    package init() {}
+
+    /// Milliseconds since the clock was created, and at least 1, because zero means never.
+    package func tick() -> Tick {
+        let elapsed = NIODeadline.now() - start
+        return Tick(UInt64(elapsed.nanoseconds / 1_000_000) + 1)
+    }
+
+    package func timestamp() -> Timestamp {
+        Timestamp(Int64((Date().timeIntervalSince1970 * 1_000).rounded(.down)))
+    }
+}
+
+/// Writes the reason to standard error and ends the process. For cases in which continuing could break a guarantee
+/// (rule D1).
+package func stopProcess(_ reason: String) -> Never { endProcess(reason) }

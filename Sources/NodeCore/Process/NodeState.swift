@@ -1,0 +1,65 @@
+import Consensus
+import NIOConcurrencyHelpers
+import PeerProtocol
+import Vocabulary
+
+/// What all parts of the node can read at any time: the committed metadata, and whether the node serves clients.
+package final class NodeState: Sendable {
+    package enum Service: String, Sendable { case serving, draining, drained, leaving, left }
+
+    private struct Values {
+        var metadata = ClusterMetadata()
+        var metadataGroup = Configuration.empty
+        var isFormed = false
+        var isRecovering = false
+        var service = Service.serving
+        var drainDeadline: Tick?
+        var groupsServing: Set<RaftGroupID> = []
+    }
+
+    private let values = NIOLockedValueBox(Values())
+
+    package init() {}
+
+    package var metadata: ClusterMetadata { values.withLockedValue { $0.metadata } }
+    package var partitionCount: Int { values.withLockedValue { $0.metadata.partitionCount } }
+    /// `ClusterMetadata.isReadyForClients`, without looking at every partition for every client.
+    package var isFormed: Bool { values.withLockedValue { $0.isFormed && !$0.isRecovering } }
+    /// `RecoveryDriver` has work to do.
+    package var isRecovering: Bool {
+        get { values.withLockedValue { $0.isRecovering } }
+        set { values.withLockedValue { $0.isRecovering = newValue } }
+    }
+    /// `martlet restore --rehearsal` created this cluster. Reliable once `knowsItsCluster` is true.
+    package var isRehearsal: Bool { values.withLockedValue { $0.metadata.isRehearsal } }
+    /// False while a starting node has not applied the first entries of group 0.
+    package var knowsItsCluster: Bool {
+        values.withLockedValue { ($0.metadata.partitions.first?.version ?? 0) > 0 }
+    }
+    /// The key that signs the tokens of accounts.
+    package var accountKey: [UInt8]? { values.withLockedValue { $0.metadata.accountKey } }
+    package var featureLevel: UInt32 { values.withLockedValue { $0.metadata.featureLevel } }
+    package var service: Service { values.withLockedValue { $0.service } }
+    package var drainDeadline: Tick? { values.withLockedValue { $0.drainDeadline } }
+
+    /// The configuration of group 0, as this node's replica knows it.
+    package var metadataGroup: Configuration { values.withLockedValue { $0.metadataGroup } }
+
+    func set(metadataGroup: Configuration) { values.withLockedValue { $0.metadataGroup = metadataGroup } }
+
+    /// Takes a newer metadata state.
+    package func adopt(_ metadata: ClusterMetadata) {
+        let isFormed = values.withLockedValue { $0.isFormed } || metadata.isReadyForClients
+        values.withLockedValue { values in
+            values.isFormed = isFormed
+            if metadata.epoch >= values.metadata.epoch { values.metadata = metadata }
+        }
+    }
+
+    package func set(service: Service, deadline: Tick? = nil) {
+        values.withLockedValue {
+            $0.service = service
+            $0.drainDeadline = deadline
+        }
+    }
+}

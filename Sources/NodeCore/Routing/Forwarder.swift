@@ -1,0 +1,48 @@
+import NIOCore
+import PeerFrames
+import PeerTransport
+import Shard
+import Vocabulary
+
+/// Sends questions for group 0 to its leader, on this node or another.
+package struct Forwarder: Sendable {
+    let ports: NodePorts
+    let roster: MemberRoster
+    let transport: PeerTransport
+    let loop: any EventLoop
+
+    package init(ports: NodePorts, roster: MemberRoster, transport: PeerTransport, loop: any EventLoop) {
+        self.ports = ports
+        self.roster = roster
+        self.transport = transport
+        self.loop = loop
+    }
+
+    @Sendable package func take(
+        _ request: ControlRequest, _ answer: @escaping @Sendable (ControlAnswer) -> Void
+    ) {
+        guard let leader = ports.leaders.leader(of: .metadata) else {
+            return answer(.refused("the metadata group (group 0) has no leader; retry later"))
+        }
+        if leader == ports.node { return take(here: request, answer) }
+        guard let text = roster.peerAddress(of: leader), let address = PeerAddress(text) else {
+            return answer(.refused("the address of the metadata leader (group 0) is unknown"))
+        }
+        transport.call(request, at: address, expecting: leader, on: loop).whenComplete { result in
+            switch result {
+            case .success(let reply): answer(reply.answer)
+            case .failure(let error):
+                answer(.refused("the metadata leader (group 0) did not respond: \(error)"))
+            }
+        }
+    }
+
+    private func take(here request: ControlRequest, _ answer: @escaping @Sendable (ControlAnswer) -> Void) {
+        let shard = ports.shard(of: .metadata)
+        switch request {
+        case .join(let join): shard.post(.join(join, answer: answer))
+        case .metadata(let command): shard.post(.metadataCommand(command, answer: answer))
+        case .fullSync, .transfer, .indexes, .drain, .chunk, .survey: answer(.refused("not for group 0"))
+        }
+    }
+}

@@ -1,0 +1,180 @@
+import Chat
+import Consensus
+import GatewayCore
+import Model
+import NIOCore
+import PeerTransport
+import Synchronization
+import Vocabulary
+
+/// Passes operations from the client port to the `NodeHostActor` of the same event loop.
+package final class NodeClusterAccess: ClusterAccess {
+    package let nodeID: NodeID
+    private let cluster: ClusterID
+    private let ports: NodePorts
+    private let state: NodeState
+    let hosts: [NodeHostActor]
+    private let ready: @Sendable () -> Bool
+    private let origins: ClientOrigins
+    package let surveyor: Surveyor
+    private let isOver = Atomic<Bool>(false)
+
+    package init(
+        cluster: ClusterID, ports: NodePorts, state: NodeState, hosts: [NodeHostActor],
+        ready: @escaping @Sendable () -> Bool,
+        origins: ClientOrigins, surveyor: Surveyor
+    ) {
+        nodeID = ports.node
+        self.cluster = cluster
+        self.ports = ports
+        self.state = state
+        self.hosts = hosts
+        self.ready = ready
+        self.origins = origins
+        self.surveyor = surveyor
+    }
+
+    /// Clients notice by it that data was lost, so a recovery changes it as a restore does.
+    package var clusterID: ClusterID {
+        var id = cluster
+        id.raw.low ^= state.metadata.losses.last?.epoch.raw ?? 0
+        return id
+    }
+
+    package var clusterName: String? { state.metadata.formation?.name }
+    package var isRehearsal: Bool { state.isRehearsal }
+    var knowsItsCluster: Bool { state.knowsItsCluster }
+    package var isReady: Bool { ready() }
+    package var isDraining: Bool { state.service != .serving }
+    package var clientOrigins: [String] { origins.all }
+    package var otherOrigins: [String] { origins.others }
+    package var accountKey: [UInt8]? { state.accountKey }
+    package var featureLevel: UInt32 { state.featureLevel }
+    package var featureMax: UInt32 { state.metadata.featureMax }
+    package func nextSessionNumber() -> UInt64 { ports.sessions.nextNumber() }
+
+    package func raisesFeatureLevel(_ operation: Operation) -> Bool {
+        operation.feature != .base && !operation.feature.isEnabled(at: state.featureLevel)
+    }
+
+    /// Refuses all further operations, because other nodes will soon ignore this one. Returns when all earlier
+    /// operations have been answered.
+    package func end() async {
+        isOver.store(true, ordering: .relaxed)
+        for host in hosts {
+            while (try? await host.loop.submit { host.assumeIsolated { $0.isIdle } }.get()) == false {
+                guard (try? await Task.sleep(for: .milliseconds(50))) != nil else { return }
+            }
+        }
+    }
+
+    package func attach(_ registration: SessionRegistration) {
+        ports.sessions.attach(registration)
+        let session = KeptSession(
+            user: registration.user, device: registration.device, key: registration.session)
+        ports.tellHost(of: session.key.number, .attach(session))
+    }
+
+    package func update(session: UInt64, foreground: Bool) {
+        ports.tellHost(of: session, .update(session: session, isForeground: foreground))
+    }
+
+    package func detach(session: UInt64) {
+        ports.sessions.detach(session)
+        ports.tellHost(of: session, .detach(session: session))
+    }
+
+    package func perform(
+        _ operation: Operation, on loop: any EventLoop,
+        completion reply: @escaping @Sendable (OperationResult) -> Void
+    ) {
+        if let refusal { return loop.execute { reply(.refused(refusal)) } }
+        if raisesFeatureLevel(operation) {
+            return enable(operation.feature, on: loop) { refusal in
+                guard let refusal else { return self.perform(operation, on: loop, completion: reply) }
+                reply(.refused(refusal))
+            }
+        }
+        let completion = enablingNeededFeature(of: operation, on: loop, before: reply)
+        if case .batch(_, .write(.subscribePresence(let subscription))) = operation {
+            return ports.tellHost(
+                of: subscription.session.number,
+                .perform(operation) { result in loop.execute { completion(result) } })
+        }
+        guard let host = hosts.first(where: { $0.loop === loop }) else {
+            // The caller's event loop is not one of the node's, for example in a REST task. Uses the first one.
+            let first = hosts[0]
+            return first.loop.execute {
+                first.assumeIsolated { host in
+                    host.perform(operation) { result in loop.execute { completion(result) } }
+                }
+            }
+        }
+        if loop.inEventLoop {
+            host.assumeIsolated { $0.perform(operation, completion: completion) }
+        } else {
+            loop.execute { host.assumeIsolated { $0.perform(operation, completion: completion) } }
+        }
+    }
+
+    package func survey(_ question: SurveyQuestion, patienceMilliseconds: UInt64, on loop: any EventLoop)
+        async -> Survey
+    {
+        if let refusal { return Survey(refusal: refusal) }
+        let feature = question.batchRead.map { Operation.batch(nil, .read($0)).feature } ?? .release3
+        if !feature.isEnabled(at: state.featureLevel) {
+            let refusal = await withCheckedContinuation { continuation in
+                enable(feature, on: loop) { continuation.resume(returning: $0) }
+            }
+            if let refusal { return Survey(refusal: refusal) }
+        }
+        let patience = TimeAmount.milliseconds(Int64(clamping: patienceMilliseconds))
+        guard state.metadata.hasIndexes,
+            var indexed = IndexedSurvey(question, partitionCount: state.partitionCount)
+        else {
+            return await surveyor.survey(question, patience: patience)
+        }
+        while let next = indexed.next {
+            indexed.answered(
+                await surveyor.survey(next.question, among: Set(next.partitions), patience: patience))
+        }
+        return indexed.result
+    }
+
+    /// Only a group's leader knows whether a change needs a newer feature. If it says so, the feature is enabled before
+    /// the caller gets the refusal and retries.
+    private func enablingNeededFeature(
+        of operation: Operation, on loop: any EventLoop,
+        before completion: @escaping @Sendable (OperationResult) -> Void
+    ) -> @Sendable (OperationResult) -> Void {
+        guard case .conversation(_, .write(.group)) = operation else { return completion }
+        return { result in
+            guard case .refused(let refusal) = result, let feature = refusal.neededFeature else {
+                return completion(result)
+            }
+            self.enable(feature, on: loop) { completion(.refused($0 ?? refusal)) }
+        }
+    }
+
+    private func enable(
+        _ feature: Feature, on loop: any EventLoop, then: @escaping @Sendable (Refusal?) -> Void
+    ) {
+        Task {
+            let isEnabled = await FeatureSwitch(state: state, ports: ports).enable(feature)
+            let refusal = Refusal(
+                .unavailable, "Some nodes of this cluster have not been upgraded yet.",
+                retryAfterMilliseconds: 10_000)
+            loop.execute { then(isEnabled ? nil : refusal) }
+        }
+    }
+
+    private var refusal: Refusal? {
+        if isOver.load(ordering: .relaxed) {
+            return Refusal(.draining, "This node has left its cluster: connect to another.")
+        }
+        if state.partitionCount == 0 {
+            return Refusal(.unavailable, "The cluster is not formed yet.", retryAfterMilliseconds: 1_000)
+        }
+        return nil
+    }
+}

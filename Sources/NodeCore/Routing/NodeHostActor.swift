@@ -1,0 +1,153 @@
+import Chat
+import GatewayCore
+import Model
+import NIOConcurrencyHelpers
+import NIOCore
+import PeerFrames
+import PeerTransport
+import Vocabulary
+
+/// Input from other event loops.
+enum NodeHostInput: Sendable {
+    case answer(id: UInt64, PeerAnswer, from: NodeID)
+    /// The group has a leader, perhaps a new one.
+    case leaderChanged(RaftGroupID)
+    case linkClosed(NodeID)
+    case linkOpened(NodeID)
+    /// A response to the renewal of a lease.
+    indirect case lease(LeaseFrame, from: NodeID)
+    case perform(Operation, NodeHostActor.Completion)
+    // Only for the event loop that keeps this session.
+    indirect case attach(KeptSession)
+    case update(session: UInt64, isForeground: Bool)
+    case detach(session: UInt64)
+}
+
+/// Runs a `NodeHost` for the operations of one event loop's connections and partitions.
+///
+/// Executor: that event loop.
+package actor NodeHostActor {
+    typealias Completion = @Sendable (OperationResult) -> Void
+
+    package nonisolated let loop: any EventLoop
+    private let ports: NodePorts
+    private var host: NodeHost
+    private var completions: [UInt64: Completion] = [:]
+    /// Runs only while there are operations.
+    private var ticker: RepeatedTask?
+    private var sessionTicker: RepeatedTask?
+    private var isBacklogScheduled = false
+
+    /// Whether every operation has been answered.
+    var isIdle: Bool { host.isIdle }
+
+    package nonisolated var unownedExecutor: UnownedSerialExecutor { loop.executor.asUnownedSerialExecutor() }
+
+    package init(loop: any EventLoop, index: Int, ports: NodePorts, limits: Limits, bootEpoch: UInt32) {
+        self.loop = loop
+        self.ports = ports
+        host = NodeHost(limits: limits, index: index, bootEpoch: UInt64(bootEpoch))
+    }
+
+    /// Starts with the first session that this event loop keeps.
+    private func keepSessions() {
+        guard sessionTicker == nil else { return }
+        sessionTicker = loop.scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { _ in
+            self.assumeIsolated { $0.tick() }
+        }
+    }
+
+    package func stop() { sessionTicker?.cancel() }
+
+    func perform(_ operation: Operation, completion: @escaping Completion) {
+        let number = host.nextNumber()
+        completions[number] = completion
+        host.perform(number, operation, now: .uptime, view: ports)
+        carryOut()
+    }
+
+    func receive(_ inputs: [NodeHostInput]) {
+        let now = Tick.uptime
+        for input in inputs {
+            switch input {
+            case .answer(let id, let answer, let node):
+                host.answered(id, answer, by: node, now: now, view: ports)
+            case .leaderChanged(let group): host.leaderChanged(of: group, now: now, view: ports)
+            case .linkClosed(let node): host.linkClosed(node, now: now, view: ports)
+            case .linkOpened(let node): host.linkOpened(to: node, now: now, view: ports)
+            case .lease(let frame, let node): host.receive(frame, from: node, view: ports)
+            case .perform(let operation, let completion): perform(operation, completion: completion)
+            case .attach(let session):
+                keepSessions()
+                host.attach(session, view: ports)
+            case .update(let session, let isForeground):
+                host.update(session, isForeground: isForeground, now: now, view: ports)
+            case .detach(let session): host.detach(session, now: now, view: ports)
+            }
+        }
+        carryOut()
+    }
+
+    private func carryOut() {
+        for order in host.takeOrders() {
+            switch order {
+            case .send(let id, let place, let partition, let operation, let node):
+                ports.sendRequest(id: id, place: place, partition: partition, operation: operation, to: node)
+            case .readHere(let id, let group, let query): ports.readStale(id: id, group: group, query)
+            case .complete(let id, let result): completions.removeValue(forKey: id)?(result)
+            case .lease(let renewal, let node): ports.send([(node, .lease(.renewal(renewal)))])
+            case .renew(let session):
+                guard let registration = ports.sessions.registration(session) else { continue }
+                registration.loop.execute { registration.sink.renew() }
+            }
+        }
+        if ticker == nil, !host.isIdle { startTicking() }
+        if host.hasBacklog { scheduleBacklog() }
+    }
+
+    /// Uses a timer, because the loop runs all tasks that are ready before it looks at its sockets again.
+    private func scheduleBacklog() {
+        guard !isBacklogScheduled else { return }
+        isBacklogScheduled = true
+        loop.scheduleTask(in: .milliseconds(2)) { self.assumeIsolated { $0.workOffBacklog() } }
+    }
+
+    private func workOffBacklog() {
+        isBacklogScheduled = false
+        host.workOffBacklog(now: .uptime, view: ports)
+        carryOut()
+    }
+
+    private func startTicking() {
+        let time = TimeAmount.milliseconds(Int64(OperationRouter.tickMilliseconds))
+        ticker = loop.scheduleRepeatedTask(initialDelay: time, delay: time) { _ in
+            self.assumeIsolated { $0.tick() }
+        }
+    }
+
+    private func tick() {
+        host.tick(now: .uptime, view: ports)
+        carryOut()
+        if host.isIdle {
+            ticker?.cancel()
+            ticker = nil
+        }
+    }
+}
+
+extension NodePorts: HostView {
+    package func leader(of group: RaftGroupID) -> NodeID? { leaders.leader(of: group) }
+    package var partitionCount: Int { state.partitionCount }
+    package var featureLevel: UInt32 { state.featureLevel }
+    package func withUsers<Result>(_ body: (inout UserMemory) -> Result) -> Result {
+        users.withLockedValue(body)
+    }
+    package func withLeases<Result>(_ body: (inout LeaseHolder) -> Result) -> Result {
+        leases.withLockedValue(body)
+    }
+}
+
+extension Tick {
+    /// Milliseconds on the clock of the event loops.
+    fileprivate static var uptime: Tick { Tick(NIODeadline.now().uptimeNanoseconds / 1_000_000) }
+}

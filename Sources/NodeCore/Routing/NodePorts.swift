@@ -1,0 +1,298 @@
+import Chat
+import Health
+import Model
+import NIOConcurrencyHelpers
+import NIOCore
+import Observability
+import PeerFrames
+import PeerProtocol
+import PeerTransport
+import Shard
+import Vocabulary
+
+/// Passes messages between this node's event loops and to its peers, always in batches. `NodeAssembly` connects it
+/// with all of them before it is used.
+package final class NodePorts: Sendable {
+    private struct Targets: Sendable {
+        var shards: [LoopMailbox<ShardInput>] = []
+        var hosts: [LoopMailbox<NodeHostInput>] = []
+    }
+
+    package let node: NodeID
+    package let state: NodeState
+    let users = NIOLockedValueBox(UserMemory())
+    let leases = NIOLockedValueBox(LeaseHolder())
+    package let leaders = LeaderTable()
+    package let sessions: SessionHub
+    package let written = WrittenConversations()
+    package let files = FileLedgers()
+    let heartbeats = HeartbeatSplitter()
+    package let clocks: SharedClocks
+    package let health: NIOLockedValueBox<NodeHealth>
+    package let transport: PeerTransport
+    private let clock: NodeClock
+    private let metrics: NodeMetrics
+    private let targets = NIOLockedValueBox(Targets())
+    /// The groups that this node leads. Peers are told when a connection to them opens.
+    private let led = NIOLockedValueBox<[RaftGroupID: Term]>([:])
+    private let handlers = NIOLockedValueBox(Handlers())
+
+    package init(
+        node: NodeID, state: NodeState, transport: PeerTransport, sessions: SessionHub, clock: NodeClock,
+        metrics: NodeMetrics
+    ) {
+        self.clock = clock
+        self.metrics = metrics
+        self.node = node
+        self.state = state
+        clocks = SharedClocks(node: node)
+        health = NIOLockedValueBox(NodeHealth(node: node, bootEpoch: transport.identity.bootEpoch))
+        self.transport = transport
+        self.sessions = sessions
+    }
+
+    package func connect(shards: [ShardActor], hosts: [NodeHostActor]) {
+        let mailboxes = Targets(
+            shards: shards.map { shard in
+                LoopMailbox(loop: shard.loop) { inputs in shard.assumeIsolated { $0.receive(inputs) } }
+            },
+            hosts: hosts.map { host in
+                LoopMailbox(loop: host.loop) { inputs in host.assumeIsolated { $0.receive(inputs) } }
+            })
+        targets.withLockedValue { $0 = mailboxes }
+    }
+
+    package var shards: [LoopMailbox<ShardInput>] { targets.withLockedValue { $0.shards } }
+
+    /// The mailbox of the shard that hosts a group on this node.
+    package func shard(of group: RaftGroupID) -> LoopMailbox<ShardInput> {
+        let shards = shards
+        return shards[Int(group.raw) % shards.count]
+    }
+
+    package var healthStatus: HealthStatus { health.withLockedValue { $0.status } }
+    package var servesClients: Bool { healthStatus.servesClients }
+
+    package func isReachable(_ peer: NodeID) -> Bool { peer == node || transport.isOpen(to: peer) }
+
+    func sendRequest(
+        id: UInt64, place: StreamPlace, partition: PartitionID, operation: Operation, to peer: NodeID
+    ) {
+        if peer == node {
+            let group = RaftGroupID(partition)
+            shard(of: group).post(.work(.request(.arriving(from: node, id), place, group, operation)))
+        } else {
+            transport.send(.request(id: id, place: place, partition: partition, operation), to: peer)
+        }
+    }
+
+    /// Asks this node's own replica, even if it does not lead the group. The answer comes like that of any request.
+    func readStale(id: UInt64, group: RaftGroupID, _ query: HistoryQuery) {
+        shard(of: group).post(.work(.staleRead(.arriving(from: node, id), group, query)))
+    }
+
+    func answer(_ answers: [PartitionOutput.Answer]) {
+        var away = ByNode<PeerFrame>()
+        for (caller, answer) in answers {
+            if caller.node == node {
+                deliver(answer, id: caller.request, from: node)
+            } else {
+                away.add(.response(id: caller.request, answer), for: caller.node)
+            }
+        }
+        for share in away.shares { transport.send(share.items, to: share.node) }
+    }
+
+    /// Delivers an answer to the event loop that asked. The upper bits of the id tell which one.
+    func deliver(_ answer: PeerAnswer, id: UInt64, from peer: NodeID) {
+        let hosts = targets.withLockedValue { $0.hosts }
+        let index = Int(OperationRouter.index(of: id))
+        if index < hosts.count { hosts[index].post(.answer(id: id, answer, from: peer)) }
+    }
+
+    func tellHosts(_ input: NodeHostInput) {
+        for host in targets.withLockedValue({ $0.hosts }) { host.post(input) }
+    }
+
+    /// Tells the event loop that keeps this session registered with its leaders. The loops take sessions in turn.
+    func tellHost(of session: UInt64, _ input: NodeHostInput) {
+        let hosts = targets.withLockedValue { $0.hosts }
+        if !hosts.isEmpty { hosts[Int(session % UInt64(hosts.count))].post(input) }
+    }
+
+    /// Carries out an operation for the shard with this index; `completion` runs on its loop.
+    func perform(
+        _ operation: Operation, on index: Int, completion: @escaping @Sendable (OperationResult) -> Void
+    ) {
+        let hosts = targets.withLockedValue { $0.hosts }
+        if index < hosts.count { hosts[index].post(.perform(operation, completion)) }
+    }
+
+    /// Delivers pushes to sockets of this node. Also measures the time since the leader stamped them; between hosts,
+    /// this is only as accurate as their clocks.
+    func deliver(_ pushes: [SessionPush]) {
+        let now = clock.timestamp()
+        for push in pushes {
+            guard case .message(let record, _) = push.event else { continue }
+            let elapsed = min(now.since(record.timestamp), 86_400_000)
+            metrics.sendToDeliver.observe(UInt64(max(0, elapsed)) * 1_000)
+        }
+        sessions.deliver(pushes)
+    }
+
+    // MARK: Clocks
+
+    /// Asks one peer, or all, for their wall-clock time.
+    func askClock(of peer: NodeID? = nil) {
+        let question = PeerFrame.clock(.question(sent: clock.tick()))
+        if let peer { transport.send(question, to: peer) } else { transport.broadcast(question) }
+    }
+
+    func received(_ frame: ClockFrame, from peer: NodeID) {
+        switch frame {
+        case .question(let sent):
+            let agreed = clocks.settledTime(at: clock.tick())
+            transport.send(.clock(.answer(sent: sent, wall: clock.timestamp(), agreed: agreed)), to: peer)
+        case .answer(let sent, let wall, let agreed):
+            clocks.answered(
+                by: peer, sent: sent, wall: wall, agreed: agreed, own: clock.timestamp(), now: clock.tick())
+        }
+    }
+
+    // MARK: Push
+
+    package func onPush(
+        _ handler: @escaping @Sendable (PushJob, @escaping @Sendable (PushJobResult) -> Void) -> Void
+    ) {
+        handlers.withLockedValue { $0.push = handler }
+    }
+
+    func push(_ job: PushJob, answer: @escaping @Sendable (PushJobResult) -> Void) {
+        handlers.withLockedValue { $0 }.push(job, answer)
+    }
+
+    // MARK: Outgoing events
+
+    func onEvents(
+        _ handler: @escaping @Sendable (EventJob, @escaping @Sendable (EventJobResult) -> Void) -> Void
+    ) {
+        handlers.withLockedValue { $0.events = handler }
+    }
+
+    func deliver(_ job: EventJob, answer: @escaping @Sendable (EventJobResult) -> Void) {
+        handlers.withLockedValue { $0 }.events(job, answer)
+    }
+
+    // MARK: Surveys
+
+    func onSurvey(
+        _ handler: @escaping @Sendable (SurveyRequest, @escaping @Sendable (SurveyResponse) -> Void) -> Void
+    ) {
+        handlers.withLockedValue { $0.survey = handler }
+    }
+
+    func asked(_ request: SurveyRequest, answer: @escaping @Sendable (SurveyResponse) -> Void) {
+        handlers.withLockedValue { $0 }.survey(request, answer)
+    }
+
+    // MARK: Files
+
+    package func onChunk(
+        _ handler:
+            @escaping @Sendable (ChunkRequest, NodeID, @escaping @Sendable (ChunkAnswer) -> Void) -> Void
+    ) {
+        handlers.withLockedValue { $0.chunk = handler }
+    }
+
+    /// Answers another node's request about a chunk of a file.
+    func asked(
+        _ request: ChunkRequest, by peer: NodeID, answer: @escaping @Sendable (ChunkAnswer) -> Void
+    ) {
+        handlers.withLockedValue { $0 }.chunk(request, peer, answer)
+    }
+
+    package func onCopyFiles(_ copier: @escaping @Sendable (PartitionID, [Replica]) -> Void) {
+        handlers.withLockedValue { $0.copyFiles = copier }
+    }
+
+    /// Has new replicas of a partition that is led here get its files. Called again until they have them.
+    func copyFiles(of partition: PartitionID, to replicas: [Replica]) {
+        handlers.withLockedValue { $0 }.copyFiles(partition, replicas)
+    }
+
+    // MARK: Draining
+
+    package func onDrain(
+        _ handler: @escaping @Sendable (Bool, @escaping @Sendable (ControlAnswer) -> Void) -> Void
+    ) {
+        handlers.withLockedValue { $0.drain = handler }
+    }
+
+    /// Starts or ends draining this node at another node's request.
+    func setDraining(_ isDraining: Bool, answer: @escaping @Sendable (ControlAnswer) -> Void) {
+        handlers.withLockedValue { $0 }.drain(isDraining, answer)
+    }
+
+    // MARK: Leaderships
+
+    package func ownLeaderships() -> [GroupLeadership] {
+        led.withLockedValue {
+            $0.map { GroupLeadership(group: $0.key, term: $0.value) }.sorted { $0.group < $1.group }
+        }
+    }
+
+    /// Tells all nodes that this one leads the group and serves its operations. It is said once: a frame is only
+    /// lost with its connection, and a new connection begins with all leaderships.
+    func announceLeading(_ group: RaftGroupID, term: Term) {
+        led.withLockedValue { $0[group] = term }
+        let announcement = GroupLeadership(group: group, term: term)
+        transport.broadcast(.leading([announcement]))
+        learned(announcement, from: node)
+    }
+
+    func withdrawLeading(_ group: RaftGroupID) {
+        _ = led.withLockedValue { $0.removeValue(forKey: group) }
+        leaders.withdraw(group, from: node)
+    }
+
+    /// Makes the sessions of a peer's sockets register again, because pushes to it may have been lost.
+    func peerLost(_ peer: NodeID) {
+        for shard in shards { shard.post(.work(.peerLost(peer))) }
+    }
+
+    /// Handles another node's announcement that it leads a group.
+    func learned(_ announcement: GroupLeadership, from leader: NodeID) {
+        guard leaders.announce(announcement, by: leader) else { return }
+        tellHosts(.leaderChanged(announcement.group))
+        for shard in shards { shard.post(.work(.leaderChanged(announcement.group))) }
+    }
+
+    /// Sends a command to the leader of group 0 and does not wait for the result. Callers repeat it if needed.
+    package func proposeMetadata(_ command: [UInt8]) {
+        guard let leader = leaders.leader(of: .metadata) else { return }
+        if leader == node {
+            shard(of: .metadata).post(.metadataCommand(command, answer: { _ in }))
+        } else {
+            transport.send(.control(id: 0, .metadata(command)), to: leader)
+        }
+    }
+}
+
+/// What other parts of the node do for this one.
+///
+/// The closures are fields of a type of their own: a closure that a generic box holds directly is wrapped once more each
+/// time the box is read, until a call needs more than the stack (`MemberRoster` does the same).
+private struct Handlers: Sendable {
+    var push: @Sendable (PushJob, @escaping @Sendable (PushJobResult) -> Void) -> Void = { _, _ in }
+    var events: @Sendable (EventJob, @escaping @Sendable (EventJobResult) -> Void) -> Void = { _, _ in }
+    var chunk: @Sendable (ChunkRequest, NodeID, @escaping @Sendable (ChunkAnswer) -> Void) -> Void = {
+        $2(.missing)
+    }
+    var survey: @Sendable (SurveyRequest, @escaping @Sendable (SurveyResponse) -> Void) -> Void = {
+        $1(SurveyResponse())
+    }
+    var copyFiles: @Sendable (PartitionID, [Replica]) -> Void = { _, _ in }
+    var drain: @Sendable (Bool, @escaping @Sendable (ControlAnswer) -> Void) -> Void = {
+        $1(.refused("the member is still starting"))
+    }
+}

@@ -1,0 +1,182 @@
+import Chat
+import Model
+import NIOCore
+import NIOPosix
+import PeerFrames
+import RocksStorage
+import SearchIndex
+import Shard
+import Vocabulary
+
+/// Answers surveys for the partitions that this node leads. It reads their state on threads of its own, so that a search
+/// never holds up an event loop.
+package final class SurveyResponder: Sendable {
+    private typealias Readers = [PartitionID: ShardActor.Reader]
+
+    /// A message search covers at most this many of the user's conversations.
+    private static let conversationsMax = 10_000
+    /// Far more than a page, because the node that asked still removes blocked people.
+    private static let peopleMax = 1_000
+    /// Work that has waited this long for a thread is dropped, because the node that asked has given up.
+    private static let queueTimeout = TimeAmount.seconds(3)
+
+    private let ports: NodePorts
+    private let shards: [ShardActor]
+    /// `nil` without `search.enabled`.
+    private let indexer: SearchIndexer?
+    private let clock: NodeClock
+    private let retentionMilliseconds: UInt64
+    /// Message searches can be slow, so they do not share threads with the other questions.
+    private let lookups = NIOThreadPool(numberOfThreads: 2)
+    private let searches = NIOThreadPool(numberOfThreads: 2)
+
+    package init(
+        ports: NodePorts, shards: [ShardActor], indexer: SearchIndexer?, clock: NodeClock, limits: Limits
+    ) {
+        self.ports = ports
+        self.shards = shards
+        self.indexer = indexer
+        self.clock = clock
+        retentionMilliseconds = limits.retentionMilliseconds
+        lookups.start()
+        searches.start()
+        indexer?.start()
+    }
+
+    package func stop() async {
+        for pool in [lookups, searches] { try? await pool.shutdownGracefully() }
+        await indexer?.stop()
+    }
+
+    func respond(to request: SurveyRequest) async -> SurveyResponse {
+        switch request.question {
+        case .read(let read):
+            return await ports.perform(
+                read, on: request.partitions, timeout: .seconds(2), loop: shards[0].loop)
+        case .people(let query):
+            return await read(readers(of: request.partitions), on: lookups) { Self.people(query, $0) }
+        case .conversations(let user):
+            return await read(readers(of: request.partitions), on: lookups) { readers in
+                let ids = readers.values.flatMap {
+                    $0.conversationIDs(of: user, limit: Self.conversationsMax + 1)
+                }
+                return .conversations(
+                    Array(ids.prefix(Self.conversationsMax)), hasMore: ids.count > Self.conversationsMax)
+            }
+        case .details(let ids, let user):
+            return await read(readers(of: request.partitions), on: lookups) { readers in
+                .details(self.pairing(ids, with: readers).compactMap { $1.details(of: $0, for: user) })
+            }
+        case .messages(let search, let ids):
+            return await read(confirmedReaders(of: request.partitions), on: searches) { readers in
+                .messages(self.find(search, in: self.pairing(ids, with: readers)))
+            }
+        case .annotated(let query):
+            return await read(confirmedReaders(of: request.partitions), on: searches) { readers in
+                let finder = AnnotationFinder(
+                    query, now: self.clock.timestamp(), retentionMilliseconds: self.retentionMilliseconds)
+                return .messages(finder.find(in: Array(readers.values)))
+            }
+        case .candidates(let query):
+            let count = ports.partitionCount
+            return await read(readers(of: request.partitions), on: lookups) { readers in
+                .candidates(readers.flatMap { $1.candidates(for: query, in: $0, count: count) })
+            }
+        case .positions(let query):
+            return await read(confirmedReaders(of: request.partitions), on: lookups) { readers in
+                readers.values.first?.positions(for: query) ?? .positions([], hasMore: false)
+            }
+        }
+    }
+
+    private func read(
+        _ readers: Readers, on pool: NIOThreadPool, _ body: @escaping @Sendable (Readers) -> SurveyFinding
+    ) async -> SurveyResponse {
+        if readers.isEmpty { return SurveyResponse() }
+        let deadline = NIODeadline.now() + Self.queueTimeout
+        let response = try? await pool.runIfActive {
+            guard NIODeadline.now() < deadline else { return SurveyResponse() }
+            return SurveyResponse(partitions: Array(readers.keys), findings: [body(readers)])
+        }
+        return response ?? SurveyResponse()
+    }
+
+    // MARK: Questions
+
+    private static func people(_ query: PeopleQuery, _ readers: Readers) -> SurveyFinding {
+        var people: [UserProfile] = []
+        for case .people(let found) in readers.values.map({ $0.answer(.find(query)) }) { people += found }
+        guard people.count > peopleMax else { return .people(people) }
+        let ranked = people.map { profile in
+            let keys = NameKeys.of(profile.name)
+            let isUsername = profile.username.map(NameKeys.query) == query.text
+            return (
+                rank: (
+                    isUsername ? .id : PersonMatch(query, user: profile.user, keys: keys), keys.first ?? "",
+                    profile.user
+                ), profile
+            )
+        }
+        return .people(ranked.sorted { $0.rank < $1.rank }.prefix(peopleMax).map(\.1))
+    }
+
+    private func find(_ search: MessageSearch, in conversations: [(ConversationID, ShardActor.Reader)])
+        -> SearchHits
+    {
+        let now = clock.timestamp()
+        func find(_ index: (any MessageIndex)?) -> SearchHits {
+            MessageFinder(search, index: index, now: now, retentionMilliseconds: retentionMilliseconds)
+                .find(in: conversations)
+        }
+        return indexer?.folder.read(find) ?? find(nil)
+    }
+
+    // MARK: State
+
+    private func pairing(_ ids: [ConversationID], with readers: Readers) -> [(
+        ConversationID, ShardActor.Reader
+    )] {
+        let count = ports.partitionCount
+        return ids.compactMap { id in readers[.of(id, count: count)].map { (id, $0) } }
+    }
+
+    /// Readers that see everything committed before this call (rule Q1).
+    private func confirmedReaders(of partitions: [PartitionID]) async -> Readers {
+        let indexes = await withCheckedContinuation { continuation in
+            ports.confirmIndexes(of: partitions) { continuation.resume(returning: $0) }
+        }
+        return await readers(applied: indexes)
+    }
+
+    private func readers(of partitions: [PartitionID]) async -> Readers {
+        await readers(applied: partitions.map { ConfirmedIndex(partition: $0, index: .zero) })
+    }
+
+    /// Leaves out partitions that this node does not lead, or has not applied up to the index.
+    private func readers(applied indexes: [ConfirmedIndex]) async -> Readers {
+        var readers = Readers()
+        let byShard = NodePorts.split(indexes, count: shards.count) {
+            Int(RaftGroupID($0.partition).raw) % shards.count
+        }
+        for (number, indexes) in byShard {
+            let shard = shards[number]
+            let found = try? await shard.loop.submit { shard.assumeIsolated { $0.ledReaders(indexes) } }.get()
+            readers.merge(found ?? []) { first, _ in first }
+        }
+        return readers
+    }
+}
+
+extension ShardActor {
+    fileprivate func ledReaders(_ indexes: [ConfirmedIndex]) -> [(PartitionID, Reader)] {
+        indexes.compactMap { wanted in
+            let group = RaftGroupID(wanted.partition)
+            guard host.partitions.leads(group), let hosted = host.replicas[group],
+                hosted.applied >= wanted.index
+            else {
+                return nil
+            }
+            return (wanted.partition, host.replicas.reader(group))
+        }
+    }
+}

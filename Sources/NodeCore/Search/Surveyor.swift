@@ -1,0 +1,118 @@
+import Chat
+import Model
+import NIOConcurrencyHelpers
+import NIOCore
+import PeerFrames
+import PeerTransport
+import Vocabulary
+
+/// Asks many partitions a question with one request to each node that leads some of them.
+///
+/// Partitions that are left over, because they have no leader or it has just changed, are asked again until the caller's
+/// patience ends.
+package final class Surveyor: Sendable {
+    private static let retryPause = Duration.milliseconds(25)
+    /// How long a node may take to respond, even if the caller has less patience for retries.
+    private static let responseTimeout = TimeAmount.seconds(3)
+
+    package let responder: SurveyResponder
+    private let ports: NodePorts
+    private let roster: MemberRoster
+    private let loops: [any EventLoop]
+    private let links = NIOLockedValueBox<[NodeID: PeerQuestions]>([:])
+
+    package init(responder: SurveyResponder, ports: NodePorts, roster: MemberRoster, loops: [any EventLoop]) {
+        self.responder = responder
+        self.ports = ports
+        self.roster = roster
+        self.loops = loops
+        ports.onSurvey { request, answer in Task { answer(await responder.respond(to: request)) } }
+    }
+
+    /// Needs `Feature.release3`, unless the question has a `batchRead`.
+    func survey(_ question: SurveyQuestion, among: Set<PartitionID>? = nil, patience: TimeAmount) async
+        -> Survey
+    {
+        var missing = among ?? question.partitions(count: ports.partitionCount)
+        var findings: [SurveyFinding] = []
+        let deadline = NIODeadline.now() + patience
+        repeat {
+            for response in await askLeaders(
+                question, of: missing, timeout: max(patience, Self.responseTimeout))
+            {
+                missing.subtract(response.partitions)
+                findings += response.findings
+            }
+            if missing.isEmpty || .now() >= deadline { break }
+        } while (try? await Task.sleep(for: Self.retryPause)) != nil
+        return Survey(findings: findings, missing: missing.sorted())
+    }
+
+    private func askLeaders(
+        _ question: SurveyQuestion, of partitions: Set<PartitionID>, timeout: TimeAmount
+    ) async -> [SurveyResponse] {
+        // Nodes of the previous release only understand requests to single partitions.
+        if let read = question.batchRead, !Feature.release3.isEnabled(at: ports.featureLevel) {
+            let reachable = partitions.filter { leader(of: $0) != nil }
+            return [await ports.perform(read, on: Array(reachable), timeout: timeout, loop: loops[0])]
+        }
+        let count = ports.partitionCount
+        return await withTaskGroup(of: SurveyResponse.self) { tasks in
+            for case (let node?, let led) in Dictionary(grouping: partitions, by: leader) {
+                let request = SurveyRequest(question.narrowed(to: Set(led), count: count), partitions: led)
+                tasks.addTask { await self.ask(node, request, timeout: timeout) }
+            }
+            return await tasks.reduce(into: []) { $0.append($1) }
+        }
+    }
+
+    private func leader(of partition: PartitionID) -> NodeID? {
+        ports.leader(of: RaftGroupID(partition)).flatMap { ports.isReachable($0) ? $0 : nil }
+    }
+
+    /// Uses a connection of its own, so that long responses delay neither Raft nor file transfers.
+    private func ask(_ node: NodeID, _ request: SurveyRequest, timeout: TimeAmount) async -> SurveyResponse {
+        if node == ports.node { return await responder.respond(to: request) }
+        guard let address = roster.peerAddress(of: node).flatMap({ PeerAddress($0) }) else {
+            return SurveyResponse()
+        }
+        let link = links.withLockedValue { links in
+            if let link = links[node] { return link }
+            let link = PeerQuestions(to: node, over: ports.transport, on: loops[links.count % loops.count])
+            links[node] = link
+            return link
+        }
+        let answer = try? await link.ask(.survey(request), at: address, timeout: timeout).get()
+        if case .survey(let response)? = answer { return response }
+        return SurveyResponse()
+    }
+}
+
+extension NodePorts {
+    /// Sends the read to the leader of each partition. Partitions that refuse it or respond late are left out.
+    func perform(
+        _ read: BatchRequest.Read, on partitions: [PartitionID], timeout: TimeAmount, loop: any EventLoop
+    ) async -> SurveyResponse {
+        if partitions.isEmpty { return SurveyResponse() }
+        let gathered = NIOLockedValueBox((waiting: partitions.count, response: SurveyResponse()))
+        let done = loop.makePromise(of: Void.self)
+        let timer = loop.scheduleTask(in: timeout) { done.succeed() }
+        let shardCount = shards.count
+        for partition in partitions {
+            perform(.batch(partition, .read(read)), on: Int(RaftGroupID(partition).raw) % shardCount) {
+                result in
+                let isLast = gathered.withLockedValue { gathered in
+                    gathered.waiting -= 1
+                    if case .refused = result { return gathered.waiting == 0 }
+                    gathered.response.partitions.append(partition)
+                    gathered.response.findings.append(.result(partition, result))
+                    return gathered.waiting == 0
+                }
+                if isLast { done.succeed() }
+            }
+        }
+        try? await done.futureResult.get()
+        timer.cancel()
+        return gathered.withLockedValue(\.response)
+    }
+}

@@ -1,0 +1,291 @@
+import Chat
+import Codec
+import Consensus
+import Dispatch
+import GatewayCore
+import Health
+import Logging
+import Model
+import NIOConcurrencyHelpers
+import NIOCore
+import NIOPosix
+import Observability
+import PeerFrames
+import PeerProtocol
+import PeerTransport
+import RocksStorage
+import Shard
+import Snapshots
+import Storage
+import Vocabulary
+
+/// The parts of a node that its shards share.
+package struct ShardParts {
+    let loop: any EventLoop
+    let turns: TurnMeter
+    let ports: NodePorts
+    let storage: NodeStorage
+    let flusher: StoreFlusher
+    let logger: Logger
+    let clock: NodeClock
+    let metrics: NodeMetrics
+    let roster: MemberRoster
+    let snapshotPace: SnapshotPace
+    /// Called with every new state of group 0, before the shards hear of it.
+    let publish: @Sendable (ClusterMetadata) -> Void
+
+    package init(
+        loop: any EventLoop, turns: TurnMeter, ports: NodePorts, storage: NodeStorage, flusher: StoreFlusher,
+        logger: Logger, clock: NodeClock, metrics: NodeMetrics, roster: MemberRoster,
+        snapshotPace: SnapshotPace, publish: @escaping @Sendable (ClusterMetadata) -> Void
+    ) {
+        self.loop = loop
+        self.turns = turns
+        self.ports = ports
+        self.storage = storage
+        self.flusher = flusher
+        self.logger = logger
+        self.clock = clock
+        self.metrics = metrics
+        self.roster = roster
+        self.snapshotPace = snapshotPace
+        self.publish = publish
+    }
+}
+
+extension RocksCachedView: CachedStateView {}
+
+/// Connects one shard with the node's log, state store and peers. Used only on that shard's loop.
+package final class NodeShardPorts: ShardPorts {
+    package typealias Home = ActorHome
+
+    let parts: ShardParts
+    let node: NodePorts
+    let store: RocksStateStore
+    let storer: SnapshotStorer
+    private let index: Int
+    private let shardCount: Int
+    private let reading = DispatchQueue(label: "martlet.snapshots.read")
+    private let report: SnapshotReport
+    /// The mailboxes exist only after the shards.
+    private(set) lazy var mailbox = node.shards[index]
+
+    init(_ settings: ShardSettings, _ parts: ShardParts) {
+        self.parts = parts
+        node = parts.ports
+        store = parts.storage.store
+        index = settings.index
+        shardCount = settings.count
+        report = { [node, index] in node.shards[index].post(.snapshotEvent($0)) }
+        storer = SnapshotStorer(parts, report: report)
+    }
+
+    // MARK: The log
+
+    /// The log calls the completion on its own thread, so it only posts a message.
+    package func append(_ items: [LogItem], sequence: UInt64) {
+        parts.storage.log.append(items) { [mailbox] in mailbox.post(.persisted(sequence: sequence)) }
+    }
+
+    package var logAge: UInt64 { parts.storage.log.ageOfOldestUnsynced }
+
+    // MARK: The state store
+
+    package func view(of group: RaftGroupID, generation: UInt32) -> RocksStateView {
+        store.view(group: group, generation: generation)
+    }
+
+    package func cachedView(of group: RaftGroupID, generation: UInt32) -> RocksCachedView {
+        RocksCachedView(view(of: group, generation: generation))
+    }
+
+    package func prefetch(_ page: PageRead, of group: RaftGroupID, generation: UInt32, for read: DeferredRead)
+    {
+        parts.storage.prefetchPool.submit { [store, mailbox] state in
+            guard case .active = state else { return }
+            page.prefetch(from: RocksFrozenView(store: store, group: group, generation: generation))
+            mailbox.post(.work(.prefetched(read)))
+        }
+    }
+
+    /// When the node stops: drops the queued prefetches of all shards, and waits for the running ones.
+    func stopPrefetching() { try? parts.storage.prefetchPool.syncShutdownGracefully() }
+
+    package func mark(of group: RaftGroupID, generation: UInt32) -> StateMark {
+        StateMark(
+            index: store.applied(group: group, generation: generation),
+            digest: store.digest(group: group, generation: generation))
+    }
+
+    package func persistedApplied(of group: RaftGroupID, generation: UInt32) -> LogIndex {
+        store.persistedApplied(group: group, generation: generation)
+    }
+
+    package func write(
+        _ transaction: StateTransaction<RocksStateView>, of entries: [LogEntry], group: RaftGroupID,
+        generation: UInt32
+    ) -> StateDigest {
+        let applied = entries[entries.count - 1].index
+        parts.metrics.appliedEntries.add(entries.count)
+        if group != .metadata { node.files.note(transaction, of: group) }
+        do {
+            try store.write(transaction.changes, group: group, generation: generation, applied: applied)
+        } catch {
+            parts.storage.ending.failed(error)
+        }
+        if group != .metadata { node.written.note(transaction.changes) }
+        return transaction.changes.digest
+    }
+
+    package func remove(generation: UInt32, of group: RaftGroupID) {
+        store.removeGeneration(group: group, generation: generation)
+    }
+
+    package func flush(_ reason: FlushReason) {
+        switch reason {
+        case .compaction: parts.flusher.flush { [node] in for shard in node.shards { shard.post(.flushed) } }
+        case .removal(let group): parts.flusher.flush(.patient) { [mailbox] in mailbox.post(.removed(group)) }
+        case .waitingReplica: parts.flusher.flush {}
+        }
+    }
+
+    package var unflushedBytes: UInt64 { store.unflushedBytes }
+
+    package func changeBacklog(_ change: BacklogChange) {
+        parts.storage.ending.orEnd { () throws(StorageFailure) in try store.apply(change) }
+    }
+
+    package func backlogPage(of group: RaftGroupID, from index: LogIndex) -> LogPage? {
+        store.backlogPage(of: group, from: index)
+    }
+
+    // MARK: Snapshots
+
+    package var snapshotRateLimit: any SnapshotRateLimit { parts.snapshotPace }
+
+    package func readSnapshot(_ offer: SnapshotOffer, generation: UInt32, format: SnapshotFormat) -> (
+        any SnapshotSupply
+    )? {
+        let source = store.snapshot(group: offer.group, generation: generation)
+        guard source.applied == offer.point.index else { return nil }
+        // Tables are written to the disk before they are sent. Moving partitions away must also work when it is full.
+        let format = store.hasRoomForSentTable ? format : min(format, .packed)
+        let cutter = SnapshotCutter(offer, source: source, format: format) { [logger = parts.logger] in
+            logger.warning(
+                "cannot send the copy of a partition",
+                metadata: ["partition": "\(offer.group.partitionName)", "error": "\($0)"])
+        }
+        return SnapshotReadAhead(cutter, queue: reading) { [report] in report(.read(transfer: offer.transfer))
+        }
+    }
+
+    package let unpack: @Sendable (PackedRows) -> [StatePair]? = \.pairs
+
+    package func carryOut(_ directive: SnapshotInbox.Directive) {
+        switch directive {
+        case .send(let frame, let peer): node.transport.send(.snapshot(frame), to: peer)
+        case .open(let copy, let peer):
+            storer.open(copy)
+            parts.metrics.moving.copies.add(copy.group.partitionName)
+            parts.logger.info(
+                "copying partition",
+                metadata: ["partition": "\(copy.group.partitionName)", "peer.node": "\(peer)"])
+        case .store(let content, let bytes, let copy): storer.add(content, bytes: bytes, to: copy)
+        case .seal(let copy, let applied): storer.seal(copy, applied: applied)
+        case .discard(let copy): storer.discard(copy)
+        }
+    }
+
+    /// Returns when no snapshot is read or written any more.
+    func waitForSnapshots() {
+        reading.sync {}
+        storer.wait()
+    }
+
+    // MARK: Peers
+
+    package func send(_ frames: [PeerFrame], to peer: NodeID) { node.transport.send(frames, to: peer) }
+
+    package func send(_ output: RaftOutput) {
+        for (peer, messages) in output.messages { node.transport.send(RaftFrames.split(messages), to: peer) }
+        for case (let peer, var heartbeat) in output.heartbeats {
+            // So that the acknowledgement returns to this shard.
+            heartbeat.round = HeartbeatRound.tag(heartbeat.round, shard: index)
+            node.transport.send(.heartbeat(heartbeat), to: peer)
+        }
+        for (peer, ack) in output.heartbeatAcks {
+            if let whole = node.heartbeats.combine(ack, to: peer) {
+                node.transport.send(.heartbeatAck(whole), to: peer)
+            }
+        }
+    }
+
+    package func send(_ output: PartitionOutput) {
+        measure(output.answers)
+        node.answer(output.answers)
+        for order in output.pushJobs {
+            node.push(order.job) { [mailbox] in mailbox.post(.work(.pushed($0, order.group, order.term))) }
+        }
+        for job in output.eventJobs {
+            node.deliver(job) { [mailbox] in mailbox.post(.work(.eventsSent($0))) }
+        }
+        for errand in output.errands {
+            node.perform(errand.operation, on: index) { [mailbox] in
+                mailbox.post(.work(.answered(errand, $0)))
+            }
+        }
+        node.send(output.frames { node.leader(of: $0) })
+    }
+
+    package func room(for peer: NodeID) -> Int { node.transport.room(for: peer) }
+    package var rooms: [NodeID: Int] { node.transport.rooms().mapValues { $0 / shardCount } }
+
+    // MARK: The cluster
+
+    package var leaders: LeaderHints { node.leaders.known }
+    package func announceLeading(_ group: RaftGroupID, term: Term) { node.announceLeading(group, term: term) }
+    package func withdrawLeading(_ group: RaftGroupID) { node.withdrawLeading(group) }
+    package var liveness: [NodeID: Coordinator.Liveness] { parts.roster.liveness() }
+
+    package func publish(_ metadata: ClusterMetadata) {
+        parts.publish(metadata)
+        for shard in node.shards { shard.post(.metadata(metadata)) }
+    }
+
+    package func proposeMetadata(_ command: MetadataCommand) { node.proposeMetadata(command.encoded()) }
+
+    package func compute(_ plan: ShardPlan) {
+        DispatchQueue.global().async { [mailbox] in mailbox.post(.planned(plan.compute())) }
+    }
+
+    package func rebalance(_ group: RaftGroupID, to peer: NodeID) {
+        node.shard(of: group).post(.rebalance(group, to: peer))
+    }
+
+    package func copyFiles(of partition: PartitionID, to replicas: [Replica]) {
+        node.copyFiles(of: partition, to: replicas)
+    }
+
+    package func secretBytes(count: Int) -> [UInt8] { (0..<count).map { _ in .random(in: .min ... .max) } }
+
+    // MARK: Health
+
+    package func withHealth<Result>(_ body: (inout NodeHealth) -> Result) -> Result {
+        node.health.withLockedValue(body)
+    }
+
+    package var links: [NodeID: LinkStatus] { node.links(to: parts.roster.members) }
+    package var cpuMilliseconds: UInt64 { threadCPUMicroseconds() / 1_000 }
+
+    // MARK: Time
+
+    package var clocks: PeerClocks { node.clocks.known }
+    package func askClock(of peer: NodeID?) { node.askClock(of: peer) }
+
+    package func settleClocks(among members: [NodeID], wall: Timestamp, now: Tick) {
+        node.clocks.settle(members, wall: wall, now: now)
+        GatewayClock.follow(node.clocks.settledTime(at: now))
+    }
+
+    package func isOn(_ hours: QuietHours, at time: Timestamp) -> Bool { hours.isOn(at: time) }
+}

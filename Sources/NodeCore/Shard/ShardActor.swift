@@ -1,0 +1,103 @@
+import Chat
+import NIOCore
+import PeerTransport
+import RocksStorage
+import Shard
+import Vocabulary
+
+/// Runs the `ShardHost` of one event loop: gives it the time, its inputs and its turns. Executor: the loop.
+package actor ShardActor {
+    typealias Reader = ChatReader<RocksStateStore.View>
+
+    /// The loop runs tasks until none is due, and only then reads its sockets. So the next one must not be due at once.
+    private static let pause = TimeAmount.microseconds(50)
+
+    package nonisolated let index: Int
+    package nonisolated let loop: any EventLoop
+    package var host: ShardHost<NodeShardPorts>
+    private let ports: NodeShardPorts
+    private let clock: NodeClock
+    private var timer: (task: Scheduled<Void>, due: Tick)?
+    private let turns: TurnMeter
+    private var ration: TurnRation
+    private var isTurnScheduled = false
+    private var isRunning = false
+
+    package nonisolated var unownedExecutor: UnownedSerialExecutor { loop.executor.asUnownedSerialExecutor() }
+
+    package init(_ settings: ShardSettings, _ parts: ShardParts) {
+        index = settings.index
+        loop = parts.loop
+        clock = parts.clock
+        turns = parts.turns
+        ration = TurnRation(workMax: settings.workPerTurn)
+        ports = NodeShardPorts(settings, parts)
+        host = ShardHost(
+            settings, ports: ports, home: ActorHome(loop: parts.loop), seed: .random(in: .min ... .max),
+            now: clock.tick())
+    }
+
+    package func start() {
+        isRunning = true
+        receive([])
+    }
+
+    /// Returns when nothing uses the state store any more.
+    package func stop() {
+        isRunning = false
+        timer?.task.cancel()
+        host.stop()
+        ports.waitForSnapshots()
+        ports.stopPrefetching()
+    }
+
+    /// Everything that arrived since the last turn.
+    func receive(_ inputs: [ShardInput]) {
+        take(inputs)
+        endTurn()
+    }
+
+    private func take(_ inputs: [ShardInput]) {
+        let wall = clock.timestamp()
+        host.setTime(clock.tick(), wall: wall)
+        for input in inputs {
+            if case .work(.fanout(let items)) = input { ports.measureLag(of: items, wall: wall) }
+            host.take(input)
+        }
+    }
+
+    private func tick() {
+        guard ration.takeTick(in: turns.turn) else { return scheduleTick() }
+        timer = nil
+        take(ports.mailbox.takeAll())
+        host.tick()
+        endTurn()
+    }
+
+    private func continueWork() {
+        guard ration.allowsWork(in: turns.turn) else { return scheduleWork() }
+        isTurnScheduled = false
+        receive(ports.mailbox.takeAll())
+    }
+
+    private func endTurn() {
+        let isWorking = ration.allowsWork(in: turns.turn)
+        ration.spend(host.turn(isWorking: isWorking))
+        if host.hasWork, !isTurnScheduled { scheduleWork() }
+        if timer?.due != host.nextTick { scheduleTick() }
+    }
+
+    private func scheduleWork() {
+        guard isRunning else { return }
+        isTurnScheduled = true
+        loop.scheduleTask(in: Self.pause) { self.assumeIsolated { $0.continueWork() } }
+    }
+
+    private func scheduleTick() {
+        guard isRunning else { return }
+        timer?.task.cancel()
+        let due = host.nextTick
+        let delay = max(Self.pause, .milliseconds(Int64(due.since(clock.tick()))))
+        timer = (loop.scheduleTask(in: delay) { self.assumeIsolated { $0.tick() } }, due)
+    }
+}
