@@ -48,7 +48,8 @@ class Browser:
         with self.network():
             self.process = subprocess.Popen(
                 [program, "--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage",
-                 "--remote-debugging-port=0", f"--user-data-dir={self.directory}", *LEAN, *self.options, "about:blank"],
+                 "--remote-debugging-port=0", f"--user-data-dir={self.directory}", *LEAN, *self.options,
+                 *(() if self.full else ("--window-size=50,50",)), "about:blank"],
                 stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         place = self.directory / "DevToolsActivePort"
 

@@ -155,10 +155,11 @@ def picture(width, height):
 
 
 class Stage:
-    """The users and pages of one test."""
+    """The users and pages of one test. `defaults` are options of `Window.open` for all its pages."""
 
-    def __init__(self, cluster, browser):
+    def __init__(self, cluster, browser, **defaults):
         self.cluster, self.browser, self.pages = cluster, browser, []
+        self.defaults = defaults
         self.origin = f"http://127.0.0.1:{cluster.page_port(1)}"
 
     async def users(self, *names):
@@ -167,7 +168,7 @@ class Stage:
         return users
 
     async def open(self, path, **options):
-        self.pages.append(await Page.open(self.browser, self.origin + path, **options))
+        self.pages.append(await Page.open(self.browser, self.origin + path, **self.defaults | options))
         return self.pages[-1]
 
     async def close(self):

@@ -44,12 +44,17 @@ SCRIPT = r"""
   watcher.observe(document, {subtree: true, childList: true});
 })()
 """
+NO_WORKER = ";delete Navigator.prototype.serviceWorker"
 KEYS = {"Enter": 13, "Escape": 27, "Tab": 9, "ArrowUp": 38, "ArrowDown": 40, "Backspace": 8}
 CONTROL = 2
 
 
 class Window:
-    """One page of its own size and theme; with `context`, in the same profile as another window."""
+    """One page of its own size and theme; with `context`, in the same profile as another window.
+
+    A `lean` page needs less CPU time, for tests that do not concern loading or notifications: it has no service worker,
+    and no list of what it has `requested`.
+    """
 
     def __init__(self, browser, session, context):
         self.browser, self.session, self.context = browser, session, context
@@ -58,17 +63,21 @@ class Window:
 
     @classmethod
     async def open(cls, browser, url, context=None, width=1200, height=800, dark=False, phone=False, touch=False,
-                   language=None):
+                   language=None, lean=False):
         context = context or (await browser.call("Target.createBrowserContext"))["browserContextId"]
         target = (await browser.call("Target.createTarget", url="about:blank", browserContextId=context))["targetId"]
         session = (await browser.call("Target.attachToTarget", targetId=target, flatten=True))["sessionId"]
         window = cls(browser, session, context)
         window.target = target
         browser.handlers[session] = window._event
-        for domain in ("Page", "Runtime", "Network"):
+        for domain in ("Page",) if lean else ("Page", "Runtime", "Network"):
             await window.call(f"{domain}.enable")
+        if lean:
+            window.requested = window.bytes = None
+        # The shell lays the page out at its full size, but paints only a corner. Touches reach only what is painted.
         await window.call("Emulation.setDeviceMetricsOverride", width=width, height=height,
-                          deviceScaleFactor=2 if phone else 1, mobile=phone)
+                          deviceScaleFactor=2 if phone else 1, mobile=phone,
+                          dontSetVisibleSize=not (browser.full or touch))
         if touch:
             await window.call("Emulation.setTouchEmulationEnabled", enabled=True)
         if language:
@@ -76,8 +85,9 @@ class Window:
         # Every window believes that somebody looks at it: a page marks as read what was seen only.
         await window.call("Emulation.setFocusEmulationEnabled", enabled=True)
         await window.call("Emulation.setEmulatedMedia", features=[
-            {"name": "prefers-color-scheme", "value": "dark" if dark else "light"}])
-        await window.call("Page.addScriptToEvaluateOnNewDocument", source=SCRIPT)
+            {"name": "prefers-color-scheme", "value": "dark" if dark else "light"},
+            {"name": "prefers-reduced-motion", "value": "no-preference" if browser.full else "reduce"}])
+        await window.call("Page.addScriptToEvaluateOnNewDocument", source=SCRIPT + (NO_WORKER if lean else ""))
         await window.go(url)
         return window
 
@@ -90,6 +100,8 @@ class Window:
             self.bytes += parameters["encodedDataLength"]
 
     async def call(self, method, **parameters):
+        if method.startswith("Network.") and self.requested is None:
+            raise Failed(f"{method} needs a page that is not lean")
         return await self.browser.call(method, self.session, **parameters)
 
     async def go(self, url):
