@@ -62,7 +62,7 @@ async def choose(console, label, value):
 
 
 def open_page(admin, browser, row):
-    return Page.open(browser, f"http://127.0.0.1:{admin.cluster.page_port(1)}/#reset={code_of(row)}")
+    return Page.open(browser, f"http://127.0.0.1:{admin.cluster.page_port(1)}/#reset={code_of(row)}", lean=True)
 
 
 def on_a_terminal(admin, arguments, prompt, *answers):

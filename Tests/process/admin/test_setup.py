@@ -141,7 +141,7 @@ async def test_new_passwords_have_a_minimum_length(start_cluster, shared_cluster
             await cluster.rest(1, "PUT", "/v1/users/me/password", {"new": new}, token=ann["token"])
         ).status == status
 
-    page = await Window.open(browser, f"http://127.0.0.1:{cluster.page_port(1)}/")
+    page = await Window.open(browser, f"http://127.0.0.1:{cluster.page_port(1)}/", lean=True)
     await page.fill("Your name", "Bob")
     await page.click("Start chatting")
     await open_account_settings(page)

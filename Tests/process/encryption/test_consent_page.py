@@ -22,7 +22,7 @@ KEEP_COPIED = "void (navigator.clipboard.writeText = async (text) => window.copi
 
 @pytest.fixture
 async def stage(module_cluster, browser):
-    stage = Stage(module_cluster, browser)
+    stage = Stage(module_cluster, browser, lean=True)
     yield stage
     await stage.close()
 

@@ -7,8 +7,9 @@ import pathlib
 import pytest
 
 from checks import poll
-from encrypted_clients import MARKER, files_with
+from encrypted_clients import MARKER, Clients, files_with, urls
 from firefox import firefox
+from javascript import Program
 from notifications import notifications
 from page_users import PHONE, Stage, picture
 
@@ -23,9 +24,22 @@ SHOWS_PICTURE = (
 
 @pytest.fixture
 async def stage(module_cluster, browser):
-    stage = Stage(module_cluster, browser)
+    stage = Stage(module_cluster, browser, lean=True)
     yield stage
     await stage.close()
+
+
+@pytest.fixture(scope="module")
+async def run_client(module_cluster):
+    """`await run_client(user)` gives a user keys and a connected device, which costs much less than a page."""
+    async with Program() as program:
+        js = await Clients(program, urls(module_cluster)).start()
+
+        async def start(user):
+            await js.open(user.id, token=module_cluster.token(user.id), store=None)
+            await js.until(f"{user.id}.encryption.status().then((status) => status === 'ready')")
+
+        yield start
 
 
 async def photograph(page, name):
@@ -52,7 +66,7 @@ async def start_chat(page, user):
 
 async def test_a_new_chat_is_encrypted_and_a_second_browser_needs_the_recovery_code(stage):
     ann, bob = await stage.users("Ann", "Bob")
-    anns, bobs = await ann.open(), await bob.open(**PHONE)
+    anns, bobs = await ann.open(lean=False), await bob.open(**PHONE, lean=False)
     await start_chat(anns, bob)
     await anns.shows("will be end-to-end encrypted")
     await anns.say(f"Hello {MARKER}")
@@ -215,12 +229,14 @@ async def test_members_that_no_member_added_are_let_in_one_by_one(stage):
     await anns.shows("Knock knock", "article")
 
 
-async def test_a_new_reader_whom_no_line_names_is_announced_until_that_is_acknowledged(stage):
+async def test_a_new_reader_whom_no_line_names_is_announced_until_that_is_acknowledged(stage, run_client):
     ann, bob, cat, eve, *bots = await stage.users("Ann", "Bob", "Cat", "Eve", "Bot 1", "Bot 2", "Bot 3", "Bot 4")
     for bot in bots:
         await bot.call("GET", "/poll?device=script&wait_ms=0")
     group = await ann.group("Club", bob)
-    anns, bobs, *_ = [await user.open() for user in (ann, bob, cat, eve)]
+    for user in (cat, eve):
+        await run_client(user)
+    anns, bobs = await ann.open(), await bob.open()
     for page in [anns, bobs]:
         await page.chat("Club")
     await anns.shows("will be end-to-end encrypted")
@@ -243,10 +259,10 @@ async def test_a_new_reader_whom_no_line_names_is_announced_until_that_is_acknow
     await bobs.shows("No app that supports encryption", ".security-banner")
 
 
-async def test_a_promise_of_encryption_is_never_broken_silently(stage):
+async def test_a_promise_of_encryption_is_never_broken_silently(stage, run_client):
     ann, bob = await stage.users("Ann", "Bob")
-    await bob.open()
-    anns = await ann.open()
+    await run_client(bob)
+    anns = await ann.open(lean=False)
     await start_chat(anns, bob)
     await anns.shows("will be end-to-end encrypted")
     # Bob's script starts the chat in plaintext, and Ann writes before her page can find that out.
@@ -278,7 +294,7 @@ async def test_a_promise_of_encryption_is_never_broken_silently(stage):
 async def test_a_push_cannot_put_text_into_an_encrypted_chat(stage):
     ann, bob = await stage.users("Ann", "Bob")
     group = await ann.group("Club", bob)
-    anns, bobs = await ann.open(), await bob.open()
+    anns, bobs = await ann.open(), await bob.open(lean=False)
     await anns.chat("Club")
     await anns.shows("will be end-to-end encrypted")
     await anns.say("Real")
@@ -300,9 +316,9 @@ async def test_a_push_cannot_put_text_into_an_encrypted_chat(stage):
     assert await poll("a notification is shown", 20, shown) == [["New message"]]
 
 
-async def test_disappearing_messages_are_not_saved_for_a_reload(stage):
+async def test_disappearing_messages_are_not_saved_for_a_reload(stage, run_client):
     ann, bob = await stage.users("Ann", "Bob")
-    await bob.open()
+    await run_client(bob)
     anns = await ann.open()
     await start_chat(anns, bob)
     await anns.shows("will be end-to-end encrypted")
@@ -319,10 +335,10 @@ async def test_disappearing_messages_are_not_saved_for_a_reload(stage):
     assert "Fleeting" not in await anns.run(saved)
 
 
-async def test_forwarding_to_a_plain_chat_asks_first(stage):
+async def test_forwarding_to_a_plain_chat_asks_first(stage, run_client):
     ann, bob, bot = await stage.users("Ann", "Bob", "Bot")
     chat = (await bot.send(ann, "Hello"))["conversation_id"]
-    await bob.open()
+    await run_client(bob)
     anns = await ann.open()
     await start_chat(anns, bob)
     await anns.shows("will be end-to-end encrypted")
@@ -419,9 +435,9 @@ async def test_a_group_is_encrypted_by_its_switch_and_joined_by_its_link(stage):
     await laptop.shows("Thanks", "article")
 
 
-async def test_without_webcrypto_the_page_says_so_and_sends_no_plaintext(stage):
+async def test_without_webcrypto_the_page_says_so_and_sends_no_plaintext(stage, run_client):
     ann, bob = await stage.users("Ann", "Bob")
-    await bob.open()
+    await run_client(bob)
     anns = await ann.open()
     await start_chat(anns, bob)
     await anns.shows("will be end-to-end encrypted")

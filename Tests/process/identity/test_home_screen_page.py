@@ -12,7 +12,7 @@ pytestmark = pytest.mark.cluster(config={"encryption.default": True})
 
 @pytest.fixture
 async def stage(module_cluster, browser):
-    stage = Stage(module_cluster, browser)
+    stage = Stage(module_cluster, browser, lean=True)
     stage.origin = stage.origin.replace("127.0.0.1", "localhost")
     yield stage
     await stage.close()

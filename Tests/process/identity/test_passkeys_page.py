@@ -37,7 +37,8 @@ async def sign_up(stage, name, **options):
 
 async def ann_with_a_chat(stage, has_prf, **options):
     """Ann has an encrypted chat with Bob, and adds a passkey from the banner."""
-    bob, ann = await sign_up(stage, "Bob", width=390), await sign_up(stage, "Ann", **options)
+    [friend] = await stage.users("Bob")
+    bob, ann = await friend.open(width=390, lean=True), await sign_up(stage, "Ann", **options)
     await ann.call("WebAuthn.enable")
     features = {"hasResidentKey": True, "hasUserVerification": True, "isUserVerified": True, "hasPrf": has_prf}
     await ann.call(
@@ -167,7 +168,7 @@ async def test_a_passkey_brings_everything_back_also_after_the_secret_is_replace
 
 
 async def test_the_last_device_warns_before_it_signs_out(stage):
-    ann = await ann_with_a_chat(stage, has_prf=True, **PHONE)
+    ann = await ann_with_a_chat(stage, has_prf=True, lean=True, **PHONE)
     await ann.shows("Your passkey is ready.")
     await ann.click("Settings")
     await ann.click("Sign out")
