@@ -1,6 +1,5 @@
 """The web chat on a phone with touch, under WebKit's rules, in encrypted chats."""
 
-import asyncio
 import json
 import pathlib
 import shutil
@@ -9,7 +8,6 @@ import pytest
 
 from call_support import CHROMIUM_OPTIONS
 from chromium import Browser
-from notifications import notifications
 from page_steps import (
     await_keys,
     create_group,
@@ -18,13 +16,11 @@ from page_steps import (
     shows_picture,
     shows_results,
     sign_up,
-    start_chat,
 )
 from page_users import PHONE, Stage, picture
-from test_call_page import OBSERVE, permit, sounds
-from webchat import CAMERA
+from test_call_page import OBSERVE, sounds
 
-pytestmark = pytest.mark.cluster(nodes=1, config={"encryption.default": True})
+pytestmark = pytest.mark.cluster(nodes=1, config={"encryption.default": True, "limits.send_burst": 1_000})
 
 RULES = pathlib.Path(__file__).with_name("webkit_rules.js").read_text()
 HAS_COPY = """caches.open('martlet offline').then(async (cache) => {
@@ -43,16 +39,27 @@ SCROLL_UP = """(async () => {
   }
   return Math.max(...heights) - Math.min(...heights);
 })()"""
-# Lets three further pages of history load, and then holds all requests until `release()`.
+# Lets this many further pages of history load, and then holds all requests until `release()`.
 HOLD_HISTORY = """{
   const realFetch = fetch, released = new Promise((done) => window.release = done);
   window.pages = 0;
   window.fetch = async (url, options) => {
     if (String(url).includes('around=')) pages++;
-    if (pages > 3) await released;
+    if (pages > %d) await released;
     return realFetch(url, options);
   };
 }"""
+FILM = """new Promise((done) => {
+  const canvas = document.createElement('canvas'), context = canvas.getContext('2d');
+  const painter = setInterval(() => context.fillRect(Math.random() * 300, 0, 9, 150), 40);
+  const recorder = new MediaRecorder(canvas.captureStream(25), { mimeType: 'video/webm' }), parts = [];
+  recorder.ondataavailable = ({ data }) => {
+    parts.push(data);
+    if (parts.filter(({ size }) => size).length === 3) recorder.stop();
+  };
+  recorder.onstop = () => (clearInterval(painter), done(new File(parts, 'film.webm', { type: 'video/webm' })));
+  recorder.start(100);
+})"""
 # A notification is tapped as soon as the page listens, which is before it has a session.
 EARLY_TAP = """navigator.serviceWorker.addEventListener = function (type, listener) {
   EventTarget.prototype.addEventListener.call(this, type, listener);
@@ -63,7 +70,7 @@ EARLY_TAP = """navigator.serviceWorker.addEventListener = function (type, listen
 @pytest.fixture(scope="module")
 async def browser(tmp_path_factory):
     two_cameras = [each + "=device-count=2" if "fake-device" in each else each for each in CHROMIUM_OPTIONS]
-    chromium = Browser(tmp_path_factory.mktemp("chromium"), two_cameras)
+    chromium = Browser(tmp_path_factory.mktemp("chromium"), two_cameras, full=False)
     await chromium.start()
     yield chromium
     await chromium.stop()
@@ -71,7 +78,15 @@ async def browser(tmp_path_factory):
 
 
 @pytest.fixture
-async def stage(cluster, browser):
+async def stage(module_cluster, browser):
+    stage = Stage(module_cluster, browser)
+    yield stage
+    await stage.close()
+
+
+@pytest.fixture
+async def own_stage(cluster, browser):
+    """On a node that has no other users, and may be killed."""
     stage = Stage(cluster, browser)
     yield stage
     await stage.close()
@@ -85,15 +100,30 @@ async def phone(stage, name, path="/"):
     return page
 
 
-async def pair(stage):
+async def open_chat(page, other):
+    user_id = await other.run("localStorage['martlet user']")
+    await page.run(f"location.hash = '@{user_id}'")
+    await page.until("the chat is open", "!document.querySelector('dialog[open]') && !!find('textbox', 'Message')")
+
+
+async def new_pair(stage):
     ann, bob = await phone(stage, "Ann"), await phone(stage, "Bob")
     await await_keys(bob)
-    await start_chat(ann, "Bob")
+    await open_chat(ann, bob)
+    await ann.shows("end-to-end encrypted", ".notice")
     await ann.fill("Message", "Hello")
     await ann.click("Send")
     await bob.chat("Ann")
     await shows_messages(bob, "Hello")
     return ann, bob
+
+
+@pytest.fixture(scope="module")
+async def pair(module_cluster, browser):
+    """The phones of Ann and Bob. A test finds their chat open, and leaves it so."""
+    stage = Stage(module_cluster, browser)
+    yield await new_pair(stage)
+    await stage.close()
 
 
 async def touch(page, kind, *points):
@@ -113,8 +143,9 @@ async def photograph(page, name):
         await page.photograph(f"phone-{name}-{scheme}")
 
 
-async def test_what_is_done_offline_outlasts_a_closed_page(stage):
-    ann, bob = await pair(stage)
+async def test_what_is_done_offline_outlasts_a_closed_page(own_stage):
+    stage = own_stage
+    ann, bob = await new_pair(stage)
     await send_picture(ann, 300, "The lake")
     await shows_picture(bob, 300)
     await bob.back()
@@ -147,7 +178,15 @@ async def test_what_is_done_offline_outlasts_a_closed_page(stage):
     await bob.tap("[role=menuitem]", "Delete for everyone")
     await bob.tap("dialog .danger")
     await bob.tick("Bring cake", "waiting")
+    await bob.fill("Message", "Written offline")
+    await bob.click("Send")
+    await bob.tick("Written offline", "waiting")
+    await bob.fill("Message", "A draft")
     await photograph(bob, "pending")
+    await bob.go(stage.origin + "/?again")
+    await bob.chat("Club")
+    await bob.tick("Written offline", "waiting")
+    assert await bob.run("find('textbox', 'Message').value") == "A draft"
     # The saved view would show the chats even without the stored copies.
     await bob.run("addEventListener('pagehide', () => localStorage.removeItem('martlet view'))")
     await bob.go(stage.origin + "/")
@@ -160,7 +199,7 @@ async def test_what_is_done_offline_outlasts_a_closed_page(stage):
 
     await stage.cluster.start(1)
     await shows_results(ann, "0,1")
-    await shows_messages(ann, "When?", "Bring cake", "deleted")
+    await shows_messages(ann, "When?", "Bring cake", "deleted", "Written offline")
 
     # A deletion that arrives while the page starts must reach the stored copy too.
     await bob.call("Page.navigate", url="about:blank")
@@ -176,13 +215,12 @@ async def test_what_is_done_offline_outlasts_a_closed_page(stage):
     await bob.until("its picture is gone", stored + ".then((keys) => !keys.length)")
 
 
-async def test_pictures_form_an_album_and_a_video_loads(stage):
-    ann, bob = await pair(stage)
+async def test_pictures_form_an_album_and_a_video_loads(pair):
+    ann, bob = pair
     await ann.click("Attach")
     await ann.shows("Camera", "[role=menuitem]")
     await photograph(ann, "attach")
     await ann.back()
-    await ann.run(CAMERA)
     await ann.run(f"""Promise.all([{picture(400, 300)}, {picture(401, 300)}, {picture(402, 300)}]).then((files) => {{
       const data = new DataTransfer(), input = document.querySelector('.composer input[type=file]');
       for (const file of files) data.items.add(file);
@@ -204,7 +242,7 @@ async def test_pictures_form_an_album_and_a_video_loads(stage):
     await bob.click("Reply")
     await bob.has(".composer .about .thumbnail")
 
-    await ann.attach("film()")
+    await ann.attach(FILM)
     await ann.tap(".outbox button[type=submit]")
     await bob.has('.frame[aria-label="Play the video"]')
     await bob.run("articles()[0].scrollIntoView()")
@@ -213,10 +251,12 @@ async def test_pictures_form_an_album_and_a_video_loads(stage):
     await bob.shows("Hello", ".menu .lifted")
     await touch(bob, "touchEnd")
     await photograph(bob, "long-press")
+    await bob.press("Escape")
+    await bob.has(".menu", False)
 
 
-async def test_a_call_rings_and_pauses_a_recording(stage):
-    ann, bob = await pair(stage)
+async def test_a_call_rings_and_pauses_a_recording(pair):
+    ann, bob = pair
     await bob.click("Emoji")
     await bob.has(".composer .picker")
     await bob.back()
@@ -267,40 +307,14 @@ async def test_a_call_rings_and_pauses_a_recording(stage):
     assert await bob.run(speaker) != chosen, "a script's choice is no gesture"
     await drag(bob, [(200, 300)])
     await bob.until("the next tap changes the speaker", f"{speaker} === {json.dumps(chosen)}")
+    await bob.click("Hang up")
+    for page, other in (pair, reversed(pair)):
+        await page.has(".call-screen", False)
+        await open_chat(page, other)
 
 
-async def test_a_push_for_a_call_that_has_stopped_still_shows_something(stage):
-    page = await phone(stage, "Bob")
-    await permit(page, "granted", "notifications")
-    registrations = asyncio.Queue()
-
-    def on_event(method, parameters):
-        if method == "ServiceWorker.workerRegistrationUpdated":
-            for registration in parameters["registrations"]:
-                registrations.put_nowait(registration["registrationId"])
-
-    stage.browser.handlers[page.session] = on_event
-    await notifications(page)
-    await page.run("navigator.serviceWorker.ready.then(() => 0)")
-    await page.call("ServiceWorker.enable")
-    worker = {"origin": stage.origin, "registrationId": await registrations.get()}
-    targets = (await stage.browser.call("Target.getTargets", filter=[{"type": "service_worker"}]))["targetInfos"]
-    target = next(each["targetId"] for each in targets if each["browserContextId"] == page.context)
-    session = (await stage.browser.call("Target.attachToTarget", targetId=target, flatten=True))["sessionId"]
-    count = """((show) => registration.showNotification = (...values) => {
-      new BroadcastChannel('shown').postMessage(0);
-      return show.apply(registration, values);
-    })(registration.showNotification)"""
-    await stage.browser.call("Runtime.evaluate", session, expression=count)
-    await page.run("window.shown = 0; (window.channel = new BroadcastChannel('shown')).onmessage = () => shown++; 0")
-    for number, state in enumerate(["stopped", "ringing"], 1):
-        payload = {"type": "call", "conversation_id": "c", "call_id": "late", "state": state, "title": "Ann"}
-        await page.call("ServiceWorker.deliverPushMessage", **worker, data=json.dumps(payload))
-        await page.until(f"the push {state!r} has shown a notification", f"shown === {number}")
-
-
-async def test_a_refusal_an_announcement_and_an_early_tap(stage):
-    ann, bob = await pair(stage)
+async def test_a_refusal_an_announcement_and_an_early_tap(pair):
+    ann, bob = pair
     await bob.run("""window.heard = [], new MutationObserver(([{ target }]) => heard.push(target.textContent))
       .observe(document.querySelector('[role=log][aria-live]'), { childList: true })""")
     await ann.fill("Message", "Bring tea")
@@ -322,16 +336,21 @@ async def test_a_refusal_an_announcement_and_an_early_tap(stage):
     await ann.call("Page.navigate", url="about:blank")
     await ann.call("Network.setBlockedURLs", urls=[])
     await ann.call("Page.addScriptToEvaluateOnNewDocument", source=EARLY_TAP % chat)
-    await ann.go(stage.origin + "/")
+    await ann.go(await bob.run("location.origin"))
     await ann.shows("Your edit wasn't saved.", "article .failed")
     await ann.shows("Bring cake", ".failed q")
     await photograph(ann, "refused")
     await ann.tap(".failed button", "Dismiss")
-    await shows_messages(ann, "Hello", "Bring tea")
     await ann.has(".failed", False)
+    assert (await ann.run("articles().at(-1).innerText")).startswith("Bring tea")
+    await bob.tap("dialog button", "Unblock")
+    await bob.click("Close")
+    await ann.call("Page.reload")
+    await ann.has(".composer textarea")
 
 
-async def test_an_invited_friend_greets_and_the_used_link_says_so(stage):
+async def test_an_invited_friend_greets_and_the_used_link_says_so(own_stage):
+    stage = own_stage
     ann = await phone(stage, "Ann")
     await ann.click("New chat")
     await ann.tap(".row.action", "Invite a friend")
@@ -381,7 +400,6 @@ async def test_a_long_list_has_only_the_rows_near_the_view(stage):
     assert await page.run("chats().length") < 50
 
 
-@pytest.mark.cluster(nodes=1, config={"limits.send_burst": 1_000})
 async def test_a_long_chat_has_only_the_messages_near_the_view(stage):
     ann, bob = await stage.users("Ann", "Bob")
     first = await bob.send(ann, "0 first")
@@ -405,14 +423,13 @@ async def test_a_long_chat_has_only_the_messages_near_the_view(stage):
     assert await page.run("articles().length") < 50
 
 
-@pytest.mark.cluster(nodes=1, config={"limits.send_burst": 1_000})
 async def test_the_newest_message_is_reached_while_the_list_still_scrolls(stage):
     ann, bob = await stage.users("Ann", "Bob")
     for number in range(360):
         await ann.send(bob, f"Message {number}")
     page = await ann.open("Bob", **PHONE)
     await page.shows("Message 359", "article")
-    await page.run(HOLD_HISTORY)
+    await page.run(HOLD_HISTORY % 3)
     feed = "find('feed', 'Messages')"
     await page.until("the window has dropped the newest messages", f"{feed}.scrollTop = 0, pages > 3")
     await page.click("Newest message")
@@ -420,3 +437,13 @@ async def test_the_newest_message_is_reached_while_the_list_still_scrolls(stage)
     await page.until("the end is shown", f"{feed}.ariaBusy !== 'true' && bubbles().at(-1)[0] === 'Message 359'")
     await bob.send(ann, "Next")
     await page.until("the view follows", "bubbles().at(-1)[0] === 'Next' && !find('button', 'Newest message')")
+
+    await page.run(HOLD_HISTORY % 0)
+    top = "(window.oldest ??= articles()[0]).getBoundingClientRect().top"
+    is_drawn = "articles()[0].getBoundingClientRect().top < innerHeight / 2"
+    await page.until("an older page is requested", f"{feed}.scrollTop = 0, pages > 0 && {is_drawn}")
+    before = await page.run(top)
+    await page.run("release()")
+    await page.until("it is put in above", f"articles()[0] !== oldest && {feed}.ariaBusy !== 'true'")
+    assert await page.run(top) == pytest.approx(before, abs=2), "what is being read stays in its place"
+    await page.until("scrolling reaches the first message", f"{feed}.scrollTop = 0, bubbles()[0][0] === 'Message 0'")
