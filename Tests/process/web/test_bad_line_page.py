@@ -433,8 +433,9 @@ async def test_group_changes_need_a_connection_and_archiving_waits(pair, line):
     await ann.shows("Archived", ".side")
 
 
-async def test_a_first_visit_survives_a_drop(stage, line):
-    line.drop_bytes, line.bits_per_second = 60_000, 1_000_000
+async def test_a_first_visit_survives_a_drop(shared_cluster, browser, line):
+    stage = Stage(shared_cluster, browser)
+    line.port, line.drop_bytes, line.bits_per_second = shared_cluster.page_port(1), 60_000, 1_000_000
     page = await stage.open("/logo.svg")
     await page.call("Page.navigate", url=line.origin + "/")
 
@@ -444,3 +445,4 @@ async def test_a_first_visit_survives_a_drop(stage, line):
     await poll("the line drops", 30, has_dropped, every=0.01)
     line.drop_bytes = None
     await page.shows("Start chatting", "button")
+    await stage.close()

@@ -23,6 +23,13 @@ FRAMES = """async (url) => {
   return [file.type, decoder.tracks.selectedTrack.frameCount, (await file.text()).includes('Secretville')];
 }"""
 
+# The share of its duration at which a video is after a jump to its middle.
+SEEK = """(video) => new Promise((done) => {
+  video.pause();
+  video.onseeked = () => done(video.currentTime / video.duration);
+  video.currentTime = video.duration / 2;
+})"""
+
 
 @pytest.fixture
 async def stage(shared_cluster, browser):
@@ -31,7 +38,7 @@ async def stage(shared_cluster, browser):
     await stage.close()
 
 
-@pytest.fixture(params=["plain", "encrypted"])
+@pytest.fixture
 async def pair(request, stage, module_cluster, browser):
     """The pages of two people, with their chat open."""
     if request.param == "plain":
@@ -80,7 +87,17 @@ async def paste(page, text, script):
     }})()""")
 
 
-async def test_animations_move_and_videos_play_without_their_location(pair):
+@pytest.mark.parametrize(
+    ("pair", "videos"),
+    [
+        ("plain", ["tags.mp4", "drone.mp4", "fragments.mp4", "drone.mkv", "live.webm"]),
+        # The location is removed before a file is encrypted, so one video of each media type is enough.
+        ("encrypted", ["tags.mp4", "drone.mkv"]),
+    ],
+    indirect=["pair"],
+    ids=["plain", "encrypted"],
+)
+async def test_animations_move_and_videos_play_without_their_location(pair, videos):
     sender, recipient = pair
     await recipient.run(KEEP_BLOBS)
     for kind, claimed in {"png": "image/apng", "webp": "", "avif": "image/avif", "gif": "image/jpeg"}.items():
@@ -89,7 +106,7 @@ async def test_animations_move_and_videos_play_without_their_location(pair):
         url = await recipient.until("the picture is shown", f"(e => e?.naturalWidth === 48 && e.src)({image})")
         assert await recipient.run(f"({FRAMES})('{url}')") == [f"image/{kind}", 4, False]
 
-    for name in ("tags.mp4", "drone.mp4", "fragments.mp4", "drone.mkv", "live.webm"):
+    for name in videos:
         await send(sender, recipient, file(sample(name), name, "video/mp4" if "mp4" in name else "video/webm"), name)
         await recipient.tap(".frame")
         video = "document.querySelector('.viewer video')"
@@ -97,11 +114,13 @@ async def test_animations_move_and_videos_play_without_their_location(pair):
         text = await recipient.run(f"fileAt({video}.src).then((file) => file.text())")
         assert len(text) > 500
         assert "48.83" not in text
+        if name == "tags.mp4":
+            assert await recipient.run(f"({SEEK})({video})") == pytest.approx(0.5, abs=0.01)
         await recipient.press("Escape")
         await recipient.has(".viewer", False)
 
 
-async def test_warnings_before_sending(stage):
+async def test_warnings_before_sending_and_pastes(stage):
     ann, bob = await stage.users("Ann", "Bob")
     chat = (await bob.send(ann, "Hi"))["conversation_id"]
     page = await ann.open("Bob")
@@ -120,6 +139,15 @@ async def test_warnings_before_sending(stage):
     await bob.sees(f"/conversations/{chat}/messages", lambda found: found["messages"][0].get("media"))
     assert [json.loads(message["content"])["text"] for message in (await bob.history(chat))[1:]] == [caption]
 
+    table = "\tQ1\tQ2\nNorth\t1\t"
+    assert await paste(page, table, picture(40, 40))
+    await page.say(table + "\n")
+    await bob.sees(f"/conversations/{chat}/messages", lambda found: found["messages"][0]["content"] == table)
+    await page.shows("\tQ1\tQ2", "article .text")
+    await page.photograph_sizes("table")
+    assert not await paste(page, "/home/ann/screen.png", picture(40, 40))
+    await page.has(".outbox img")
+
 
 async def test_an_animation_is_not_shrunk_to_fit_the_limit(module_cluster, browser):
     stage = Stage(module_cluster, browser)
@@ -130,20 +158,6 @@ async def test_an_animation_is_not_shrunk_to_fit_the_limit(module_cluster, brows
     await page.attach(file(whole[:-12] + chunk + whole[-12:], "long.png", "image/png"))
     await page.shows("long.png is too large", "[role=alert]")
     await stage.close()
-
-
-async def test_pastes(stage):
-    ann, bob = await stage.users("Ann", "Bob")
-    chat = (await bob.send(ann, "Hi"))["conversation_id"]
-    page = await ann.open("Bob")
-    table = "\tQ1\tQ2\nNorth\t1\t"
-    assert await paste(page, table, picture(40, 40))
-    await page.say(table + "\n")
-    await bob.sees(f"/conversations/{chat}/messages", lambda found: found["messages"][0]["content"] == table)
-    await page.shows("\tQ1\tQ2", "article .text")
-    await page.photograph_sizes("table")
-    assert not await paste(page, "/home/ann/screen.png", picture(40, 40))
-    await page.has(".outbox img")
 
 
 async def refuses(page, label, text, count):
@@ -180,7 +194,7 @@ async def test_fields_keep_a_text_that_is_too_long(stage):
 
 async def test_the_console_keeps_a_text_that_is_too_long(stage):
     cluster = stage.cluster
-    page = await stage.open("/")
+    page = await stage.open("/logo.svg")
     await page.go(f"http://127.0.0.1:{cluster.admin_port(1)}/#token={Operator(cluster).cookie}")
     await page.shows("Healthy")
     await page.tap("nav a", "People")

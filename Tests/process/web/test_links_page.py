@@ -8,7 +8,7 @@ from chromium import Browser
 from page_steps import create_group, sign_up
 from page_users import PHONE, Stage
 
-pytestmark = pytest.mark.cluster(config={"encryption.default": True})
+pytestmark = [pytest.mark.browser, pytest.mark.cluster(config={"encryption.default": True})]
 
 CODE = "document.querySelector('.code')?.textContent"
 # The page's QR code as a camera sees it: small, tilted and dull. One byte of brightness for each pixel.
@@ -28,11 +28,14 @@ FRAME = """(async () => {
 
 
 @pytest.fixture
-async def stage(module_cluster, tmp_path):
+async def stage(request, module_cluster, tmp_path):
     camera = tmp_path / "camera.y4m"
     film(camera, bytes(640 * 480))
     options = ["--use-fake-device-for-media-stream", f"--use-file-for-fake-video-capture={camera}"]
-    browser = Browser(tmp_path / "chromium", options)
+    # The headless shell has a camera only if it grants every request.
+    full = bool(request.node.get_closest_marker("full_browser"))
+    options += [] if full else ["--use-fake-ui-for-media-stream"]
+    browser = Browser(tmp_path / "chromium", options, full=full)
     await browser.start()
     stage = Stage(module_cluster, browser)
     stage.camera = camera
@@ -71,6 +74,7 @@ async def ann_with_a_group(stage, **options):
     return ann
 
 
+@pytest.mark.full_browser
 async def test_an_invite_is_scanned_and_other_links_are_explained(stage):
     ann, bob = await ann_with_a_group(stage), await stage.open("/", **PHONE)
     await ann.info()
