@@ -1,13 +1,16 @@
-"""Writes a data directory and its backup for test_backup_generations.py. Run it with a released program:
+"""Writes a data directory and its backup for test_released_backup.py. Run it with a released program:
 
     MARTLET_BINARY=RELEASED/martlet Tests/process/run released_backup OUTPUT.tar.xz
+
+test_backup_generations.py opens the archives from before backups had an owner.
 """
 
 import argparse
+import json
 import pathlib
 import tarfile
 
-from administration import create_group, send
+from api_steps import create_group, send
 from backup import ok, succeed
 from checks import main
 from cluster import Cluster
@@ -30,6 +33,13 @@ async def write(output):
         with tarfile.open(output, "w:xz") as archive:
             for name in ("group", "backup", "cluster/auth.secret", "cluster/gossip.key", "cluster/node1"):
                 archive.add(home / name, name, filter=portable)
+
+
+def keep_backup_claims(home):
+    """Makes an unpacked data directory count as the original. A node ignores the claims of a copied one."""
+    file = home / "BACKUPS"
+    if file.exists():
+        file.write_text(json.dumps(json.loads(file.read_text()) | {"directory": home.stat().st_ino}))
 
 
 if __name__ == "__main__":

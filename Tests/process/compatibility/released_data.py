@@ -3,7 +3,7 @@
     MARTLET_BINARY=PATH/TO/RELEASED/martlet Tests/process/run released_data OUTPUT.tar.xz
 
 Each fixtures/COMMIT.tar.xz was written by that commit's build. Never regenerate one with a later
-build; add another archive. released_page.py writes encrypted chats.
+build; add another archive. released_page.py and released_group.py write encrypted chats.
 
 The same data is written twice, for different users. The first copy is flushed to RocksDB tables by a clean shutdown.
 The second exists only in the log, because the node is then killed. The archive also holds expected.json: IDs,
@@ -25,6 +25,8 @@ import tempfile
 import time
 import uuid
 
+import yaml
+
 from administration import Operator
 from authenticator import Authenticator
 from checks import Failed, check, main, poll, say
@@ -36,6 +38,7 @@ from providers import Providers
 COPIES = ("flushed", "logged")
 PARTITIONS = 4
 WRITTEN_AT = datetime.datetime(2024, 1, 15, tzinfo=datetime.UTC)
+ZONE = "west"
 TRANSIENT_FIELDS = {"connected", "exported_at", "last_active_at", "node_id"}
 YEAR_2200_MS = 7_258_118_400_000
 NAMES = ["Łucja", "Søren", "Đức", "أمينة", "森川\u3000花子", "林小雨", "🌸Marit", "Élodie", "Ottla Brenning", "Ольга"]
@@ -70,9 +73,35 @@ def stored(value):
     return [stored(each) for each in value] if isinstance(value, list) else value
 
 
-def configure_push(cluster, providers):
-    with open(f"{cluster.directory}/node1/node.yaml", "a") as file:
-        file.write(providers.configuration())
+def push_settings(providers):
+    """The providers' configuration as environment variables, so that it applies from the node's first start."""
+
+    def flatten(prefix, section):
+        for key, value in section.items():
+            if isinstance(value, dict):
+                yield from flatten(f"{prefix}_{key.upper()}", value)
+            else:
+                yield f"{prefix}_{key.upper()}", ",".join(value) if isinstance(value, list) else str(value)
+
+    return dict(flatten("MARTLET", yaml.safe_load(providers.configuration())))
+
+
+def backdated_cluster(scratch, settings):
+    """One node whose clock is at WRITTEN_AT. So is that of any program that runs in `scratch` with its LD_PRELOAD."""
+    cluster = Cluster(1, environment={"MARTLET_PARTITIONS": str(PARTITIONS), "LD_PRELOAD": build_clock()} | settings)
+    home = pathlib.Path(cluster.directory) / "node1"
+    home.mkdir(parents=True, mode=0o700)
+    # `martlet init` runs in the current directory, and the node in its own.
+    for directory in (scratch, home):
+        (directory / "wrong_clock").write_text(str(int(WRITTEN_AT.timestamp() - time.time())))
+    return cluster
+
+
+async def restart(cluster):
+    """A clean shutdown flushes the log to tables."""
+    await cluster.tool("stop", "1")
+    await cluster.start(1)
+    await cluster.ready(1)
 
 
 class Writer:
@@ -107,6 +136,8 @@ class Writer:
             await self.level_six()
         if self.facts["level"] >= 7:
             await self.level_seven()
+        if self.facts["level"] >= 8:
+            await self.level_eight()
 
     async def record(self):
         self.facts["responses"] = [
@@ -319,6 +350,68 @@ class Writer:
         await admin.ok("PATCH", "/users/{}", self.dee, body={"name": f"Renamed {self.copy}"})
         self.facts["audit"] = await admin.all("/audit", "entries")
 
+    async def level_eight(self):
+        """The leader policy, a directory ID, a reported picture, an archive record, a badge and a confirmation."""
+        admin = Operator(self.cluster)
+        for path in ("/cluster/healing/off", f"/cluster/leaders/prefer?zone={ZONE}"):
+            response = await admin.call("POST", path)
+            check(response.status < 300, f"POST {path} succeeds", response)
+        row = {"name": "Jon Smit", "email": f"jsmit-{self.copy}@example.org", "directory_id": f"id-{self.copy}"}
+        [person] = (await admin.ok("POST", "/users", body={"people": [row]}))["people"]
+        self.facts["directory"] = {"id": row["directory_id"], "user_id": person["user_id"]}
+        self.facts["audit"] = await admin.all("/audit", "entries")
+
+        for record in ({"data": "b2xk"}, {"data": "bmV3", "replaces": "b2xk"}):
+            body = {"bulk": True, "records": [{"id": "a2V5", **record}]}
+            await self.call(self.bob, "POST", "/v1/users/me/archive", body)
+        await self.unread_total()
+        await self.confirmation()
+
+    async def unread_total(self):
+        """The first push registration stores the total. The messages precede it, so that no notification is pending."""
+        user = self.facts["badged"] = f"badged-{self.copy}"
+        await self.connect(user, "apns")
+        sent = [await self.send(sender, user, "unread") for sender in (self.ann, self.ann, self.cem)]
+        report = {"reason": "picture", "picture": "iVBORw0KGgo="}
+        response = await self.call(user, "POST", f"/v1/messages/{sent[0]['message_id']}/report", report)
+        self.facts["picture_report"] = {"report_id": response["report_id"], "unverified_picture": report["picture"]}
+
+        async def has_arrived():
+            rows = (await self.call(user, "GET", "/v1/conversations"))["conversations"]
+            return sum(row["unread_count"] for row in rows) == len(sent)
+
+        await poll("the messages are in the inbox", 20, has_arrived)
+        await self.call(user, "PUT", "/v1/users/me/devices/apns/push", {"provider": "apns", "token": "cd" * 32})
+
+    async def confirmation(self):
+        """Both devices acknowledge a message and then get its edit, but only one confirms that."""
+        user = self.facts["confirmer"] = f"confirmer-{self.copy}"
+        async with (
+            Client(self.cluster, user, 1, "confirmed") as confirmed,
+            Client(self.cluster, user, 1, "unconfirmed") as unconfirmed,
+        ):
+            sent = await self.send(self.ann, user, "before the edit")
+            for device in (confirmed, unconfirmed):
+                await device.message("before the edit")
+                await device.acknowledge(sent["conversation_id"], sent["seq"])
+        await self.call(self.ann, "PATCH", f"/v1/messages/{sent['message_id']}", {"content": "after the edit"})
+
+        async def is_confirmed():
+            async with Client(self.cluster, user, 1, "confirmed") as device:
+                await device.ask({"type": "confirm", "cursor": (await device.sync_done())["cursor"]})
+                return not edits(device)
+
+        async def has_arrived():
+            async with Client(self.cluster, user, 1, "unconfirmed") as device:
+                return edits(device)
+
+        await poll("the edit is part of the catch-up", 20, has_arrived)
+        await poll("it is no longer repeated to the device that confirms it", 20, is_confirmed)
+
+
+def edits(client):
+    return [frame["content"] for frame in client.frames if frame["type"] == "update"]
+
 
 def tables(home):
     return sorted(path.name for path in (home / "state").glob("*.sst"))
@@ -327,20 +420,12 @@ def tables(home):
 async def write(output, scratch):
     providers = Providers(str(scratch))
     await providers.start()
-    cluster = Cluster(1, environment={"MARTLET_PARTITIONS": str(PARTITIONS), "LD_PRELOAD": build_clock()})
+    cluster = backdated_cluster(scratch, push_settings(providers) | {"MARTLET_NODE_ZONE": ZONE})
     home = pathlib.Path(cluster.directory) / "node1"
-    home.mkdir(parents=True, mode=0o700)
-    # `martlet init` runs in the current directory, and the node in its own.
-    for directory in (scratch, home):
-        (directory / "wrong_clock").write_text(str(int(WRITTEN_AT.timestamp() - time.time())))
-
     async with cluster.running():
-        configure_push(cluster, providers)
         writers = [Writer(cluster, providers, copy) for copy in COPIES]
         for writer in writers:
-            await cluster.tool("stop", "1")
-            await cluster.start(1)
-            await cluster.ready(1)
+            await restart(cluster)
             flushed = tables(home)
             await writer.write()
 

@@ -16,15 +16,12 @@ import os
 import pathlib
 import tarfile
 import tempfile
-import time
 import unittest.mock
 
 import browser_store
 import page_server
 from checks import check, equal, main, say
 from chromium import Browser
-from cluster import Cluster
-from hostile_authority import build_clock
 from page_steps import (
     LOCK,
     create_group,
@@ -36,7 +33,7 @@ from page_steps import (
     start_chat,
 )
 from page_users import Page
-from released_data import PARTITIONS, WRITTEN_AT, portable
+from released_data import WRITTEN_AT, backdated_cluster, portable, restart
 
 NAMES = ("Ann", "Bob", "Cat")
 SECRET = "document.querySelector('.secret')?.textContent"
@@ -139,8 +136,10 @@ async def poll_and_star(bob, cat):
     await bob.has(".bubble .star")
 
 
-async def choose_german(page):
+async def choose_settings(page, feature_level):
     await page.click("Settings")
+    if feature_level >= 8:
+        await page.pick("Text size", "115%")
     await page.pick("Language", "Deutsch")
     await page.shows("Einstellungen")
 
@@ -153,9 +152,7 @@ async def chat(cluster, browser):
     for page, name in zip(pages, NAMES, strict=True):
         await sign_up(page, name)
     await direct_chat(ann, bob)
-    await cluster.tool("stop", "1")
-    await cluster.start(1)
-    await cluster.ready(1)
+    await restart(cluster)
     await group_chat(ann, bob)
     facts = {"recovery_code": await recovery_code(ann)}
     await leave_unfinished(ann, origin)
@@ -164,7 +161,7 @@ async def chat(cluster, browser):
     facts["feature_level"] = (await cluster.admin(1, "/cluster"))["feature_level"]
     if facts["feature_level"] >= 6:
         await poll_and_star(bob, cat)
-    await choose_german(cat)
+    await choose_settings(cat, facts["feature_level"])
     files["Bob.json"] = await browser_store.read(bob, origin)
     files["Cat.json"] = await browser_store.read(cat, origin)
     return files | {"expected.json": json.dumps(facts, indent=1)}
@@ -172,16 +169,9 @@ async def chat(cluster, browser):
 
 async def write(output, scratch):
     equal(page_server.IS_ENABLED, False, "MARTLET_TEST_PAGES is not set")
-    clock = {"LD_PRELOAD": str(build_clock())}
-    settings = {"MARTLET_PARTITIONS": str(PARTITIONS), "MARTLET_ENCRYPTION_DEFAULT": "on"}
-    cluster = Cluster(1, environment=settings | clock)
-    home = pathlib.Path(cluster.directory) / "node1"
-    home.mkdir(parents=True, mode=0o700)
-    for directory in (scratch, home):
-        (directory / "wrong_clock").write_text(str(int(WRITTEN_AT.timestamp() - time.time())))
-
+    cluster = backdated_cluster(scratch, {"MARTLET_ENCRYPTION_DEFAULT": "on"})
     browser = Browser(scratch / "chromium")
-    with unittest.mock.patch.dict(os.environ, clock):
+    with unittest.mock.patch.dict(os.environ, LD_PRELOAD=cluster.environment["LD_PRELOAD"]):
         await browser.start()
     try:
         async with cluster.running():
@@ -192,7 +182,7 @@ async def write(output, scratch):
                     (scratch / name).write_text(text)
                     archive.add(scratch / name, name, filter=portable)
                 for name in ("auth.secret", "gossip.key", "node1"):
-                    archive.add(home.parent / name, name, filter=portable)
+                    archive.add(pathlib.Path(cluster.directory, name), name, filter=portable)
     finally:
         await browser.stop()
     say(f"{output}: {output.stat().st_size} bytes")

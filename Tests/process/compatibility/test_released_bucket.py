@@ -3,21 +3,22 @@
 import json
 import pathlib
 import subprocess
-from typing import Any
 
 import pytest
 
 from backup import succeed
-from buckets import Bucket
+from released_backup import keep_backup_claims
 from released_data import PARTITIONS
 from stored_files import assert_served, config_of, prepare_restore
 
-FIXTURE = pathlib.Path(__file__).parent / "fixtures" / "d93cadf7-bucket.tar.xz"
+FIXTURES = pathlib.Path(__file__).parent / "fixtures"
 
 
 @pytest.mark.packages("xz-utils")
-async def test_the_file_is_served_and_restored(bucket: Bucket, start_cluster: Any, tmp_path: pathlib.Path) -> None:
-    subprocess.run(["tar", "-xf", FIXTURE, "-C", tmp_path, "--no-same-owner"], check=True)
+@pytest.mark.parametrize("release", ["d93cadf7", "49e3da27"])
+async def test_the_file_is_served_and_restored(release, bucket, start_cluster, tmp_path):
+    subprocess.run(["tar", "-xf", FIXTURES / f"{release}-bucket.tar.xz", "-C", tmp_path, "--no-same-owner"], check=True)
+    keep_backup_claims(tmp_path / "node1")
     facts = json.loads((tmp_path / "expected.json").read_text())
     bucket.key_file.write_text(facts["backup_key"])
     for key, content in facts["objects"].items():
@@ -29,6 +30,7 @@ async def test_the_file_is_served_and_restored(bucket: Bucket, start_cluster: An
 
     await succeed("backup", *bucket.backup(), "--config", config_of(cluster))
     released, _ = (await succeed("backup", "list", *bucket.backup(), "--json"))["generations"]
+    assert (await cluster.admin(1, "/media"))["bucket"] in ("owner", "waiting")
     await cluster.tool("down")
     assert bucket.keys(media)
     for key in bucket.keys(media):

@@ -16,10 +16,10 @@ from authenticator import Authenticator
 from checks import poll
 from client import Client, fresh_id, send_frame
 from providers import Providers
-from released_data import COPIES, PARTITIONS, call, configure_push, transfer
+from released_data import COPIES, PARTITIONS, ZONE, call, edits, push_settings, restart, transfer
 
 FIXTURES = pathlib.Path(__file__).parent / "fixtures"
-FEATURE_LEVELS = {"c03699b": 4, "b561689": 5, "caa1f614": 6, "d93cadf7": 7}
+FEATURE_LEVELS = {"c03699b": 4, "b561689": 5, "caa1f614": 6, "d93cadf7": 7, "49e3da27": 8}
 pytestmark = pytest.mark.packages("xz-utils")
 
 
@@ -30,6 +30,7 @@ def release(request):
 
 @pytest.fixture(scope="module")
 async def providers(release, tmp_path_factory):
+    """One for each release, because their notifications have the same IDs."""
     providers = Providers(str(tmp_path_factory.mktemp("providers")))
     await providers.start()
     yield providers
@@ -40,17 +41,20 @@ async def providers(release, tmp_path_factory):
 async def upgraded(release, start_module_cluster, providers, tmp_path_factory):
     directory = tmp_path_factory.mktemp("released")
     subprocess.run(["tar", "-xf", FIXTURES / f"{release}.tar.xz", "-C", directory, "--no-same-owner"], check=True)
-    cluster = await start_module_cluster(partitions=PARTITIONS, directory=directory)
-    configure_push(cluster, providers)
-    await cluster.kill(1)
-    await cluster.start(1)
-    await cluster.ready(1)
-    return cluster
+    environment = push_settings(providers)
+    cluster = await start_module_cluster(partitions=PARTITIONS, directory=directory, environment=environment)
+    yield cluster
+    await cluster.tool("kill", "1")
+
+
+@pytest.fixture(scope="module")
+def copies(upgraded):
+    return json.loads((pathlib.Path(upgraded.directory) / "expected.json").read_text())
 
 
 @pytest.fixture(params=COPIES)
-def facts(request, upgraded):
-    return json.loads((pathlib.Path(upgraded.directory) / "expected.json").read_text())[request.param]
+def facts(request, copies):
+    return copies[request.param]
 
 
 def differences(old, new, path=""):
@@ -146,11 +150,13 @@ async def test_old_messages_are_found_by_the_current_rules(upgraded, release, fa
     await poll("the search has filled the index", 60, is_indexed)
 
 
-async def test_data_survives_a_restart_of_the_current_build(upgraded, facts):
-    await upgraded.tool("stop", "1")
+async def test_data_survives_a_crash_and_a_restart_of_the_current_build(upgraded, copies):
+    await upgraded.kill(1)
     await upgraded.start(1)
     await upgraded.ready(1)
-    assert await changed_responses(upgraded, facts) == []
+    await restart(upgraded)
+    for facts in copies.values():
+        assert await changed_responses(upgraded, facts) == []
 
 
 async def test_passwords_sign_in_to_their_own_accounts(upgraded, facts):
@@ -248,6 +254,39 @@ async def test_bots_and_imports_continue(release, upgraded, facts):
     body = {"people": [{"name": "Somebody Else"}], "sync": True, "dry_run": True}
     plan = await Operator(upgraded).ok("POST", "/users", body=body)
     assert facts["imported"] in [person["name"] for person in plan["sync"]["suspended"]]
+
+
+async def test_the_leader_policy_stays(release, upgraded):
+    view = await upgraded.admin(1, "/cluster")
+    expected = (False, ZONE) if FEATURE_LEVELS[release] >= 8 else (True, None)
+    assert (view["healing"], view.get("preferred_zone")) == expected
+
+
+async def test_directory_ids_reported_pictures_archives_and_confirmations_stay(release, upgraded, facts):
+    if FEATURE_LEVELS[release] < 8:
+        pytest.skip("this release has none of them")
+    admin = Operator(upgraded)
+    row = {"name": "Jon Smit", "email": f"moved-{facts['ann']}@example.org", "directory_id": facts["directory"]["id"]}
+    [person] = (await admin.ok("POST", "/users", body={"people": [row]}))["people"]
+    assert person["user_id"] == facts["directory"]["user_id"]
+    assert any(not differences(facts["picture_report"], report) for report in await admin.all("/reports", "reports"))
+    archive = await call(upgraded, facts["bob"], "POST", "/v1/users/me/archive/lookup", {"ids": ["a2V5"]})
+    assert archive["records"] == [{"id": "a2V5", "data": "bmV3"}]
+    for device, repeated in {"confirmed": [], "unconfirmed": ["after the edit"]}.items():
+        async with Client(upgraded, facts["confirmer"], 1, device) as client:
+            assert edits(client) == repeated
+
+
+async def test_the_badge_continues_from_the_stored_total(release, upgraded, facts, providers):
+    if FEATURE_LEVELS[release] < 8:
+        pytest.skip("this release stores no total")
+    before = set(providers.shown["apns"])
+    await call(upgraded, facts["ann"], "POST", "/v1/messages", send_frame(facts["badged"], "fourth", fresh_id()))
+
+    async def badges():
+        return [badge for name, (_, badge) in providers.shown["apns"].items() if name not in before]
+
+    assert await poll("APNs is notified", 60, badges) == [4]
 
 
 async def test_push_registrations_still_deliver(upgraded, facts, providers):

@@ -17,7 +17,7 @@ from released_data import PARTITIONS
 from released_page import NAMES, cut_off, recovery_code
 
 FIXTURES = pathlib.Path(__file__).parent / "fixtures"
-FEATURE_LEVELS = {"b561689": 5, "caa1f614": 6, "d93cadf7": 7}
+FEATURE_LEVELS = {"b561689": 5, "caa1f614": 6, "d93cadf7": 7, "49e3da27": 8}
 DIRECT = ("Hello, Bob", "こんにちは 🎉", "Corrected", "Harbour")
 GROUP = ("Who comes?", "Count me in", "While Ann was away", "Thanks for adding me", "Written offline")
 DRAFT = "find('textbox', 'Message')?.value === 'Half a thought'"
@@ -44,7 +44,10 @@ def facts(directory):
 
 @pytest.fixture(scope="module")
 async def upgraded(start_module_cluster, directory):
-    return await start_module_cluster(partitions=PARTITIONS, directory=directory, config={"encryption.default": True})
+    config = {"encryption.default": True}
+    cluster = await start_module_cluster(partitions=PARTITIONS, directory=directory, config=config)
+    yield cluster
+    await cluster.tool("kill", "1")
 
 
 @pytest.fixture(scope="module")
@@ -58,7 +61,8 @@ async def pages(browser, directory, origin):
     pages = [await Page.open(browser, browser_store.idle_address(origin)) for _ in NAMES]
     for name, page in zip(NAMES, pages, strict=True):
         await browser_store.write(page, origin, (directory / f"{name}.json").read_text())
-    return pages
+    yield pages
+    await browser.reset()
 
 
 @pytest.fixture(autouse=True)
@@ -112,10 +116,12 @@ async def test_history_is_decrypted_with_the_stored_keys(pages, origin):
     await bob.has(".security-banner, .doubt", False)
 
 
-async def test_the_language_stays_and_a_late_member_reads_only_later_messages(pages, origin):
+async def test_the_settings_stay_and_a_late_member_reads_only_later_messages(release, pages, origin):
     cat = pages[2]
     await cat.go(origin)
     await cat.click("Einstellungen")
+    text_size = "115%" if FEATURE_LEVELS[release] >= 8 else "100%"
+    assert await cat.run("document.documentElement.style.fontSize") == text_size
     await cat.pick("Sprache", "English")
     await cat.click("Back")
     await cat.chat("Club")
