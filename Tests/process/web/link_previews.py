@@ -273,7 +273,7 @@ async def test() -> None:
     settings = {"PREVIEWS_ENABLED": "true", "PREVIEWS_DENY": DENIED, "ENCRYPTION_DEFAULT": "on", "PARTITIONS": "8"}
     environment = {f"MARTLET_{name}": value for name, value in (settings | {"LOG_LEVEL": "trace"}).items()}
     with tempfile.TemporaryDirectory(prefix="martlet-previews-", ignore_cleanup_errors=True) as directory:
-        internet, browser = Internet(NAMES, site), Browser(f"{directory}/browser")
+        internet, browser = Internet(NAMES, site), Browser(f"{directory}/browser", full=False)
         await internet.start(pathlib.Path(directory), "news.test")
         async with Cluster(1, environment=environment).running() as cluster:
             fetch = Fetcher(cluster)

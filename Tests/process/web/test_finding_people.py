@@ -143,8 +143,9 @@ async def test_the_operator_can_end_invites_and_the_directory(start_cluster: Cal
 
 
 async def test_only_the_author_is_pushed_and_not_when_muted_quiet_or_connected(
-    stage: Stage, node: Cluster, providers: Payloads
+    node: Cluster, providers: Payloads
 ) -> None:
+    stage = Stage(node, None)
     users = ann, bob, muted, quiet, blocker, connected = await stage.users("Ann", "Bob", "M", "Q", "B", "C")
     group = await bob.group("Club", ann, muted, quiet, blocker, connected)
     for user in users:
@@ -169,6 +170,7 @@ async def test_only_the_author_is_pushed_and_not_when_muted_quiet_or_connected(
 
 
 @pytest.mark.slow
+@pytest.mark.full_browser
 async def test_an_encrypted_reaction_is_shown_by_the_page_and_by_push(stage: Stage, providers: Payloads) -> None:
     ann, bob = await stage.users("Ann", "Bob")
     bobs = await bob.open()

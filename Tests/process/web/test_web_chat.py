@@ -6,17 +6,40 @@ import io
 import json
 import pathlib
 import subprocess
+import urllib.parse
 import zipfile
 
 import pytest
 
 from firefox import firefox
 from javascript import ROOT
-from page_steps import await_keys
+from page_steps import await_keys, shows_messages
 from page_users import PHONE, Page, Stage, picture
 from test_hooks import post
+from window import CONTROL
 
 DRAFT = "find('textbox', 'Message')?.value"
+# As from a camera: large, and with a location in its Exif segment.
+PASTE_PHOTO = """(async () => {
+  const canvas = new OffscreenCanvas(3000, 1500), clipboardData = new DataTransfer();
+  canvas.getContext('2d').fillRect(0, 0, 1000, 1000);
+  const jpeg = await canvas.convertToBlob({ type: 'image/jpeg' }), exif = 'Exif\\0\\0 48.1371 11.5754';
+  const parts = [jpeg.slice(0, 2), new Uint8Array([0xff, 0xe1, 0, exif.length + 2]), exif, jpeg.slice(2)];
+  clipboardData.items.add(new File(parts, 'camera.jpg', jpeg));
+  const event = new ClipboardEvent('paste', { clipboardData, bubbles: true, cancelable: true });
+  find('textbox', 'Message').dispatchEvent(event);
+})()"""
+# The heights that the bubble of a received picture has until that has loaded, and the picture's width.
+ARRIVAL = """new Promise((done) => {
+  const heights = new Set(), look = () => {
+    const bubble = document.querySelector('article.theirs:has(.frame)');
+    const width = bubble?.querySelector('.frame img:not(.preview)')?.naturalWidth;
+    if (bubble) heights.add(bubble.offsetHeight);
+    width ? done([[...heights], width]) : requestAnimationFrame(look);
+  };
+  new MutationObserver((_, observer) => document.querySelector('.theirs .frame') && (observer.disconnect(), look()))
+    .observe(document.body, { subtree: true, childList: true });
+})"""
 
 
 @pytest.fixture
@@ -82,29 +105,27 @@ async def test_reading_and_searching(stage):
 
 
 async def test_text(stage):
-    ann, bob = await stage.users("Ann", "Bob")
+    """Tests/web/formatting.test.js has the rules. This checks what the page makes of them, and of hostile text."""
+    ann, bob = await stage.users("Ann", "<img src=x onerror=problems.push(1)>\u202egnp")
     cases = {
-        "見てhttps://example.com/a。次は": "見て<a>https://example.com/a</a>。次は",
-        "看https://example.com请看": "看<a>https://example.com</a>请看",
-        "https://example.com/aを見て": "<a>https://example.com/a</a>を見て",
-        "https://example.com/wiki/東京、": "<a>https://example.com/wiki/東京</a>、",
-        "(https://example.com/a_(b))": "(<a>https://example.com/a_(b)</a>)",
-        "https://example.com/_x_،": "<a>https://example.com/_x_</a>،",
         "*bold _both_* ~gone~ `a *b*`": "<strong>bold <em>both</em></strong> <s>gone</s> <code>a *b*</code>",
         "```\n<b>\n  *x*\n```\n_www.example.com_": "<pre>&lt;b&gt;\n  *x*</pre><em><a>www.example.com</a></em>",
-        "これは*大事*です": "これは<strong>大事</strong>です",
-        "snake_case_name 2*3*4 __init__ * a * *no\nend* ¯\\_(ツ)_/¯": None,
-        "rm /tmp/*.log /var/*.log; SELECT count(*), max(*); *.jpg,*.png": None,
-        "```python\nprint(1)\n```": "<pre>print(1)</pre>",
+        "<script>problems.push(2)</script>": "&lt;script&gt;problems.push(2)&lt;/script&gt;",
+        "javascript:problems.push(3)": None,
+        "\u202egpj.exe \u2066x": None,
         "Hello\nשלום עולם!": None,
     }
     for text in cases:
         await bob.send(ann, text)
-    page = await ann.open("Bob")
+    page = await ann.open()
+    await page.until("the name is shown as text", "openChat('<img src=x')")
     await page.until("all are there", f"articles().length === {len(cases)}")
     shown = await page.run("""articles().map((e) =>
       e.querySelector('.text').innerHTML.split('<span class="foot"')[0].replace(/<a [^>]*>/g, '<a>'))""")
     assert shown == [markup or text for text, markup in cases.items()]
+    assert await page.run("[...document.querySelectorAll('article a')].map((e) => e.href)") == [
+        "https://www.example.com/"
+    ]
     mark, word = await page.run("""['!', 'ש'].map((letter) => {
       const text = articles().at(-1).querySelector('.text').firstChild, range = new Range();
       range.setStart(text, text.data.indexOf(letter));
@@ -112,6 +133,53 @@ async def test_text(stage):
       return range.getBoundingClientRect().left;
     })""")
     assert mark < word, "a Hebrew paragraph ends on the left"
+
+    for text in ("😀" * 10_000, "z" * 65_536):
+        await bob.send(ann, text)
+    await page.shows("zzz", "article")
+    assert all(text.endswith("Read more") and len(text) < 5_000 for text, _ in (await page.run("bubbles()"))[-2:])
+    await page.tap(".more")
+    await page.until("the whole text shows", "bubbles().at(-1)[0].length === 65_536")
+    assert await page.run("document.documentElement.scrollWidth") == 1200
+    hosts = {urllib.parse.urlsplit(url).hostname for url in page.requested.values()}
+    assert hosts - {None} == {"127.0.0.1"}
+
+
+async def test_the_keyboard_and_a_pasted_photo(stage):
+    ann, bob = await stage.users("Ann", "Bob")
+    chat = (await bob.send(ann, "Hello"))["conversation_id"]
+    page = await ann.open()
+    await page.shows("Bob", ".row")
+    await page.press("k", CONTROL)
+    await page.until("Ctrl+K goes to the search", "document.activeElement === find('textbox', 'Search')")
+    await page.type("bob")
+    await page.press("Enter")
+    await page.until("Enter opens what was found", "document.activeElement === find('textbox', 'Message')")
+    await page.type("With the key")
+    await page.press("Enter")
+    await page.tick("With the key", "sent")
+    await page.press("ArrowUp")
+    await page.until("Up edits the last message", "document.activeElement.value === 'With the key'")
+    await page.type("board")
+    await page.press("Enter")
+    await bob.sees(f"/conversations/{chat}/messages", lambda found: found["messages"][0].get("edited_at"))
+    assert [message["content"] for message in await bob.history(chat)] == ["Hello", "With the keyboard"]
+
+    await page.run(PASTE_PHOTO)
+    await page.fill("Caption", "At the lake")
+    await page.click("Send")
+    await page.tick("At the lake", "sent")
+    photo = (await bob.history(chat))[-1]
+    received = (await stage.cluster.rest(1, "GET", f"/v1/media/{photo['media'][0]}", user=bob.id)).text
+    assert "JFIF" in received and "48.1371" not in received
+
+    await page.run(f"void (window.arrival = {ARRIVAL})")
+    copy = await bob.call("POST", f"/media/{photo['media'][0]}/copy")
+    await bob.send(ann, photo["content"], message_type="image", media=[copy["media_id"]])
+    heights, width = await page.run("arrival")
+    assert (len(heights), width) == (1, 2048), "it is shrunk, and its bubble does not grow when it has loaded"
+    await page.press("Escape")
+    await page.until("Escape closes the chat", "!find('textbox', 'Message')")
 
 
 async def test_a_direct_chat(stage):
@@ -302,27 +370,12 @@ async def test_a_phone(stage):
         await visitor.shows("This invite link is incomplete", "[role=alert]")
 
 
-async def test_a_notice_about_an_invite_outlasts_a_passing_one(stage):
-    ann, bob = await stage.users("Ann", "Bob")
-    await bob.send(ann, "Hello")
-    invite = await stage.cluster.http(stage.cluster.admin_port(1), "POST", "/invites", {})
-    page = await ann.open(query="?invite=" + invite.json["code"])
-    await page.shows("You're already signed in.", ".toast")
-    await page.chat("Bob")
-    await page.menu("Hello")
-    await page.click("Copy")
-    await page.shows("Copied", ".toast")
-    await page.tap(".toast button")
-    await page.shows("You're already signed in.", ".toast")
-
-
 async def test_mentions_in_edits_and_from_hooks(stage):
     ann, bob, cleo = await stage.users("Ann", "Bob", "Cleo")
     group = await ann.group("Lake", bob, cleo)
-    page, member = await asyncio.gather(ann.open("Lake"), cleo.open())
-    await cleo.call("PATCH", f"/conversations/{group}/settings", {"muted_until": 4_000_000_000_000})
+    page = await ann.open("Lake")
+    await ann.call("PATCH", f"/conversations/{group}/settings", {"muted_until": 4_000_000_000_000})
     await ann.send(group, "Ask @Bob", mentions=[bob.id])
-    mark = '.badge[title="You were mentioned"]'
 
     async def edit(old, new):
         await page.menu(old)
@@ -333,15 +386,18 @@ async def test_mentions_in_edits_and_from_hooks(stage):
     await page.tap("[role=option]", "Cleo")
     await page.press("Enter")
     await page.shows("@Cleo", ".mention")
-    await member.has(mark)
+    await ann.sees(f"/conversations/{group}/messages", lambda found: found["messages"][0].get("edited_at"))
     assert (await ann.history(group))[-1]["mentions"] == [cleo.id]
     await edit("Ask", "Ask nobody")
     await page.press("Enter")
-    await member.has(mark, False)
+    await ann.sees(f"/conversations/{group}/messages", lambda found: not found["messages"][0].get("mentions"))
+    await page.run("location.hash = ''")
+    await page.has(".nothing")
 
     url = (await ann.call("POST", f"/groups/{group}/hooks", {"name": "Alerts"}))["url"]
     await post(url, {"text": "#### Disk :warning:\n<!channel> **db7** is full: [the graph](https://example.org/g)"})
-    await member.has(mark)
+    await page.has('.badge[title="You were mentioned"]')
+    await page.chat("Lake")
     for text, where in [("Disk ⚠️", "strong"), ("db7", "strong"), ("@channel", ".mention.me"), ("example.org/g", "a")]:
         await page.shows(text, f"article {where}")
 
@@ -508,10 +564,20 @@ async def test_the_browser_chooses_the_language(stage):
     await page.shows("٣ أعضاء")
 
 
-async def test_reporting_and_suspension(stage):
+async def test_notices_reporting_and_suspension(stage):
     ann, bob = await stage.users("Ann", "Bob")
     await bob.send(ann, "Buy now")
-    page = await ann.open("Bob")
+    invite = await stage.cluster.http(stage.cluster.admin_port(1), "POST", "/invites", {})
+    page = await ann.open(query="?invite=" + invite.json["code"])
+    await page.shows("You're already signed in.", ".toast")
+    await page.chat("Bob")
+    await page.menu("Buy now")
+    await page.click("Copy")
+    await page.shows("Copied", ".toast")
+    await page.tap(".toast button")
+    await page.shows("You're already signed in.", ".toast")  # It has outlasted the passing one.
+    await page.tap(".toast button")
+
     await page.menu("Buy now")
     await page.click("Report")
     await page.fill("Details (optional)", "Daily")
@@ -660,7 +726,7 @@ async def test_a_group_message_is_read_when_members_stop_at_different_later_ones
     await page.tick("Three", "sent")
 
 
-async def test_two_tabs_share_a_draft(stage):
+async def test_two_tabs_share_a_draft_and_outlast_each_other(stage):
     ann, bob, cleo = await stage.users("Ann", "Bob", "Cleo")
     question = await bob.send(ann, "Question")
     await cleo.send(ann, "Hello")
@@ -678,6 +744,21 @@ async def test_two_tabs_share_a_draft(stage):
     await one.chat("Cleo")
     assert await one.run("Object.keys(localStorage).filter((key) => key.includes('draft'))") == []
     assert (await ann.history(question["conversation_id"]))[-1]["reply_to"] == question["message_id"]
+
+    # The first tab has held the connection.
+    await one.chat("Bob")
+    await bob.send(ann, "To both tabs")
+    for page in (one, two):
+        await page.shows("To both tabs", "article")
+    await one.call("Page.navigate", url="about:blank")
+    await two.say("While the first is closed")
+    await two.tick("While the first is closed", "sent")
+    await one.go(f"{stage.origin}/#token={stage.cluster.token(ann.id)}")
+    await one.chat("Bob")
+    await two.close()
+    await one.say("Alone again")
+    await one.tick("Alone again", "sent")
+    await shows_messages(one, "Question", "Answer", "To both tabs", "While the first is closed", "Alone again")
 
 
 async def test_a_chat_opened_by_its_address_starts_at_the_unread_messages(stage):
