@@ -38,6 +38,7 @@ export class Exemptions {
   }
 
   toJSON() {
-    return Object.fromEntries([...this.#uses].map(([name, { size }]) => [DESCRIPTIONS[name], size]));
+    const entries = [...this.#uses].map(([name, { size }]) => [name, { uses: size, description: DESCRIPTIONS[name] }]);
+    return Object.fromEntries(entries);
   }
 }

@@ -145,9 +145,15 @@ def describe(result):
     return f"{'SHORTENED' if 'isShrunk' in result else 'FAILED'} {title}: {result['failure']['text']}\n  {command}"
 
 
+def exemption_uses(results):
+    lives = [result["exemptions"] for result in results if "isShrunk" not in result]
+    return {name: sum(life[name]["uses"] for life in lives) for name in lives[0]}
+
+
 def summary(results):
     lives = [result for result in results if "isShrunk" not in result]
-    lines = [f"{sum(life['exemptions'][name] for life in lives):6}  {name}" for name in lives[0]["exemptions"]]
+    texts = {name: exemption["description"] for name, exemption in lives[0]["exemptions"].items()}
+    lines = [f"{uses:6}  {name:<16} {texts[name]}" for name, uses in exemption_uses(results).items()]
     failed = sum("failure" in result for result in lives)
     return "\n".join(["Uses of the model's exemptions:", *lines, f"{len(lives)} lives, {failed} failed"])
 

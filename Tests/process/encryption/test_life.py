@@ -1,12 +1,17 @@
 """Random lives through the SDK on three nodes. The harness is in Tests/life, and docs/testing.md describes it."""
 
+import collections
+
 import pytest
 
-from life import ENVIRONMENT, HARNESS, describe, run, summary
+from life import ENVIRONMENT, HARNESS, describe, exemption_uses, run, summary
 from reducers import Recording
+from seeds import fresh_seeds
 
 pytestmark = pytest.mark.cluster(nodes=3, environment=ENVIRONMENT)
 
+# Seed 4 has a recovery and seed 8 a restore. With the other two, they meet the most kinds of event.
+SEEDS = [1, 4, 8, 10]
 # Stories that once failed.
 REGRESSIONS = [line for line in (HARNESS / "regressions.txt").read_text().splitlines() if not line.startswith("#")]
 # Each kind of accident on a Swift device, because one seed has only some.
@@ -20,6 +25,10 @@ SWIFT_AND_AN_OLD_EDIT = """1 firstSignInSwift dan; 2 create ann0 dan,old all ope
     5 read ann0 g2; 6 edit old0 m4; 7 react ann0 m4 up; 8 start dan1; 9 react dan1 m4 heart; 10 star dan1 m4;
     11 recover dan"""
 
+# How often CI's lives may use each exemption of exemptions.js: one more than they usually do, because timing varies.
+CEILINGS = collections.defaultdict(lambda: 1, unsigned=3, released=8, reset=13, left=3, voteNotReader=2)
+CEILINGS |= {"doubtReset": 4, "doubtAway": 4, "doubtShared": 4, "doubtMembership": 2}
+
 
 async def require_success(cluster, **work):
     with Recording() as recording:
@@ -28,21 +37,24 @@ async def require_success(cluster, **work):
         if failures := [describe(result) for result in results if "failure" in result]:
             pytest.fail("\n".join(failures), pytrace=False)
         await recording.compare()
+    return results
 
 
 @pytest.mark.timeout(900)
 async def test_seeds(cluster):
     stories = [*REGRESSIONS, SWIFT_ACCIDENTS, SWIFT_AND_AN_OLD_EDIT]
-    await require_success(cluster, seeds=list(range(1, 13)), swift_seeds=[1], stories=stories, shrink=120)
+    uses = exemption_uses(await require_success(cluster, seeds=SEEDS, swift_seeds=[1], stories=stories, shrink=120))
+    excess = {name: count for name, count in uses.items() if count > CEILINGS[name]}
+    assert not excess, f"these lives need the model's exemptions more often than CEILINGS allows: {excess}"
 
 
 @pytest.mark.slow
 @pytest.mark.timeout(3600)
 async def test_many_seeds(cluster):
-    await require_success(cluster, seeds=list(range(1, 201)))
+    await require_success(cluster, seeds=fresh_seeds(200))
 
 
 @pytest.mark.slow
 @pytest.mark.timeout(3600)
 async def test_many_seeds_with_swift(cluster):
-    await require_success(cluster, swift_seeds=list(range(1, 25)))
+    await require_success(cluster, swift_seeds=fresh_seeds(24))

@@ -8,10 +8,11 @@ import pytest
 from encrypted_clients import urls
 from lying_server import ENVIRONMENT, HARNESS, SOURCES, describe, run, summary
 from reducers import Recording
+from seeds import fresh_seeds
 
 pytestmark = pytest.mark.cluster(partitions=4, environment=ENVIRONMENT)
 
-SEEDS = list(range(1, 31))
+SEEDS = list(range(1, 11))
 # Lies and stories that once broke a promise.
 REGRESSIONS = [line for line in (HARNESS / "regressions.txt").read_text().splitlines() if not line.startswith("#")]
 STORIES = [line for line in REGRESSIONS if line.split()[0] in ("people", "server", "member", "thief")]
@@ -56,13 +57,13 @@ async def test_adversaries(url):
 @pytest.mark.slow
 @pytest.mark.timeout(7200)
 async def test_adversaries_with_many_seeds(url):
-    await run_with_both_reducers(url, seeds=list(range(SEEDS[-1] + 1, 501)))
+    await run_with_both_reducers(url, seeds=fresh_seeds(500))
 
 
 @pytest.mark.slow
 @pytest.mark.timeout(7200)
 async def test_every_field(url):
-    require_success(await run(url, sweeps=[1]))
+    require_success(await run(url, sweeps=fresh_seeds(1)))
 
 
 @pytest.mark.parametrize("bug", BUGS, ids=lambda bug: f"{bug['rule']}-{bug['file']}")
