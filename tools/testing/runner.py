@@ -23,8 +23,6 @@ class Step:
     name: str
     # For bash. It ends at the first command that fails.
     script: str
-    # In seconds of CPU time, which depends less than wall time on what runs beside the step.
-    budget: int
     # No later step can run if this one fails.
     is_essential: bool = False
 
@@ -155,18 +153,10 @@ class Runner:
         print(f"\n== [{clock(self.elapsed)}] {text}", flush=True)
 
 
-def report(results: list[Result], wall: float, wall_budget: int | None) -> str:
-    """A table of the steps, followed by a warning for each budget that was exceeded."""
-    lines = [f"{'step':<16}{'wall':>8}{'CPU':>8}{'CPU budget':>12}"]
+def report(results: list[Result], wall: float) -> str:
+    lines = [f"{'step':<16}{'wall':>8}{'CPU':>8}"]
     for each in results:
-        times = f"{clock(each.wall):>8}{clock(each.cpu):>8}{clock(each.step.budget):>12}"
+        times = f"{clock(each.wall):>8}{clock(each.cpu):>8}"
         lines.append(f"{each.step.name:<16}{times}{'' if each.passed else '  FAILED'}")
     lines.append(f"{'total':<16}{clock(wall):>8}{clock(sum(each.cpu for each in results)):>8}")
-    lines += [
-        f"warning: {each.step.name} took {clock(each.cpu)} of CPU time, and its budget is {clock(each.step.budget)}"
-        for each in results
-        if each.cpu > each.step.budget
-    ]
-    if wall_budget and wall > wall_budget:
-        lines.append(f"warning: the run took {clock(wall)}, and its budget is {clock(wall_budget)}")
     return "\n".join(lines)

@@ -15,7 +15,7 @@ sys.path.append(str(ROOT / "tools"))
 from measuring.pages import BLOCK, PAGES, filled  # noqa: E402
 from measuring.tables import TABLES, figure, size  # noqa: E402
 from testing.progress import Progress, clean_commit  # noqa: E402
-from testing.runner import Runner, Stage, Step, report  # noqa: E402
+from testing.runner import Runner, Stage, Step  # noqa: E402
 
 BURN = "python3 -c 'import time\nwhile time.process_time() < 0.5: pass'"
 
@@ -80,28 +80,26 @@ def outcomes(*stages):
 
 def test_a_failure_is_reported_and_only_an_essential_one_ends_the_run():
     results = outcomes(
-        Stage([Step("main", "false; true", 1)], beside=[Step("beside", "false | true", 1)], yields=True),
-        Stage([Step("later", "true", 1), Step("build", "kill -SEGV $$", 1, is_essential=True)]),
-        Stage([Step("never", "true", 1)], beside=[Step("never beside", "true", 1)]),
+        Stage([Step("main", "false; true")], beside=[Step("beside", "false | true")], yields=True),
+        Stage([Step("later", "true"), Step("build", "kill -SEGV $$", is_essential=True)]),
+        Stage([Step("never", "true")], beside=[Step("never beside", "true")]),
     )
     passed = {name: result.passed for name, result in results.items()}
     assert passed == {"main": False, "beside": False, "later": True, "build": False}
 
 
-def test_a_detached_process_counts_toward_the_budget():
+def test_a_detached_process_counts_toward_its_step():
     # Its parent exits at once, as tools/cluster does.
     script = f"pid=$(setsid {BURN} >/dev/null & echo $!); tail --pid=$pid --sleep-interval=0.01 --follow /dev/null"
-    results = outcomes(Stage([Step("costly", script, 0), Step("cheap", "true", 60)]))
-    assert results["costly"].passed and results["costly"].cpu >= 0.5
-    warnings = [line for line in report(list(results.values()), 1, 60).splitlines() if line.startswith("warning")]
-    assert len(warnings) == 1 and "costly" in warnings[0]
+    results = outcomes(Stage([Step("costly", script), Step("cheap", "true")]))
+    assert results["costly"].passed and results["costly"].cpu >= 0.5 > results["cheap"].cpu
 
 
 def test_an_interrupted_run_repeats_only_the_unfinished_steps(tmp_path):
     log, again = tmp_path / "log", tmp_path / "again"
 
     def step(name, then="true"):
-        return Step(name, f"echo {name} >>{log}; {then}", 1)
+        return Step(name, f"echo {name} >>{log}; {then}")
 
     def run(commit):
         log.write_text("")
@@ -176,10 +174,14 @@ def test_the_summary_lists_the_goals_that_workers_missed_before_an_interruption(
     assert "Missed benchmark goals:\n  test_a.py::test_speed: fast; measured: 7\n\n" in resumed.stdout
 
 
-def test_the_quick_run_installs_nothing(tmp_path):
+def test_the_quick_run_installs_nothing_and_says_what_it_skipped(tmp_path):
     steps = {"tools/check-layers", "tools/test-target", "Tests/web/run"}
     run = checkout_with(tmp_path, dict.fromkeys(steps | {"tools/install-packages"}, "echo $0 >>ran"))
-    assert run("--quick").returncode == 0
+    objects = {".build/debug/martletPackageTests.product/Objects.LinkFileList": "/debug/ChatTests.build/a.o"}
+    write(tmp_path, objects | {"Tests/ChatTests/a.swift": "", "Tests/GatewayTests/b.swift": ""})
+    quick = run("--quick")
+    assert quick.returncode == 0 and "all checks passed" not in quick.stdout
+    assert "process, simulate, mutants, fuzz\n  the Swift test targets GatewayTests\n" in quick.stdout
     assert set((tmp_path / "ran").read_text().split()) == steps
     assert run("--quick", "--all").returncode == 2
 

@@ -10,7 +10,11 @@ import sys
 import pytest
 from xdist.scheduler import LoadScopeScheduling
 
-REAPER = pathlib.Path(__file__).resolve().parents[3] / "tools" / "testing" / "reaper.py"
+TOOLS = pathlib.Path(__file__).resolve().parents[3] / "tools"
+sys.path.append(str(TOOLS))
+from testing import costs  # noqa: E402
+
+REAPER = TOOLS / "testing" / "reaper.py"
 FILES_SHOWN = 20
 REASON_LENGTH = 700
 
@@ -21,13 +25,19 @@ def unit_of(node_id):
     return test.removeprefix("test_script[").removesuffix("]") if test.startswith("test_script[") else file
 
 
+def row_of(node_id):
+    """The test's row in the table of costs."""
+    unit = unit_of(node_id)
+    return f"test {unit}" if unit.endswith(".py") else f"script {unit}"
+
+
 class FileScheduling(LoadScopeScheduling):
     def _split_scope(self, nodeid):
         return unit_of(nodeid)
 
 
 def pytest_addoption(parser):
-    parser.addoption("--file-times", type=pathlib.Path, help="append the table of the slowest files to this file")
+    parser.addoption("--file-times", type=pathlib.Path, help="append each file's CPU seconds to this file")
     parser.addoption("--failures", type=pathlib.Path, help="append each failed test and its error to this file")
 
 
@@ -57,15 +67,10 @@ def pytest_xdist_setupnodes(specs):
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(config, items):
-    """Long files go first, so that the workers finish together. Those have a timeout of their own, or a browser."""
-    if not hasattr(config, "workerinput"):
-        return
-    weights = collections.defaultdict(lambda: (0, False))
-    for item in items:
-        timeout, unit = item.get_closest_marker("timeout"), unit_of(item.nodeid)
-        weight = (timeout.args[0] if timeout else 0, bool(item.get_closest_marker("browser")))
-        weights[unit] = max(weights[unit], weight)
-    items.sort(key=lambda item: weights[unit_of(item.nodeid)], reverse=True)
+    """The costliest files go first, so that the workers finish together."""
+    if hasattr(config, "workerinput"):
+        table = costs.read(costs.TABLE)
+        items.sort(key=lambda item: (-table.get(row_of(item.nodeid), 0), unit_of(item.nodeid)))
 
 
 def cpu_seconds():
@@ -102,14 +107,14 @@ class FileTimes:
         return report
 
     def pytest_runtest_logreport(self, report):
-        self.wall[unit_of(report.nodeid)] += report.duration
-        self.cpu[unit_of(report.nodeid)] += getattr(report, "cpu", 0)
+        self.wall[row_of(report.nodeid)] += report.duration
+        self.cpu[row_of(report.nodeid)] += getattr(report, "cpu", 0)
 
-    def pytest_terminal_summary(self):
+    def pytest_terminal_summary(self, terminalreporter):
         if not self.path:
             return
+        terminalreporter.write_line(f"{'slowest test files and scripts, in seconds':<56}{'wall':>6}{'CPU':>6}")
+        for row, wall in self.wall.most_common(FILES_SHOWN):
+            terminalreporter.write_line(f"{row:<56}{wall:6.0f}{self.cpu[row]:6.0f}")
         with self.path.open("a") as file:
-            print(f"{'slowest test files and scripts, in seconds':<56}{'wall':>6}{'CPU':>6}", file=file)
-            for unit, wall in self.wall.most_common(FILES_SHOWN):
-                print(f"{unit:<56}{wall:6.0f}{self.cpu[unit]:6.0f}", file=file)
-            print(file=file)
+            file.writelines(f"{max(0, seconds):.2f} {row}\n" for row, seconds in self.cpu.items())
