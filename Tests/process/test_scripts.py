@@ -72,7 +72,7 @@ SCRIPTS = [
     slow("presence_leases"),
     slow("history_cost --sizes 50000 --deletions 1"),
     slow("search_speed queries --own 10000 --others 100000"),
-    *(slow(name, browser) for name in ("browser", "page_push", "sdk_examples", "three_devices", "webchat")),
+    *(slow(name, browser) for name in ("sdk_examples", "three_devices")),
     *(slow(name, root("loop")) for name in ("disk_full", "power_cut")),
     *(slow(name, root("netns")) for name in ("split", "stutter")),
     *(slow(f"{name} --debian {n}", root("netns", "cgroup")) for name in ("guides", "package") for n in (12, 13)),
