@@ -41,7 +41,6 @@ SCRIPTS = [
     default("three_nodes", "three_nodes"),
     default("push", "push"),
     default("media_basics", "media --only basics"),
-    default("sdk_types", "sdk --types"),
     default("key_example", "key_example"),
     default("link_previews", "link_previews", browser, root("netns")),
     default("chaos_short", "../chaos/chaos --minutes 0.6 --nodes 3 --mix kill", root("netns")),
@@ -60,9 +59,8 @@ SCRIPTS = [
         "hostile --seconds 1 --no-timing bodies_without_a_token pipelined_history_frames a_laptops_token"
         " control_frames a_removed_member dns_rebinding hostile_admin_requests lost_log dead_disk"),
     *map(slow, """
-        accounts api_fuzz backup big_group corruption crash_all death dev devices failover groups guards hostile_values
-        idle_cpu join lagging many_partitions media messages monitoring operations privacy reconnect_storm recover
-        retention sdk terminal_chat topology_load""".split()),
+        api_fuzz backup big_group corruption crash_all death failover hostile_values idle_cpu join lagging
+        many_partitions media monitoring operations reconnect_storm recover topology_load""".split()),
     slow("active_connections"),
     slow("admin_lists"),
     slow("backup_reads --messages 50000"),

@@ -6,6 +6,7 @@ The machine boots systemd. Needs root.
 """
 
 import argparse
+import http.client
 import json
 import pathlib
 import re
@@ -17,7 +18,6 @@ from acme import inside
 from checks import Failed, check, equal, figures, main, poll, say
 from cluster import free_base_port, mint
 from debian_roots import CODENAMES, minimal
-from dev import request
 from machines import machine, newest_package, with_version
 
 parser = argparse.ArgumentParser()
@@ -25,6 +25,19 @@ parser.add_argument("package", nargs="?", type=pathlib.Path)
 parser.add_argument("--debian", type=int, choices=CODENAMES, default=12)
 options = parser.parse_args()
 CONFIGURATION = "/etc/martlet/martlet.yaml"
+
+
+def request(port, method, path, body=None, token=None):
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=10)
+    try:
+        headers = {"Authorization": f"Bearer {token}"} if token else {}
+        connection.request(method, path, None if body is None else json.dumps(body), headers)
+        response = connection.getresponse()
+        data = response.read()
+        is_json = "json" in (response.getheader("Content-Type") or "")
+        return response.status, json.loads(data) if is_json else data.decode()
+    finally:
+        connection.close()
 
 
 async def tried_out(debian):
