@@ -18,7 +18,21 @@ async def metric(cluster, number, name):
     return found and int(found[1])
 
 
-async def test_a_single_server_lacks_no_copies_until_a_second_one_fails(cluster):
+async def test_the_size_on_disk_is_what_du_says(module_cluster):
+    cluster = module_cluster
+    assert (await cluster.rest(1, "POST", "/v1/media", os.urandom(8_000_000), user="ann")).status == 201
+
+    async def agree():
+        du = int(subprocess.check_output(["du", "-sB1", f"{cluster.directory}/node1"]).split()[0])
+        figures = (await cluster.admin(1, "/node")).get("disk_bytes"), await metric(cluster, 1, "disk_used_bytes")
+        return all(figure and abs(figure - du) < 500_000 for figure in figures)
+
+    await poll("the node agrees with du", 30, agree)
+
+
+async def test_a_single_server_lacks_no_copies_until_a_second_one_fails(module_cluster):
+    """The last user of the module's cluster, because it adds a node."""
+    cluster = module_cluster
     status = await succeed("status", "--admin", f"http://127.0.0.1:{cluster.admin_port(1)}")
     assert "1 replica each; 0 under-replicated" in status
     assert await metric(cluster, 1, "partitions_below_replication_factor") == 0
@@ -37,17 +51,6 @@ async def test_a_single_server_lacks_no_copies_until_a_second_one_fails(cluster)
     finally:
         second.kill()
     await poll("all partitions lack a copy", 60, lambda: shows(8))
-
-
-async def test_the_size_on_disk_is_what_du_says(cluster):
-    assert (await cluster.rest(1, "POST", "/v1/media", os.urandom(8_000_000), user="ann")).status == 201
-
-    async def agree():
-        du = int(subprocess.check_output(["du", "-sB1", f"{cluster.directory}/node1"]).split()[0])
-        figures = (await cluster.admin(1, "/node")).get("disk_bytes"), await metric(cluster, 1, "disk_used_bytes")
-        return all(figure and abs(figure - du) < 500_000 for figure in figures)
-
-    await poll("the node agrees with du", 30, agree)
 
 
 @pytest.mark.slow

@@ -83,10 +83,9 @@ async def test_a_node_serves_and_stops_with_a_blocked_log(start_cluster: StartCl
         assert await asyncio.to_thread(node.wait, 30) == 0
 
 
-async def test_a_node_that_cannot_start_exits_with_a_blocked_log(start_cluster: StartCluster) -> None:
-    cluster = await start_cluster(partitions=2)
+async def test_a_node_that_cannot_start_exits_with_a_blocked_log(shared_cluster: Cluster) -> None:
     # The running node holds the data directory.
-    with node_with_blocked_log(cluster) as (node, _):
+    with node_with_blocked_log(shared_cluster) as (node, _):
         assert await asyncio.to_thread(node.wait, 30) > 0
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from administration import create_group, send
+from api_steps import create_group, send
 from backup import run, succeed
 from backup_files import history_rows, holds, listings
 from stored_files import config_of
@@ -10,7 +10,8 @@ from stored_files import config_of
 pytestmark = pytest.mark.cluster(nodes=3, environment={"MARTLET_PARTITIONS": "4"})
 
 
-async def test_layers_equal_a_whole_read(cluster, tmp_path):
+async def test_layers_equal_a_whole_read(module_cluster, tmp_path):
+    cluster = module_cluster
     ann, folder = cluster.token("ann"), tmp_path / "nightly"
     groups = [await create_group(cluster, ann, "Club", []) for _ in range(4)]
     sent = {}
@@ -42,7 +43,8 @@ async def test_layers_equal_a_whole_read(cluster, tmp_path):
     await succeed("backup", "verify", folder)
 
 
-async def test_a_resumed_run_drops_erased_text(cluster, tmp_path):
+async def test_a_resumed_run_drops_erased_text(module_cluster, tmp_path):
+    cluster = module_cluster
     ann, copy = cluster.token("ann"), ("backup", tmp_path, "--config", config_of(cluster))
     group = await create_group(cluster, ann, "Club", [])
     await succeed(*copy)
