@@ -1,8 +1,10 @@
 """Helpers for the tests of administration."""
 
 import pathlib
-import secrets
 from urllib.parse import quote
+
+import api_steps
+from api_steps import create_group, send  # noqa: F401
 
 
 class Operator:
@@ -36,27 +38,8 @@ class Operator:
 
 
 async def sign_up(admin, name, **more):
+    """Signs up with an invite from the operator, and returns the session."""
     invite = await admin.ok("POST", "/invites?uses_max=1")
-    body = {"request_id": secrets.token_hex(8), "name": name, "invite": invite["code"], **more}
-    answer = await admin.cluster.rest(admin.number, "POST", "/v1/accounts", body, seconds=60)
+    answer = await api_steps.sign_up(admin.cluster, name, admin.number, **{"invite": invite["code"]} | more)
     assert answer.status == 201, answer
     return answer.json
-
-
-async def create_group(cluster, token, name, members):
-    answer = await cluster.rest(1, "POST", "/v1/groups", {"name": name, "member_ids": members}, token=token)
-    assert answer.status == 201, answer
-    return answer.json["group_id"]
-
-
-async def send(cluster, token, group, content):
-    body = {
-        "client_message_id": secrets.token_hex(8),
-        "recipient_id": group,
-        "recipient_type": "group",
-        "message_type": "text",
-        "content": content,
-    }
-    answer = await cluster.rest(1, "POST", "/v1/messages", body, token=token)
-    assert answer.status < 300, answer
-    return answer.json["message_id"]

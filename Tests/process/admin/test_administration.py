@@ -9,7 +9,8 @@ import pytest
 from websockets.asyncio.client import connect
 from websockets.exceptions import InvalidStatus
 
-from administration import Operator, create_group, send, sign_up
+from administration import Operator, sign_up
+from api_steps import create_group, send
 from checks import poll
 from cluster import ExtraNode, martlet, node_file
 

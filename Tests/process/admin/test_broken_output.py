@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from administration import create_group, send
+from api_steps import create_group, send
 from cluster import BINARY, ROOT
 
 

@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from administration import Operator
+from api_steps import create_group
 from checks import poll
 from client import Client, fresh_id, send_frame
 from cluster import Answer, Cluster, ExtraNode, martlet, node_file
@@ -23,8 +24,7 @@ EXTRAS = {"poll": {"question": 'When, "exactly"? 📊', "options": ["a", "b"]}, 
 async def new_group(cluster: Cluster, owner: str, *members: str, **more: Any) -> str:
     for user in members:
         await call(cluster, user, "PUT", f"/v1/users/{user}")
-    body = {"name": "Club", "member_ids": list(members), **more}
-    return (await call(cluster, owner, "POST", "/v1/groups", body))["group_id"]
+    return await create_group(cluster, cluster.token(owner), "Club", members, **more)
 
 
 async def say(cluster: Cluster, sender: str, group: str, **more: Any) -> str:

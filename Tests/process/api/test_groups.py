@@ -3,6 +3,7 @@
 import json
 
 import pytest
+from api_steps import create_group, sign_up
 from checks import poll
 from client import Client, fresh_id
 
@@ -15,9 +16,7 @@ class Group:
     async def create(cls, cluster, owner, *members, **more):
         for user in members:
             await cluster.rest(1, "GET", "/v1/conversations", user=user)
-        created = await cluster.rest(1, "POST", "/v1/groups", {"name": "g", "member_ids": members, **more}, owner)
-        assert created.status == 201, created
-        return cls(cluster, owner, created.json["group_id"])
+        return cls(cluster, owner, await create_group(cluster, cluster.token(owner), "g", members, **more))
 
     async def change(self, method, path, body=None, user=None):
         response = await self.cluster.rest(1, method, f"/v1/groups/{self.id}{path}", body, user or self.owner)
@@ -48,10 +47,6 @@ class Group:
 
 async def join(cluster, code, user):
     return await cluster.rest(1, "POST", f"/v1/invites/{code}/join", user=user)
-
-
-async def sign_up(cluster, code):
-    return await cluster.rest(1, "POST", "/v1/accounts", {"request_id": fresh_id(), "name": "Nia", "invite": code})
 
 
 async def test_a_member_who_returns_reads_both_periods(shared_cluster, unique):
@@ -99,7 +94,7 @@ async def test_links_end_for_a_removed_member_and_with_the_last_member(shared_cl
     for user in (bob, ann):
         await group.change("POST", "/leave", user=user)
     assert (await join(cluster, code, unique("cat"))).status == 410
-    assert (await sign_up(cluster, code)).status == 410
+    assert (await sign_up(cluster, invite=code)).status == 410
 
 
 async def test_a_deleted_accounts_invites_end(shared_cluster, unique):
@@ -107,9 +102,9 @@ async def test_a_deleted_accounts_invites_end(shared_cluster, unique):
     group = await Group.create(cluster, ann, bob, settings={"add_members": "all"})
     anns, bobs = await group.link(), await group.link(bob)
     assert (await cluster.rest(1, "DELETE", "/v1/users/me", user=bob)).status < 300
-    assert (await sign_up(cluster, bobs)).status in (404, 410)
+    assert (await sign_up(cluster, invite=bobs)).status in (404, 410)
     assert (await join(cluster, bobs, unique("cat"))).status in (404, 410)
-    assert (await sign_up(cluster, anns)).status == 201
+    assert (await sign_up(cluster, invite=anns)).status == 201
     assert (await join(cluster, anns, unique("cat"))).status == 200
 
 

@@ -1,11 +1,11 @@
 """What an incoming webhook stores for the text of Slack's and Mattermost's senders."""
 
 import json
-import uuid
 from collections.abc import Callable
 
 import pytest
 
+from api_steps import sign_up
 from cluster import Cluster
 from test_groups import Group
 from test_hooks import curl, post, texts
@@ -78,8 +78,7 @@ async def test_a_link_from_a_template_loses_the_space_around_it(group: Group) ->
 
 async def test_mentions(shared_cluster: Cluster, unique: Callable[[str], str]) -> None:
     cluster, ann, bob, left, username = shared_cluster, unique("ann"), unique("bob"), unique("left"), unique("Cleo")
-    account = {"request_id": str(uuid.uuid4()), "name": "C", "username": username, "password": "a long phrase"}
-    cleo = (await cluster.rest(1, "POST", "/v1/accounts", account)).json["user_id"]
+    cleo = (await sign_up(cluster, "C", username=username, password="a long phrase")).json["user_id"]
     group = await Group.create(cluster, ann, bob, left)
     await group.change("POST", "/members", {"user_ids": [cleo]})
     await cluster.rest(1, "DELETE", f"/v1/groups/{group.id}/members/{left}", user=ann)

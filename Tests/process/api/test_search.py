@@ -7,6 +7,7 @@ import urllib.parse
 import pytest
 
 from administration import Operator
+from api_steps import create_group
 from checks import poll
 from client import Client, fresh_id, send_frame
 from cluster import Cluster
@@ -136,7 +137,7 @@ async def test_the_javascript_client_forwards_edits_and_finds_a_picture(module_c
 async def test_a_group_picture(module_cluster, unique):
     cluster = module_cluster
     ann, bob, cat = await users(cluster, *map(unique, ("ann", "bob", "cat")))
-    group = (await call(cluster, ann, "POST", "/v1/groups", {"name": "Club", "member_ids": [bob]}))["group_id"]
+    group = await create_group(cluster, cluster.token(ann), "Club", [bob])
     path, picture = f"/v1/groups/{group}", upload(cluster, ann)
     assert (await cluster.rest(1, "PATCH", path, {"avatar": upload(cluster, bob)}, user=bob)).status == 403
     assert (await cluster.rest(1, "PATCH", path, {"avatar": upload(cluster, bob)}, user=ann)).code == "media_unknown"
@@ -208,7 +209,7 @@ async def test_blocks_deleted_accounts_and_their_text(module_cluster, unique):
 @pytest.mark.cluster(nodes=1, partitions=4, config={"limits.retention_ms": 1_000, "insecure": True})
 async def test_a_group_that_keeps_messages_longer_than_the_cluster_is_searched(cluster):
     ann, bob = await users(cluster, "ann", "bob")
-    group = (await call(cluster, ann, "POST", "/v1/groups", {"name": "Records"}))["group_id"]
+    group = await create_group(cluster, cluster.token(ann), "Records", [])
     await Operator(cluster).ok("PATCH", "/groups/{}", group, body={"retention_ms": 86_400_000})
     await say(cluster, ann, group, "minutes kept", group=True)
     direct = await say(cluster, ann, bob, "minutes dropped")
@@ -299,7 +300,7 @@ async def test_a_lost_node_makes_results_partial_and_a_damaged_index_is_rebuilt(
     (ann,) = await users(cluster, unique("ann"))
     groups = {}
     while len(groups) < 2:
-        group = (await call(cluster, ann, "POST", "/v1/groups", {"name": "g"}))["group_id"]
+        group = await create_group(cluster, cluster.token(ann), "g", [])
         groups[(await cluster.leader(group))[0]] = group
     await say(cluster, ann, groups[1], "kingfisher", group=True)
     await say(cluster, ann, groups[2], "woodpecker", group=True)

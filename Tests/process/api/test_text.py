@@ -7,6 +7,7 @@ from urllib.parse import quote
 
 import pytest
 
+from api_steps import sign_up
 from client import Client, send_frame
 from curl import curl
 
@@ -15,10 +16,6 @@ from curl import curl
 def node(module_cluster):
     """Not the shared cluster: these tests use most of an address's sign-in attempts, and search all users."""
     return module_cluster
-
-
-async def sign_up(node, name="Somebody", **fields):
-    return await node.rest(1, "POST", "/v1/accounts", {"request_id": str(uuid.uuid4()), "name": name, **fields})
 
 
 async def sign_in(node, user, password):

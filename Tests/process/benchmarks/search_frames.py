@@ -9,7 +9,7 @@ MARTLET_BINARY selects the program.
 import argparse
 import asyncio
 
-from administration import create_group, send
+from api_steps import create_group, send
 from checks import check, figures, goal, main, poll
 from cluster import Cluster
 from moving import metric

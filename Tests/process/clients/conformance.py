@@ -9,6 +9,7 @@ import random
 import subprocess
 import time
 
+from api_steps import eventually
 from checks import Failed, poll
 from cluster import BINARY
 
@@ -86,15 +87,6 @@ async def rejection(call):
         return f"no rejection: {await call}"
     except Rejected as error:
         return str(error)
-
-
-async def eventually(what, call, expected):
-    async def probe():
-        actual = await call()
-        assert actual == expected, actual
-        return True
-
-    await poll(what, PATIENCE, probe)
 
 
 class Scenario:

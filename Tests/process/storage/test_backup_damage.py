@@ -8,7 +8,7 @@ import types
 
 import pytest
 
-from administration import create_group, send
+from api_steps import create_group, send
 from backup import run, succeed
 from backup_files import listings, needed, piece
 from cluster import ExtraNode, node_file

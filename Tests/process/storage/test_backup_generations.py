@@ -10,7 +10,8 @@ import subprocess
 
 import pytest
 
-from administration import Operator, create_group, send
+from administration import Operator
+from api_steps import create_group, send
 from backup import pieces, run, succeed
 from backup_files import holds
 from checks import poll

@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 
-from administration import create_group, send
+from api_steps import create_group, send
 from backup import pieces, run, succeed
 from cluster import node_file
 

@@ -8,7 +8,7 @@ import subprocess
 
 import pytest
 
-from administration import create_group, send
+from api_steps import create_group, send
 from backup import run, succeed
 from buckets import FULL_RESPONSE, SERVERS
 from cluster import BINARY

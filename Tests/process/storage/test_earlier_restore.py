@@ -12,7 +12,8 @@ from typing import Any
 
 import pytest
 
-from administration import Operator, create_group, send, sign_up
+from administration import Operator, sign_up
+from api_steps import create_group, send
 from backup import run
 from checks import poll
 from cluster import BINARY, Cluster, ExtraNode, node_file

@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from administration import create_group, send
+from api_steps import create_group, send
 from checks import poll
 from cluster import ROOT, ExtraNode, node_file
 

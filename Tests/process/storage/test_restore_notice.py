@@ -2,7 +2,7 @@
 
 import pathlib
 
-from administration import create_group, send
+from api_steps import create_group, send
 from backup import succeed
 from client import Client
 from cluster import ExtraNode, node_file

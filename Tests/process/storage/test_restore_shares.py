@@ -5,7 +5,8 @@ import pathlib
 
 import pytest
 
-from administration import Operator, create_group, send, sign_up
+from administration import Operator, sign_up
+from api_steps import create_group, send
 from backup import succeed
 from buckets import SERVERS
 from checks import poll
