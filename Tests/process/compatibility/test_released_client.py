@@ -47,6 +47,12 @@ async def js(request, released, module_cluster, browser, tmp_path):
     await clients.runtime.close()
 
 
+async def open_accounts(js, *labels):
+    """Signs up without a password, which is slow to hash."""
+    for label in labels:
+        await js.open(label, name=label)
+
+
 async def say(js, sender, text, *readers):
     await js.run(f"{sender}.send(g, '{text}')")
     for reader in readers:
@@ -60,9 +66,9 @@ async def create_group(js, creator, *members):
 
 @pytest.mark.parametrize(("js", "creator"), [("node", "old"), ("chromium", "ann")], indirect=["js"])
 async def test_both_versions_share_a_group(js, creator):
-    await js.sign_up("ann", "bob", "cat")
+    await open_accounts(js, "ann", "bob", "cat")
     await js.run("use(released)")
-    await js.sign_up("old")
+    await open_accounts(js, "old")
     await create_group(js, creator, "ann" if creator == "old" else "old", "bob")
     await say(js, "old", "one", "ann", "bob")
     await js.run("ann.send(g, 'two').then((sent) => ann.edit(sent, 'edited'))")
@@ -82,7 +88,7 @@ async def test_both_versions_share_a_group(js, creator):
 async def test_annotations_and_extras_do_not_disturb_the_released_sdk(released, module_cluster, tmp_path):
     async with Program(module=released / "martlet.js") as program:
         js = await Clients(program, urls(module_cluster), tmp_path).start()
-        await js.sign_up("ann", "old")
+        await open_accounts(js, "ann", "old")
         await js.run("ann.groups.create('G', [old.user_id]).then((group) => globalThis.g = group.group_id)")
         body = json.dumps(send_frame(await js.run("g"), "Poll", "p", True, extras={"poll": {"seq": 9}}))
         message = await js.run(f"ann.request('POST', '/v1/messages', {body})")
@@ -98,7 +104,7 @@ async def test_the_released_sdk_works_with_the_current_engine(released, module_c
     shutil.copy(bundle().with_name("martlet-mls.js"), tmp_path)
     async with Program(module=pathlib.Path(shutil.copy(released / "martlet.js", tmp_path))) as program:
         js = await Clients(program, urls(module_cluster), tmp_path).start()
-        await js.sign_up("ann", "bob")
+        await open_accounts(js, "ann", "bob")
         await create_group(js, "ann", "bob")
         await say(js, "ann", "one", "bob")
         await js.run("ann.send(g, 'two').then((sent) => ann.edit(sent, 'edited'))")
@@ -149,7 +155,7 @@ async def test_the_released_sdk_writes_to_the_standby(js):
     [ann] = await js.sign_up("ann")
     code = await js.run("ann.encryption.recoveryCode()")
     await js.run("use(released)")
-    await js.sign_up("old")
+    await open_accounts(js, "old")
     await js.run("use(current), ann.signOut()")
     await js.run("old.encrypt(ann.me).then(() => old.send(ann.me, 'waits')).then(() => old.close())")
     await js.sign_in("phone", ann)
