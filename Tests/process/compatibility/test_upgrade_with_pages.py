@@ -2,7 +2,7 @@
 
 The files are in a bucket. A backup that the release has made is restored at the end.
 
-The first run builds the released package, unless MARTLET_OLD_BINARY names a released program.
+The first run builds the released packages, unless MARTLET_OLD_BINARY names a released program.
 """
 
 import asyncio
@@ -17,9 +17,10 @@ from client import Client, Sender, verify
 from cluster import BINARY
 from encrypted_clients import MARKER, files_with
 from fault_reports import set_aside
+from javascript import bundle
 from page_steps import LOCK, create_group, send_picture, shows_messages, shows_picture, sign_up, start_chat
 from page_users import Page
-from released_build import released_program
+from released_build import EARLIER_RELEASE, RELEASE, released_program
 from stored_files import assert_served, config_of, prepare_restore, share
 from test_call_page import browser, permit  # noqa: F401
 
@@ -49,13 +50,17 @@ async def watch_health(cluster, seen):
         await asyncio.sleep(0.5)
 
 
-async def test_nothing_is_lost_and_pages_keep_their_drafts(start_cluster, browser, bucket):  # noqa: F811
-    old = os.environ.get("MARTLET_OLD_BINARY") or str(released_program())
+@pytest.mark.parametrize("release", [RELEASE, EARLIER_RELEASE])
+async def test_nothing_is_lost_and_pages_keep_their_drafts(release, start_cluster, browser, bucket):  # noqa: F811
+    old = os.environ.get("MARTLET_OLD_BINARY") or str(released_program(release))
     config = {"encryption.default": True, "limits.drain_ms": 2000} | bucket.config
     cluster = await start_cluster(nodes=3, config=config, environment={"MARTLET_BINARY": old})
     origins = [f"http://127.0.0.1:{cluster.client_port(number)}" for number in cluster.numbers]
     pages = ann, bob, cat = [await Page.open(browser, origin) for origin in origins]
-    is_new = f"![undefined, {await ann.run(VERSION)!r}].includes({VERSION})"
+    released_page = await ann.run(VERSION)
+    if released_page == bundle().with_name("version.txt").read_text():
+        pytest.skip("the page has not changed since this release")
+    is_new = f"![undefined, {released_page!r}].includes({VERSION})"
     for page, name in zip(pages, ("Ann", "Bob", "Cat"), strict=True):
         await sign_up(page, name)
     await start_chat(ann, "Bob")

@@ -1,4 +1,4 @@
-"""The released program reads the tables that this one has compressed with Zstandard.
+"""Version 0.4.0, which does not compress with Zstandard, reads the tables that this program has compressed with it.
 
 The first run builds the released package, unless MARTLET_OLD_BINARY names a released program.
 """
@@ -13,7 +13,7 @@ from checks import poll
 from client import Client
 from cluster import BINARY, Cluster
 from encrypted_clients import files_with
-from released_build import released_program
+from released_build import EARLIER_RELEASE, released_program
 from zstandard_blocks import zstandard_blocks
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(3 * 3600)]
@@ -23,7 +23,7 @@ RESTARTS = 19
 
 
 async def test_a_rollback_keeps_the_oldest_messages(start_cluster: Callable[..., Awaitable[Cluster]]) -> None:
-    old = os.environ.get("MARTLET_OLD_BINARY") or str(released_program())
+    old = os.environ.get("MARTLET_OLD_BINARY") or str(released_program(EARLIER_RELEASE))
     cluster = await start_cluster(config={"limits.drain_ms": 2_000}, environment={"MARTLET_BINARY": old})
     state = pathlib.Path(cluster.directory, "node1", "state")
     texts: list[str] = []

@@ -8,7 +8,7 @@ and that this build reads the older one's data, the nodes are replaced by this b
 by the older one, and by this one again; while both run, a client on a node of one talks to a client on a node of the
 other. After the first pin only this build can go on. If not, a node of either is refused
 by the other's cluster, which goes on, and this build refuses the older one's data without touching it. The older
-build is by default the last release, which the first run builds.
+build is by default each release of released_build.py in turn, which the first run builds.
 """
 
 import argparse
@@ -22,13 +22,13 @@ import uuid
 from checks import Failed, check, equal, main, poll, say
 from client import Client, Sender, verify
 from cluster import BINARY, Cluster, ExtraNode, node_file
-from released_build import released_program
+from released_build import EARLIER_RELEASE, RELEASE, released_program
 
 parser = argparse.ArgumentParser()
 parser.add_argument("--old", help="the program of an older version")
 parser.add_argument("--clients", type=int, default=8)
 options = parser.parse_args()
-options.old = options.old or str(released_program())
+OLD_PROGRAMS = [options.old] if options.old else [str(released_program(each)) for each in (RELEASE, EARLIER_RELEASE)]
 os.environ["MARTLET_LIMITS_DRAIN_MS"] = "2000"
 
 # Kinds of peer frames, and the reason of a refusal.
@@ -244,5 +244,11 @@ async def test():
             await refused_data(cluster)
 
 
+async def test_each():
+    for program in OLD_PROGRAMS:
+        options.old = program
+        await test()
+
+
 if __name__ == "__main__":
-    main(test, 900)
+    main(test_each, 900 * len(OLD_PROGRAMS))

@@ -1,17 +1,20 @@
-"""The last release, as its own tools build and package it. The first use takes as long as tools/package."""
+"""Releases, as their own tools build and package them. The first use of each takes as long as tools/package."""
 
+import functools
 import pathlib
 import subprocess
 import tempfile
 
 from tool_cache import ROOT, cached
 
-RELEASE = "d93cadf7"
+RELEASE = "49e3da27"
+# 0.4.0. It has a lower feature level and an older page, and does not compress tables with Zstandard.
+EARLIER_RELEASE = "d93cadf7"
 
 
-def _build(folder: pathlib.Path) -> None:
+def _build(release: str, folder: pathlib.Path) -> None:
     with tempfile.TemporaryDirectory(dir=folder.parent) as sources:
-        archive = subprocess.check_output(["git", "archive", RELEASE], cwd=ROOT)
+        archive = subprocess.check_output(["git", "archive", release], cwd=ROOT)
         subprocess.run(["tar", "-x", "-C", sources], input=archive, check=True)
         subprocess.run([f"{sources}/tools/package"], check=True)
         dist = pathlib.Path(sources, "dist")
@@ -19,10 +22,11 @@ def _build(folder: pathlib.Path) -> None:
         dist.rename(folder)
 
 
-def released_deb() -> pathlib.Path:
-    package: pathlib.Path = next(cached("released-package", RELEASE, make=_build).glob("martlet_*.deb"))
+def released_deb(release: str = RELEASE) -> pathlib.Path:
+    folder = cached("released-package", release, make=functools.partial(_build, release))
+    package: pathlib.Path = next(folder.glob("martlet_*.deb"))
     return package
 
 
-def released_program() -> pathlib.Path:
-    return released_deb().parent / "root" / "usr" / "bin" / "martlet"
+def released_program(release: str = RELEASE) -> pathlib.Path:
+    return released_deb(release).parent / "root" / "usr" / "bin" / "martlet"
