@@ -94,7 +94,7 @@ async def test_the_manuals_helpdesk_answers_a_person(module_cluster, browser):
     secrets = {"TOKEN": made.stdout.strip(), "SECRET": re.search(r"whsec_\S+", made.stderr)[0]}
     server = {"SERVER": f"http://127.0.0.1:{cluster.client_port(1)}"}
     process = subprocess.Popen([sys.executable, "-c", helpdesk.program(port)], env=os.environ | secrets | server)
-    stage = Stage(cluster, browser)
+    stage = Stage(cluster, browser, lean=True)
     try:
         invite = await Operator(cluster).ok("POST", "/invites")
         anns = await stage.open("/?invite=" + invite["code"])

@@ -179,7 +179,7 @@ async def test_the_nginx_example_forwards_hooks_without_logging_their_keys(group
 
 
 async def test_the_group_panel(shared_cluster, browser):
-    stage = Stage(shared_cluster, browser)
+    stage = Stage(shared_cluster, browser, lean=True)
     [ann] = await stage.users("Ann")
     await ann.group("Operations")
     page = await ann.open("Operations")

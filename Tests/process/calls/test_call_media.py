@@ -1,10 +1,12 @@
 """Calls with martlet.js between real browsers and nodes. call_speed.py measures how fast all this happens."""
 
 import json
+import shutil
 
 import pytest
 
-from call_support import FIREFOX_PACKAGES, Cast, all_play, calling_chromium, calling_firefox, create_group, talk
+from call_support import CHROMIUM_OPTIONS, FIREFOX_PACKAGES, Cast, all_play, calling_firefox, create_group, talk
+from chromium import Browser
 from window import Window
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster(nodes=3, config={"encryption.default": True})]
@@ -14,8 +16,11 @@ RELEASED = "fake.live() === 0 && fake.open() === 0"
 
 @pytest.fixture(scope="module")
 async def chromium(tmp_path_factory):
-    async with calling_chromium(tmp_path_factory.mktemp("chromium")) as browser:
-        yield browser
+    browser = Browser(tmp_path_factory.mktemp("chromium"), CHROMIUM_OPTIONS, full=False)
+    await browser.start()
+    yield browser
+    await browser.stop()
+    shutil.rmtree(browser.directory, ignore_errors=True)
 
 
 @pytest.fixture

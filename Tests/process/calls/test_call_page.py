@@ -146,7 +146,7 @@ async def second_device(user, first):
     await first.tap(".account-banner button", "Save your recovery code")
     code = await first.until("the recovery code", "document.querySelector('.secret')?.textContent")
     await first.press("Escape")
-    second = await device(user, 2)
+    second = await device(user, 2, lean=True)
     await second.tap(".side button", "Unlock")
     await second.fill("Recovery code", code)
     await second.tap("dialog button[type=submit]")
@@ -441,7 +441,7 @@ async def test_a_connection_that_cannot_be_made_is_explained(plain_stage):
 
 
 async def test_a_server_without_calls_has_no_buttons(start_cluster, browser):
-    stage = Stage(await start_cluster(partitions=1, config={"calls.enabled": False}), browser)
+    stage = Stage(await start_cluster(partitions=1, config={"calls.enabled": False}), browser, lean=True)
     ann, bob = await stage.users("Ann", "Bob")
     await bob.send(ann, "Hello")
     page = await ann.open("Bob")

@@ -4,9 +4,10 @@ import pytest
 
 from call_support import devices_script, plays
 from page_steps import LOCK, choose_person
-from test_call_page import browser, permit, stage  # noqa: F401
+from page_users import Stage
+from test_call_media import chromium  # noqa: F401
 
-pytestmark = pytest.mark.cluster(config={"encryption.default": True})
+pytestmark = [pytest.mark.browser, pytest.mark.cluster(config={"encryption.default": True})]
 
 SECRET = "document.querySelector('.secret')?.textContent"
 LINK = "document.querySelector('.invite input')?.value"
@@ -14,9 +15,15 @@ LOST = "[...document.querySelectorAll('dialog .lines li')].find((e) => e.innerTe
 ASKED = "[...document.querySelectorAll('.security-banner button, .consent, .doubt, .failed')].map((e) => e.innerText)"
 
 
-async def phone(stage, number):  # noqa: F811
+@pytest.fixture
+async def stage(module_cluster, chromium):  # noqa: F811
+    stage = Stage(module_cluster, chromium, lean=True)
+    yield stage
+    await stage.close()
+
+
+async def phone(stage, number):
     page = await stage.open("/")
-    await permit(page, "granted", "microphone")
     await page.run(devices_script(number))
     return page
 
@@ -40,7 +47,7 @@ async def close_dialogs(page):
     await page.until("no dialog is open", "!(e => e && (e.click(), true))(find('button', 'Close'))")
 
 
-async def test_only_those_who_verified_her_are_asked(stage):  # noqa: F811
+async def test_only_those_who_verified_her_are_asked(stage):
     lost, bob, cat = family = [await phone(stage, number) for number in range(3)]
     for page, name in zip(family, ("Ann", "Bob", "Cat"), strict=True):
         await page.fill("Your name", name)

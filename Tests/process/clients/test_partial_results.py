@@ -203,7 +203,7 @@ async def test_javascript_does_not_search_a_partial_list_as_if_it_were_plain(pro
 
 
 async def test_the_page_says_what_may_be_missing_and_recovers(shared_cluster, browser, unique):
-    stage = Stage(shared_cluster, browser)
+    stage = Stage(shared_cluster, browser, lean=True)
     ann, bob = await stage.users("Ann", unique("Bob"))
     sent = await ann.send(await ann.group("Hike"), "kumquat")
     await ann.call("PUT", f"/messages/{sent['message_id']}/annotations/private.star", {"value": "1"})

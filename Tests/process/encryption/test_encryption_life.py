@@ -148,7 +148,7 @@ async def test_a_group_chats_through_a_killed_node_an_expired_session_and_a_rest
 async def test_messages_after_a_restore_appear_and_are_not_read_before_that(
     start_cluster, browser, tmp_path, is_encrypted
 ):
-    stage = Stage(await start_cluster(partitions=2, config={"encryption.default": is_encrypted}), browser)
+    stage = Stage(await start_cluster(partitions=2, config={"encryption.default": is_encrypted}), browser, lean=True)
     ann, bob, cleo = await stage.users("Ann", "Bob", "Cleo")
     group = await ann.group("Club", bob, cleo)
     pages = anns, bobs, cleos = [await user.open() for user in (ann, bob, cleo)]

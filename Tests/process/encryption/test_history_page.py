@@ -49,7 +49,7 @@ async def photograph(page, name):
 async def test_the_list_and_search_on_a_new_device(stage):
     ann, bob = await stage.users("Ann", "Bob")
     group = await ann.group("Club", bob)
-    anns, bobs = await ann.open(), await bob.open()
+    anns, bobs = await ann.open(lean=True), await bob.open(lean=True)
     await anns.chat("Club")
     await anns.shows("will be end-to-end encrypted")
     await anns.say("Crème brûlée tonight")

@@ -67,7 +67,7 @@ async def second_device(user: User, first: Page, chat: str) -> Page:
     await first.click("Show recovery code")
     code = await first.until("the recovery code", "document.querySelector('.secret')?.textContent")
     await first.go(f"{user.stage.origin}/?again#token={user.stage.cluster.token(user.id)}")
-    second = await user.open(chat, dark=True, **PHONE)
+    second = await user.open(chat, dark=True, lean=True, **PHONE)
     await second.tap(".security-banner button", "Unlock")
     await second.fill("Recovery code", code)
     await second.tap("dialog button[type=submit]")
@@ -156,7 +156,7 @@ async def send_contacts(anns: Page, bobs: Page, cleo: User) -> None:
 
 async def test_cards_and_stickers_reach_a_group_and_a_second_device(stage: Stage) -> None:
     ann, bob, cleo = await stage.users("Ann", "Bob", "Cleo")
-    anns, bobs = await ann.open(), await bob.open(**PHONE)
+    anns, bobs = await ann.open(lean=True), await bob.open(**PHONE)
     await open_notes(anns)
     await anns.say(f"Note {MARKER}")
     await anns.has(LOCK)
@@ -286,7 +286,7 @@ async def test_plain_notes_are_encrypted_before_they_hold_a_sticker(stage: Stage
     hal, ida = await stage.users("Hal", "Ida")
     await hal.send(hal, "A plain note")
     chat = (await ida.send(hal, "Hello"))["conversation_id"]
-    page = await hal.open("Ida")
+    page = await hal.open("Ida", lean=True)
     await attach(page, "Sticker")
     await page.shows("No stickers yet", "dialog")
     await choose_files(page, picture(300, 200))

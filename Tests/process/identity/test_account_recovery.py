@@ -118,7 +118,7 @@ async def test_suspension_closes_every_way_in_and_cancels_the_earlier_reset_link
 
 async def test_the_page_secures_and_recovers_an_account(node, browser):
     origin = f"http://127.0.0.1:{node.page_port(1)}/"
-    phone = await Window.open(browser, origin, width=390, height=780, phone=True)
+    phone = await Window.open(browser, origin, width=390, height=780, phone=True, lean=True)
     await phone.run("navigator.storage.persist = async () => window.isPersistent = true")
     await phone.fill("Your name", "Zoë Müller")
     await phone.click("Start chatting")
