@@ -34,6 +34,12 @@ async def admin(start_module_cluster):
     return Commands(await start_module_cluster(partitions=4, config=MANAGED))
 
 
+@pytest.fixture(scope="module")
+async def unmanaged(start_module_cluster):
+    """People may rename and erase themselves, as by default."""
+    return Commands(await start_module_cluster(partitions=4, config={"encryption.default": True}))
+
+
 @pytest.fixture
 async def fresh(start_cluster):
     """A sync concerns everybody who was ever imported, so it needs a cluster of its own."""
@@ -58,22 +64,24 @@ async def suspended(admin):
     return {each["name"] for each in await admin.all("/users", "users") if each["suspended"]}
 
 
-async def test_renames_and_erasures_are_audited_by_default(fresh):
-    assert not {"self_rename", "self_erase"} & set((await fresh.cluster.rest(1, "GET", "/v1/server")).json)
-    eve = await sign_up(fresh, "Eve")
+async def test_renames_and_erasures_are_audited_by_default(unmanaged):
+    assert not {"self_rename", "self_erase"} & set((await unmanaged.cluster.rest(1, "GET", "/v1/server")).json)
+    eve = await sign_up(unmanaged, "Eve")
     user = eve["user_id"]
     for body in ({"name": "The Boss", "username": "boss"}, {"name": "The Boss", "about": "hi"}):
-        assert (await me(fresh, eve, "PATCH", body)).json["name"] == "The Boss"
-    assert sorted(await story(fresh, user)) == [
+        assert (await me(unmanaged, eve, "PATCH", body)).json["name"] == "The Boss"
+    assert sorted(await story(unmanaged, user)) == [
         ("user.rename", user, '"Eve" to "The Boss"'),
         ("user.username", user, 'none to "boss"'),
     ]
-    assert (await me(fresh, eve, "DELETE")).status == 200
-    again = await fresh.cluster.rest(1, "DELETE", f"/v1/users/{user}", token=fresh.cluster.token("b", scope="server"))
+    assert (await me(unmanaged, eve, "DELETE")).status == 200
+    backend = unmanaged.cluster.token("b", scope="server")
+    again = await unmanaged.cluster.rest(1, "DELETE", f"/v1/users/{user}", token=backend)
     assert again.status in (200, 403), again
-    assert sorted(await story(fresh, user)) == [(f"user.{each}", user, "") for each in ("erase", "rename", "username")]
-    assert "127.0.0.1" not in (await fresh.run("audit", user)).stdout
-    log = json.dumps(await fresh.all("/audit", "entries"))
+    erased = [(f"user.{each}", user, "") for each in ("erase", "rename", "username")]
+    assert sorted(await story(unmanaged, user)) == erased
+    assert "127.0.0.1" not in (await unmanaged.run("audit", user)).stdout
+    log = json.dumps(await unmanaged.all("/audit", "entries"))
     assert "Eve" not in log and "The Boss" not in log
 
 
@@ -167,39 +175,39 @@ async def test_an_imported_administrator_keeps_a_link(admin):
         assert (await admin.arrive({"link": link}))["user_id"] == user
 
 
-async def test_no_group_passes_to_somebody_who_cannot_manage_it(fresh):
-    cluster = fresh.cluster
-    awaited = (await fresh.imports("name\nAwaited\n"))[0]["user_id"]
-    banned, able = [(await sign_up(fresh, name))["user_id"] for name in ("Banned", "Able")]
-    await fresh.run("user", "suspend", banned)
-    bot = json.loads((await fresh.run("bot", "create", "Helpdesk", "--json")).stdout)["user_id"]
+async def test_no_group_passes_to_somebody_who_cannot_manage_it(unmanaged):
+    cluster = unmanaged.cluster
+    awaited = (await unmanaged.imports("name\nAwaited\n"))[0]["user_id"]
+    banned, able = [(await sign_up(unmanaged, name))["user_id"] for name in ("Banned", "Able")]
+    await unmanaged.run("user", "suspend", banned)
+    bot = json.loads((await unmanaged.run("bot", "create", "Helpdesk", "--json")).stdout)["user_id"]
     for way in (
         lambda owner, group: cluster.rest(1, "POST", f"/v1/groups/{group}/leave", token=owner["token"]),
-        lambda owner, _: me(fresh, owner, "DELETE"),
-        lambda owner, group: fresh.run("group", "remove", group, owner["user_id"]),
-        lambda owner, _: fresh.run("user", "erase", owner["user_id"]),
+        lambda owner, _: me(unmanaged, owner, "DELETE"),
+        lambda owner, group: unmanaged.run("group", "remove", group, owner["user_id"]),
+        lambda owner, _: unmanaged.run("user", "erase", owner["user_id"]),
     ):
-        owner = await sign_up(fresh, "Owner")
+        owner = await sign_up(unmanaged, "Owner")
         group = await create_group(cluster, owner["token"], "Club", [])
         for user in (bot, awaited, banned, able):
-            await fresh.run("group", "add", group, user)
+            await unmanaged.run("group", "add", group, user)
 
         async def is_listed(owner=owner):
-            return (await fresh.ok("GET", "/users/{}", owner["user_id"]))["groups"]
+            return (await unmanaged.ok("GET", "/users/{}", owner["user_id"]))["groups"]
 
         await poll("the owner's list has the group", 30, is_listed)
         await way(owner, group)
-        assert (await fresh.members(group))[able] == "owner"
+        assert (await unmanaged.members(group))[able] == "owner"
 
     for user in (bot, awaited, banned, able):
-        await fresh.run("group", "remove", group, user)
+        await unmanaged.run("group", "remove", group, user)
 
     async def is_empty():
-        return not await fresh.members(group)
+        return not await unmanaged.members(group)
 
     await poll("the erased owner has left", 30, is_empty)
-    await fresh.run("group", "add", group, banned, awaited, able)
-    assert (await fresh.members(group))[able] == "owner"
+    await unmanaged.run("group", "add", group, banned, awaited, able)
+    assert (await unmanaged.members(group))[able] == "owner"
 
 
 async def test_a_sync_follows_the_file(fresh):
