@@ -4,7 +4,6 @@ import pathlib
 from urllib.parse import quote
 
 import api_steps
-from api_steps import create_group, send  # noqa: F401
 
 
 class Operator:

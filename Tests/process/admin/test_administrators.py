@@ -10,7 +10,8 @@ import pytest
 
 import page_steps
 from account_steps import open_account_settings
-from administration import Operator, create_group, send, sign_up
+from administration import Operator, sign_up
+from api_steps import create_group, send
 from authenticator import Authenticator, encode
 from checks import poll
 from cluster import ROOT, martlet, mint

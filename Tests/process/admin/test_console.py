@@ -6,7 +6,8 @@ import pathlib
 
 import pytest
 
-from administration import Operator, create_group, send, sign_up
+from administration import Operator, sign_up
+from api_steps import create_group, send
 from checks import poll
 from window import Window
 

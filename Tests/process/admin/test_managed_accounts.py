@@ -9,7 +9,8 @@ import subprocess
 import pytest
 
 from account_steps import open_account_settings
-from administration import create_group, send, sign_up
+from administration import sign_up
+from api_steps import create_group, send
 from checks import poll
 from page_steps import create_group as create_group_in_page
 from page_users import Page

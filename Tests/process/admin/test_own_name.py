@@ -6,7 +6,8 @@ import json
 import pytest
 
 import page_steps
-from administration import Operator, create_group, sign_up
+from administration import Operator, sign_up
+from api_steps import create_group
 from cluster import ROOT, martlet
 from mock_provider import request
 from page_users import PHONE, Page

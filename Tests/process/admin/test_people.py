@@ -12,7 +12,8 @@ import time
 
 import pytest
 
-from administration import create_group, send, sign_up
+from administration import sign_up
+from api_steps import create_group, send
 from backup import succeed
 from checks import poll
 from cluster import BINARY, ExtraNode, node_file

@@ -15,7 +15,8 @@ import pytest
 from standardwebhooks import Webhook
 
 import helpdesk
-from administration import Operator, create_group, send, sign_up
+from administration import Operator, sign_up
+from api_steps import create_group, send
 from checks import poll
 from client import Client
 from cluster import martlet

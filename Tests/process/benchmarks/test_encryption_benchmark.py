@@ -7,7 +7,7 @@ import pytest
 from checks import figures
 from encrypted_clients import browser_clients
 
-pytestmark = [pytest.mark.slow, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.slow, pytest.mark.full_browser, pytest.mark.timeout(900)]
 
 ROUNDS = 100
 

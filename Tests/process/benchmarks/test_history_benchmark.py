@@ -17,6 +17,7 @@ from page_users import Stage
 RATES = ["send_rate_per_second", "send_burst", "frame_rate_per_second", "frame_burst"]
 pytestmark = [
     pytest.mark.slow,
+    pytest.mark.full_browser,
     pytest.mark.timeout(7_200),
     pytest.mark.cluster(config={f"limits.{name}": 100_000 for name in RATES}),
 ]

@@ -10,7 +10,7 @@ from encrypted_clients import browser_clients
 from large_group import LargeGroup, publish_crowd
 from test_encryption_benchmark import ROUNDS, TIMES
 
-pytestmark = [pytest.mark.slow, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.slow, pytest.mark.full_browser, pytest.mark.timeout(1800)]
 
 PEOPLE = int(os.environ.get("MARTLET_TEST_PEOPLE", 1024))
 

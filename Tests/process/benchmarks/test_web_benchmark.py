@@ -10,13 +10,13 @@ import statistics
 
 import pytest
 
-from checks import figures
+from checks import figures, goal
 from encrypted_clients import Clients, urls
 from javascript import Program
 from page_steps import sign_up, start_chat
 from page_users import PHONE, Stage
 
-pytestmark = [pytest.mark.slow, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.slow, pytest.mark.full_browser, pytest.mark.timeout(1800)]
 
 CHATS = int(os.environ.get("MARTLET_TEST_CHATS", 20))
 MESSAGES = int(os.environ.get("MARTLET_TEST_MESSAGES", 1_000))
@@ -136,6 +136,7 @@ async def test_benchmark(start_cluster, browser, is_encrypted):
         )
         times = {"keystroke_ms": keystroke, "open_chat_ms": here, "other_chat_ms": elsewhere}
         figures("long_chat", is_encrypted=is_encrypted, heap_mb_by_eighth=heaps, **times)
+        goal(max(heaps) < 60, "the heap stays under 60 MB", max(heaps))
     await stage.close()
 
 

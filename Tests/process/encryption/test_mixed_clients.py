@@ -17,7 +17,7 @@ from outside_package import build_outside
 from page_server import PageServer
 from page_steps import LOCK, create_group, shows_messages, sign_up
 from page_users import Page
-from released_build import RELEASE
+from released_build import EARLIER_RELEASE
 from released_page import recovery_code
 from test_swift_sdk import running
 from test_terminal_encryption import ready_bot, script, window
@@ -34,7 +34,7 @@ def echo(request, tmp_path):
 
 def serve_released_page(cluster, folder):
     folder.mkdir()
-    archive = subprocess.check_output(["git", "archive", RELEASE], cwd=ROOT)
+    archive = subprocess.check_output(["git", "archive", EARLIER_RELEASE], cwd=ROOT)
     subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
     return contextlib.closing(PageServer(cluster.client_port(2), root=folder))
 

@@ -11,7 +11,8 @@ import pytest
 
 import glewlwyd
 from account_steps import open_account_settings, operator, shows
-from administration import Operator, create_group, sign_up
+from administration import Operator, sign_up
+from api_steps import create_group
 from authenticator import Authenticator
 from checks import poll
 from client import Client

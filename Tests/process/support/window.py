@@ -35,13 +35,6 @@ SCRIPT = r"""
   document.addEventListener('securitypolicyviolation', (e) => problems.push(`${e.violatedDirective} ${e.blockedURI}`));
   addEventListener('error', (e) => problems.push(String(e.message)));
   addEventListener('unhandledrejection', (e) => problems.push(String(e.reason?.stack ?? e.reason)));
-  // When the page could be written in, in milliseconds after its navigation.
-  const watcher = new MutationObserver(() => {
-    if (!document.querySelector('textarea')) return;
-    window.usableAt = performance.now();
-    watcher.disconnect();
-  });
-  watcher.observe(document, {subtree: true, childList: true});
 })()
 """
 NO_WORKER = ";delete Navigator.prototype.serviceWorker"

@@ -16,7 +16,7 @@ browser = test_phone_page.browser
 
 @pytest.fixture
 async def stage(module_cluster, browser):
-    stage = Stage(module_cluster, browser)
+    stage = Stage(module_cluster, browser, lean=True)
     yield stage
     await stage.close()
 

@@ -10,7 +10,7 @@ pytestmark = pytest.mark.cluster(config={"encryption.default": True})
 
 @pytest.fixture
 async def stage(module_cluster, browser):
-    stage = Stage(module_cluster, browser)
+    stage = Stage(module_cluster, browser, lean=True)
     yield stage
     await stage.close()
 

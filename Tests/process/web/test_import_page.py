@@ -36,7 +36,7 @@ STALL = """void (window.realFetch = fetch, window.fetch = async (url, options) =
 
 @pytest.fixture
 async def stage(module_cluster: Cluster, browser: Browser) -> AsyncIterator[Stage]:
-    stage = Stage(module_cluster, browser)
+    stage = Stage(module_cluster, browser, lean=True)
     yield stage
     await stage.close()
 

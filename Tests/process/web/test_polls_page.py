@@ -25,7 +25,7 @@ DOWNLOAD = """window.blob && new Promise((done) =>
 
 @pytest.fixture
 async def stage(module_cluster, browser):
-    stage = Stage(module_cluster, browser)
+    stage = Stage(module_cluster, browser, lean=True)
     yield stage
     await stage.close()
 

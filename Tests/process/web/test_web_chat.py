@@ -44,7 +44,7 @@ ARRIVAL = """new Promise((done) => {
 
 @pytest.fixture
 async def stage(shared_cluster, browser):
-    stage = Stage(shared_cluster, browser)
+    stage = Stage(shared_cluster, browser, lean=True)
     yield stage
     await stage.close()
 
@@ -117,7 +117,7 @@ async def test_text(stage):
     }
     for text in cases:
         await bob.send(ann, text)
-    page = await ann.open()
+    page = await ann.open(lean=False)
     await page.until("the name is shown as text", "openChat('<img src=x')")
     await page.until("all are there", f"articles().length === {len(cases)}")
     shown = await page.run("""articles().map((e) =>

@@ -33,7 +33,7 @@ FAULTS = """(async () => {
 
 @pytest.fixture
 async def stage(cluster, browser):
-    stage = Stage(cluster, browser)
+    stage = Stage(cluster, browser, lean=True)
     stage.origin = stage.origin.replace("127.0.0.1", "localhost")
     yield stage
     await stage.close()
