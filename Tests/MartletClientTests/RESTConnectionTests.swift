@@ -31,7 +31,8 @@ import Testing
         (secure.isSecure, secure.authorityFile) = (true, "/nonexistent/ca.pem")
         #expect(await cause(secure) == .unreadableAuthority(file: "/nonexistent/ca.pem"))
         try await server.stop()
-        #expect(await cause(server.endpoint) == .refused)
+        // The port that was just closed could already belong to another test's server.
+        #expect(await cause(Endpoint(host: "127.0.0.1", port: 1)) == .refused)
         // The label is too long for DNS, so the resolver fails without sending a query.
         #expect(await cause(Endpoint(host: String(repeating: "x", count: 70), port: 1)) == .unresolved)
     }

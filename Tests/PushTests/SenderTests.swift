@@ -108,8 +108,8 @@ import Vocabulary
     }
 
     @Test func aProviderThatIsNotThereIsTriedAgain() async throws {
-        let answer: FakeProvider.Answering = { _ in .init() }
-        let port = try await FakeProvider.run(answer) { $0.port }
+        // A port that was just closed could already belong to another test's server.
+        let port = 1
         let outcomes = try await send(
             PushSettings(webhook: .init(hosts: ["localhost"], secret: [1])),
             .webhook(url: "https://localhost:\(port)/", secret: nil))

@@ -10,6 +10,7 @@ from typing import Any
 
 import pytest
 
+from checks import poll
 from cluster import BINARY
 from mock_provider import MockProvider, Person
 from people_commands import Commands
@@ -52,7 +53,12 @@ async def test_a_reassigned_address_needs_one_decision(admin: Commands) -> None:
     for again in (row + ",,new", row):
         assert await sync(admin, again) == [jana | {"status": "waiting"}]
     assert await admin.members(await admin.group_named("Board")) == {jana["user_id"]: "owner"}
-    assert await suspended(admin) == {"Jonny"} and (await me(admin, session, "GET")).code == "suspended"
+    assert await suspended(admin) == {"Jonny"}
+
+    async def is_locked_out():
+        return (await me(admin, session, "GET")).code == "suspended"
+
+    await poll("the suspension takes effect", 20, is_locked_out)
 
     for changed in ("Jana Roe,jsmit@example.org,Board", "Jana Roe,jroe@example.org,Board"):
         assert f"write {jana['user_id']}" in await refusal(admin, changed)

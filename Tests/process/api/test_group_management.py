@@ -107,15 +107,18 @@ async def test_a_large_group_pages_its_members_and_counts_its_receipts(shared_cl
     assert (first["has_more"], second["has_more"]) == (True, False)
     assert [each["user_id"] for each in first["members"] + second["members"]] == sorted(u.id for u in [ann, *members])
 
+    # A receipt from the sender's own partition can share a batch with the message, and then reaches the sender too.
+    places = {user: await shared_cluster.admin(1, f"/cluster/locate?user_id={user.id}") for user in [ann, *members]}
+    readers = [member for member in members if places[member]["partition"] != places[ann]["partition"]]
     async with ann.connect() as anns:
         sent = await anns.sent(group, "Who has this?", group=True)
         path = f"/messages/{sent['message_id']}"
-        for member in members[:3]:
+        for member in readers[:3]:
             await member.ok("POST", f"{path}/status", {"status": "read"})
         await frame_with(anns, type="receipts", seq=sent["seq"], read_count=3, delivered_count=3, member_count=70)
         assert {frame["user_id"] for frame in frames_with(anns, type="status")} <= {ann.id}
     info = await ann.ok("GET", f"{path}/info")
     assert (info["read_count"], info["delivered_count"], len(info["members"])) == (3, 3, 70)
-    await members[3].ok("POST", f"{path}/status", {"status": "read"})
+    await readers[3].ok("POST", f"{path}/status", {"status": "read"})
     async with ann.connect() as anns:
         await frame_with(anns, type="receipts", seq=sent["seq"], read_count=4)
