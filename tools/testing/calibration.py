@@ -8,7 +8,7 @@ from pathlib import Path
 
 JOB = ["swiftc", "-O", "-parse-as-library", "-c", str(Path(__file__).with_suffix(".swift")), "-o", os.devnull]
 # The job's CPU time on the reference machine, a 2.0 GHz Xeon with both cores busy.
-REFERENCE_SECONDS = 2.0
+REFERENCE_SECONDS = 3.0
 
 
 def run_job() -> float | None:

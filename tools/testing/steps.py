@@ -72,7 +72,7 @@ def stages(records: Path) -> list[Stage]:
             ],
         ),
         Stage(
-            [Step("process", f"{pytest} --numprocesses 2 --file-times {record('process.costs')}")],
+            [Step("process", f"{pytest} --numprocesses 3 --file-times {record('process.costs')}")],
             beside=[
                 build("unit-build"),
                 Step("fuzz-build", "tools/fuzz --replay --build", is_essential=True),

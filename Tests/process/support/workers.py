@@ -32,8 +32,15 @@ def row_of(node_id):
 
 
 class FileScheduling(LoadScopeScheduling):
+    """Two workers take the costliest files first. Any others take the cheapest, which mostly wait."""
+
     def _split_scope(self, nodeid):
         return unit_of(nodeid)
+
+    def _assign_work_unit(self, node):
+        if node.gateway.id not in ("gw0", "gw1"):
+            self.workqueue.move_to_end(next(reversed(self.workqueue)), last=False)
+        super()._assign_work_unit(node)
 
 
 def pytest_addoption(parser):
