@@ -44,11 +44,13 @@ def citations(table):
     return {promise: {test.strip("`") for test in tests.split(", ")} for promise, tests in rows if tests != "Tested by"}
 
 
-@pytest.mark.parametrize("table", [GUARANTEES, THREAT_MODEL_TESTS], ids=["guarantees", "threat-model"])
-def test_ci_runs_the_tests_that_guarantees_cite(table, in_ci):
-    cited = citations(table)
+@pytest.mark.parametrize("page", ["guarantees.md", "threat-model.md"])
+def test_ci_runs_the_tests_that_guarantees_cite(page, in_ci):
+    cited = citations(GUARANTEES if page == "guarantees.md" else THREAT_MODEL_TESTS)
     assert len(cited) >= 13
-    assert {promise: tests - in_ci for promise, tests in cited.items() if tests - in_ci} == {}
+    if absent := set().union(*cited.values()) - in_ci:
+        reason = f"docs/{page} cites tests that are slow, renamed or deleted: {', '.join(sorted(absent))}"
+        pytest.fail(f"{reason}. Keep them in CI, or cite the tests that replace them.", pytrace=False)
 
 
 def test_each_section_of_the_threat_model_cites_tests():

@@ -10,6 +10,7 @@ from .runner import Result
 TABLE = Path(__file__).with_name("costs.txt")
 LAST_RUN = Path(".build/costs.txt")
 CAP_MINUTES = 130
+KINDS = ("step", "module", "library", "test", "script")
 HEADER = """\
 # CPU seconds of tools/test with an empty cache, scaled to a 2.0 GHz Xeon by calibration.py. tools/costs checks and
 # updates this table. A step's row excludes its modules, libraries, tests and scripts, which have their own.
@@ -19,20 +20,32 @@ HEADER = """\
 Costs = dict[str, float]
 
 
+class TableError(ValueError):
+    pass
+
+
 def parse(text: str) -> Costs:
-    """Each line has seconds, a kind and a name. The lines of one row are added up."""
+    """Each line has seconds, a kind and a name."""
     costs: Costs = {}
     for number, line in enumerate(text.splitlines(), 1):
-        if match := re.fullmatch(r" *(\d+(?:\.\d+)?) +(step|module|library|test|script) +(\S+) *", line):
-            row = f"{match[2]} {match[3]}"
-            costs[row] = costs.get(row, 0) + float(match[1])
-        elif line.strip() and not line.startswith("#"):
-            raise ValueError(f"line {number} must have seconds, a kind and a name, but is '{line}'")
+        if not line.strip() or line.startswith("#"):
+            continue
+        match = re.fullmatch(rf"\s*(\d+(?:\.\d+)?)\s+({'|'.join(KINDS)})\s+(\S+)\s*", line)
+        if not match:
+            form = f"seconds such as 1.5, a kind ({', '.join(KINDS)}) and a name"
+            raise TableError(f"line {number} must have {form}, but is '{line}'")
+        if (row := f"{match[2]} {match[3]}") in costs:
+            raise TableError(f"line {number} repeats the row '{row}'; keep one of them")
+        costs[row] = float(match[1])
     return costs
 
 
 def read(file: Path) -> Costs:
-    return parse(file.read_text()) if file.exists() else {}
+    """A missing file has no rows."""
+    try:
+        return parse(file.read_text(encoding="utf-8-sig", errors="replace")) if file.exists() else {}
+    except TableError as error:
+        raise TableError(f"{file}: {error}") from None
 
 
 def write(file: Path, costs: Costs) -> None:
@@ -56,11 +69,16 @@ def required_rows(root: Path, steps: Iterable[str]) -> set[str]:
 
 
 def problems(table: Costs, required: set[str]) -> list[str]:
-    found = [f"the row '{row}' is missing" for row in sorted(required - table.keys())]
-    obsolete = (row for row in sorted(table.keys() - required) if not row.startswith("library "))
-    found += [f"the row '{row}' names nothing that exists" for row in obsolete]
+    found = []
+    for row in sorted(required - table.keys()):
+        kind, name = row.split()
+        remedy = f"run tools/costs --measure {Path(name).stem}" if kind in ("test", "script") else "add an estimate"
+        found.append(f"the row '{row}' is missing; {remedy}")
+    for row in sorted(table.keys() - required):
+        if not row.startswith("library "):
+            found.append(f"the row '{row}' names nothing that exists; delete it")
     if (excess := sum(table.values()) - 60 * CAP_MINUTES) > 0:
-        found.append(f"the sum exceeds the cap of {CAP_MINUTES} CPU-minutes by {excess:.0f} seconds")
+        found.append(f"the sum exceeds the cap by {excess:.0f} seconds; make something else cheaper")
     return found
 
 

@@ -33,23 +33,26 @@ def test_every_module_test_file_script_and_step_needs_a_row(tmp_path):
 def test_a_missing_row_an_obsolete_row_and_a_sum_over_the_cap_fail():
     cap = 60 * costs.CAP_MINUTES
     assert costs.problems({"step a": cap - 1, "library NIO": 1}, {"step a"}) == []
-    assert costs.problems({"step a": cap, "test gone.py": 2}, {"step a", "step b"}) == [
-        "the row 'step b' is missing",
-        "the row 'test gone.py' names nothing that exists",
-        f"the sum exceeds the cap of {costs.CAP_MINUTES} CPU-minutes by 2 seconds",
+    assert costs.problems({"step a": cap, "test gone.py": 2}, {"step a", "step b", "test api/test_c.py"}) == [
+        "the row 'step b' is missing; add an estimate",
+        "the row 'test api/test_c.py' is missing; run tools/costs --measure test_c",
+        "the row 'test gone.py' names nothing that exists; delete it",
+        "the sum exceeds the cap by 2 seconds; make something else cheaper",
     ]
 
 
-@pytest.mark.parametrize("line", ["-5 step a", "nan step a", "1,5 step a", "5 thing a", "step a"])
-def test_an_unreadable_line_is_named(line):
-    with pytest.raises(ValueError, match="line 2 "):
-        costs.parse(f"# A comment\n{line}\n")
+@pytest.mark.parametrize("line", ["-5 step a", "nan step a", "1,5 step a", "5 thing a", "step a", "2 step twice"])
+def test_a_bad_line_is_named(line, tmp_path):
+    (tmp_path / "table").write_text(f"\ufeff# A comment\r\n1\tstep twice\r\n{line}\r\n")
+    with pytest.raises(costs.TableError, match="table: line 3 "):
+        costs.read(tmp_path / "table")
 
 
 def test_a_step_does_not_count_its_parts_again(tmp_path):
-    (tmp_path / "build.costs").write_text("3 module Chat\n2.5 module Chat\n")
+    (tmp_path / "build.costs").write_text("3 module Chat\n2.5 library NIO\n")
     results = [Result(Step("build", ""), True, 1, 8), Result(Step("lint", ""), True, 1, 4)]
-    assert costs.measured(results, tmp_path) == {"module Chat": 5.5, "step build": 2.5, "step lint": 4}
+    expected = {"module Chat": 3, "library NIO": 2.5, "step build": 2.5, "step lint": 4}
+    assert costs.measured(results, tmp_path) == expected
 
 
 def test_a_slow_host_gets_warnings_only_for_rows_that_grew(monkeypatch):

@@ -15,6 +15,7 @@ sys.path.append(str(TOOLS))
 from testing import costs  # noqa: E402
 
 REAPER = TOOLS / "testing" / "reaper.py"
+COSTS = pytest.StashKey()
 FILES_SHOWN = 20
 REASON_LENGTH = 700
 
@@ -44,11 +45,15 @@ class FileScheduling(LoadScopeScheduling):
 
 
 def pytest_addoption(parser):
-    parser.addoption("--file-times", type=pathlib.Path, help="append each file's CPU seconds to this file")
+    parser.addoption("--file-times", type=pathlib.Path, help="write each file's CPU seconds to this file")
     parser.addoption("--failures", type=pathlib.Path, help="append each failed test and its error to this file")
 
 
 def pytest_configure(config):
+    try:
+        config.stash[COSTS] = costs.read(costs.TABLE)
+    except costs.TableError as error:
+        raise pytest.UsageError(str(error)) from None
     config.option.loadscopereorder = False
     config.pluginmanager.register(FileTimes(config))
 
@@ -76,7 +81,7 @@ def pytest_xdist_setupnodes(specs):
 def pytest_collection_modifyitems(config, items):
     """The costliest files go first, so that the workers finish together."""
     if hasattr(config, "workerinput"):
-        table = costs.read(costs.TABLE)
+        table = config.stash[COSTS]
         items.sort(key=lambda item: (-table.get(row_of(item.nodeid), 0), unit_of(item.nodeid)))
 
 
@@ -123,5 +128,4 @@ class FileTimes:
         terminalreporter.write_line(f"{'slowest test files and scripts, in seconds':<56}{'wall':>6}{'CPU':>6}")
         for row, wall in self.wall.most_common(FILES_SHOWN):
             terminalreporter.write_line(f"{row:<56}{wall:6.0f}{self.cpu[row]:6.0f}")
-        with self.path.open("a") as file:
-            file.writelines(f"{max(0, seconds):.2f} {row}\n" for row, seconds in self.cpu.items())
+        self.path.write_text("".join(f"{max(0, seconds):.2f} {row}\n" for row, seconds in self.cpu.items()))
