@@ -250,9 +250,7 @@ let package = Package(
             ["Vocabulary", "Codec", "Model", "SocketErrors", httpClient, jwt, crypto, ssl] + nio + nioHTTP),
         cold(
             "Adapters/ObjectStorage",
-            [
-                "Codec", "Sealing", "NodeConfig", "SocketErrors", ssl, httpClient, crypto,
-            ] + nio + nioHTTP),
+            ["Codec", "Sealing", "NodeConfig", "SocketErrors", ssl, httpClient, crypto] + nio + nioHTTP),
         cold(
             "Adapters/Backup",
             [
@@ -267,8 +265,7 @@ let package = Package(
                 "Vocabulary", "Codec", "Sealing", "Membership", "Placement", "Consensus", "Chat", "Snapshots",
                 "Shard", "Health", "Storage", "RocksStorage", "SearchIndex", "Observability", "NodeConfig",
                 "PeerTransport", "Push", "GatewayCore", "Model", "ClientProtocol", "PeerProtocol",
-                "PeerFrames",
-                log,
+                "PeerFrames", log,
             ] + nio),
         cold(
             "Node",
@@ -306,16 +303,14 @@ let package = Package(
             "Commands/Operator",
             [
                 "Vocabulary", "Sealing", "Model", "Admin", "Backup", "Node", "NodeCore", "NodeConfig",
-                "Observability",
-                "MartletClient", "ClientProtocol", "ObjectStorage",
-                "CommandKit", arguments, log, ssl, crypto,
+                "Observability", "MartletClient", "ClientProtocol", "ObjectStorage", "CommandKit", arguments,
+                log, ssl, crypto,
             ] + nio + nioHTTP),
         .executableTarget(
             name: "martlet",
             dependencies: [
                 "Bench", "CommandKit", "DevCluster", "Node", "NodeCore", "NodeConfig", "Operator",
-                "TerminalChat",
-                arguments,
+                "TerminalChat", arguments,
             ],
             path: "Sources/Commands/martlet", swiftSettings: strict, linkerSettings: linkedIn),
         .executableTarget(
@@ -402,9 +397,7 @@ let package = Package(
             "CommandTests",
             [
                 "Bench", "CommandKit", "DevCluster", "Operator", "TerminalChat", "MartletClient",
-                "ClientTransport",
-                "NodeConfig",
-                arguments,
+                "ClientTransport", "NodeConfig", arguments,
             ] + nio + nioHTTP),
     ],
     cxxLanguageStandard: .cxx17
