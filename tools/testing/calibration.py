@@ -7,7 +7,8 @@ import threading
 from pathlib import Path
 
 JOB = ["swiftc", "-O", "-parse-as-library", "-c", str(Path(__file__).with_suffix(".swift")), "-o", os.devnull]
-# The job's CPU time on the reference machine, a 2.0 GHz Xeon with both cores busy.
+# The job's CPU time on the reference machine, a 2.0 GHz Xeon with both cores busy. It is derived from the
+# first build of 0.5.0, which takes 36.5 CPU-minutes there, and 22.6 on a machine where the job takes 1.86 s.
 REFERENCE_SECONDS = 3.0
 
 
