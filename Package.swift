@@ -187,6 +187,7 @@ let package = Package(
             "Machines/Chat",
             ["Vocabulary", "Codec", "Sealing", "Model", "PeerProtocol", "PeerFrames", "Placement", heap]),
         target("Machines/Health", ["Vocabulary", "Codec", "Consensus"]),
+        cold("Machines/Operations", ["Vocabulary", "PeerProtocol", "Placement", "Consensus"]),
         hot("Machines/Snapshots", ["Vocabulary", "PeerProtocol"]),
         hot(
             "Machines/Shard",
@@ -273,7 +274,8 @@ let package = Package(
                 "NodeCore", "Vocabulary", "Codec", "Sealing", "Model", "ClientProtocol", "PeerProtocol",
                 "PeerFrames", "Membership", "Placement", "Consensus", "Chat", "ClientSession", "Snapshots",
                 "Shard", "Health", "Storage", "RocksStorage", "SearchIndex", "Observability", "NodeConfig",
-                "PeerTransport", "Push", "Admin", "Backup", "PortSecurity", "ObjectStorage", log, lifecycle,
+                "PeerTransport", "Push", "Admin", "Backup", "PortSecurity", "ObjectStorage", "Operations",
+                log, lifecycle,
             ] + gateway + nio + hummingbird),
 
         // Clients: programs that talk to a cluster from outside.
@@ -303,7 +305,8 @@ let package = Package(
             "Commands/Operator",
             [
                 "Vocabulary", "Sealing", "Model", "Admin", "Backup", "Node", "NodeCore", "NodeConfig",
-                "Observability", "MartletClient", "ClientProtocol", "ObjectStorage", "CommandKit", arguments,
+                "Observability", "MartletClient", "ClientProtocol", "ObjectStorage", "CommandKit",
+                "Operations", arguments,
                 log, ssl, crypto,
             ] + nio + nioHTTP),
         .executableTarget(
@@ -338,7 +341,7 @@ let package = Package(
             name: "SimulationKit",
             dependencies: [
                 "Vocabulary", "Membership", "Placement", "Consensus", "Chat", "ClientSession", "Storage",
-                "Snapshots", "Shard", "Health", "Registration", "Requests", heap,
+                "Snapshots", "Shard", "Health", "Registration", "Requests", "Operations", heap,
             ] + wire,
             path: "Tests/SimulationKit", swiftSettings: strict),
         tests("SimulationTests", ["Vocabulary", "Storage", "Consensus", "Shard", "SimulationKit"] + wire),
@@ -356,6 +359,7 @@ let package = Package(
                 "GoldenKit",
             ] + wire),
         tests("HealthTests", ["Vocabulary", "Codec", "Consensus", "Health", "GoldenKit"]),
+        tests("OperationsTests", ["Vocabulary", "PeerProtocol", "Placement", "Consensus", "Operations"]),
         tests("ShardTests", ["Vocabulary", "Shard"]),
         tests("ClientSessionTests", ["Vocabulary", "Codec", "Model", "ClientProtocol", "ClientSession"]),
         tests("StorageTests", ["Vocabulary", "Codec", "PeerProtocol", "Snapshots", "Storage", "GoldenKit"]),

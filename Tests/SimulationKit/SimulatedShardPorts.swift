@@ -31,7 +31,7 @@ final class SimulatedShardPorts: ShardPorts {
         case publish(ClusterMetadata)
         case propose(MetadataCommand)
         case compute(ShardPlan)
-        case copyFiles(PartitionID, [Replica])
+        case copyFiles(FileCopy)
         case askClock(NodeID?)
         case event(ShardEvent)
         /// The answer to a question that the simulation has asked.
@@ -174,9 +174,7 @@ final class SimulatedShardPorts: ShardPorts {
     func proposeMetadata(_ command: MetadataCommand) { effects.append(.propose(command)) }
     func compute(_ plan: ShardPlan) { effects.append(.compute(plan)) }
     func rebalance(_ group: RaftGroupID, to peer: NodeID) { node.inputs.append(.rebalance(group, to: peer)) }
-    func copyFiles(of partition: PartitionID, to replicas: [Replica]) {
-        effects.append(.copyFiles(partition, replicas))
-    }
+    func copyFiles(_ copy: FileCopy) { effects.append(.copyFiles(copy)) }
     func secretBytes(count: Int) -> [UInt8] {
         (0..<count).map { _ in .random(in: 0...255, using: &simulation.random) }
     }

@@ -76,9 +76,9 @@ extension Simulation {
             // Now and then the world changes while a plan is computed.
             let isSlow = areFaultsOn && random.chance(percent: self.plan.slowPlanPercent)
             report(.planned(plan.compute()), to: node, after: isSlow ? 100_000...3_000_000 : 50...3_000)
-        case .copyFiles(let partition, let replicas):
+        case .copyFiles(let copy):
             // The files themselves have a simulation of their own, see `MediaScenario`.
-            report(.filesCopied(RaftGroupID(partition), to: replicas), to: node, after: 1_000...200_000)
+            report(.filesCopied(copy), to: node, after: 1_000...200_000)
         case .askClock(let peer):
             for other in peer.map({ [$0] }) ?? node.peers.sorted().map(SimulatedNode.id) {
                 askClock(of: other, from: node)

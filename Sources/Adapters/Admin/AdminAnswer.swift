@@ -10,6 +10,10 @@ enum AdminAnswer {
     /// The answer to an operation that has begun.
     static let accepted = json(["status": "accepted"], status: .accepted)
 
+    static func accepted(summary: String?) -> Response {
+        summary.map { json(["status": "accepted", "summary": $0], status: .accepted) } ?? accepted
+    }
+
     static func json(_ value: some Encodable, status: HTTPResponse.Status = .ok) -> Response {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]

@@ -73,9 +73,9 @@ struct AdminRoutes: Sendable {
             ("drain", AdminOperation.drain), ("undrain", .undrain), ("leave", .leave),
         ] {
             router.post("/node/\(path)") { _, context in
-                try await source.carryOut(operation)
+                let summary = try await source.carryOut(operation)
                 await record("node.\(path)", await source.node().name, context)
-                return AdminAnswer.accepted
+                return AdminAnswer.accepted(summary: summary)
             }
         }
         for path in ["drain", "undrain"] {
@@ -88,9 +88,23 @@ struct AdminRoutes: Sendable {
         }
         router.post("/cluster/members/:id/decommission") { _, context in
             let member = try await member(context.parameters.require("id"), committed: false)
-            try await source.carryOut(.decommission(nodeID: member.nodeID))
+            let summary = try await source.carryOut(.decommission(nodeID: member.nodeID))
             await record("node.decommission", member.name, context)
-            return AdminAnswer.accepted
+            return AdminAnswer.accepted(summary: summary)
+        }
+        router.delete("/cluster/members/:id/decommission") { _, context in
+            let member = try await member(context.parameters.require("id"), committed: false)
+            let summary = try await source.carryOut(.recommission(nodeID: member.nodeID))
+            await record("node.recommission", member.name, context)
+            return AdminAnswer.accepted(summary: summary)
+        }
+        router.post("/cluster/replicas") { request, context in
+            guard let factor = request.uri.queryParameters["factor"].flatMap({ Int($0) }) else {
+                throw AdminRefusal.invalid("the factor parameter must be a whole number")
+            }
+            let summary = try await source.carryOut(.setReplicationFactor(factor))
+            await record("cluster.replicas", String(factor), context)
+            return AdminAnswer.accepted(summary: summary)
         }
         router.post("/cluster/members/:id/replace") { _, context in
             let member = try await member(

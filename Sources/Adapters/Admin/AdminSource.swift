@@ -34,7 +34,10 @@ package protocol AdminSource: Sendable {
     /// `nil` where there are no partitions to ask.
     var administration: (any AdministrationSource)? { get }
     /// Starts an operation; returns when it is accepted, not when it is done.
-    func carryOut(_ operation: AdminOperation) async throws(AdminRefusal)
+    ///
+    /// - Returns: what the operator should know about its outcome, such as the redundancy that it costs.
+    @discardableResult
+    func carryOut(_ operation: AdminOperation) async throws(AdminRefusal) -> String?
     /// Starts or ends the drain of any member.
     func setDraining(_ isDraining: Bool, of nodeID: String) async throws(AdminRefusal)
 }
@@ -46,6 +49,9 @@ package enum AdminOperation: Hashable, Sendable {
     case leave
     /// Moves a member's replicas elsewhere, then makes it `left`.
     case decommission(nodeID: String)
+    /// Cancels `decommission` or `leave`.
+    case recommission(nodeID: String)
+    case setReplicationFactor(Int)
     /// Gives a member up at once and rebuilds its replicas elsewhere.
     case replace(nodeID: String)
     /// Hands a partition's leadership over, to `nodeID` or to the best follower.

@@ -23,7 +23,12 @@ package struct ClusterView: Codable, Hashable, Sendable {
     package var underReplicated: Int
     /// Partitions without a leader or a quorum.
     package var unavailable: Int
+    /// Those in flight, followed by the next ones. Empty only when none remain.
     package var moves: [MoveView]
+    /// The replicas that are still to be copied or dropped.
+    package var replicasToMove: Int?
+    /// Why the moves cannot proceed; absent if they can.
+    package var movesWait: String?
     package var members: [MemberView]
     /// Groups that lost their quorum and were recovered from one survivor; absent when there are none.
     package var losses: [LossView]?
@@ -34,7 +39,13 @@ package struct ClusterView: Codable, Hashable, Sendable {
     package var restore: String?
     /// Some messages cannot be delivered now.
     package var outage: Bool?
+    package var outageReason: String?
+    /// How far a new cluster is; absent once it accepts clients.
+    package var forming: String?
+    /// What to do about the outage, if there is more to say than the faults do.
+    package var advice: String?
     package var faults: [FaultView]?
+    package var warnings: [WarningView]? = []
     /// Whether nodes with lasting faults are set aside.
     package var healing: Bool?
     package var preferredZone: String?
@@ -78,6 +89,12 @@ package struct ClusterView: Codable, Hashable, Sendable {
         case restore
         case outage
         case faults
+        case warnings
+        case forming
+        case advice
+        case outageReason = "outage_reason"
+        case replicasToMove = "replicas_to_move"
+        case movesWait = "moves_wait"
         case healing
         case rehearsal
         case preferredZone = "preferred_zone"
@@ -117,7 +134,7 @@ package struct MoveView: Codable, Hashable, Sendable {
     /// Node ids that hold it now, and that will.
     package var from: [String]
     package var to: [String]
-    /// planned, learner, joint; then it is over.
+    /// queued, planned, learner, joint; then it is over.
     package var stage: String
     /// The node that carries it out, and that knows how far it is.
     package var leader: String?

@@ -10,6 +10,8 @@ package struct HealthMetrics {
     package var isSetAside = false
     /// By kind.
     package var faults: [String: Int] = [:]
+    package var warnings: [String: Int] = [:]
+    package var replicasToMove = 0
     /// By the peer's name.
     package var links: [String: Link] = [:]
 
@@ -22,6 +24,10 @@ package struct HealthMetrics {
         )
         text.values("node_set_aside", "1 while this node may not lead.", ["": isSetAside ? 1 : 0])
         text.values("faults", "Faults in the cluster.", label: "kind", faults)
+        text.values(
+            "warnings", "Conditions that will become faults unless somebody acts.", label: "kind", warnings)
+        text.values(
+            "replicas_to_move", "Replicas that are still to be copied or dropped.", ["": replicasToMove])
         text.values(
             "peer_link_up", "1 if TCP works in both directions.", label: "peer",
             links.mapValues { $0.isUp ? 1 : 0 })

@@ -5,6 +5,9 @@ struct ConfigurationReader {
     private let sources: ConfigurationSources
     private(set) var problems: [ConfigurationProblem] = []
 
+    /// The settings that were found, in their usual spelling.
+    private(set) var values: [String: SharedSettings.Value] = [:]
+
     init(_ sources: ConfigurationSources) { self.sources = sources }
 
     mutating func refuse(_ key: String, _ reason: String, source: String? = nil) {
@@ -105,7 +108,9 @@ struct ConfigurationReader {
     /// The elements of a list of texts; none when it is not there.
     mutating func texts(_ key: String) -> [String] {
         do {
-            return try sources.list(key)?.value ?? []
+            guard let texts = try sources.list(key)?.value else { return [] }
+            values[key] = .list(texts)
+            return texts
         } catch {
             problems.append(error)
             return []
@@ -139,6 +144,12 @@ struct ConfigurationReader {
 
     /// A path; in a file it is relative to the file's directory.
     mutating func path(_ key: String) -> String? {
+        let path = resolvedPath(key)
+        values[key] = path.map { .file(path: $0) }
+        return path
+    }
+
+    private mutating func resolvedPath(_ key: String) -> String? {
         do {
             guard let found = try sources.text(key) else { return nil }
             if found.source == ConfigurationSources.flagsName { return typedPath(found.value, key: key) }
@@ -171,7 +182,12 @@ struct ConfigurationReader {
     ) -> Value? {
         do {
             guard let found = try sources.text(key) else { return nil }
-            if let value = parse(found.value) { return value }
+            if let value = parse(found.value) {
+                let choice = (value as? any RawRepresentable).map { "\($0.rawValue)" }
+                values[key] = .text(
+                    (value as? any LosslessStringConvertible)?.description ?? choice ?? found.value)
+                return value
+            }
             refuse(key, "'\(found.value)' is not \(expecting)", source: found.source)
         } catch {
             problems.append(error)

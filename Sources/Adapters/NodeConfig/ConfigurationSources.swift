@@ -25,6 +25,8 @@ struct ConfigurationSources {
     let valuesOfFile: [String: ConfigurationFile.Value]
     /// Every key that was given as a flag, sorted.
     let keysOfFlags: [String]
+    /// Treated as if nobody had set it.
+    var ignoredKey: String?
 
     /// - Throws: when the file cannot be read or is not YAML of the right shape.
     init(file: String?, environment: [String: String], flags: [String: String]) throws(ConfigurationFailure) {
@@ -70,6 +72,7 @@ struct ConfigurationSources {
     private func value(_ key: String, _ type: ConfigType) throws(ConfigurationProblem) -> Setting<
         ConfigContent
     >? {
+        guard key != ignoredKey else { return nil }
         let components = key.split(separator: ".").map(String.init)
         for source in sources {
             let absolute = AbsoluteConfigKey(source.prefix + components)

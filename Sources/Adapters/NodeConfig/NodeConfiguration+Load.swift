@@ -23,7 +23,7 @@ extension NodeConfiguration {
         return configuration
     }
 
-    private init(file: String?, from reader: inout ConfigurationReader) {
+    init(file: String?, from reader: inout ConfigurationReader) {
         let listen = Addresses(
             client: reader.address("listen.client") ?? HostPort(host: "127.0.0.1", port: 8410),
             peer: reader.address("listen.peer") ?? HostPort(host: "127.0.0.1", port: 8411),
@@ -69,6 +69,10 @@ extension NodeConfiguration {
         tls = TLSSection(
             client: reader.tlsFiles("client"), peer: reader.tlsFiles("peer"),
             admin: reader.tlsFiles("admin"))
+        tls.peerAuthorityKey = reader.path("tls.peer.ca_key")
+        if tls.peerAuthorityKey != nil, tls.peer == nil {
+            reader.refuse("tls.peer.ca_key", "needs tls.peer.cert, tls.peer.key and tls.peer.ca")
+        }
         adminTokenFile = reader.path("admin.token_file")
         adminHosts = Set(reader.texts("admin.hosts") + [listen.admin.host, advertise.admin.host])
         limits = Limits()

@@ -26,7 +26,7 @@ package struct NodeConfiguration: Hashable, Sendable {
 
     package struct ClusterSection: Hashable, Sendable {
         package var name: String
-        /// Used by `init` only; afterwards the cluster's metadata holds it.
+        /// Used by `init` only; afterwards `martlet replicas` changes it.
         package var replicationFactor: Int
         /// Used by `init` only: a power of two.
         package var partitions: Int
@@ -94,6 +94,8 @@ package struct NodeConfiguration: Hashable, Sendable {
         package var client: TLSFiles?
         package var peer: TLSFiles?
         package var admin: TLSFiles?
+        /// The key of the peers' authority. With it, the node issues and renews peer certificates.
+        package var peerAuthorityKey: String?
     }
 
     package struct LogSection: Hashable, Sendable {

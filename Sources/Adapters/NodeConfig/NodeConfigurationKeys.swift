@@ -9,28 +9,36 @@ enum NodeConfigurationKeys {
         "accounts.oidc.scopes", "accounts.oidc.app_redirect_uris",
     ]
 
-    static let known: Set<String> = Set(
+    /// Every key is either local or shared (rule Y2).
+    static let known = local.union(shared)
+
+    /// Keys that describe one node or its host. The cluster's name and sizes count only when it is formed.
+    static let local: Set<String> = [
+        "node.name", "node.zone", "node.weight", "node.clients", "data_dir", "seeds", "shards", "insecure",
+        "listen.client", "listen.peer", "listen.admin", "advertise.client", "advertise.peer",
+        "advertise.admin",
+        "cluster.name", "cluster.replication_factor", "cluster.partitions", "cluster.expect_nodes",
+        "tls.client.cert", "tls.client.key", "tls.client.ca", "tls.peer.cert", "tls.peer.key", "tls.peer.ca",
+        "tls.peer.ca_key", "tls.admin.cert", "tls.admin.key", "tls.admin.ca",
+        "admin.token_file", "admin.hosts", "log.level", "log.format", "media.s3.cache_bytes",
+        "limits.disk_low_bytes", "limits.disk_full_bytes", "limits.move_bytes_per_second",
+        "limits.upload_bytes_per_second", "limits.sync_spacing_us", "limits.turn_spacing_us",
+        "limits.trusted_proxies", "limits.cache_bytes", "limits.send_filter_bytes",
+        "limits.client_bytes_in_flight_max", "limits.proposal_bytes_max", "limits.peer_queue_bytes_max",
+        "limits.connections_max", "limits.connections_per_address_max", "limits.strangers_max",
+        "limits.proposals_max", "limits.drain_ms", "limits.actor_idle_ms",
+    ]
+
+    /// Keys that should be the same on all members.
+    static let shared = Set(
         [
-            "node.name", "node.zone", "node.weight", "node.clients", "data_dir", "seeds", "shards",
-            "insecure",
-            "listen.client", "listen.peer", "listen.admin",
-            "advertise.client", "advertise.peer", "advertise.admin", "advertise.client_url",
-            "accounts.sign_up", "accounts.directory", "accounts.member_invites", "accounts.password_min",
-            "accounts.self_rename", "accounts.self_erase",
-            "cluster.name", "cluster.replication_factor", "cluster.partitions", "cluster.gossip_key_file",
-            "cluster.expect_nodes",
-            "auth.hs256_secret_file", "auth.jwks_file", "auth.jwks_url", "auth.jwks_ca_file",
-            "auth.audience", "auth.issuer", "auth.user_claim",
-            "tls.client.cert", "tls.client.key", "tls.client.ca", "tls.peer.cert", "tls.peer.key",
-            "tls.peer.ca",
-            "tls.admin.cert", "tls.admin.key", "tls.admin.ca",
-            "admin.token_file", "admin.hosts", "log.level", "log.format",
-            "search.enabled", "encryption.default",
-            "limits.disk_low_bytes", "limits.disk_full_bytes", "limits.replace_after_ms",
-            "limits.move_bytes_per_second", "limits.upload_bytes_per_second", "limits.sync_spacing_us",
-            "limits.turn_spacing_us", "limits.trusted_proxies", "limits.cache_bytes",
-            "limits.send_filter_bytes",
-        ] + sectionKeys + limits.map { "limits.\($0.key)" })
+            "advertise.client_url", "accounts.sign_up", "accounts.directory", "accounts.member_invites",
+            "accounts.password_min", "accounts.self_rename", "accounts.self_erase", "cluster.gossip_key_file",
+            "auth.hs256_secret_file", "auth.jwks_file", "auth.jwks_url", "auth.jwks_ca_file", "auth.audience",
+            "auth.issuer", "auth.user_claim", "search.enabled", "encryption.default",
+            "limits.replace_after_ms",
+        ] + sectionKeys + limits.map { "limits.\($0.key)" }
+    ).subtracting(local)
 
     private static let sectionKeys: [String] =
         OIDCSection.keys + pushKeys + EventsSection.keys + ServerSection.keys + PreviewsSection.keys

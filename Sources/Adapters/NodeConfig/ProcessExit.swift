@@ -11,6 +11,8 @@ package enum ProcessExit: Int32, Hashable, Sendable {
     case incomplete = 74
     /// It may work later.
     case tryAgain = 75
+    /// The node was removed from its cluster, or runs from a copy: it must not start again.
+    case excluded = 77
     case badConfiguration = 78
 }
 

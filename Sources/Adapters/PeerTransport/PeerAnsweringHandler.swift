@@ -154,6 +154,8 @@ final class PeerAnsweringHandler: ChannelInboundHandler {
         plain.reserveCapacity(frames.count)
         for frame in session.isForAnybody ? questions(frames, session) : frames {
             switch frame {
+            case .control(let id, _) where LinkProbe.isRequest(id: id):
+                channel.writePeerFrame(session.outgoing(LinkProbe.response))
             case .control(let id, let request):
                 if !isMember, case .fullSync = request { continue }
                 transport.delegate?.asked(request, from: node) { [transport] answer in

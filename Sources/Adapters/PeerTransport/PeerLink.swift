@@ -17,7 +17,7 @@ final class PeerLink: Sendable {
         var attempts: UInt64 = 0
         /// All sockets of the attempt. If a name has several addresses, more than one is tried.
         var sockets: [any Channel] = []
-        /// The socket whose handshake succeeded.
+        /// The socket that has passed the handshake and the `LinkProbe`.
         var channel: (any Channel)?
         var isStopped = false
         var failures = 0
@@ -214,9 +214,17 @@ extension PeerLink {
 
     private func handle(_ event: PeerDiallingHandler.Event, channel: any Channel, attempt: UInt64) {
         guard connection.value.attempt == attempt else { return channel.close(promise: nil) }
+        // Keep-alives do not show that the probe has arrived.
+        if case .frames(let frames) = event, connection.value.channel == nil,
+            !frames.contains(where: LinkProbe.isResponse)
+        {
+            return
+        }
         connection.value.watch.heard()
         switch event {
-        case .opened: opened(channel)
+        case .opened:
+            channel.writePeerFrame(LinkProbe.request)
+            connection.value.watch.wrote(now: .now())
         case .refused(let refusal, let isProven):
             connection.value.failures += 5
             guard isProven else {
@@ -226,7 +234,7 @@ extension PeerLink {
             }
             transport.tell("Peer rejected the connection", of: "\(node)", refusal)
             transport.delegate?.refused(by: node, refusal)
-        case .frames: break
+        case .frames: if connection.value.channel == nil { opened(channel) }
         }
     }
 

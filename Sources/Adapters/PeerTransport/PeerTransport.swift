@@ -52,6 +52,9 @@ package final class PeerTransport: Sendable {
         var unproven = UnprovenLinks()
         var isStopped = false
         var refusals = RefusalLog()
+        var acceptJoin: @Sendable (any Channel) throws -> Void = { _ in
+            throw ChannelError.operationUnsupported
+        }
 
         /// Only nodes whose starts are known are recorded. These are members, so there are few.
         mutating func fence(_ hello: Hello, _ refusal: HandshakeRefusal) {
@@ -134,15 +137,29 @@ package final class PeerTransport: Sendable {
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     self.remember(channel)
-                    try self.security?.secure(accepted: channel)
-                    let frames = PeerFrameHandler()
-                    try channel.pipeline.syncOperations.addHandlers([
-                        frames, PeerAnsweringHandler(transport: self, frames: frames),
-                    ])
+                    try channel.pipeline.syncOperations.addHandler(PeerPortSelector(transport: self))
                 }
             }
             .bind(host: host, port: port).get()
         state.withLockedValue { $0.listener = channel }
+    }
+
+    /// Sets what serves `martlet join`. It is called on the event loop with an empty pipeline, after the preamble, and
+    /// must close the connection in time. The connection counts towards the limit for strangers.
+    package func onJoin(_ accept: @escaping @Sendable (any Channel) throws -> Void) {
+        state.withLockedValue { $0.acceptJoin = accept }
+    }
+
+    func acceptJoin(_ channel: any Channel) throws { try state.withLockedValue { $0 }.acceptJoin(channel) }
+
+    func acceptPeer(_ channel: any Channel) throws {
+        // The handler counts it again.
+        state.withLockedValue { $0.unproven.remove(channel) }
+        try security?.secure(accepted: channel)
+        let frames = PeerFrameHandler()
+        try channel.pipeline.syncOperations.addHandlers([
+            frames, PeerAnsweringHandler(transport: self, frames: frames),
+        ])
     }
 
     /// The port that was opened. Useful if the system chose it.

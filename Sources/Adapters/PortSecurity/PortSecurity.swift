@@ -13,6 +13,7 @@ package final class PortSecurity: Sendable {
         var server: NIOSSLContext
         /// For dialling; only with a `ca`.
         var client: NIOSSLContext?
+        var certificates: [CertificateInUse] = []
     }
 
     private let files: NodeConfiguration.TLSFiles
@@ -32,6 +33,9 @@ package final class PortSecurity: Sendable {
         let fresh = try Self.load(files, section)
         contexts.withLockedValue { $0 = fresh }
     }
+
+    /// The chain and the authorities that were loaded last. The files may be newer.
+    package var certificates: [CertificateInUse] { contexts.withLockedValue { $0.certificates } }
 
     /// For whoever makes its own channels.
     package func serverConfiguration() throws -> TLSConfiguration { try Self.configuration(files, section) }
@@ -54,15 +58,20 @@ package final class PortSecurity: Sendable {
 
     private static func load(_ files: NodeConfiguration.TLSFiles, _ section: String) throws -> Contexts {
         let accepting = try configuration(files, section)
+        let certificates =
+            CertificateInUse.all(in: files.certificate, key: "\(section).cert")
+            + CertificateInUse.all(in: files.authority, key: "\(section).ca")
         do {
             let server = try NIOSSLContext(configuration: accepting)
-            guard files.authority != nil else { return Contexts(server: server) }
+            guard files.authority != nil else { return Contexts(server: server, certificates: certificates) }
             var dialling = TLSConfiguration.makeClientConfiguration()
             dialling.certificateChain = accepting.certificateChain
             dialling.privateKey = accepting.privateKey
             dialling.trustRoots = accepting.trustRoots
             dialling.certificateVerification = .noHostnameVerification
-            return Contexts(server: server, client: try NIOSSLContext(configuration: dialling))
+            return Contexts(
+                server: server, client: try NIOSSLContext(configuration: dialling), certificates: certificates
+            )
         } catch NIOSSLError.failedToLoadPrivateKey {
             throw PortSecurityFailure(
                 description:

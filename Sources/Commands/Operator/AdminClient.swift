@@ -55,9 +55,13 @@ struct AdminOptions: ParsableArguments {
     }
 
     /// Orders an operation and says that it has begun.
-    func order(_ path: String) async throws {
-        let answer = try await post(path)
-        print(json ? answer : "accepted; follow the progress with 'martlet status'")
+    func order(_ path: String, method: HTTPMethod = .POST) async throws {
+        let answer = try await call(method, path, timeout: Self.timeout)
+        if json { return print(answer) }
+        if let summary = try decode([String: String].self, from: answer)["summary"] {
+            print(summary.printable)
+        }
+        print("accepted; follow the progress with 'martlet status'")
     }
 
     func decode<Value: Decodable>(_ type: Value.Type, from text: String) throws -> Value {

@@ -34,10 +34,14 @@ struct Locate: AsyncParsableCommand {
         let text = try await options.get("/cluster/locate?\(query)")
         if options.json { return print(text) }
         let location = try options.decode(Location.self, from: text)
-        print("partition \(location.partition), leader \(location.leader ?? "none")")
-        for replica in location.replicas { print("  replica \(replica)") }
+        let members = try options.decode(Status.Cluster.self, from: try await options.get("/cluster")).members
+        func named(_ id: String) -> String {
+            members.first { $0.nodeID == id }.map { "\(id) (\($0.name.printable))" } ?? id
+        }
+        print("partition \(location.partition), leader \(location.leader.map(named) ?? "none")")
+        for replica in location.replicas { print("  replica \(named(replica))") }
         for device in location.devices ?? [] {
-            print("  device \(device.device_id) on \(device.node_id ?? "no node")")
+            print("  device \(device.device_id) on \(device.node_id.map(named) ?? "no node")")
         }
     }
 
@@ -73,9 +77,25 @@ struct Decommission: AsyncParsableCommand {
     @OptionGroup var options: AdminOptions
     @Argument(help: "Node ID, name or number.")
     var node: String
+    @Flag(help: "Keep a member that has not left yet.")
+    var cancel = false
+
     func run() async throws {
-        try await options.order("/cluster/members/\(node.percentEncoded)/decommission")
+        try await options.order(
+            "/cluster/members/\(node.percentEncoded)/decommission", method: cancel ? .DELETE : .POST)
     }
+}
+
+struct Replicas: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Change the replication factor of the running cluster.")
+
+    @OptionGroup var options: AdminOptions
+
+    @Argument(help: "The number of replicas of each partition, from 1 to 7.")
+    var factor: Int
+
+    func run() async throws { try await options.order("/cluster/replicas?factor=\(factor)") }
 }
 
 struct Replace: AsyncParsableCommand {

@@ -35,6 +35,11 @@ struct ConfigurationOptions: ParsableArguments {
             flags: flags.merging(overrides) { $1 })
     }
 
+    func sharedSettings() throws(ConfigurationFailure) -> SharedSettings {
+        try SharedSettings(
+            file: ConfiguredNode.file(config), environment: ProcessInfo.processInfo.environment, flags: flags)
+    }
+
     private var flags: [String: String] {
         var flags: [String: String] = [:]
         for setting in settings {

@@ -40,7 +40,7 @@ struct RunNode: AsyncParsableCommand {
             }
         }
         do {
-            try await NodeProcess.run(configuration: configuration)
+            try await NodeProcess.run(configuration: configuration, shared: options.sharedSettings())
         } catch {
             Self.end(with: error)
         }

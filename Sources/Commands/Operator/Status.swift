@@ -1,3 +1,4 @@
+import Admin
 import ArgumentParser
 import CommandKit
 import MartletClient
@@ -5,7 +6,7 @@ import NodeConfig
 
 struct Status: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Show the cluster's members, faults and partition health.")
+        abstract: "Show the cluster's members, faults, warnings and partition health.")
 
     static let advice = "See the runbook 'A link or a node is half broken'."
 
@@ -19,16 +20,23 @@ struct Status: AsyncParsableCommand {
 
     struct Cluster: Decodable {
         struct Member: Decodable {
+            var nodeID: String
             var name: String
             var number: Int
             var state: String
             var gossip: String
             var client: String
+            var peer: String
             var admin: String
             var leaders: Int
             var replicas: Int
             var version: String
             var zone: String?
+
+            enum CodingKeys: String, CodingKey {
+                case nodeID = "node_id"
+                case name, number, state, gossip, client, peer, admin, leaders, replicas, version, zone
+            }
         }
         struct Move: Decodable {
             var partition: Int
@@ -54,13 +62,20 @@ struct Status: AsyncParsableCommand {
         var replicasWanted: Int?
         var restore: String?
         var outage: Bool?
+        var reportedReason: String?
+        var forming: String?
+        var advice: String?
+        var replicasToMove: Int?
+        var movesWait: String?
         var faults: [Fault]?
+        var warnings: [WarningView]?
         var healing: Bool?
         var rehearsal: Bool?
         var preferredZone: String?
 
         /// Why some messages cannot be delivered.
         var outageReason: String? {
+            if let reason = forming ?? reportedReason { return reason }
             if unavailable > 0 { return "\(unavailable) of \(partitionCount) partitions are unavailable" }
             return outage == true ? "messages wait because some nodes cannot reach each other" : nil
         }
@@ -79,6 +94,12 @@ struct Status: AsyncParsableCommand {
             case restore
             case outage
             case faults
+            case warnings
+            case forming
+            case advice
+            case reportedReason = "outage_reason"
+            case replicasToMove = "replicas_to_move"
+            case movesWait = "moves_wait"
             case healing
             case rehearsal
             case preferredZone = "preferred_zone"
@@ -102,7 +123,8 @@ struct Status: AsyncParsableCommand {
         print(
             "cluster \(cluster.name), epoch \(cluster.epoch): \(cluster.partitionCount) partitions, "
                 + "\(copies) each; \(cluster.underReplicated) under-replicated, "
-                + "\(cluster.unavailable) unavailable, \(cluster.moves.count) moving")
+                + "\(cluster.unavailable) unavailable, \(max(cluster.moves.count, cluster.replicasToMove ?? 0)) moving"
+        )
         if cluster.rehearsal == true {
             print("REHEARSAL: this is a test copy; it sends no push notifications, webhooks or bot events")
         }
@@ -110,18 +132,31 @@ struct Status: AsyncParsableCommand {
         if let survives = cluster.survives { print(survives.summary) }
         if let zone = cluster.preferredZone { print("leaders prefer the zone \(zone.printable)") }
         if cluster.healing == false { print("automatic healing is off; 'martlet healing on' turns it on") }
-        if let reason = cluster.outageReason { print("OUTAGE: \(reason)") }
+        if let reason = cluster.outageReason {
+            print("\(cluster.forming == nil ? "OUTAGE" : "NOT READY"): \(reason)")
+        }
+        if let reason = cluster.movesWait { print("WAITING: \(reason.printable)") }
         for fault in cluster.faults ?? [] { print("FAULT: \(fault.summary.printable)") }
-        if cluster.faults?.isEmpty == false { print(Self.advice) }
+        if let advice = cluster.advice {
+            print(advice.printable + ".")
+        } else if cluster.faults?.isEmpty == false {
+            print(Self.advice)
+        }
+        for warning in cluster.warnings ?? [] {
+            print("WARNING: \(warning.summary.printable). \(warning.advice.printable)")
+        }
         print()
         var table = TextTable([
             "#", "name", "state", "gossip", "leaders", "replicas", "client", "admin", "zone", "version",
+            "peer",
         ])
         for member in cluster.members {
             table.add([
                 String(member.number), member.name, member.state, member.gossip, String(member.leaders),
-                String(member.replicas), member.client.isEmpty ? "-" : member.client, member.admin,
-                member.zone ?? "-", member.version,
+                String(member.replicas), member.client.isEmpty ? "-" : member.client,
+                member.admin.isEmpty ? "-" : member.admin,
+                member.zone ?? "-", member.version.isEmpty ? "-" : member.version,
+                member.peer.isEmpty ? "-" : member.peer,
             ])
         }
         print(table.text)

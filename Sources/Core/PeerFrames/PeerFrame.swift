@@ -88,6 +88,8 @@ package enum ControlRequest: Hashable, Sendable {
     case drain(Bool)
     /// A read of several partitions that the node leads. Sent from `Feature.release3` on.
     case survey(SurveyRequest)
+    /// A `MemberQuestion` in JSON. Sent to members that support `Feature.operations`.
+    case members([UInt8])
 }
 
 package enum ControlAnswer: Hashable, Sendable {
@@ -99,6 +101,8 @@ package enum ControlAnswer: Hashable, Sendable {
     case indexes([ConfirmedIndex])
     case chunk(ChunkAnswer)
     case survey(SurveyResponse)
+    /// A `MemberResponse` in JSON.
+    case members([UInt8])
 }
 
 package struct JoinRequest: Hashable, Sendable {

@@ -33,6 +33,7 @@ extension ControlRequest: BinaryCodable {
         case .indexes(let partitions): writer.write(tag: 151, partitions)
         case .survey(let request): writer.write(tag: 170, request)
         case .drain(let isDraining): writer.write(tag: 152, isDraining)
+        case .members(let bytes): writer.write(tag: 153, bytes)
         case .chunk(let request): writer.write(tag: 230, request)
         }
     }
@@ -45,6 +46,7 @@ extension ControlRequest: BinaryCodable {
         case 150: self = try .transfer(reader.read(), to: reader.read())
         case 151: self = try .indexes(reader.read())
         case 152: self = try .drain(reader.read())
+        case 153: self = try .members(reader.read())
         case 170: self = try .survey(reader.read())
         case 230: self = try .chunk(reader.read())
         case let tag: throw .unknown(field: "control request", value: UInt64(tag))
@@ -61,6 +63,7 @@ extension ControlAnswer: BinaryCodable {
         case .notLeader(let hint): writer.write(tag: 3, hint)
         case .refused(let reason): writer.write(tag: 4, reason)
         case .indexes(let indexes): writer.write(tag: 151, indexes)
+        case .members(let bytes): writer.write(tag: 153, bytes)
         case .survey(let response): writer.write(tag: 170, response)
         case .chunk(let answer): writer.write(tag: 230, answer)
         }
@@ -76,6 +79,7 @@ extension ControlAnswer: BinaryCodable {
         case 151: self = try .indexes(reader.read())
         case 170: self = try .survey(reader.read())
         case 230: self = try .chunk(reader.read())
+        case 153: self = try .members(reader.read())
         case let tag: throw .unknown(field: "control answer", value: UInt64(tag))
         }
     }

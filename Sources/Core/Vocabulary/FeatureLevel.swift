@@ -26,6 +26,8 @@ package enum Feature: UInt32, Hashable, Sendable, CaseIterable {
     case release5 = 7
     /// Level 8: the additions of version 0.5.0.
     case release6 = 8
+    /// Level 9, in version 0.6.0: join tokens, member reports, renamed members and a changeable replication factor.
+    case operations = 9
 
     /// The cluster's level from which on it may be used.
     package var level: UInt32 { rawValue }

@@ -151,6 +151,11 @@ public enum Mutant: String, CaseIterable, Sendable {
     case sharedSlownessBlamed = "SHARED_SLOWNESS_BLAMED"
     case distanceBlamed = "DISTANCE_BLAMED"
     case majoritySetAside = "MAJORITY_SET_ASIDE"
+    // Years of operation.
+    case addressesForgotten = "ADDRESSES_FORGOTTEN"
+    case ownRetentionCounts = "OWN_RETENTION_COUNTS"
+    case removedNodeHeard = "REMOVED_NODE_HEARD"
+    case narrowingLeavesFiles = "NARROWING_LEAVES_FILES"
 
     #if MUTANTS
     /// The one that is planted in this process. Only the simulator sets it, before its first run.

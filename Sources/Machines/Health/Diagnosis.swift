@@ -57,7 +57,9 @@ struct Diagnosis {
             }
 
             for complaint in report.links
-            where complaint.peer != node && complaint.bootEpoch >= bootEpochs[complaint.peer] ?? 0 {
+            where complaint.peer != node && state.hasVoice(complaint.peer)
+                && complaint.bootEpoch >= bootEpochs[complaint.peer] ?? 0
+            {
                 let link = Link(kind: complaint.kind, from: node, to: complaint.peer)
                 if link.kind != .udp, link.kind != .dns {
                     complaints[node, default: 0] += 1

@@ -78,6 +78,13 @@ package struct HealthStatus: Sendable {
             .count
     }
 
+    /// The number of partitions that refuse sends, because their leader's disk is nearly full (rule Y5).
+    package func refusingPartitions(in state: ClusterMetadata, leader: (PartitionID) -> NodeID?) -> Int {
+        let low = lowDisks
+        if low.isEmpty { return 0 }
+        return (0..<UInt32(state.partitionCount)).count { leader(PartitionID($0)).map(low.contains) ?? false }
+    }
+
     /// Those of `members` that could serve this node's clients. A node that is cut off cannot know, and names all.
     package func alternatives(among members: [NodeID], in state: ClusterMetadata) -> [NodeID] {
         members.filter { member in

@@ -73,7 +73,11 @@ package struct NodeHealth: Sendable {
         self.coordinator = coordinator
         allowsRollback = !Feature.release6.isEnabled(at: state.featureLevel)
         roundsAsCoordinator = coordinator == node ? roundsAsCoordinator + 1 : 0
-        reports = reports.filter { now.since($0.value.at) < Self.freshMilliseconds }
+        reports = reports.filter { now.since($0.value.at) < Self.freshMilliseconds && state.hasVoice($0.key) }
+        guard state.hasVoice(node) else {
+            status = HealthStatus(node: node)
+            return []
+        }
         var report = meters.report(of: node, bootEpoch: bootEpoch, links, in: state, now: now)
         let isCurrent = verdict(within: Self.freshMilliseconds, now) != nil
         status = HealthStatus(
@@ -149,7 +153,9 @@ package struct NodeHealth: Sendable {
         guard roundsAsCoordinator > 2, isUnsettled(now), Self.isSupported(by: state) else { return nil }
         return Triage(
             state: state, verdict: Verdict(coordinator: node, term: term, number: now.raw),
-            reports: reports.mapValues(\.report).filter { state.members[$0.key] != nil },
+            reports: reports.mapValues(\.report).filter {
+                state.members[$0.key] != nil && state.hasVoice($0.key)
+            },
             reportingSince: reports.mapValues(\.since),
             bootEpochs: meters.links.mapValues(\.state.bootEpoch), previous: previous?.setAside ?? [],
             records: records.mapValues { Self.aged($0.entry, by: now.since($0.at)) },

@@ -12,6 +12,9 @@ extension SWIM {
         announce(after: own.incarnation)
     }
 
+    /// Raises the incarnation, which makes the other members fetch this node's report again.
+    package mutating func announceNewReport() { announce(after: own.incarnation) }
+
     /// Announces that this node leaves. Afterwards it still answers and sends queued updates, but probes nobody.
     package mutating func leave(now: Tick) -> [SWIMDirective] {
         guard own.status != .left else { return [] }

@@ -6,16 +6,22 @@ extension SWIM {
     /// Whether this node knows no other living member.
     var isAlone: Bool { members.presentIDs.isEmpty }
 
+    /// Sets the addresses of the cluster's members. They are tried like seeds, for as long as it takes (rule Y1).
+    package mutating func setMemberAddresses(_ addresses: [String]) {
+        if Mutant.plants(.addressesForgotten) { return }
+        contacts = seeds + Set(addresses).subtracting(seeds + [own.addresses.peer]).sorted()
+    }
+
     /// Pings those seeds at whose address no living member is known. If this node is alone, also asks one of them for
     /// its member list.
     mutating func contactSeeds(now: Tick, _ orders: inout [SWIMDirective]) {
         seedPings.removeAll()
-        for address in seeds {
+        for address in contacts {
             let resident = members.member(at: address)
             if resident?.record.status.isPresent == true { continue }
             pingSeed(address, resident, &orders)
         }
-        if isAlone, let address = seeds.randomElement(using: &generator) {
+        if isAlone, let address = contacts.randomElement(using: &generator) {
             orders.append(.exchange(fullSyncRequest(now: now), with: address))
         }
         scheduleSeedContact(now: now)

@@ -22,6 +22,8 @@ package struct SWIM: Sendable {
     var distances = ZoneDistances()
     var datagramPaths = DatagramPaths()
 
+    /// The seeds, followed by the stored addresses of members.
+    var contacts: [String]
     let seeds: [String]
     var seedPings: Set<UInt32> = []
     var aloneWaitMilliseconds: UInt64
@@ -50,6 +52,7 @@ package struct SWIM: Sendable {
         precondition(own.isWithinBounds, "a text of this node's member record is too long: \(own)")
         self.own = own
         self.seeds = seeds.filter { $0 != own.addresses.peer }
+        contacts = self.seeds
         self.settings = settings
         generator = SeededGenerator(seed: seed)
         health = LocalHealth(multiplierMax: settings.localHealthMax)

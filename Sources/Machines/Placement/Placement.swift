@@ -31,6 +31,15 @@ package enum Placement {
         return plan.sets
     }
 
+    /// An estimate of the replicas that must move only to even out the load. It takes one pass over the partitions.
+    package static func imbalance(of sets: [[NodeID]], members: [PlacementMember], replicationFactor: Int)
+        -> Int
+    {
+        let usable = members.filter { $0.weight > 0 }
+        guard !usable.isEmpty else { return 0 }
+        return PlacementPlan(current: sets, members: usable, replicationFactor: replicationFactor).imbalance
+    }
+
     /// The moves from `current` to the target, in partition order. Empty when there is nothing to do.
     package static func planMoves(
         current: [[NodeID]], members: [PlacementMember], replicationFactor: Int, stepsMax: Int = .max

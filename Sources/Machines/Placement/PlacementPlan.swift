@@ -51,6 +51,13 @@ struct PlacementPlan {
     /// The nodes of each partition, sorted.
     var sets: [[NodeID]] { replicas.map { $0.sorted().map { members[$0].node } } }
 
+    /// How many more replicas must move until every node that can receive is within its bounds.
+    var imbalance: Int {
+        let excess = members.indices.reduce(0) { $0 + max(0, load($1) - bounds[$1].cap) }
+        let takers = members.indices.filter { members[$0].isReceiving }
+        return max(excess, takers.reduce(0) { $0 + max(0, bounds[$1].floor - load($1)) })
+    }
+
     // MARK: Steps
 
     /// Brings every set to its width: ring order under the cap, a new zone before a used one.

@@ -92,9 +92,9 @@ extension ShardHost {
             mayHaveFiles: replicas.mayHaveFiles)
     }
 
-    /// The new replicas of a move have the partition's files.
-    mutating func filesCopied(of group: RaftGroupID, to holders: [Replica]) {
-        if replicas[group] != nil { moves.filesCopied(of: group, to: holders) }
+    mutating func filesCopied(_ copy: FileCopy) {
+        let group = RaftGroupID(copy.partition)
+        if replicas[group] != nil { moves.filesCopied(of: group, to: copy.replicas, for: copy.move) }
         driveConfiguration(of: group)
     }
 }

@@ -76,7 +76,7 @@ extension ShardHost {
 
     /// A later release may send frames that this one cannot read.
     func receive(health bytes: [UInt8], from node: NodeID) {
-        guard let frame = try? HealthFrame(decoding: bytes) else { return }
+        guard let frame = try? HealthFrame(decoding: bytes), metadata?.hasVoice(node) != false else { return }
         send(ports.withHealth { $0.receive(frame, from: node, now: now) })
     }
 

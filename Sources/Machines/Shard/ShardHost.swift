@@ -92,6 +92,7 @@ package struct ShardHost<Ports: ShardPorts> {
         case .metadata(let metadata): adopt(metadata)
         case .suspicion(let node, let isSuspect): raft.suspect(node: node, isSuspect, now: running.now)
         case .roundTrip(let milliseconds): raft.roundTripMilliseconds = milliseconds
+        case .deletionLimits(let limits): partitions.follow(limits, now: now)
         case .removed(let group):
             retired.removed(group)
             reconcile(group.partition.map { [$0] })
@@ -119,7 +120,7 @@ package struct ShardHost<Ports: ShardPorts> {
             answer(report())
         case .inventory(let group, let media, let answer):
             answer(replicas.reader(group).inventory(after: media))
-        case .filesCopied(let group, let replicas): filesCopied(of: group, to: replicas)
+        case .filesCopied(let copy): filesCopied(copy)
         case .changes(let group, let index, let answer): answer(changes(of: group, after: index))
         }
     }

@@ -24,6 +24,8 @@ package enum ShardInput: Sendable {
     indirect case suspicion(NodeID, Bool)
     /// The round-trip time to the most distant zone has changed.
     case roundTrip(milliseconds: UInt64)
+    /// The most cautious limits of all members have changed.
+    indirect case deletionLimits(DeletionLimits)
     /// A former replica's state is gone for good.
     case removed(RaftGroupID)
     /// A command for group 0; only the metadata group's shard gets it.
@@ -52,8 +54,7 @@ package enum ShardInput: Sendable {
     indirect case confirmIndex(RaftGroupID, answer: @Sendable (LogIndex?) -> Void)
     /// A page of the files that the partition has, by this node's replica.
     indirect case inventory(RaftGroupID, after: MediaID?, answer: @Sendable (MediaInventory) -> Void)
-    /// The new replicas of a move have the partition's files.
-    indirect case filesCopied(RaftGroupID, to: [Replica])
+    indirect case filesCopied(FileCopy)
     /// What was applied since an index.
     indirect case changes(RaftGroupID, after: LogIndex, answer: @Sendable (GroupChanges) -> Void)
 }

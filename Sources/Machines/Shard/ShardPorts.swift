@@ -81,7 +81,7 @@ package protocol ShardPorts: AnyObject {
     /// Reports `.rebalance` to the group's shard.
     func rebalance(_ group: RaftGroupID, to node: NodeID)
     /// Reports `.filesCopied`. Called again until then.
-    func copyFiles(of partition: PartitionID, to replicas: [Replica])
+    func copyFiles(_ copy: FileCopy)
     func secretBytes(count: Int) -> [UInt8]
 
     // MARK: Health

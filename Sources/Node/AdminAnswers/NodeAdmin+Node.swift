@@ -11,6 +11,7 @@ import NIOCore
 import NodeConfig
 import NodeCore
 import Observability
+import Operations
 import PeerProtocol
 import PeerTransport
 import RocksStorage
@@ -27,11 +28,7 @@ struct RateMeters: Sendable {
 
 extension NodeAdmin {
     /// Takes samples until the task is cancelled.
-    ///
-    /// - Parameter onLeft: called once, when this node has left the cluster for good.
-    func sampleRates(onLeft: @Sendable () -> Void) async throws {
-        var hasLeft = false
-        var hasCompared = false
+    func sampleRates() async throws {
         while true {
             let now = clock.tick()
             rates.withLockedValue { rates in
@@ -39,27 +36,17 @@ extension NodeAdmin {
                 rates.delivered.sample(metrics.delivered.value, at: now)
                 rates.committed.sample(metrics.commits.value, at: now)
             }
-            if let running = joined {
-                sampleHistory(running, now)
-                if !hasCompared, let formation = running.state.metadata.formation {
-                    hasCompared = true
-                    for warning in FixedSettings.warnings(running.configuration.cluster, formation) {
-                        logger.warning("\(warning)")
-                    }
-                }
-                running.actions.keepState()
-                if running.state.service == .left && !hasLeft {
-                    hasLeft = true
-                    onLeft()
-                    // This must come first, while the other nodes still answer this one.
-                    await running.gateway.finish()
-                    await running.clusterAccess.end()
-                    await running.gossip.leave()
-                    logger.notice("this node has left the cluster permanently; stop it")
-                }
-            }
+            if let running = joined { sampleHistory(running, now) }
             try await Task.sleep(for: .seconds(1))
         }
+    }
+
+    /// `nil` until the data directory has been measured.
+    func disk(of configuration: NodeConfiguration) -> MembershipChange.Disk? {
+        let path = configuration.dataDirectory
+        guard let used = diskUsage.bytes(in: path), let free = DiskSpace.free(path) else { return nil }
+        return MembershipChange.Disk(
+            used: used, spare: free - min(free, configuration.thresholds.diskLowBytes))
     }
 
     private func sampleHistory(_ running: RunningNode, _ now: Tick) {
@@ -206,7 +193,9 @@ extension NodeAdmin {
         metrics.storeOperations.replace(running.store.counts.requested)
         metrics.databaseOperations.replace(running.store.counts.ofDatabase)
         setGossip(running.gossip.counters)
-        return metrics.text + condition.metrics(of: running).text
+        var health = condition.metrics(of: running)
+        health.replicasToMove = forecast(metadata, running).replicas
+        return metrics.text + health.text
     }
 
     private func setGossip(_ counters: MembershipCounters) {

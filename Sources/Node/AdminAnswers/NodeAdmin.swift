@@ -6,6 +6,7 @@ import Logging
 import NIOConcurrencyHelpers
 import NodeCore
 import Observability
+import Operations
 import PeerProtocol
 import PeerTransport
 import Placement
@@ -24,6 +25,7 @@ final class NodeAdmin: AdminSource {
     let rates = NIOLockedValueBox(RateMeters())
     let lastHour = NIOLockedValueBox(NodeHistory())
     let diskUsage = DiskUsage()
+    let lastForecast = NIOLockedValueBox<(epoch: Epoch, down: Set<NodeID>, forecast: MoveForecast)?>(nil)
     /// The log and the state are still being read, so it is not known yet whether this process can run.
     let isOpening = NIOLockedValueBox(false)
     /// Why no seed has admitted this node yet.
@@ -47,8 +49,16 @@ final class NodeAdmin: AdminSource {
     var joined: RunningNode? { box.withLockedValue { $0 } }
 
     func running() throws(AdminRefusal) -> RunningNode {
-        guard let running = joined else { throw .unavailable("this node has not joined a cluster yet") }
+        guard let running = joined else { throw notJoined }
         return running
+    }
+
+    private var obstacleToJoining: String? {
+        joined.map(\.warnings.addressProblem) ?? joinProblem.withLockedValue { $0 }
+    }
+
+    private var notJoined: AdminRefusal {
+        .unavailable("this node has not joined a cluster yet" + (obstacleToJoining.map { ": \($0)" } ?? ""))
     }
 
     var backup: (any BackupSource)? { self }
@@ -67,7 +77,8 @@ final class NodeAdmin: AdminSource {
             return HealthView(
                 reasons: ["joining the cluster"] + [joinProblem.withLockedValue { $0 }].compactMap(\.self))
         }
-        let reasons = joined.readiness.reasons(restoring: restoreStatus.withLockedValue { $0 })
+        var reasons = joined.readiness.reasons(restoring: restoreStatus.withLockedValue { $0 })
+        if !reasons.isEmpty, let problem = obstacleToJoining { reasons.append(problem) }
         let isStarting = reasons.isEmpty && !hasStarted.withLockedValue { $0 }
         return HealthView(reasons: isStarting ? ["opening the client port"] : reasons)
     }
@@ -75,25 +86,28 @@ final class NodeAdmin: AdminSource {
     func cluster(committed: Bool) async throws(AdminRefusal) -> ClusterView {
         let running = try running()
         let metadata = committed ? try await committedMetadata(running) : running.state.metadata
-        guard let formation = metadata.formation else {
-            throw .unavailable("this node has not joined a cluster yet")
-        }
+        guard let formation = metadata.formation else { throw notJoined }
         let gossip = Dictionary(running.gossip.members.map { ($0.record.node, $0) }) { first, _ in first }
         let condition = ClusterCondition(of: running, metadata, clock: clock)
         let (alive, leaders) = (condition.alive, condition.leaders)
-        let replicas = metadata.replicaCounts()
+        let (replicas, stored) = (metadata.replicaCounts(), running.members.directory.entries)
         let (boots, fenced) = (running.ports.transport.bootEpochs, running.ports.transport.fencedStarts)
         var cluster = ClusterView(
             clusterID: formation.cluster.description, name: formation.name, epoch: metadata.epoch.raw,
             replicationFactor: metadata.replicationFactor, partitionCount: metadata.partitionCount,
             featureLevel: Int(metadata.featureLevel), answeredBy: running.node.description,
             underReplicated: metadata.underReplicated(alive: alive).count,
-            unavailable: condition.unavailable, moves: await moves(metadata, running),
+            unavailable: condition.unavailable, moves: [],
             members: metadata.membersByNumber.map { member in
                 var member = view(
                     member, isSelf: member.node == running.node, gossip: gossip[member.node],
                     leaders: leaders[member.node] ?? 0, replicas: replicas[member.node] ?? 0)
                 let node = NodeID(member.nodeID)
+                if member.peer.isEmpty { member.peer = node.flatMap { stored[$0]?.address } ?? "" }
+                // It may never receive the entry that says so.
+                if node == running.node, running.state.service == .left {
+                    member.state = MemberState.left.name
+                }
                 member.bootEpoch = node.flatMap { boots[$0] }
                 member.fenced = node.flatMap { fenced[$0] }.map {
                     FencedView(bootEpoch: $0.bootEpoch, reason: $0.reason)
@@ -112,7 +126,19 @@ final class NodeAdmin: AdminSource {
         let tolerance = FaultTolerance(metadata, metadataGroup: running.state.metadataGroup, alive: alive)
         cluster.survives = SurvivesView(nodes: tolerance.nodes, zones: tolerance.zones)
         cluster.replicasWanted = metadata.replicasWanted
-        cluster.outage = condition.isOutage
+        cluster.outage = condition.outage != nil
+        cluster.outageReason = condition.outage
+        cluster.forming = metadata.isRestoring ? nil : metadata.formationProgress
+        cluster.warnings = running.warnings.all(of: running).map {
+            WarningView(kind: $0.kind, summary: $0.summary, advice: $0.advice)
+        }
+        if running.state.service == .left {
+            cluster.advice = "this node has left the cluster, so its view is out of date; ask another node"
+        } else {
+            // A node that has just started has not heard of the others yet.
+            if !condition.faults.isEmpty { cluster.advice = running.actions.change(metadata).lostMajority }
+            await addMoves(to: &cluster, metadata, running)
+        }
         cluster.healing = metadata.leaderPolicy.isHealing
         if metadata.isRehearsal { cluster.rehearsal = true }
         cluster.preferredZone = metadata.leaderPolicy.preferredZone
@@ -136,26 +162,6 @@ final class NodeAdmin: AdminSource {
             )
         }
         return metadata
-    }
-
-    private func moves(_ metadata: ClusterMetadata, _ running: RunningNode) async -> [MoveView] {
-        guard metadata.partitions.contains(where: { $0.move != nil }) else { return [] }
-        // This is polled several times a second during moves, so replicas do not apply queued entries for it.
-        let reports = await replicaReports(running, applied: [])
-        return metadata.partitions.enumerated().compactMap { index, assignment in
-            guard let move = assignment.move else { return nil }
-            let group = RaftGroupID(PartitionID(UInt32(index)))
-            let report = reports[group].flatMap { $0.status.isLeader ? $0 : nil }
-            let lag = report.map { report in
-                let incoming = report.status.progress.filter { assignment.incoming.contains($0.replica) }
-                return incoming.map { report.status.lastIndex.distance(after: $0.matched) }.max() ?? 0
-            }
-            return MoveView(
-                partition: index, from: assignment.nodes.map(\.description),
-                to: move.target.map(\.node.description), stage: move.stage.name,
-                leader: running.ports.leaders.leader(of: group)?.description, lagEntries: lag,
-                snapshotBytes: report?.snapshotBytes)
-        }
     }
 
     private func view(
@@ -190,7 +196,7 @@ final class NodeAdmin: AdminSource {
         }
     }
 
-    private func replicaReports(
+    func replicaReports(
         _ running: RunningNode, applied: Set<RaftGroupID>
     ) async -> [RaftGroupID: ShardReport.Replica] {
         let reports = await running.shardReports(applied: applied)
@@ -246,9 +252,7 @@ final class NodeAdmin: AdminSource {
     func locate(_ query: LocateQuery) async throws(AdminRefusal) -> LocateView {
         let running = try running()
         let metadata = running.state.metadata
-        guard metadata.partitionCount > 0 else {
-            throw .unavailable("this node has not joined a cluster yet")
-        }
+        guard metadata.partitionCount > 0 else { throw notJoined }
         let partition: PartitionID
         var devices: [LocateView.Device]?
         switch query {
@@ -271,7 +275,7 @@ final class NodeAdmin: AdminSource {
         try await running().setDraining(isDraining, of: member)
     }
 
-    func carryOut(_ operation: AdminOperation) async throws(AdminRefusal) {
+    func carryOut(_ operation: AdminOperation) async throws(AdminRefusal) -> String? {
         try await running().actions.carryOut(operation)
     }
 }

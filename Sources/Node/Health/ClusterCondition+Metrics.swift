@@ -3,6 +3,7 @@ import Consensus
 import Health
 import NIOConcurrencyHelpers
 import NodeCore
+import Operations
 import Vocabulary
 
 extension ClusterCondition {
@@ -10,7 +11,9 @@ extension ClusterCondition {
         let links = running.ports.links(to: running.gossip.members)
         let meters = running.ports.health.withLockedValue { $0.meters }
         var metrics = HealthMetrics()
-        metrics.isOutage = isOutage
+        metrics.isOutage = outage != nil
+        for kind in ClusterWarning.Kind.allCases { metrics.warnings[kind.rawValue] = 0 }
+        for warning in running.warnings.all(of: running) { metrics.warnings[warning.kind, default: 0] += 1 }
         metrics.isSetAside = health.setAside[running.node] != nil
         for kind in Fault.Kind.allCases {
             metrics.faults[kind.rawValue] = faults.count { $0.fault.kind == kind }

@@ -20,7 +20,7 @@ struct HealthWatch {
             redirects.follow(status)
             if !status.servesClients { redirect(&redirects) }
             let faults = running.faults(clock: clock)
-            if running.state.service != .left { log(faults, &journal) }
+            log(faults, &journal)
             try await Task.sleep(for: .milliseconds(faults.isEmpty ? 1_000 : NodeHealth.roundMilliseconds))
         }
     }

@@ -6,15 +6,18 @@ import PeerProtocol
 import PeerTransport
 import Vocabulary
 
-/// Asks the seeds whether the cluster accepts this node, before the node sends any gossip (rule M4). If its data
+/// Asks the seeds and the known members whether the cluster accepts this node, before the node sends any gossip (rule M4). If its data
 /// directory is a copy, gossip would direct other nodes to the wrong process.
 struct IdentityCheck: Sendable {
     let transport: PeerTransport
     let seeds: [PeerAddress]
+    /// The stored addresses of the other members.
+    let members: [PeerAddress]
     let loop: any EventLoop
     let logger: Logger
 
     private static let rounds = 15
+    private static let membersMax = 32
 
     /// Returns when a seed accepts this node, or when no seed answers.
     func run() async throws {
@@ -36,14 +39,17 @@ struct IdentityCheck: Sendable {
     /// Why the seeds refuse this node. Empty if one accepts it and none says that it is a copy.
     private func ask(isFirst: Bool) async throws -> [HandshakeRefusal] {
         let answers = await withTaskGroup(of: HandshakeRefusal??.self) { tasks in
-            for seed in seeds { tasks.addTask { await self.ask(seed, isFirst: isFirst) } }
+            for seed in Set(seeds + members.shuffled().prefix(Self.membersMax)) {
+                tasks.addTask { await self.ask(seed, isFirst: isFirst) }
+            }
             return await tasks.reduce(into: [HandshakeRefusal?]()) { answers, answer in
                 if let answer { answers.append(answer) }
             }
         }
         try Task.checkCancellation()
         let refusals = answers.compactMap(\.self)
-        let isTaken = refusals.count < answers.count
+        // A node that knows members needs no seed, whose address may belong to another cluster by now (rule Y1).
+        let isTaken = refusals.count < answers.count || !members.isEmpty
         return refusals.filter { $0 != .notInCluster && $0 != .wrongNode && (!isTaken || $0.isAboutIdentity) }
     }
 

@@ -21,6 +21,7 @@ enum ClusterFormer {
     static func form(_ configuration: NodeConfiguration, in directory: DataDirectory, expectNodes: Int) throws
         -> ClusterID
     {
+        try directory.refuseIfExcluded()
         try removeUnfinishedLog(directory)
         var generator = SystemRandomNumberGenerator()
         let node = NodeID(high: generator.next(), low: generator.next())

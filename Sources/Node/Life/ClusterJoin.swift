@@ -36,7 +36,17 @@ struct ClusterJoin: Sendable {
                         .unproven(let refusal) where refusal != .notInCluster:
                         onRefusal("the seed \(seed) rejected this node: \(refusal.reason)")
                         log("seed rejected this node", seed, refusal.reason, refusedLoudlyFrom)
-                    default: log("seed did not respond", seed, failure.description, attempt)
+                    case .closed(proven: nil), .timedOut(proven: nil):
+                        let reason =
+                            "the seed \(seed) accepts connections, but does not respond like a peer port; seeds must name "
+                            + "listen.peer, not the client or admin port, and tls.peer must match the cluster's"
+                        onRefusal(reason)
+                        log("seed is not a peer port", seed, reason, attempt)
+                    default:
+                        if attempt >= refusedLoudlyFrom, seeds.count == 1 {
+                            onRefusal("the seed \(seed) does not respond: \(failure)")
+                        }
+                        log("seed did not respond", seed, failure.description, attempt)
                     }
                 }
             }

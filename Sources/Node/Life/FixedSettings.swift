@@ -1,22 +1,35 @@
 import Consensus
 import NodeConfig
+import Vocabulary
 
-/// The keys that count only when a cluster is formed.
+/// The keys that a node cannot change by restarting.
 enum FixedSettings {
-    /// A warning for each key whose value here is not the cluster's.
-    static func warnings(_ configured: NodeConfiguration.ClusterSection, _ formation: ClusterFormation)
+    /// A warning for each key whose value here has no effect.
+    static func warnings(_ configuration: NodeConfiguration, _ metadata: ClusterMetadata, node: NodeID)
         -> [String]
     {
+        guard let formation = metadata.formation else { return [] }
+        let configured = configuration.cluster
         let settings: [(key: String, here: String, cluster: String)] = [
             ("cluster.name", "'\(configured.name)'", "'\(formation.name)'"),
             ("cluster.partitions", "\(configured.partitions)", "\(formation.partitionCount)"),
-            (
-                "cluster.replication_factor", "\(configured.replicationFactor)",
-                "\(formation.replicationFactor)"
-            ),
         ]
-        return settings.filter { $0.here != $0.cluster }.map { setting in
+        var warnings = settings.filter { $0.here != $0.cluster }.map { setting in
             "\(setting.key) is \(setting.here) on this node, which has no effect: the cluster was formed with \(setting.cluster) and keeps that. Set the key to \(setting.cluster)."
         }
+        if metadata.chosenReplicationFactor == nil, configured.replicationFactor != metadata.replicationFactor
+        {
+            warnings.append(
+                "cluster.replication_factor is \(configured.replicationFactor) on this node, which has no effect: the cluster was formed with \(metadata.replicationFactor) and keeps that. Set the key to \(metadata.replicationFactor), or run 'martlet replicas \(configured.replicationFactor)'."
+            )
+        }
+        if let name = metadata.members[node]?.name, name != configuration.node.name,
+            !Feature.operations.isEnabled(at: metadata.featureLevel)
+        {
+            warnings.append(
+                "node.name is '\(configuration.node.name)', but the cluster calls this node '\(name)' until a day after all nodes have been upgraded."
+            )
+        }
+        return warnings
     }
 }

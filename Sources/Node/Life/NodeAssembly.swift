@@ -12,6 +12,7 @@ import NodeConfig
 import NodeCore
 import ObjectStorage
 import Observability
+import Operations
 import PeerProtocol
 import PeerTransport
 import Push
@@ -48,11 +49,14 @@ final class NodeAssembly: Sendable {
     private let security: NodeSecurity
     private let tokens: NodeTokens
     private let signOn: NodeSignOn?
+    private let warnings: NodeWarnings
     /// Failures that end this node.
     private let failures: AsyncStream<NodeFailure>
     private let failureSink: AsyncStream<NodeFailure>.Continuation
 
-    init(configuration: NodeConfiguration, credentials: NodeCredentials, logger: Logger) throws {
+    init(
+        configuration: NodeConfiguration, shared: SharedSettings, credentials: NodeCredentials, logger: Logger
+    ) throws {
         var configuration = configuration
         self.logger = logger
         secrets = credentials.secrets
@@ -62,6 +66,7 @@ final class NodeAssembly: Sendable {
             if try directory.hasUnfinishedRestore() {
                 throw DataDirectoryFailure.unfinishedRestore(path: directory.path)
             }
+            try directory.refuseIfExcluded()
             if let reason = directory.condemnation() { throw NodeFailure.storageCorrupt(reason) }
             if let reason = try directory.missingStorage() { throw NodeFailure.storageMissing(reason) }
             if !configuration.node.isNamed {
@@ -76,6 +81,7 @@ final class NodeAssembly: Sendable {
         security = credentials.security
         tokens = NodeTokens(configuration, credentials, logger: logger)
         signOn = try NodeSignOn(configuration, secrets, logger: logger)
+        warnings = NodeWarnings(configuration, shared, credentials, clock: clock, logger: logger)
         recoveries = try RecoveryRecord.read(directory: configuration.dataDirectory)
         (failures, failureSink) = AsyncStream.makeStream()
         let threads = configuration.shards ?? System.coreCount
@@ -105,10 +111,7 @@ final class NodeAssembly: Sendable {
                 }
             }
             tasks.addTask {
-                do { try await self.start() } catch NodeFailure.removed {
-                    self.directory.note(hasLeft: true)
-                    throw NodeFailure.removed
-                }
+                try await self.start()
                 try await self.runBackgroundWork()
             }
             if configuration.auth.jwksURL != nil { tasks.addTask { try await self.tokens.keepFresh() } }
@@ -131,7 +134,13 @@ final class NodeAssembly: Sendable {
         let recovery = RecoveryDriver(
             directory: directory, running: running, status: admin.restoreStatus, logger: logger)
         try await withThrowingTaskGroup(of: Void.self) { tasks in
-            tasks.addTask { try await self.admin.sampleRates { self.directory.note(hasLeft: true) } }
+            tasks.addTask { try await self.admin.sampleRates() }
+            tasks.addTask {
+                try await OwnMembership(running: running, directory: self.directory, logger: self.logger)
+                    .run()
+            }
+            tasks.addTask { await running.members.run() }
+            tasks.addTask { try await self.warnings.run(running) }
             tasks.addTask {
                 try await HealthWatch(running: running, clock: self.clock, logger: self.logger).run()
             }
@@ -146,6 +155,9 @@ final class NodeAssembly: Sendable {
             tasks.cancelAll()
         }
     }
+
+    /// Keeps a process that must not run again from starting.
+    func record(_ failure: NodeFailure) { directory.record(failure) }
 
     private func quiet(_ label: String) -> Logger {
         var logger = Logger(label: label)
@@ -169,6 +181,7 @@ final class NodeAssembly: Sendable {
                 bootNonce: stamp.nonce, keys: keys.withLockedValue { $0.keys.map(\.bytes) }),
             group: group, outboxBytesMax: configuration.limits.peerQueueBytesMax,
             security: security.peer, memory: memory, logger: logger)
+        let members = MemberFile.read(in: directory, logger: logger)
         if identity.cluster == nil {
             try await boot.join(&identity, node: node, transport: transport, loop: loops[0]) {
                 [admin] reason in
@@ -176,7 +189,8 @@ final class NodeAssembly: Sendable {
             }
         } else {
             try await IdentityCheck(
-                transport: transport, seeds: boot.seeds, loop: loops[0], logger: logger
+                transport: transport, seeds: boot.seeds,
+                members: members.values.compactMap { PeerAddress($0.address) }, loop: loops[0], logger: logger
             ).run()
         }
         guard let cluster = identity.cluster else { throw NodeFailure.noCluster(directory.path) }
@@ -189,7 +203,7 @@ final class NodeAssembly: Sendable {
                 "limits.send_filter_bytes": "\(configuration.caches.sendFilterBytes)",
             ])
         let running = try await assemble(
-            identity, node: node, cluster: cluster, transport: transport, memory: memory)
+            identity, node: node, cluster: cluster, transport: transport, memory: memory, stored: members)
         self.running.withLockedValue { $0 = running }
         if wasReloaded.withLockedValue({ $0 }) { await reloadKeys() }
         if configuration.node.acceptsClients {
@@ -222,7 +236,7 @@ final class NodeAssembly: Sendable {
 
     private func assemble(
         _ identity: NodeIdentity, node: NodeID, cluster: ClusterID, transport: PeerTransport,
-        memory: PeerMemory
+        memory: PeerMemory, stored: [NodeID: MemberEntry]
     ) async throws -> RunningNode {
         admin.isOpening.withLockedValue { $0 = true }
         let storage = try NodeStorage(
@@ -234,6 +248,7 @@ final class NodeAssembly: Sendable {
         admin.isOpening.withLockedValue { $0 = false }
         let state = NodeState()
         state.isRecovering = try PendingRecovery.read(in: directory) != nil
+        state.deletionLimits = DeletionLimits(configuration.limits).keepingMessages
         let ports = NodePorts(
             node: node, state: state, transport: transport,
             sessions: SessionHub(bootEpoch: identity.bootEpoch), clock: clock, metrics: metrics)
@@ -252,15 +267,27 @@ final class NodeAssembly: Sendable {
             for shard in ports.shards { shard.post(.restate(groups)) }
         }
         try await restore(shards, storage, identity: identity)
-        if state.metadata.members[node]?.state == .left { throw NodeFailure.removed }
+        if state.metadata.hasLeft(node) { throw NodeFailure.removed }
         let seeds = try await SeedResolver.expand(configuration.seeds)
+        let news = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
         let gossip = try await NodePeers(
-            configuration: configuration, seeds: seeds, keys: keys.withLockedValue { $0 }, clock: clock,
+            configuration: configuration, seeds: seeds, stored: stored.values.map(\.address),
+            keys: keys.withLockedValue { $0 }, clock: clock,
             logger: logger,
-            loops: loops, gossipLoop: gossipGroup.next(), end: { [failureSink] in failureSink.yield($0) }
+            loops: loops, gossipLoop: gossipGroup.next(), end: { [failureSink] in failureSink.yield($0) },
+            onNews: { news.continuation.yield() }
         ).start(
             identity, node: node, cluster: cluster, transport: transport, ports: ports, state: state,
             roster: roster, handover: handover)
+        let members = MemberKeeper(
+            stored: stored,
+            MemberKeeper.Parts(
+                directory: directory, ports: ports, gossip: gossip, own: DeletionLimits(configuration.limits),
+                disk: { [admin, configuration] in admin.disk(of: configuration) }, pool: pool, loop: loops[0],
+                clock: clock,
+                logger: logger),
+            wakeUps: news)
+        ports.onMemberQuestion { question, answer in Task { answer(members.respond(to: question)) } }
         let disk = DiskWatch(
             configuration: configuration, log: log, ports: ports, pool: pool, metrics: metrics,
             logger: logger,
@@ -270,8 +297,7 @@ final class NodeAssembly: Sendable {
             state: state, roster: roster, health: { ports.healthStatus })
         let readiness = Readiness(ports: ports, disk: disk, origins: origins, clock: clock)
         let responder = SurveyResponder(
-            ports: ports, shards: shards, indexer: searchIndexer(ports, shards, store, disk), clock: clock,
-            limits: configuration.limits)
+            ports: ports, shards: shards, indexer: searchIndexer(ports, shards, store, disk), clock: clock)
         let clusterAccess = NodeClusterAccess(
             cluster: cluster, ports: ports, state: state, hosts: hosts, ready: { state.isFormed },
             origins: origins,
@@ -337,14 +363,15 @@ final class NodeAssembly: Sendable {
             gateway: gateway,
             forwarder: Forwarder(ports: ports, roster: roster, transport: transport, loop: loops[0]),
             handover: handover, profile: configuration.profile(of: node), expelled: recoveries.lostNodes,
-            alive: { roster.alive() })
+            members: members)
         ports.onDrain { actions.setDraining($0, answer: $1) }
         for shard in shards { try await shard.loop.submit { shard.assumeIsolated { $0.start() } }.get() }
         disk.start(on: loops[0])
         media.start()
         return RunningNode(
             node: node, configuration: configuration, state: state, ports: ports, log: log, store: store,
-            readPool: pool, shards: shards, gateway: gateway, gossip: gossip, hosts: hosts,
+            readPool: pool, shards: shards, gateway: gateway, gossip: gossip, members: members,
+            warnings: warnings, hosts: hosts,
             actions: actions,
             readiness: readiness, origins: origins, disk: disk,
             clusterAccess: clusterAccess, push: push, events: events, media: media)
@@ -385,6 +412,8 @@ final class NodeAssembly: Sendable {
             node: ports.node, limits: configuration.limits,
             coordinator: Coordinator(
                 replaceAfterMilliseconds: configuration.thresholds.replaceAfterMilliseconds))
+        // `MemberKeeper` sets the period once it knows those of all members.
+        settings.limits.retentionMilliseconds = 0
         settings.count = loops.count
         settings.push = PushMachine.Rules(configuration.push)
         settings.eventTypes = configuration.events?.types ?? []
@@ -427,6 +456,7 @@ final class NodeAssembly: Sendable {
         do {
             let ring = try NodeProcess.gossipKeys(try configuration.secrets())
             keys.withLockedValue { $0 = ring }
+            warnings.reloaded(gossipKeys: ring)
             wasReloaded.withLockedValue { $0 = true }
             if let running = running.withLockedValue({ $0 }) {
                 running.ports.transport.setKeys(ring.keys.map(\.bytes))

@@ -25,7 +25,6 @@ struct NodeBoot {
                 identity = known
             } else {
                 guard !configuration.seeds.isEmpty else { throw NodeFailure.noCluster(directory.path) }
-                directory.note(hasLeft: false)
                 identity = NodeIdentity(
                     nodeID: NodeID(high: generator.next(), low: generator.next()).description, clusterID: nil,
                     bootEpoch: 0, number: nil, metadataReplica: nil, name: configuration.node.name)

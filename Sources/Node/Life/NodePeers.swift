@@ -15,6 +15,8 @@ struct NodePeers {
     let configuration: NodeConfiguration
     /// The seeds as they resolved at the start.
     let seeds: [PeerAddress]
+    /// The members' addresses from the last run.
+    let stored: [String]
     let keys: GossipKeyRing
     let clock: NodeClock
     let logger: Logger
@@ -22,6 +24,8 @@ struct NodePeers {
     let gossipLoop: any EventLoop
     /// Called when the other nodes reject this process's identity.
     let end: @Sendable (NodeFailure) -> Void
+    /// Called when gossip has news of a member.
+    let onNews: @Sendable () -> Void
 
     /// Gossip uses a TCP connection of its own for its requests.
     private func exchange(over transport: PeerTransport, on loop: any EventLoop) -> GossipExchangeTransport {
@@ -59,12 +63,14 @@ struct NodePeers {
             onRoundTrip: { for shard in ports.shards { shard.post(.roundTrip(milliseconds: $0)) } },
             onChange: { record, was in
                 roster.changed(record)
+                onNews()
                 let address = record.status.isPresent ? PeerAddress(record.addresses.peer) : nil
                 if let address { transport.connect(to: record.node, at: address) }
                 if record.status == .left { transport.disconnect(from: record.node) }
                 guard was != record.status else { return }
                 for shard in ports.shards { shard.post(.suspicion(record.node, record.status != .alive)) }
             })
+        await gossip.setMemberAddresses(stored)
         roster.attach { gossip.members }
         let links = NodeLinks(
             ports: ports, state: state, logger: logger, handover: handover, fence: fence,

@@ -68,7 +68,7 @@ package enum NodeProcess {
 
     /// Runs until SIGTERM or SIGINT. The first signal moves clients and leaderships away and then stops the node, the
     /// second one stops it at once. SIGHUP reloads gossip keys, certificates and the identity provider's keys.
-    package static func run(configuration: NodeConfiguration) async throws {
+    package static func run(configuration: NodeConfiguration, shared: SharedSettings) async throws {
         let logger = Logger(label: "martlet")
         // Signals wait in this sequence until the node can act on them.
         let signals = await UnixSignalsSequence(trapping: .sigterm, .sigint, .sighup)
@@ -81,7 +81,7 @@ package enum NodeProcess {
         let credentials = try await NodeCredentials(configuration)
         for warning in configuration.warnings + credentials.secrets.warnings { logger.warning("\(warning)") }
         let assembly = try NodeAssembly(
-            configuration: configuration, credentials: credentials, logger: logger)
+            configuration: configuration, shared: shared, credentials: credentials, logger: logger)
         let service = Task { try await assembly.run() }
         let watcher = Task {
             var count = 0
@@ -110,7 +110,11 @@ package enum NodeProcess {
         defer { watcher.cancel() }
         do {
             try await service.value
-        } catch is CancellationError {}
+        } catch is CancellationError {
+        } catch let failure as NodeFailure {
+            assembly.record(failure)
+            throw failure
+        }
         await assembly.stop()
         logger.notice("stopped")
     }

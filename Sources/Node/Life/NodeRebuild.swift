@@ -25,7 +25,7 @@ package enum NodeRebuild {
         } catch {
             throw NodeFailure.directory(error)
         }
-        let reason = try directory.condemnation() ?? directory.missingStorage()
+        let reason = try directory.condemnation() ?? directory.missingStorage() ?? directory.fencingReason()
         guard reason != nil || isForced else { throw NodeFailure.notDamaged(directory.path) }
         guard !configuration.seeds.isEmpty else { throw NodeFailure.noCluster(directory.path) }
         // The log names the node whose replicas are here, even if the identity is missing or was replaced by a later
@@ -44,7 +44,8 @@ extension DataDirectory {
         while files.fileExists(atPath: path + "/damaged-\(number)") { number += 1 }
         let target = path + "/damaged-\(number)"
         try files.createDirectory(atPath: target, withIntermediateDirectories: false)
-        for name in ["IDENTITY", "IDENTITY.new", "FORMAT", "PEERS", "wal", "state", "LOG_END", "CORRUPT"] {
+        let names = ["IDENTITY", "IDENTITY.new", "FORMAT", "PEERS", "wal", "state", "LOG_END", "CORRUPT"]
+        for name in names + [MemberFile.name, Self.fencedName] {
             let source = path + "/" + name
             if files.fileExists(atPath: source) {
                 try files.moveItem(atPath: source, toPath: target + "/" + name)

@@ -24,6 +24,8 @@ struct RunningNode: Sendable {
     let shards: [ShardActor]
     let gateway: GatewayServer
     let gossip: MembershipShell
+    let members: MemberKeeper
+    let warnings: NodeWarnings
     let hosts: [NodeHostActor]
     let actions: OperatorActions
     let readiness: Readiness

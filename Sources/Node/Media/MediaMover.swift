@@ -8,7 +8,7 @@ import PeerTransport
 import Shard
 import Vocabulary
 
-/// Copies the files of partitions that are led here to the replicas that a move brings in.
+/// Copies the files of partitions that are led here to the replicas that need them for a move.
 final class MediaMover: Sendable {
     private static let retryPause = Duration.milliseconds(500)
 
@@ -16,7 +16,7 @@ final class MediaMover: Sendable {
     private let ports: NodePorts
     private let keeper: ChunkKeeper
     private let bytesPerSecond: Double
-    private let tasks = NIOLockedValueBox<[PartitionID: (replicas: [Replica], task: Task<Void, Never>)]>([:])
+    private let tasks = NIOLockedValueBox<[PartitionID: (copy: FileCopy, task: Task<Void, Never>)]>([:])
 
     init(state: NodeState, ports: NodePorts, keeper: ChunkKeeper, moveBytesPerSecond: UInt64) {
         self.state = state
@@ -30,21 +30,22 @@ final class MediaMover: Sendable {
     }
 
     /// Begins it, unless it is under way.
-    func copyFiles(of partition: PartitionID, to replicas: [Replica]) {
+    func start(_ copy: FileCopy) {
+        let partition = copy.partition
         tasks.withLockedValue { tasks in
             if let running = tasks[partition] {
-                guard running.replicas != replicas else { return }
+                guard running.copy != copy else { return }
                 running.task.cancel()
             }
             tasks[partition] = (
-                replicas,
+                copy,
                 Task {
-                    if await copy(partition, to: replicas) {
+                    if await run(copy) {
                         ports.shard(of: RaftGroupID(partition)).post(
-                            .filesCopied(RaftGroupID(partition), to: replicas))
+                            .filesCopied(copy))
                     }
                     self.tasks.withLockedValue { tasks in
-                        if tasks[partition]?.replicas == replicas { tasks[partition] = nil }
+                        if tasks[partition]?.copy == copy { tasks[partition] = nil }
                     }
                 }
             )
@@ -52,12 +53,12 @@ final class MediaMover: Sendable {
     }
 
     /// - Returns: false when the move ends before, or another node leads the partition now.
-    private func copy(_ partition: PartitionID, to replicas: [Replica]) async -> Bool {
-        let group = RaftGroupID(partition)
-        var handover = MediaHandover(to: replicas.map(\.node))
+    private func run(_ copy: FileCopy) async -> Bool {
+        let (partition, group) = (copy.partition, RaftGroupID(copy.partition))
+        var handover = MediaHandover(to: copy.replicas.map(\.node))
         while !Task.isCancelled, ports.leaders.leader(of: group) == ports.node,
             let assignment = state.metadata.assignment(of: partition),
-            replicas.allSatisfy(assignment.incoming.contains)
+            assignment.move?.id == copy.move
         {
             switch handover.next {
             case .done: return true

@@ -84,7 +84,7 @@ final class MediaUpkeep: Sendable {
         if let owner = files.owner { tasks.append(Task { try? await owner.run() }) }
         if files.takesUploads { tasks.append(Task { [files] in try? await files.agreement.run() }) }
         own.withLockedValue { $0.tasks = tasks }
-        ports.onCopyFiles { [mover] in mover.copyFiles(of: $0, to: $1) }
+        ports.onCopyFiles { [mover] in mover.start($0) }
         Task { try? await keeper.onDisk { [store = keeper.store] in store.removeOrphans() } }
     }
 

@@ -6,6 +6,7 @@ import Logging
 import NIOConcurrencyHelpers
 import NIOCore
 import NodeCore
+import Operations
 import PeerFrames
 import PeerTransport
 import Shard
@@ -20,7 +21,7 @@ final class OperatorActions: Sendable {
     private let limits: Limits
     private let profile: MemberProfile
     private let expelled: [NodeID]
-    private let alive: @Sendable () -> Set<NodeID>
+    private let members: MemberKeeper
     private let gateway: GatewayServer
     private let forwarder: Forwarder
     private let handover: PartitionHandover
@@ -29,7 +30,7 @@ final class OperatorActions: Sendable {
     init(
         node: NodeID, state: NodeState, ports: NodePorts, clock: NodeClock, limits: Limits,
         gateway: GatewayServer, forwarder: Forwarder, handover: PartitionHandover, profile: MemberProfile,
-        expelled: [NodeID], alive: @escaping @Sendable () -> Set<NodeID>
+        expelled: [NodeID], members: MemberKeeper
     ) {
         self.node = node
         self.state = state
@@ -41,7 +42,7 @@ final class OperatorActions: Sendable {
         self.handover = handover
         self.profile = profile
         self.expelled = expelled
-        self.alive = alive
+        self.members = members
     }
 
     /// Reconciles this node's state with group 0, at regular intervals. Repeats proposals that were lost, and carries
@@ -52,7 +53,7 @@ final class OperatorActions: Sendable {
             if let known = state.metadata.members[lost], known.state != .left { propose(.expel(lost)) }
         }
         var wanted = profile
-        wanted.name = member.profile.name
+        if !Feature.operations.isEnabled(at: state.featureLevel) { wanted.name = member.profile.name }
         if member.profile != wanted && member.state != .left { propose(.addMember(wanted)) }
         switch (state.service, member.state) {
         case (_, .left): if state.service != .left { state.set(service: .left) }
@@ -69,7 +70,7 @@ final class OperatorActions: Sendable {
     private func propose(_ command: MetadataCommand) { ports.proposeMetadata(command.encoded()) }
 
     /// Has group 0 commit a command. If there is no leader, tries again for a few seconds.
-    private func commit(_ command: MetadataCommand) async throws(AdminRefusal) {
+    func commit(_ command: MetadataCommand) async throws(AdminRefusal) {
         var reason = "the metadata group (group 0) has no leader; retry later"
         for _ in 0..<20 {
             let answer = await withCheckedContinuation { continuation in
@@ -86,21 +87,40 @@ final class OperatorActions: Sendable {
         throw .unavailable(reason)
     }
 
-    func carryOut(_ operation: AdminOperation) async throws(AdminRefusal) {
+    /// Commits a command that needs a feature. From then on, the cluster cannot go back to a release without it.
+    func commit(_ command: MetadataCommand, needing feature: Feature) async throws(AdminRefusal) {
+        try require(feature)
+        if !feature.isEnabled(at: state.featureLevel) { try await commit(.raiseFeatureLevel(feature.level)) }
+        try await commit(command)
+    }
+
+    private func require(_ feature: Feature) throws(AdminRefusal) {
+        guard feature.isEnabled(at: state.metadata.featureMax) else {
+            throw .unavailable("some nodes of this cluster have not been upgraded yet; upgrade them first")
+        }
+    }
+
+    /// Returns what the operator should know about the outcome.
+    @discardableResult
+    func carryOut(_ operation: AdminOperation) async throws(AdminRefusal) -> String? {
         switch operation {
         case .drain:
-            if let reason = state.metadata.refusalToDrain(node, alive: alive()) { throw .refused(reason) }
+            if let reason = state.metadata.refusalToDrain(node, alive: members.alive) {
+                throw .refused(reason)
+            }
             startDraining()
         case .undrain: try await undrain()
         case .preferZone(let zone): try await prefer(zone)
-        case .setHealing(let isHealing): try await changePolicy(.setHealing(isHealing))
-        case .leave: try await leave(node)
-        case .decommission(let id): try await leave(try member(id))
+        case .setHealing(let isHealing): try await commit(.setHealing(isHealing), needing: .release6)
+        case .leave: return try await leave(node)
+        case .decommission(let id): return try await leave(try member(id))
+        case .recommission(let id): return try await keep(try member(id))
+        case .setReplicationFactor(let factor): return try await setReplicationFactor(factor)
         case .replace(let id): try await replace(try member(id))
         case .transfer(let partition, let id):
-            guard let id else { return try await transfer(partition, to: nil) }
-            try await transfer(partition, to: try member(id))
+            try await transfer(partition, to: id.map(member))
         }
+        return nil
     }
 
     private func member(_ id: String) throws(AdminRefusal) -> NodeID {
@@ -120,17 +140,7 @@ final class OperatorActions: Sendable {
                 ? "set node.zone on the nodes first" : "the zones are \(zones.joined(separator: ", "))"
             throw .notFound("no node with replicas is in the zone '\(zone.prefix(64))'; \(advice)")
         }
-        try await changePolicy(.preferZone(zone))
-    }
-
-    private func changePolicy(_ command: MetadataCommand) async throws(AdminRefusal) {
-        guard Feature.release6.isEnabled(at: state.metadata.featureMax) else {
-            throw .unavailable("some nodes of this cluster have not been upgraded yet; upgrade them first")
-        }
-        if !Feature.release6.isEnabled(at: state.featureLevel) {
-            try await commit(.raiseFeatureLevel(Feature.release6.level))
-        }
-        try await commit(command)
+        try await commit(.preferZone(zone), needing: .release6)
     }
 
     // MARK: Draining
@@ -144,7 +154,7 @@ final class OperatorActions: Sendable {
         state.set(
             service: isLeaving ? .leaving : .draining, deadline: clock.tick() + limits.drainMilliseconds)
         if !isLeaving { propose(.setMemberState(node, .draining)) }
-        let targets = alive().subtracting([node]).sorted()
+        let targets = members.alive.subtracting([node]).sorted()
         for shard in ports.shards { shard.post(.transferLeaders(to: targets)) }
         let task = Task {
             await gateway.drain(deadlineMilliseconds: limits.drainMilliseconds)
@@ -157,7 +167,7 @@ final class OperatorActions: Sendable {
     /// Waits up to a few seconds until other nodes lead the partitions that this node has led.
     private func leadersAreGone(unless isAlone: Bool) async {
         if isAlone { return }
-        let targets = alive().subtracting([node]).sorted()
+        let targets = members.alive.subtracting([node]).sorted()
         for round in 0..<100 where !ports.ownLeaderships().isEmpty {
             if round % 10 == 9 { for shard in ports.shards { shard.post(.transferLeaders(to: targets)) } }
             guard (try? await Task.sleep(for: .milliseconds(50))) != nil else { return }
@@ -192,15 +202,63 @@ final class OperatorActions: Sendable {
         startDraining()
     }
 
-    private func leave(_ leaving: NodeID) async throws(AdminRefusal) {
-        if let reason = state.metadata.refusalToRemove(leaving, alive: alive()) { throw .refused(reason) }
+    func change(_ metadata: ClusterMetadata) -> MembershipChange {
+        MembershipChange(
+            metadata, metadataVoters: state.metadataGroup.voters.map(\.node), down: members.down(in: metadata)
+        )
+    }
+
+    private func leave(_ leaving: NodeID) async throws(AdminRefusal) -> String {
+        if state.metadata.hasLeft(leaving) { throw .refused("the member has already left") }
+        let change = change(state.metadata)
+        if let reason = change.refusalToRemove(leaving) { throw .refused(reason) }
         try await commit(.setMemberState(leaving, .leaving))
         if leaving == node { startLeaving() }
+        return change.outcomeOfRemoving(leaving)
+    }
+
+    /// Cancels a removal. The member itself returns to service when it learns of it.
+    private func keep(_ leaving: NodeID) async throws(AdminRefusal) -> String {
+        let name = state.metadata.members[leaving]?.name ?? "\(leaving)"
+        let tooLate = AdminRefusal.refused(
+            "\(name) has already left; join it again with an empty data directory")
+        // This node may not have applied an order that was given a moment ago.
+        for _ in 0..<20 where state.metadata.members[leaving]?.state != .leaving {
+            if state.metadata.hasLeft(leaving) { throw tooLate }
+            try? await Task.sleep(for: .milliseconds(50))
+        }
+        guard state.metadata.members[leaving]?.state == .leaving else {
+            throw .refused("\(name) is not leaving")
+        }
+        do { try await commit(.setMemberState(leaving, .up)) } catch {
+            // Only a member that has left is refused.
+            throw error.status == tooLate.status ? tooLate : error
+        }
+        return "\(name) stays a member, and gets its replicas back."
+    }
+
+    private func setReplicationFactor(_ factor: Int) async throws(AdminRefusal) -> String {
+        let range = ClusterMetadata.replicationFactors
+        guard range.contains(factor) else {
+            throw .invalid(
+                "the replication factor must be between \(range.lowerBound) and \(range.upperBound)")
+        }
+        try require(.operations)
+        let metadata = state.metadata
+        let disks =
+            factor > metadata.replicationFactor
+            ? await members.disks(of: metadata.storingMembers.map(\.node)) : [:]
+        let change = change(metadata)
+        if let reason = change.refusal(ofReplicationFactor: factor, disks: disks) { throw .refused(reason) }
+        try await commit(.setReplicationFactor(UInt32(factor)), needing: .operations)
+        return change.outcome(ofReplicationFactor: factor)
     }
 
     private func replace(_ lost: NodeID) async throws(AdminRefusal) {
-        if alive().contains(lost) { throw .refused("the member is alive; decommission it instead") }
-        if let reason = state.metadata.refusalToRemove(lost, alive: alive()) { throw .refused(reason) }
+        if members.alive.contains(lost) { throw .refused("the member is alive; decommission it instead") }
+        if let reason = state.metadata.refusalToRemove(lost, alive: members.alive) {
+            throw .refused(change(state.metadata).lostMajority ?? reason)
+        }
         try await commit(.setMemberState(lost, .dead))
     }
 

@@ -11,7 +11,10 @@ import Vocabulary
 /// passed on to it.
 extension RunningNode {
     func setDraining(_ isDraining: Bool, of member: NodeID) async throws(AdminRefusal) {
-        if member == node { return try await actions.carryOut(isDraining ? .drain : .undrain) }
+        if member == node {
+            try await actions.carryOut(isDraining ? .drain : .undrain)
+            return
+        }
         guard Feature.release3.isEnabled(at: state.metadata.featureMax) else {
             throw .refused("some nodes have not been upgraded yet; use the member's own admin port")
         }

@@ -7,11 +7,13 @@ import Vocabulary
 
 /// Chunks on their way to the new replicas of a partition.
 extension ChunkKeeper {
-    /// Has a new replica put a chunk on its disk.
+    /// Has a replica, which may be this node's, put a chunk on its disk.
     ///
     /// - Parameter voters: of the partition, which should have it.
     package func give(_ place: ChunkPlace, to node: NodeID, voters: [NodeID]) async -> MediaHandover.Answer {
-        switch await peers.ask(.hold(place), of: node) {
+        switch node == self.node
+            ? await answer(.hold(place), from: node) : await peers.ask(.hold(place), of: node)
+        {
         case .held: return .held
         case .full, .bytes, nil: return .notYet
         // Then this node has it not either, or the link broke.

@@ -94,6 +94,15 @@ package actor MembershipShell {
         publish()
     }
 
+    /// Sets the stored addresses of the members, which are tried beside the seeds.
+    package func setMemberAddresses(_ addresses: [String]) { machine.setMemberAddresses(addresses) }
+
+    /// Makes the other members fetch this node's report again.
+    package func announceNewReport() {
+        machine.announceNewReport()
+        publish()
+    }
+
     /// Answers a gossip request that arrived over TCP; `nil` if it is malformed or meant for another node.
     package func handleExchange(_ bytes: [UInt8]) -> [UInt8]? {
         guard let request = try? GossipExchange(decoding: bytes) else { return nil }

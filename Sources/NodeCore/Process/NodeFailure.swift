@@ -28,7 +28,8 @@ package enum NodeFailure: ProcessEnding {
         case .storageCorrupt, .storageMissing: .storageCorrupt
         case .badGossipKey, .newerData: .badConfiguration
         case .directory(let failure): failure.exit
-        case .noCluster, .clusterAnswers, .cannotListen, .fenced, .refused, .removed, .notDamaged: .failed
+        case .fenced, .removed: .excluded
+        case .noCluster, .clusterAnswers, .cannotListen, .refused, .notDamaged: .failed
         }
     }
 
@@ -62,12 +63,13 @@ package enum NodeFailure: ProcessEnding {
             this node is fenced off: \(reason).
             Its data directory was copied, or restored from an old copy. Only one of the two may run, and the cluster \
             keeps the other. To add a node, start it with an empty data directory. If the directory was restored, run \
-            'martlet rebuild --force' and start: it joins as a new node. Then replace the old one ('martlet replace').
+            'martlet rebuild' and start: it joins as a new node. Then replace the old one ('martlet replace').
+            The file FENCED in the data directory keeps this copy from starting again.
             """
         case .refused(let reason): "every reachable seed rejected this node: \(reason)"
         case .removed:
             """
-            this node has left the cluster permanently: its peers report that \(HandshakeRefusal.removed.reason).
+            this node has left the cluster permanently: \(HandshakeRefusal.removed.reason).
             To join as a new node, start with an empty data directory.
             """
         }

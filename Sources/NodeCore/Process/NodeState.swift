@@ -14,7 +14,7 @@ package final class NodeState: Sendable {
         var isRecovering = false
         var service = Service.serving
         var drainDeadline: Tick?
-        var groupsServing: Set<RaftGroupID> = []
+        var deletionLimits: DeletionLimits?
     }
 
     private let values = NIOLockedValueBox(Values())
@@ -38,6 +38,12 @@ package final class NodeState: Sendable {
     }
     /// The key that signs the tokens of accounts.
     package var accountKey: [UInt8]? { values.withLockedValue { $0.metadata.accountKey } }
+    /// The most cautious limits of all members; `nil` while the node starts.
+    package var deletionLimits: DeletionLimits? {
+        get { values.withLockedValue { $0.deletionLimits } }
+        set { values.withLockedValue { $0.deletionLimits = newValue } }
+    }
+
     package var featureLevel: UInt32 { values.withLockedValue { $0.metadata.featureLevel } }
     package var service: Service { values.withLockedValue { $0.service } }
     package var drainDeadline: Tick? { values.withLockedValue { $0.drainDeadline } }

@@ -42,7 +42,8 @@ package struct Forwarder: Sendable {
         switch request {
         case .join(let join): shard.post(.join(join, answer: answer))
         case .metadata(let command): shard.post(.metadataCommand(command, answer: answer))
-        case .fullSync, .transfer, .indexes, .drain, .chunk, .survey: answer(.refused("not for group 0"))
+        case .fullSync, .transfer, .indexes, .drain, .chunk, .survey, .members:
+            answer(.refused("not for group 0"))
         }
     }
 }

@@ -43,6 +43,7 @@ package final class NodeClusterAccess: ClusterAccess {
 
     package var clusterName: String? { state.metadata.formation?.name }
     package var isRehearsal: Bool { state.isRehearsal }
+    package var deletionLimits: DeletionLimits? { state.deletionLimits }
     var knowsItsCluster: Bool { state.knowsItsCluster }
     package var isReady: Bool { ready() }
     package var isDraining: Bool { state.service != .serving }

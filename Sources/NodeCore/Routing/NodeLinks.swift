@@ -108,6 +108,7 @@ package final class NodeLinks: PeerTransportDelegate {
         case .join, .metadata: forward(request, answer)
         case .transfer(let partition, let node): answer(handover.performHere(partition, to: node))
         case .drain(let isDraining): ports.setDraining(isDraining, answer: answer)
+        case .members(let bytes): ports.asked(aboutMembers: bytes, answer: answer)
         case .indexes(let partitions): ports.confirmIndexes(of: partitions) { answer(.indexes($0)) }
         case .survey(let request): ports.asked(request) { answer(.survey($0)) }
         case .chunk(let request): ports.asked(request, by: node) { answer(.chunk($0)) }
@@ -141,5 +142,5 @@ package final class NodeLinks: PeerTransportDelegate {
 
     package func portRefused(by node: NodeID) { portIsClosed(node) }
 
-    package func isRemoved(_ node: NodeID) -> Bool { state.metadata.members[node]?.state == .left }
+    package func isRemoved(_ node: NodeID) -> Bool { state.metadata.hasLeft(node) }
 }

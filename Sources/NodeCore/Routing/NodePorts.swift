@@ -211,13 +211,23 @@ package final class NodePorts: Sendable {
         handlers.withLockedValue { $0 }.chunk(request, peer, answer)
     }
 
-    package func onCopyFiles(_ copier: @escaping @Sendable (PartitionID, [Replica]) -> Void) {
+    package func onCopyFiles(_ copier: @escaping @Sendable (FileCopy) -> Void) {
         handlers.withLockedValue { $0.copyFiles = copier }
     }
 
     /// Has new replicas of a partition that is led here get its files. Called again until they have them.
-    func copyFiles(of partition: PartitionID, to replicas: [Replica]) {
-        handlers.withLockedValue { $0 }.copyFiles(partition, replicas)
+    func copyFiles(_ copy: FileCopy) { handlers.withLockedValue { $0 }.copyFiles(copy) }
+
+    // MARK: Members
+
+    package func onMemberQuestion(
+        _ handler: @escaping @Sendable ([UInt8], @escaping @Sendable (ControlAnswer) -> Void) -> Void
+    ) {
+        handlers.withLockedValue { $0.members = handler }
+    }
+
+    func asked(aboutMembers bytes: [UInt8], answer: @escaping @Sendable (ControlAnswer) -> Void) {
+        handlers.withLockedValue { $0 }.members(bytes, answer)
     }
 
     // MARK: Draining
@@ -291,7 +301,10 @@ private struct Handlers: Sendable {
     var survey: @Sendable (SurveyRequest, @escaping @Sendable (SurveyResponse) -> Void) -> Void = {
         $1(SurveyResponse())
     }
-    var copyFiles: @Sendable (PartitionID, [Replica]) -> Void = { _, _ in }
+    var copyFiles: @Sendable (FileCopy) -> Void = { _ in }
+    var members: @Sendable ([UInt8], @escaping @Sendable (ControlAnswer) -> Void) -> Void = {
+        $1(.refused("the member is still starting"))
+    }
     var drain: @Sendable (Bool, @escaping @Sendable (ControlAnswer) -> Void) -> Void = {
         $1(.refused("the member is still starting"))
     }

@@ -25,19 +25,18 @@ package final class SurveyResponder: Sendable {
     /// `nil` without `search.enabled`.
     private let indexer: SearchIndexer?
     private let clock: NodeClock
-    private let retentionMilliseconds: UInt64
+    private var retentionMilliseconds: UInt64 { ports.state.deletionLimits?.retentionMilliseconds ?? 0 }
     /// Message searches can be slow, so they do not share threads with the other questions.
     private let lookups = NIOThreadPool(numberOfThreads: 2)
     private let searches = NIOThreadPool(numberOfThreads: 2)
 
     package init(
-        ports: NodePorts, shards: [ShardActor], indexer: SearchIndexer?, clock: NodeClock, limits: Limits
+        ports: NodePorts, shards: [ShardActor], indexer: SearchIndexer?, clock: NodeClock
     ) {
         self.ports = ports
         self.shards = shards
         self.indexer = indexer
         self.clock = clock
-        retentionMilliseconds = limits.retentionMilliseconds
         lookups.start()
         searches.start()
         indexer?.start()

@@ -262,9 +262,7 @@ package final class NodeShardPorts: ShardPorts {
         node.shard(of: group).post(.rebalance(group, to: peer))
     }
 
-    package func copyFiles(of partition: PartitionID, to replicas: [Replica]) {
-        node.copyFiles(of: partition, to: replicas)
-    }
+    package func copyFiles(_ copy: FileCopy) { node.copyFiles(copy) }
 
     package func secretBytes(count: Int) -> [UInt8] { (0..<count).map { _ in .random(in: .min ... .max) } }
 

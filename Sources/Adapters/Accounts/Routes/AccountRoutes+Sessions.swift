@@ -100,7 +100,8 @@ extension AccountRoutes {
             if owner == user { return }
             throw Refusal(.gone, "another user has already approved this device")
         }
-        let device = NewDevice(id: .random(), name: link.name, devicesMax: limits.devicesMax, address: 0)
+        let device = NewDevice(
+            id: .random(), name: link.name, devicesMax: context.devicesMax(limits), address: 0)
         try await context.cluster.perform(
             .account(user, context.cluster.allows(.release4) ? .approveLink(device) : .signIn(device)))
         do throws(Refusal) {

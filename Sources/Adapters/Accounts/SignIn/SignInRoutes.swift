@@ -181,7 +181,11 @@ extension RestRequest {
         NewDevice(
             id: .random(),
             name: try body.optionalText("device_name", bytesMax: limits.deviceNameBytesMax) ?? "",
-            devicesMax: limits.devicesMax, address: AccountServices.hash(of: customer))
+            devicesMax: devicesMax(limits), address: AccountServices.hash(of: customer))
+    }
+
+    func devicesMax(_ limits: Limits) -> Int {
+        cluster.services.cluster.deletionLimits?.devicesMax ?? limits.devicesMax
     }
 }
 

@@ -19,6 +19,8 @@ package protocol ClusterAccess: AnyObject, Sendable {
 
     /// Whether `martlet restore --rehearsal` created the cluster.
     var isRehearsal: Bool { get }
+    /// The most cautious limits of all members, which replace this node's own (rule Y3).
+    var deletionLimits: DeletionLimits? { get }
 
     /// False until every partition that this node leads is ready. New connections and requests then get 503
     /// `unavailable`.
@@ -80,6 +82,7 @@ extension ClusterAccess {
     package var clusterName: String? { nil }
 
     package var isRehearsal: Bool { false }
+    package var deletionLimits: DeletionLimits? { nil }
 
     package func request<Response>(_ request: ClusterRequest<Response>, on loop: any EventLoop)
         async throws(Refusal)

@@ -47,6 +47,8 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
     /// Whether some user's partition has not acknowledged something.
     var isOwing: Bool { !fanout.isQuiet }
 
+    mutating func setRetention(milliseconds: UInt64) { retention.setPeriod(milliseconds: milliseconds) }
+
     /// Begins: drives again what an earlier leader may not have finished. Call when everything of earlier
     /// terms is applied, then `takeFanout`.
     package mutating func started<View: StateView>(_ reader: ChatReader<View>, now: Moment) {

@@ -20,7 +20,7 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
     }
 
     private let node: NodeID
-    private let limits: Limits
+    private var limits: Limits
     private let pushRules: PushMachine.Rules
     private let home: Home
     /// Of the cluster; known when the first partition is led.
@@ -56,6 +56,16 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
     }
 
     package func leads(_ group: RaftGroupID) -> Bool { led[group] != nil }
+
+    /// Replaces this node's own limits with the most cautious ones of all members (rule Y3).
+    package mutating func follow(_ agreed: DeletionLimits, now: Tick) {
+        limits.retentionMilliseconds = agreed.retentionMilliseconds
+        limits.devicesMax = agreed.devicesMax
+        for group in groups {
+            led[group]?.value.machines.conversations.setRetention(milliseconds: agreed.retentionMilliseconds)
+            stir(group, now: now)
+        }
+    }
 
     // MARK: Leaderships
 
@@ -272,6 +282,10 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
             append([marks], for: [], group, now: now.tick, &logs)
         }
         var commands = [command]
+        if case .registerDevice(var registration) = command {
+            registration.devicesMax = limits.devicesMax
+            commands = [.registerDevice(registration)]
+        }
         led[group]?.value.machines.takeBookkeeping(now: now, isForced: false, into: &commands)
         append(commands, for: tokens, group, now: now.tick, &logs)
     }

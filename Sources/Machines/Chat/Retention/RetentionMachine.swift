@@ -11,7 +11,7 @@ package struct RetentionMachine: Sendable {
     private static let lookMilliseconds: Int64 = 60_000
 
     /// How long messages are kept; zero: for ever.
-    private let milliseconds: Int64
+    private var milliseconds: Int64
     /// `nil` while no period applies to anything here.
     private var lookAt: Timestamp? = .zero
     private var isProposed = false
@@ -20,6 +20,11 @@ package struct RetentionMachine: Sendable {
 
     /// Milliseconds until something can be due.
     func pause(now: Timestamp) -> UInt64 { lookAt.map { UInt64(max(0, $0.since(now))) } ?? .max }
+
+    mutating func setPeriod(milliseconds: UInt64) {
+        self.milliseconds = Int64(clamping: milliseconds)
+        lookAgain()
+    }
 
     /// Call when a group's period may have changed.
     mutating func lookAgain() { lookAt = .zero }

@@ -7,12 +7,14 @@ extension ClusterMetadata: BinaryCodable {
         writer.write(tag: Self.version, formation, epoch, featureLevel, nextReplica, nextNumber)
         writer.write(members.values.sorted { $0.node < $1.node }, Array(partitions), losses)
         // Added later: a state without these fields keeps its old bytes.
-        let writesClaims = isRehearsal || !bucketClaims.isEmpty
+        let writesTokens = chosenReplicationFactor != nil || !joinTokens.isEmpty
+        let writesClaims = writesTokens || isRehearsal || !bucketClaims.isEmpty
         let writesPolicy = writesClaims || leaderPolicy != LeaderPolicy()
         if isRestoring || builtIndexes > 0 || writesPolicy {
             writer.write(accountKey ?? [], isRestoring, builtIndexes)
             if writesPolicy { writer.write(leaderPolicy) }
             if writesClaims { writer.write(isRehearsal, bucketClaims) }
+            if writesTokens { writer.write(chosenReplicationFactor, joinTokens) }
         } else if let accountKey {
             writer.write(accountKey)
         }
@@ -38,6 +40,9 @@ extension ClusterMetadata: BinaryCodable {
         if reader.isAtEnd { return }
         isRehearsal = try reader.read()
         bucketClaims = try reader.read()
+        if reader.isAtEnd { return }
+        chosenReplicationFactor = try reader.read()
+        joinTokens = try reader.read()
     }
 
     private static let version: UInt8 = 1

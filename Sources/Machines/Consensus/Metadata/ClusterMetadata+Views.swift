@@ -41,13 +41,18 @@ extension ClusterMetadata {
     var isEmpty: Bool { partitions.allSatisfy { $0.version == 0 } }
 
     package var partitionCount: Int { partitions.count }
-    package var replicationFactor: Int { Int(formation?.replicationFactor ?? 0) }
+    package var replicationFactor: Int { Int(chosenReplicationFactor ?? formation?.replicationFactor ?? 0) }
+
+    package func hasLeft(_ node: NodeID) -> Bool { members[node]?.state == .left }
+
+    /// Whether what a node says about the cluster's health counts (rule Y4).
+    package func hasVoice(_ node: NodeID) -> Bool { !hasLeft(node) || Mutant.plants(.removedNodeHeard) }
 
     /// Members in the order of their numbers.
     package var membersByNumber: [ClusterMember] { members.values.sorted { $0.number < $1.number } }
 
     /// The members that stay and hold data, in the order of their numbers. Gateways count only if there are no others.
-    var storingMembers: [ClusterMember] {
+    package var storingMembers: [ClusterMember] {
         let staying = membersByNumber.filter { [.up, .draining].contains($0.state) }
         return staying.allSatisfy(\.isGateway) ? staying : staying.filter { !$0.isGateway }
     }
@@ -100,9 +105,13 @@ extension ClusterMetadata {
     }
 
     /// How many replicas each partition should have: the replication factor, unless the cluster is smaller by design.
-    /// Dead members count, and so do the nodes that it was formed for. After a recovery, nodes are missing by accident.
+    /// Dead members count, and so do the nodes that it was formed for. After a recovery, nodes are missing by accident,
+    /// unless the cluster was formed as a single server and has never had the three that survive a failure.
     package var replicasWanted: Int {
-        guard let formation, losses.isEmpty, isReadyForClients else { return replicationFactor }
+        guard let formation, isReadyForClients,
+            losses.isEmpty
+                || formation.expectedNodes <= 1 && members.values.count(where: { !$0.isGateway }) < 3
+        else { return replicationFactor }
         let staying = members.values.filter { $0.state != .left && !$0.isGateway }.count
         let expected = Int(formation.expectedNodes) - members.values.count(where: \.isGateway)
         return staying <= 1 ? 1 : min(replicationFactor, max(staying, expected))

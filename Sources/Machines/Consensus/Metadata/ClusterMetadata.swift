@@ -13,6 +13,7 @@ package struct ClusterMetadata: Hashable, Sendable {
     package static let commandsPerPlanMax = 32
     package static let accountKeyByteCount = 32
     package static let bucketClaimsMax = 64
+    package static let replicationFactors = 1...7
 
     /// `nil` until the cluster is formed.
     package internal(set) var formation: ClusterFormation?
@@ -37,6 +38,9 @@ package struct ClusterMetadata: Hashable, Sendable {
     package internal(set) var isRehearsal = false
     /// Random numbers, oldest first. The cluster owns its files in the bucket while the bucket names one of them.
     package internal(set) var bucketClaims: [UInt64] = []
+    /// Set by `martlet replicas`, and replaces the factor that the cluster was formed with.
+    package internal(set) var chosenReplicationFactor: UInt32?
+    package internal(set) var joinTokens: [JoinToken] = []
 
     package init() {}
 
@@ -99,6 +103,15 @@ package struct ClusterMetadata: Hashable, Sendable {
             if bucketClaims.contains(claim) { return nil }
             guard bucketClaims.last == newest else { return .stale }
             bucketClaims = Array((bucketClaims + [claim]).suffix(Self.bucketClaimsMax))
+            return nil
+        case .setReplicationFactor(let factor):
+            guard Self.replicationFactors.contains(Int(factor)) else { return .malformed }
+            chosenReplicationFactor = factor
+            return nil
+        case .addJoinToken(let token, let now): return add(token, at: now)
+        case .useJoinToken(let id, let attempt, let now): return useJoinToken(id, attempt: attempt, at: now)
+        case .revokeJoinToken(let id):
+            joinTokens.removeAll { $0.id == id }
             return nil
         case .indexesBuilt(let generation):
             builtIndexes = max(builtIndexes, generation)

@@ -169,25 +169,34 @@ package struct Coordinator: Sendable {
     }
 
     private func moves(_ state: ClusterMetadata, _ liveness: [NodeID: Liveness]) -> [MetadataCommand] {
-        let plan = Placement.planMoves(
-            current: state.partitions.map(\.nodesAfterMove), members: placementMembers(state, liveness),
-            replicationFactor: state.replicationFactor,
-            stepsMax: max(
-                state.present.count * ClusterMetadata.movesPerNodeMax,
-                Self.looksMax / max(1, state.partitions.count)))
+        let plan = plannedMoves(state, liveness)
         var load = state.moveLoad()
         var commands: [MetadataCommand] = []
         for move in urgentFirst(plan, liveness) {
             let partition = state.partitions[Int(move.partition.raw)]
             let touched = move.added + move.removed
-            guard partition.move == nil, liveness.hasLivingMajority(of: move.to),
-                !isPremature(move, state, liveness),
+            guard partition.move == nil, !isBlocked(move, state, liveness),
                 touched.allSatisfy({ (load[$0] ?? 0) < ClusterMetadata.movesPerNodeMax })
             else { continue }
             for node in touched { load[node, default: 0] += 1 }
             commands.append(.planMove(move.partition, target: move.to, version: partition.version))
         }
         return commands
+    }
+
+    /// The next moves after those in flight.
+    func plannedMoves(_ state: ClusterMetadata, _ liveness: [NodeID: Liveness]) -> [PartitionMove] {
+        Placement.planMoves(
+            current: state.partitions.map(\.nodesAfterMove), members: placementMembers(state, liveness),
+            replicationFactor: state.replicationFactor,
+            stepsMax: max(
+                state.present.count * ClusterMetadata.movesPerNodeMax,
+                Self.looksMax / max(1, state.partitions.count)))
+    }
+
+    /// Whether a move has to wait for a member that is down.
+    func isBlocked(_ move: PartitionMove, _ state: ClusterMetadata, _ liveness: [NodeID: Liveness]) -> Bool {
+        !liveness.hasLivingMajority(of: move.to) || isPremature(move, state, liveness)
     }
 
     /// Whether a move drops only healthy replicas and keeps an unreachable one. If that member is then replaced, the
@@ -211,7 +220,7 @@ package struct Coordinator: Sendable {
 
     /// Members that count for placement. A dead one counts, receiving nothing, while there is nobody to take
     /// its place: dropping it would leave its partitions with fewer replicas and no safer.
-    private func placementMembers(
+    func placementMembers(
         _ state: ClusterMetadata, _ liveness: [NodeID: Liveness]
     ) -> [PlacementMember] {
         let members = state.membersByNumber

@@ -26,6 +26,10 @@ extension MetadataCommand: BinaryCodable {
         case .setHealing(let isHealing): writer.write(tag: 181, isHealing)
         case .markRehearsal: writer.u8(182)
         case .claimBucket(let claim, let newest): writer.write(tag: 183, claim, newest)
+        case .setReplicationFactor(let factor): writer.write(tag: 190, factor)
+        case .addJoinToken(let token, let now): writer.write(tag: 191, token, now)
+        case .useJoinToken(let id, let attempt, let now): writer.write(tag: 192, id, attempt, now)
+        case .revokeJoinToken(let id): writer.write(tag: 193, id)
         }
     }
 
@@ -50,6 +54,10 @@ extension MetadataCommand: BinaryCodable {
         case 181: self = try .setHealing(reader.read())
         case 182: self = .markRehearsal
         case 183: self = try .claimBucket(reader.read(), after: reader.read())
+        case 190: self = try .setReplicationFactor(reader.read())
+        case 191: self = try .addJoinToken(reader.read(), at: reader.read())
+        case 192: self = try .useJoinToken(id: reader.read(), attempt: reader.read(), at: reader.read())
+        case 193: self = try .revokeJoinToken(id: reader.read())
         case let tag: throw .unknown(field: "metadata command", value: UInt64(tag))
         }
     }

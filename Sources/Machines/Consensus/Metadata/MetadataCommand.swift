@@ -7,7 +7,8 @@ import Vocabulary
 package enum MetadataCommand: Hashable, Sendable {
     /// Entry 1 of a cluster (rule M6).
     case form(ClusterFormation)
-    /// Makes a node a member, `joining`; for a member it updates zone, weight and feature level.
+    /// Makes a node a member, `joining`; for a member it updates zone, weight and feature level, and from
+    /// `Feature.operations` on the name.
     case addMember(MemberProfile)
     /// Moves a member along its life.
     case setMemberState(NodeID, MemberState)
@@ -41,6 +42,13 @@ package enum MetadataCommand: Hashable, Sendable {
     case markRehearsal
     /// Adds to `bucketClaims`; refused unless the newest claim is still `after`. From `Feature.release6` on.
     case claimBucket(UInt64, after: UInt64?)
+    /// The coordinator then widens or narrows every replica set. This and the rest are from `Feature.operations` on.
+    case setReplicationFactor(UInt32)
+    /// Also drops the tokens that have expired.
+    case addJoinToken(JoinToken, at: Timestamp)
+    /// Refused if the token is unknown, has expired, or was used by another attempt.
+    case useJoinToken(id: String, attempt: UInt64, at: Timestamp)
+    case revokeJoinToken(id: String)
 }
 
 /// What `init` decides for the life of a cluster.
@@ -123,4 +131,6 @@ package enum MetadataRefusal: Hashable, Sendable {
     case noSuchMove
     /// The move is joint: only forward.
     case tooLate
+    case invalidToken
+    case tooManyTokens
 }

@@ -11,7 +11,7 @@ package enum ReplicaStep: Hashable, Sendable {
     case leaveJoint
     /// Tell group 0, wherever its leader is. A report that is lost is repeated by the next look.
     case report(MetadataCommand)
-    /// Have these new replicas get the partition's uploaded files, which lie beside the log, and say when they have them.
+    /// Have these replicas get the partition's uploaded files, which lie beside the log, and say when they have them.
     case copyFiles(to: [Replica])
 }
 
@@ -19,7 +19,7 @@ package enum ReplicaStep: Hashable, Sendable {
 package enum FileHolders: Hashable, Sendable {
     /// There are no files.
     case everybody
-    /// The voters and, of those that a move brings in, these.
+    /// A majority of the voters has each chunk, and these replicas have all.
     case voters(and: Set<ReplicaID>)
 
     fileprivate func lacks(_ replica: Replica) -> Bool {
@@ -64,7 +64,7 @@ extension PartitionAssignment {
         guard status.couldGo(to: move.target) else { return nil }
         if move.stage >= .joint { return .change(voters: move.target, learners: []) }
         if incoming.allSatisfy({ isCaughtUp($0, status: status) }) {
-            let without = incoming.filter { files.lacks($0) }
+            let without = replicasLacking(files, status: status)
             guard without.isEmpty else { return .copyFiles(to: without) }
             if canUndo {
                 return areIncomingResponsive(status) ? .enterJoint(voters: move.target, move: move.id) : nil
@@ -83,9 +83,22 @@ extension PartitionAssignment {
         guard let move, move.id == status.configuration.move else { return nil }
         if move.stage >= .joint { return .leaveJoint }
         guard status.couldGo(to: move.target), areIncomingResponsive(status) else { return nil }
-        let without = incoming.filter { files.lacks($0) }
+        let without = replicasLacking(files, status: status)
         guard without.isEmpty else { return .copyFiles(to: without) }
         return .report(.advanceMove(partition, move: move.id, stage: .joint))
+    }
+
+    /// A chunk is on a majority of the old voters. In a narrower set, that may be none of those that stay, so they
+    /// fetch all files too. Those that respond are a majority of the new set.
+    private func replicasLacking(_ files: FileHolders, status: RaftStatus) -> [Replica] {
+        guard let move, move.target.count < voters.count, !Mutant.plants(.narrowingLeavesFiles) else {
+            return incoming.filter(files.lacks)
+        }
+        let needing = move.target.filter { replica in
+            incoming.contains(replica) || replica.id == status.replica
+                || status.progress.contains { $0.replica == replica && $0.isResponsive }
+        }
+        return needing.contains(where: files.lacks) ? needing : []
     }
 
     private func areIncomingResponsive(_ status: RaftStatus) -> Bool {

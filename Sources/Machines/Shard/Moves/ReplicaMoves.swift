@@ -7,8 +7,9 @@ import Vocabulary
 struct ReplicaMoves<Ports: ShardPorts> {
     /// Groups led here whose replicas may not be as group 0 wants them.
     var unsettled: Set<RaftGroupID> = []
-    /// The new replicas of each move that have the partition's uploaded files.
-    private var withFiles: [RaftGroupID: Set<ReplicaID>] = [:]
+    /// The replicas that have fetched the partition's uploaded files, and for which move. A replica that stays may miss
+    /// later uploads, so this says nothing about the next move.
+    private var withFiles: [RaftGroupID: (move: Epoch, replicas: Set<ReplicaID>)] = [:]
     private var watch = MoveWatch()
     /// Groups that go on from this node's replica after their quorum was lost.
     private let recovered: [RaftGroupID: LossEvent]
@@ -19,8 +20,8 @@ struct ReplicaMoves<Ports: ShardPorts> {
         self.recovered = recovered
     }
 
-    mutating func filesCopied(of group: RaftGroupID, to replicas: [Replica]) {
-        withFiles[group] = Set(replicas.map(\.id))
+    mutating func filesCopied(of group: RaftGroupID, to replicas: [Replica], for move: Epoch) {
+        withFiles[group] = (move, Set(replicas.map(\.id)))
     }
 
     /// This node's replica is gone.
@@ -43,7 +44,7 @@ struct ReplicaMoves<Ports: ShardPorts> {
         {
             return report(.recover(event, version: assignment.version))
         }
-        let files = fileHolders(of: group, mayHaveFiles: assignment.move != nil && mayHaveFiles())
+        let files = fileHolders(of: group, assignment, mayHaveFiles: assignment.move != nil && mayHaveFiles())
         guard let step = metadata.nextStep(of: partition, status: status, files: files) else { return }
         ports.observe(.step(assignment, step))
         switch step {
@@ -52,7 +53,8 @@ struct ReplicaMoves<Ports: ShardPorts> {
         case .enterJoint(let voters, let move): raft.enterJoint(group: group, voters: voters, move: move)
         case .leaveJoint: raft.leaveJoint(group: group)
         case .report(let command): report(command)
-        case .copyFiles(let replicas): ports.copyFiles(of: partition, to: replicas)
+        case .copyFiles(let replicas):
+            if let move = assignment.move { ports.copyFiles(FileCopy(partition, to: replicas, for: move.id)) }
         }
     }
 
@@ -66,7 +68,7 @@ struct ReplicaMoves<Ports: ShardPorts> {
             guard let partition = group.partition, let assignment = metadata.assignment(of: partition),
                 assignment.move != nil, let status = raft.status(of: group)
             else { continue }
-            let files = fileHolders(of: group, mayHaveFiles: mayHaveFiles(group))
+            let files = fileHolders(of: group, assignment, mayHaveFiles: mayHaveFiles(group))
             // Files are copied elsewhere, and their progress is not known here.
             if case .copyFiles? = metadata.nextStep(of: partition, status: status, files: files) { continue }
             moves[group] = MoveWatch.Progress(
@@ -77,8 +79,12 @@ struct ReplicaMoves<Ports: ShardPorts> {
         ports.observe(.movesStuck(stuck, change: watch.stuck.count - before))
     }
 
-    private func fileHolders(of group: RaftGroupID, mayHaveFiles: Bool) -> FileHolders {
-        mayHaveFiles ? .voters(and: withFiles[group] ?? []) : .everybody
+    private func fileHolders(of group: RaftGroupID, _ assignment: PartitionAssignment, mayHaveFiles: Bool)
+        -> FileHolders
+    {
+        guard mayHaveFiles else { return .everybody }
+        guard let known = withFiles[group], known.move == assignment.move?.id else { return .voters(and: []) }
+        return .voters(and: known.replicas)
     }
 
     /// Reports to group 0, wherever its leader is. Lost reports are repeated by the next look at the move.

@@ -1,0 +1,33 @@
+/// A node's settings that should be the same on all members (rule Y2). Members compare them, and `martlet join` copies them.
+package struct SharedSettings: Hashable, Sendable {
+    package enum Value: Hashable, Sendable {
+        case text(String)
+        case list([String])
+        /// Only the contents are shared.
+        case file(path: String)
+    }
+
+    package static let keys = NodeConfigurationKeys.shared
+    /// Texts that may contain a secret.
+    package static let confidentialKeys: Set<String> = ["events.url", "auth.jwks_url"]
+
+    /// Leaves out what only repeats a default, so that nodes which behave alike have equal values.
+    package let values: [String: Value]
+
+    /// Takes the same sources as `NodeConfiguration.load`, which must have accepted them.
+    package init(
+        file: String?, environment: [String: String] = [:], flags: [String: String] = [:]
+    ) throws(ConfigurationFailure) {
+        let sources = try ConfigurationSources(file: file, environment: environment, flags: flags)
+        var reader = ConfigurationReader(sources)
+        let configuration = NodeConfiguration(file: file, from: &reader)
+        values = reader.values.filter { key, value in
+            guard Self.keys.contains(key) else { return false }
+            if case .file = value { return true }
+            var others = sources
+            others.ignoredKey = key
+            var reader = ConfigurationReader(others)
+            return NodeConfiguration(file: file, from: &reader) != configuration
+        }
+    }
+}

@@ -1,0 +1,19 @@
+import PeerFrames
+
+/// The first frame on a link, which counts as open only once the peer has responded (rule Y5). A path that drops large
+/// packets lets the handshake and keep-alives through, but no long message.
+enum LinkProbe {
+    private static let id = UInt64.max
+    /// More than a jumbo frame, and less than TCP's initial window.
+    private static let byteCount = 10_000
+
+    /// Earlier releases take it for a malformed member list, and respond with a refusal.
+    static let request = PeerFrame.control(id: id, .fullSync([UInt8](repeating: 0, count: byteCount)))
+    static let response = PeerFrame.controlAnswer(id: id, .committed)
+
+    static func isRequest(id: UInt64) -> Bool { id == Self.id }
+
+    static func isResponse(_ frame: PeerFrame) -> Bool {
+        if case .controlAnswer(id, _) = frame { true } else { false }
+    }
+}

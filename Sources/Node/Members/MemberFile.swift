@@ -1,0 +1,37 @@
+import Logging
+import NodeCore
+import Operations
+import Vocabulary
+
+/// The file `MEMBERS` of a data directory, which holds a `MemberDirectory`.
+enum MemberFile {
+    static let name = "MEMBERS"
+
+    /// A damaged file does not prevent the start: the other members still know this node, and unknown settings delete
+    /// nothing.
+    static func read(in directory: DataDirectory, logger: Logger) -> [NodeID: MemberEntry] {
+        do {
+            return [NodeID: MemberEntry](
+                byName: try directory.read([String: MemberEntry].self, named: name) ?? [:])
+        } catch {
+            logger.warning("ignoring the stored addresses of the members", metadata: ["error": "\(error)"])
+            return [:]
+        }
+    }
+
+    static func write(_ entries: [NodeID: MemberEntry], in directory: DataDirectory) throws {
+        try directory.write(entries.byName, named: name)
+    }
+}
+
+/// JSON objects need text as keys.
+extension [NodeID: MemberEntry] {
+    init(byName entries: [String: MemberEntry]) {
+        self.init(entries.compactMap { name, entry in NodeID(name).map { ($0, entry) } }) { first, _ in first
+        }
+    }
+
+    var byName: [String: MemberEntry] {
+        [String: MemberEntry](uniqueKeysWithValues: map { ($0.key.description, $0.value) })
+    }
+}

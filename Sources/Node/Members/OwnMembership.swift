@@ -1,0 +1,41 @@
+import Consensus
+import Gateway
+import Logging
+import NodeConfig
+import NodeCore
+import Vocabulary
+
+/// Follows what group 0 says about this node, and ends the process once it has left the cluster (rule Y4).
+struct OwnMembership {
+    /// Scripts poll the admin port until it shows the state `left`.
+    private static let farewell = Duration.seconds(10)
+
+    let running: RunningNode
+    let directory: DataDirectory
+    let logger: Logger
+
+    /// Runs until the task is cancelled, or throws `NodeFailure.removed`.
+    func run() async throws {
+        var hasCompared = false
+        while true {
+            if !hasCompared, running.state.knowsItsCluster {
+                hasCompared = true
+                let warnings = FixedSettings.warnings(
+                    running.configuration, running.state.metadata, node: running.node)
+                for warning in warnings { logger.warning("\(warning)") }
+            }
+            running.actions.keepState()
+            if running.state.service == .left { break }
+            try await Task.sleep(for: .seconds(1))
+        }
+        directory.record(.removed)
+        // This must come first, while the other nodes still answer this one.
+        await running.gateway.finish()
+        await running.clusterAccess.end()
+        await running.gossip.leave()
+        logger.notice(
+            "this node has left the cluster permanently, and exits in \(Self.farewell.components.seconds) s")
+        try await Task.sleep(for: Self.farewell)
+        throw NodeFailure.removed
+    }
+}
