@@ -181,7 +181,9 @@ final class LinkRig: Sendable {
         let server = try await ServerBootstrap(group: loop)
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
-                    try channel.pipeline.syncOperations.addHandler(PeerFrameHandler())
+                    let frames = PeerFrameHandler()
+                    frames.isProven = true
+                    try channel.pipeline.syncOperations.addHandler(frames)
                     try channel.pipeline.syncOperations.addHandler(handler())
                 }
             }

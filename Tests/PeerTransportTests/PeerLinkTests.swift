@@ -103,6 +103,19 @@ struct PeerLinkTests {
         }
     }
 
+    @Test func ruleY5_aLinkOpensOnlyAfterALargeFrameHasCrossedIt() async throws {
+        try await LinkRig.run { rig in
+            let a = try await rig.listener(1)
+            let node = NodeID(high: 0, low: 2)
+            let (probes, sink) = AsyncStream<Void>.makeStream()
+            let address = try await rig.server { MuteAnswerer(node: node) { sink.yield() } }
+            a.transport.connect(to: node, at: address)
+            // The second probe belongs to the next attempt.
+            for await _ in probes.prefix(2) {}
+            #expect(a.reports.all.isEmpty && !a.transport.isOpen(to: node))
+        }
+    }
+
     @Test func aPeerThatGoesAwayClosesTheLinkAndItsPort() async throws {
         try await LinkRig.run { rig in
             let a = try await rig.listener(1)

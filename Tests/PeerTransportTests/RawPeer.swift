@@ -52,7 +52,13 @@ final class MuteAnswerer: ChannelInboundHandler {
     typealias InboundIn = [PeerFrame]
     private let node: NodeID
 
-    init(node: NodeID) { self.node = node }
+    private let onLostProbe: (@Sendable () -> Void)?
+
+    /// - Parameter onLostProbe: if set, the link's probe gets only a keep-alive, as if a part of it had been dropped.
+    init(node: NodeID, onLostProbe: (@Sendable () -> Void)? = nil) {
+        self.node = node
+        self.onLostProbe = onLostProbe
+    }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         for frame in unwrapInboundIn(data) {
@@ -66,6 +72,9 @@ final class MuteAnswerer: ChannelInboundHandler {
                     cluster: LinkRig.cluster, node: node, proof: proof, challenge: challenge)
                 context.channel.writePeerFrame(.helloAnswer(answer))
             case .proof: context.channel.writePeerFrame(.accepted)
+            case LinkProbe.request:
+                context.channel.writePeerFrame(onLostProbe == nil ? LinkProbe.response : .keepAlive)
+                onLostProbe?()
             default: break
             }
         }

@@ -21,6 +21,9 @@ package enum FaultKind: String, CaseIterable, Sendable {
     case slowCPUs = "slow_cpus", overloadRefusals = "overload_refusals", tablePieces = "table_pieces"
     case resumedSnapshots = "resumed_snapshots", backlogPages = "backlog_pages", undoneMoves = "undone_moves"
     case coldReads = "cold_reads"
+    case retiredSeeds = "retired_seeds", lingeringNodes = "lingering_nodes", mistypedSettings =
+        "mistyped_settings"
+    case replicationChanges = "replication_changes", reunions
 }
 
 /// Which faults one seed has, and how hard they strike: every seed draws its own mix (swarm testing).
@@ -36,6 +39,9 @@ struct FaultPlan {
     static let seedsWithSignUps: Range<UInt64> = 1_000_000_000_000..<2_000_000_000_000
     /// History and catch-up often miss the cache in these seeds.
     static let seedsWithColdReads: Range<UInt64> = 1_000_000_001_000..<2_000_000_000_000
+    /// In these seeds each node has its own settings, seeds and stored addresses, and an operator has accidents with them.
+    static let seedsWithYears: Range<UInt64> = 1_500_000_000_000..<2_000_000_000_000
+
     /// Wrong clocks are survived from the second level on, where nodes compare them.
     var featureMax: UInt32 {
         get { max(chosenLevel, hasWrongClocks ? Feature.release2.level : 1) }
@@ -88,6 +94,7 @@ struct FaultPlan {
     var chat = ChatPlan()
     var hasLivenessPhase = false
     var hasColdReads = false
+    var hasYears = false
     /// The run ends only when no node is set aside, which can take minutes.
     var awaitsProbation = false
 
@@ -119,6 +126,8 @@ struct FaultPlan {
         hasLivenessPhase = true
         hasColdReads = Self.seedsWithColdReads.contains(seed)
         if Self.seedsWithIndexes.contains(seed) { drawZones(seed: seed) }
+        hasYears = Self.seedsWithYears.contains(seed)
+        if hasYears { kinds += [.retiredSeeds, .mistypedSettings, .replicationChanges] }
         chat.usesLinks = true
         chat.annotates = seed.isMultiple(of: 3)
         chat.encrypts = random.chance(percent: 20)

@@ -1,3 +1,4 @@
+import Operations
 import PeerFrames
 import PeerProtocol
 import Vocabulary
@@ -19,6 +20,8 @@ enum SimulatedCall {
     case join(JoinRequest, asker: Int)
     /// Over the asker's connection: another process on its host does not get it.
     case joined(JoinAnswer, asker: NodeID)
+    case members(MemberDirectory.Question, asker: NodeID)
+    case memberEntries([NodeID: MemberEntry], MemberDirectory.Question, asker: NodeID)
 }
 
 /// Decides for every frame whether and when it arrives.

@@ -2,6 +2,7 @@ import Chat
 import Consensus
 import Health
 import Membership
+import Operations
 import PeerFrames
 import PeerProtocol
 import Shard
@@ -36,6 +37,9 @@ final class SimulatedNode {
 
     // What a crash leaves.
     var identity = SimulatedIdentity()
+    var settings: SimulatedSettings
+    var hasTypo = false
+    var storedMembers: [NodeID: MemberEntry] = [:]
     var disk: SimulatedDisk
     let store = InMemoryStateStore()
     /// Its disk is known to be damaged: it must refuse to start.
@@ -60,6 +64,10 @@ final class SimulatedNode {
     /// What the shard gets in its next turn.
     var inputs: [ShardInput] = []
     var swim: SWIM?
+    /// Only with `FaultPlan.hasYears`.
+    var directory: MemberDirectory?
+    var report: MemberReport?
+    var deletionLimits: DeletionLimits?
     /// The applied state of group 0.
     var metadata = ClusterMetadata()
     var liveness: [NodeID: Coordinator.Liveness] = [:]
@@ -91,6 +99,7 @@ final class SimulatedNode {
         self.host = host
         id = SimulatedNode.id(of: number)
         let plan = simulation.plan
+        settings = simulation.settings(ofNewNodeOn: host)
         disk = SimulatedDisk(
             cluster: simulation.cluster, node: id, segmentBytes: plan.segmentBytes,
             purgeBytes: plan.purgeBytes)
@@ -126,6 +135,7 @@ final class SimulatedNode {
         shard = simulation.makeShard(of: id, ports: ports)
         inputs = []
         swim = nil
+        directory = nil
         metadata = ClusterMetadata()
         liveness = [id: Coordinator.Liveness(isAlive: true, since: .zero)]
         incarnations = [:]

@@ -30,6 +30,9 @@ extension Simulation {
         case .rolledBackDisks: rollBack()
         case .transfers: transfer(from: victim)
         case .moves, .joins, .drains, .decommissions: changeMembers(kind, victim)
+        case .retiredSeeds: retireSeed()
+        case .mistypedSettings: mistypeRetention(of: victim)
+        case .replicationChanges: changeReplicationFactor()
         case .clockJumps: setClockWrong(of: victim)
         case .coordinatorKills:
             if let leader = nodes.first(where: { $0.isRunning && $0.raft.isLeader(of: .metadata) }) {
@@ -161,7 +164,7 @@ extension Simulation {
 
     // MARK: Members
 
-    private func changeMembers(_ kind: FaultKind, _ node: SimulatedNode) {
+    func changeMembers(_ kind: FaultKind, _ node: SimulatedNode) {
         let member = checker.metadata.members[node.id]
         // Of two voters nobody could say which of them has diverged.
         if states.planted != nil && [.drains, .decommissions].contains(kind) { return }
@@ -231,6 +234,7 @@ extension Simulation {
         schedule(.upkeep, after: 100_000)
         if now / 100_000 % 5 == 0 { pursueObligations() }
         if plan.divergesStates { tendStates() }
+        tendYears()
         scenario?.upkeep(self)
     }
 }

@@ -1,6 +1,7 @@
 import Codec
 import Consensus
 import Membership
+import Operations
 import PeerProtocol
 import Shard
 import Vocabulary
@@ -15,8 +16,9 @@ extension Simulation {
             incarnation: Incarnation(bootEpoch: node.identity.bootEpoch),
             addresses: MemberAddresses(client: "", peer: node.address, admin: ""),
             zone: plan.zone(of: node.host) ?? "")
-        let seeds = (1...plan.hosts).map { SimulatedNode.address(of: $0) }
-        var swim = SWIM(own: record, seeds: seeds, seed: random.next())
+        var swim = SWIM(own: record, seeds: node.settings.seeds, seed: random.next())
+        if plan.hasYears { startDirectory(on: node) }
+        swim.setMemberAddresses(node.directory?.addresses ?? [])
         let orders = swim.start(now: tick)
         node.swim = swim
         carryOut(orders, of: node)
@@ -30,6 +32,12 @@ extension Simulation {
         if roundTrip != node.raft.roundTripMilliseconds {
             node.inputs.append(.roundTrip(milliseconds: roundTrip))
         }
+    }
+
+    /// A node that knows that it has left says so, and the others close their links to it.
+    func announceLeaving(_ node: SimulatedNode) {
+        guard node.metadata.hasLeft(node.id), let orders = node.swim?.leave(now: tick) else { return }
+        carryOut(orders, of: node)
     }
 
     func linkBroken(to other: NodeID, on node: SimulatedNode) {
@@ -85,7 +93,11 @@ extension Simulation {
         }
         let other = SimulatedNode.number(of: record.node)
         if isAlive { node.peers.insert(other) }
-        if record.status == .left { node.peers.remove(other) }
+        if record.status == .left {
+            node.peers.remove(other)
+            _ = network.close(SimulatedNetwork.Link(from: node.number, to: other))
+        }
+        keepMembers(on: node)
         guard was != record.status else { return }
         note("\(node.number) holds \(other) \(record.status)")
         if record.status == .suspect { count(.suspicions) }
@@ -112,6 +124,9 @@ extension Simulation {
         case .exchangeAnswer(let answer):
             guard let orders = node.swim?.exchangeAnswered(answer, now: tick) else { return }
             carryOut(orders, of: node)
+        case .members(let question, let asker): receive(question, asker: asker, on: node)
+        case .memberEntries(let entries, let question, let asker):
+            if asker == node.id { node.directory?.received(entries, to: question, now: tick) }
         case .join(let request, let asker): receive(join: request, asker: asker, on: node)
         case .joined(let answer, let asker): if asker == node.id { receive(joined: answer, on: node) }
         }

@@ -29,7 +29,9 @@ extension Simulation {
         guard node.identity.metadataReplica == nil else { return }
         schedule(.tryJoin(node: node.number, boot: node.boots), after: 400_000)
         let others = hosts.keys.filter { $0 != node.host }.sorted()
-        guard let host = others.randomElement(using: &random), let other = hosts[host] else { return }
+        guard let host = plan.hasYears ? seed(of: node) : others.randomElement(using: &random),
+            let other = hosts[host]
+        else { return }
         call(
             .join(
                 JoinRequest(

@@ -35,14 +35,18 @@ extension Simulation {
             node.nextHealthWatch = tick + 300
             watchHealth(of: node)
         }
-        if node.ticks % 50 == 0 { returnToService(node) }
+        if node.ticks % 50 == 0 {
+            returnToService(node)
+            keepMembers(on: node)
+        }
     }
 
     // MARK: Life
 
     /// The process begins, with what the disk kept.
     func boot(_ node: SimulatedNode) {
-        guard node.life == .down else { return }
+        guard node.life == .down, node.number != years?.reunion?.absent, years?.lingering[node.number] == nil
+        else { return }
         note("node \(node.number) starts")
         node.life = .up
         node.boots += 1

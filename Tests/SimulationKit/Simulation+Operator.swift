@@ -64,7 +64,7 @@ extension Simulation {
             if state == .left || state == nil && self.node(node).life == .gone {
                 obligations[node] = nil
                 if lost == node { lost = nil }
-                retire(self.node(node))
+                if !letLinger(self.node(node)) { retire(self.node(node)) }
                 continue
             }
             if state == wanted && wanted != .leaving { obligations[node] = nil }
@@ -84,7 +84,7 @@ extension Simulation {
     }
 
     /// Its member is `left`: the process is stopped for good.
-    private func retire(_ node: SimulatedNode) {
+    func retire(_ node: SimulatedNode) {
         guard node.life != .gone else { return }
         stop(node, isPowerLoss: false)
         node.life = .gone
@@ -96,7 +96,9 @@ extension Simulation {
     /// Whether the cluster survives the loss of this disk for certain: one loss at a time, and every
     /// configuration that names it has three voters.
     func mayLose(_ node: SimulatedNode) -> Bool {
-        guard lost == nil, node.life != .gone, staysThree(with: node.id), mayLoseAssigned(node) else {
+        guard lost == nil, node.life != .gone, years?.hasOrderedFewReplicas != true,
+            years?.lingering[node.number] == nil, staysThree(with: node.id), mayLoseAssigned(node)
+        else {
             return false
         }
         for other in nodes where other.life != .gone {

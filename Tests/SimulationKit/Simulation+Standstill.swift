@@ -87,7 +87,7 @@ extension Simulation {
             }
         }
         standstill = nil
-        beginEnding()
+        endFaults()
     }
 
     private func term(of group: RaftGroupID, _ node: SimulatedNode) -> Term {

@@ -78,6 +78,7 @@ final class Simulation {
     var standstill: Standstill?
     var hasStandstill = true
     var liveness: LivenessPhase?
+    var years: Years?
     /// When some node last knew of each as set aside.
     var lastSetAside: [NodeID: UInt64] = [:]
     /// When everything was last healed.
@@ -95,6 +96,7 @@ final class Simulation {
         self.plan = plan
         network = SimulatedNetwork(plan: plan, random: self.random.split())
         faultsEnd = milliseconds * 1_000
+        years = plan.hasYears ? Years() : nil
         trace = Trace(isOn: isTraced)
         states = PlantedStates(random: SeededGenerator(seed: plan.statesSeed))
         coordinator = Coordinator(replaceAfterMilliseconds: plan.replaceAfterMilliseconds)
@@ -117,6 +119,7 @@ final class Simulation {
 
     func makeShard(of node: NodeID, ports: SimulatedShardPorts) -> ShardHost<SimulatedShardPorts> {
         var settings = ShardSettings(node: node, limits: plan.chat.limits, coordinator: coordinator)
+        if plan.hasYears { settings.limits.retentionMilliseconds = 0 }
         if plan.chat.wakesDevices {
             settings.push = PushMachine.Rules(
                 isEnabled: true, graceMilliseconds: 2_000, lifetimeMilliseconds: 24 * 3_600_000)
@@ -158,7 +161,7 @@ final class Simulation {
             if let wrong = chat.checker.violations.first { checker.fail(wrong) }
             if areFaultsOn && now > faultsEnd {
                 areFaultsOn = false
-                if hasStandstill { beginStandstill() } else { beginEnding() }
+                if hasStandstill { beginStandstill() } else { endFaults() }
             }
             if now > deadline {
                 checker.fail("not converged: \(whatIsMissing() ?? "nothing")")

@@ -47,7 +47,10 @@ package struct SimulationCommand: Sendable {
             func startNext() {
                 if let count, started >= count { return }
                 let place = started - fixed.count
-                let fresh = started % 4 == 3 ? 1..<1 << 53 : FaultPlan.seedsWithAllFeatures
+                let fresh = [
+                    FaultPlan.seedsWithYears, FaultPlan.seedsWithAllFeatures, FaultPlan.seedsWithYears,
+                    1..<1 << 53,
+                ][started % 4]
                 let next =
                     place < 0
                     ? fixed[started]

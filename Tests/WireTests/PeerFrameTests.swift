@@ -291,6 +291,7 @@ struct PeerFrameTests {
                 .control(id: 3, .join(JoinRequest(node: node, name: "node4", zone: "a", featureMax: 1))),
                 .control(id: 4, .transfer(PartitionID(3), to: node)),
                 .control(id: 5, .transfer(PartitionID(3), to: nil)),
+                .control(id: 7, .members([1])), .controlAnswer(id: 7, .members([2])),
                 .controlAnswer(id: 3, .committed), .controlAnswer(id: 4, .refused("no")),
                 .snapshot(
                     .begin(

@@ -1,5 +1,7 @@
 import ArgumentParser
 import MartletClient
+import NIOHTTP1
+import NodeConfig
 
 struct Locate: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,5 +1,6 @@
 import Admin
 import Consensus
+import Health
 import NIOConcurrencyHelpers
 import NodeCore
 import Operations

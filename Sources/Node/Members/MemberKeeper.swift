@@ -8,6 +8,7 @@ import NodeCore
 import Operations
 import PeerFrames
 import PeerProtocol
+import PeerTransport
 import Shard
 import Vocabulary
 

@@ -1,3 +1,4 @@
+import Consensus
 import NIOCore
 import NodeConfig
 import NodeCore

@@ -233,7 +233,7 @@ extension Simulation {
         if let missing = missingProvision() { return missing }
         if let missing = chat.signUps?.missing ?? chat.bots?.missing { return missing }
         if let left = chat.checker.ledger.remembers() { return left }
-        if plan.hasWrongClocks,
+        if plan.hasWrongClocks || plan.hasYears,
             let kept = chat.checker.isKeptTooLong(
                 chat.plan.retention,
                 where: { knowsTime(RaftGroupID(PartitionID.of($0, count: plan.partitions))) })

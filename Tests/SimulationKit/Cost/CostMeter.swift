@@ -111,7 +111,7 @@ final class CostMeter {
         case .datagram(let datagram): countFrame("gossip.datagram", bytes: datagram.encoded().count, on: node)
         case .call(.exchange(let exchange)), .call(.exchangeAnswer(let exchange)):
             countFrame("gossip.exchange", bytes: exchange.encoded().count, on: node)
-        case .call(.join), .call(.joined), .peer: break
+        case .call(.join), .call(.joined), .call(.members), .call(.memberEntries), .peer: break
         }
     }
 

@@ -1,6 +1,7 @@
 import Chat
 import Consensus
 import Model
+import PeerProtocol
 import Storage
 import Vocabulary
 
@@ -61,7 +62,7 @@ final class MediaWorld {
     private var now = Timestamp(1_700_000_000_000)
     let nodes = (1...5).map { NodeID(high: 0, low: $0) }
     var partition: MovingPartition
-    var handover: MediaHandover?
+    var handover: (replicas: [Replica], progress: MediaHandover)?
     var disks: [NodeID: SimulatedChunks] = [:]
     private var uploads: [Upload] = []
     /// Sends that are on their way, however late they come.

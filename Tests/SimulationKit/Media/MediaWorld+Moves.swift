@@ -10,10 +10,17 @@ extension MediaWorld {
 
     func move() {
         guard partition.assignment.move != nil else {
-            // One or two of three are replaced.
-            let others = nodes.filter { !partition.assignment.nodes.contains($0) }
+            let holders = partition.assignment.nodes
+            let others = nodes.filter { !holders.contains($0) }
+            // The set narrows, widens again, or has one or two of three replaced.
+            if holders.count < 3 { return partition.plan(target: Array((holders + others).prefix(3))) }
+            if random.chance(percent: 25) {
+                return partition.plan(
+                    target: Array(
+                        holders.shuffled(using: &random).dropFirst(.random(in: 1...2, using: &random))))
+            }
             let count = random.chance(percent: 70) ? 1 : 2
-            let kept = partition.assignment.nodes.shuffled(using: &random).dropFirst(count)
+            let kept = holders.shuffled(using: &random).dropFirst(count)
             return partition.plan(target: Array(kept) + Array(others.prefix(count)))
         }
         let isAborted = random.chance(percent: 3)
@@ -33,13 +40,15 @@ extension MediaWorld {
         let replicas = partition.step(answering: Set(nodes.filter { disks[$0]?.isRunning == true }))
         if !replicas.isEmpty { copyFiles(to: replicas) }
         guard partition.assignment.version != before.version else { return }
-        handover = nil
+        (handover, partition.withFiles) = (nil, [])
         // An operator takes the old nodes away as soon as they have left.
         for replica in before.outgoing where random.chance(percent: 50) { disks[replica.node]?.files = [:] }
     }
 
     private func copyFiles(to replicas: [Replica]) {
-        var copying = handover ?? MediaHandover(to: replicas.map(\.node))
+        var copying =
+            handover.flatMap { $0.replicas == replicas ? $0.progress : nil }
+            ?? MediaHandover(to: replicas.map(\.node))
         for _ in 0..<Self.holdsPerStep {
             switch copying.next {
             case .list(let media):
@@ -48,7 +57,7 @@ extension MediaWorld {
             case .done: partition.withFiles = Set(replicas.map(\.id))
             }
         }
-        handover = copying
+        handover = (replicas, copying)
     }
 
     private func give(_ chunk: MediaChunk, of media: MediaID, to node: NodeID) -> MediaHandover.Answer {

@@ -81,7 +81,7 @@ struct RecoveryRoutes {
         let user = try body.userID("user_id")
         let text = try body.text("challenge", bytesMax: 256)
         let signature = try body.binary("signature", count: 64...64)
-        let device = try request.device(body, limits: services.limits)
+        let device = try request.device(body, services: services)
         let challenge = try admit(text)
         guard let bytes = try await state(of: user).accountKey, let key = VerifyingKey(ed25519: bytes),
             key.hasSigned(Self.statement(challenge: text, user: user), signature: signature)
@@ -94,7 +94,7 @@ struct RecoveryRoutes {
         let body = try request.object()
         let user = try body.userID("user_id")
         let assertion = try PasskeyAssertion(body)
-        let device = try request.device(body, limits: services.limits)
+        let device = try request.device(body, services: services)
         let challenge = try admit(assertion.client.challenge)
         guard let passkey = try await state(of: user).passkeys.first(where: { $0.id == assertion.id }) else {
             throw .unknownPasskey

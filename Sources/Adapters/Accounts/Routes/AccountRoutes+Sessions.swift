@@ -101,7 +101,7 @@ extension AccountRoutes {
             throw Refusal(.gone, "another user has already approved this device")
         }
         let device = NewDevice(
-            id: .random(), name: link.name, devicesMax: context.devicesMax(limits), address: 0)
+            id: .random(), name: link.name, devicesMax: context.cluster.services.devicesMax, address: 0)
         try await context.cluster.perform(
             .account(user, context.cluster.allows(.release4) ? .approveLink(device) : .signIn(device)))
         do throws(Refusal) {

@@ -85,7 +85,7 @@ package struct SignInRoutes: Sendable {
         let body = try request.object()
         let typed = try body.typedLogin()
         let password = try body.text("password", bytesMax: BodyObject.passwordBytesMax)
-        var device = try request.device(body, limits: services.limits)
+        var device = try request.device(body, services: services)
         let requestID = try body.optionalText("request_id", bytesMax: 64) ?? ""
         let user = try await check(password, of: typed, from: request.customer, cluster)
         if !requestID.isEmpty {
@@ -132,7 +132,7 @@ package struct SignInRoutes: Sendable {
         guard let link = ResetLink(code: code) else {
             throw body.bad("code", "is not the code of a reset link; check that the link is complete")
         }
-        var device = try request.device(body, limits: services.limits)
+        var device = try request.device(body, services: services)
         if let requestID = try body.optionalText("request_id", bytesMax: 64), !requestID.isEmpty {
             device.id = link.device(for: requestID)
         }
@@ -154,7 +154,7 @@ package struct SignInRoutes: Sendable {
         guard accounts.provider == nil else {
             throw Refusal(.forbidden, "this link needs single sign-on; open it in a browser")
         }
-        var device = try request.device(body, limits: services.limits)
+        var device = try request.device(body, services: services)
         if let requestID = try body.optionalText("request_id", bytesMax: 64), !requestID.isEmpty {
             device.id = link.device(for: requestID)
         }
@@ -177,16 +177,17 @@ package struct SignInRoutes: Sendable {
 extension RestRequest {
 
     /// The device that this request signs in.
-    func device(_ body: BodyObject, limits: Limits) throws(Refusal) -> NewDevice {
+    func device(_ body: BodyObject, services: SharedServices) throws(Refusal) -> NewDevice {
         NewDevice(
             id: .random(),
-            name: try body.optionalText("device_name", bytesMax: limits.deviceNameBytesMax) ?? "",
-            devicesMax: devicesMax(limits), address: AccountServices.hash(of: customer))
+            name: try body.optionalText("device_name", bytesMax: services.limits.deviceNameBytesMax) ?? "",
+            devicesMax: services.devicesMax, address: AccountServices.hash(of: customer))
     }
+}
 
-    func devicesMax(_ limits: Limits) -> Int {
-        cluster.services.cluster.deletionLimits?.devicesMax ?? limits.devicesMax
-    }
+extension SharedServices {
+    /// The highest limit of all members, because a device beyond it signs another one out (rule Y3).
+    var devicesMax: Int { cluster.deletionLimits?.devicesMax ?? limits.devicesMax }
 }
 
 extension RestCluster {

@@ -58,7 +58,7 @@ struct SignOnRoutes: Sendable {
             return Self.redirect(to: app.uri + "?" + formEncoded(response), [])
         case .signIn:
             let body = try request.object()
-            let device = try request.device(body, limits: services.limits)
+            let device = try request.device(body, services: services)
             var link: WelcomeLink?
             if let code = try body.optionalText("welcome", bytesMax: 256) {
                 link = WelcomeLink(code: code)

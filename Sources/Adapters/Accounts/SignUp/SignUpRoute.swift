@@ -14,7 +14,7 @@ extension SignInRoutes {
         let username = try body.username()
         let invite = try body.optionalText("invite", bytesMax: 256)
         let password = try body.optionalPassword("password")
-        let device = try request.device(body, limits: services.limits)
+        let device = try request.device(body, services: services)
         guard accounts.signUp == .open || accounts.signUp == .invite && invite != nil else {
             throw Refusal(
                 .signUpClosed,

@@ -1,0 +1,52 @@
+import Consensus
+import Membership
+import Operations
+import PeerProtocol
+import Shard
+import Vocabulary
+
+/// A node's own configuration file.
+struct SimulatedSettings {
+    var seeds: [String]
+    var limits: Limits
+}
+
+/// What `MemberKeeper` does in a node: keeps the directory, and passes what follows from it to gossip and the shard.
+extension Simulation {
+    func startDirectory(on node: SimulatedNode) {
+        node.directory = MemberDirectory(of: node.id, stored: node.storedMembers)
+        node.report = MemberReport(deletion: DeletionLimits(node.settings.limits))
+        node.deletionLimits = nil
+    }
+
+    func keepMembers(on node: SimulatedNode) {
+        guard let records = node.swim?.records, var directory = node.directory,
+            let own = node.report?.deletion
+        else { return }
+        directory.update(gossip: records, node.metadata)
+        let limits = directory.deletionLimits(own: own, in: node.metadata)
+        if limits != node.deletionLimits {
+            node.deletionLimits = limits
+            node.inputs.append(.deletionLimits(limits))
+        }
+        let alive = Set(records.filter(\.status.isPresent).map(\.node))
+        for question in directory.questions(in: node.metadata, alive: alive, now: tick) {
+            guard let host = hostOfAddress[question.address] else { continue }
+            call(.members(question, asker: node.id), from: node, toHost: host)
+        }
+        node.directory = directory
+        guard directory.entries != node.storedMembers else { return }
+        node.swim?.setMemberAddresses(directory.addresses)
+        if !node.disk.isFull && !node.isStalled { node.storedMembers = directory.entries }
+    }
+
+    func receive(_ question: MemberDirectory.Question, asker: NodeID, on node: SimulatedNode) {
+        guard question.peer == node.id, let own = node.swim?.own, var entries = node.directory?.entries,
+            !node.metadata.hasLeft(asker)
+        else { return }
+        entries[node.id] = MemberEntry(
+            address: node.address, incarnation: own.incarnation.raw, report: node.report)
+        let response = entries.filter { question.nodes.contains($0.key) }
+        call(.memberEntries(response, question, asker: asker), from: node, toHost: self.node(asker).host)
+    }
+}

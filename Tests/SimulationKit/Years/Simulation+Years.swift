@@ -1,0 +1,159 @@
+import Codec
+import Consensus
+import Health
+import Membership
+import Operations
+import PeerProtocol
+import Vocabulary
+
+/// What an operator does to a cluster over the years. All times are microseconds.
+struct Years {
+    /// A majority must have met within this time.
+    static let reunion: UInt64 = 20_000_000
+    /// A verdict from before a removal has expired by then.
+    static let verdictLife: UInt64 = 8_000_000
+
+    /// Nodes that were removed and still run, with the time of their removal and of their end.
+    var lingering: [Int: (since: UInt64, until: UInt64)] = [:]
+    /// A replication factor below three was ordered, so a lost disk may lose data.
+    var hasOrderedFewReplicas = false
+    /// While set, this seed stays down, and the others must meet without it.
+    var reunion: (absent: Int, since: UInt64)?
+}
+
+extension Simulation {
+    /// Usually the first node has no seeds, and every later one has a single seed.
+    func settings(ofNewNodeOn host: Int) -> SimulatedSettings {
+        var seeds = Array(1...plan.hosts)
+        if years != nil, random.chance(percent: 85) {
+            let members = nodes.filter { $0.life != .gone && $0.identity.metadataReplica != nil }
+            seeds = nodes.isEmpty ? [] : [members.randomElement(using: &random)?.host ?? 1]
+        }
+        return SimulatedSettings(seeds: seeds.map(SimulatedNode.address), limits: plan.chat.limits)
+    }
+
+    /// The host that a joining node asks. If none of its seeds exists any more, the operator gives it a new one.
+    func seed(of node: SimulatedNode) -> Int? {
+        let hosts = node.settings.seeds.compactMap { hostOfAddress[$0] }.filter { host in
+            host != node.host
+                && self.hosts[host].map { self.node($0).identity.metadataReplica != nil } == true
+        }
+        if hosts.isEmpty { node.settings.seeds = settings(ofNewNodeOn: node.host).seeds }
+        return hosts.randomElement(using: &random)
+    }
+
+    /// The oldest node that is another's seed.
+    private var firstSeed: SimulatedNode? {
+        let living = nodes.filter { $0.life != .gone }
+        return living.first { seed in
+            living.contains { $0 !== seed && $0.settings.seeds.contains(seed.address) }
+        }
+    }
+
+    // MARK: Accidents
+
+    func retireSeed() {
+        guard let seed = firstSeed else { return }
+        changeMembers(.decommissions, seed)
+        if obligations[seed.id] == .leaving { count(.retiredSeeds) }
+    }
+
+    /// One node at a time restarts with a much shorter retention. Another member always has the right one.
+    func mistypeRetention(of node: SimulatedNode) {
+        let members = checker.metadata.members.values.filter {
+            $0.state == .up && obligations[$0.node] == nil
+        }
+        guard members.count >= 2, !nodes.contains(where: { $0.hasTypo }) else { return }
+        note("node \(node.number) gets a wrong retention")
+        count(.mistypedSettings)
+        node.settings.limits.retentionMilliseconds = 500
+        node.hasTypo = true
+        crash(node, isPowerLoss: false)
+    }
+
+    func changeReplicationFactor() {
+        let state = checker.metadata
+        // Two voters cannot tell which has diverged, and one has only its own clock.
+        let lowest = plan.divergesStates ? 3 : plan.hasWrongClocks ? 2 : 1
+        let factor = Int.random(in: lowest...5, using: &random)
+        let change = MembershipChange(
+            state, metadataVoters: checker.configuration(of: .metadata)?.voters.map(\.node) ?? [],
+            down: Set(nodes.filter { !$0.isUp }.map(\.id)))
+        let disks = state.members.mapValues { _ in MembershipChange.Disk(used: 0, spare: 0) }
+        guard lost == nil, Feature.operations.isEnabled(at: state.featureLevel),
+            let leader = leaderOfMetadata,
+            change.refusal(ofReplicationFactor: factor, disks: disks) == nil
+        else { return }
+        note("operator: the replication factor is to be \(factor)")
+        count(.replicationChanges)
+        if factor < 3 { years?.hasOrderedFewReplicas = true }
+        let command = MetadataCommand.setReplicationFactor(UInt32(factor))
+        _ = leader.raft.propose(group: .metadata, command: command.encoded())
+        pump(leader)
+    }
+
+    /// Returns whether a node that has just left keeps running for a while.
+    func letLinger(_ node: SimulatedNode) -> Bool {
+        guard years != nil, node.isRunning, random.chance(percent: 70) else { return false }
+        count(.lingeringNodes)
+        years?.lingering[node.number] = (now, now + UInt64.random(in: 1_000_000...15_000_000, using: &random))
+        return true
+    }
+
+    // MARK: Oracles
+
+    func tendYears() {
+        for (number, time) in (years?.lingering ?? [:]).sorted(by: { $0.key < $1.key }) {
+            let node = node(number)
+            if now >= time.until || !node.isUp {
+                years?.lingering[number] = nil
+                retire(node)
+                continue
+            }
+            if node.isRunning { announceLeaving(node) }
+            if now - time.since > Years.verdictLife { checkSilence(of: node) }
+        }
+        checkReunion()
+    }
+
+    private func checkSilence(of removed: SimulatedNode) {
+        guard let leader = leaderOfMetadata, leader.metadata.hasLeft(removed.id), leader !== removed else {
+            return
+        }
+        for fault in leader.health.status.faults where ([fault.node] + fault.peers).contains(removed.id) {
+            checker.fail("node \(removed.number) has left, and causes the fault \(fault.kind) (rule Y4)")
+        }
+    }
+
+    /// The faults are over. With an operator, all nodes but their first seed reboot before the ending.
+    func endFaults() {
+        guard years != nil else { return beginEnding() }
+        network.calm()
+        let absent = firstSeed?.number ?? 0
+        note("all nodes reboot, except node \(absent)")
+        years?.reunion = (absent, now)
+        for node in nodes {
+            stop(node, isPowerLoss: false)
+            node.settings.limits = plan.chat.limits
+        }
+        reviveAll()
+    }
+
+    private func checkReunion() {
+        guard let (absent, since) = years?.reunion, now - since > 500_000 else { return }
+        let voters = checker.configuration(of: .metadata)?.voters.map { node($0.node) } ?? []
+        let healthy = voters.filter { $0.isRunning && $0.swim != nil }
+        let haveMet = healthy.contains { node in
+            2 * healthy.count { node.swim?.record(of: $0.id)?.status.isPresent == true } > voters.count
+        }
+        if haveMet || 2 * healthy.count <= voters.count {
+            if haveMet { count(.reunions) }
+            years?.reunion = nil
+            beginEnding()
+        } else if now - since > Years.reunion {
+            checker.fail(
+                "nodes \(healthy.map(\.number)) are a healthy majority, and never meet without node \(absent) (rule Y1)"
+            )
+        }
+    }
+}
