@@ -340,6 +340,29 @@ async def test_groups_in_the_console(admin, console, browser):
     await page.close()
 
 
+async def test_a_wave_of_sign_ups_is_found_and_erased(admin):
+    ids = [(await sign_up(admin, f"Wave {name}"))["user_id"] for name in "BDAC"]
+    paged = await admin.all("/users?sort=created&query=wave", "users", limit=3)
+    assert [each["user_id"] for each in paged] == ids[::-1]
+    head, *rows = (await admin.run("user", "list", "wave", "--sort", "created")).stdout.splitlines()
+    times = [time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(each["created_at"] // 1000)) for each in paged]
+    assert head.split()[-1] == "created" and [row.split()[-1] for row in rows] == times
+    assert "storage or created" in await admin.fails("user", "list", "--sort", "age")
+
+    assert "another user" in await admin.fails("user", "erase", *ids, "--heir", ids[3])
+    assert "at most 1000" in await admin.fails("user", "erase", *ids * 251)
+    assert json.loads((await admin.attempt("user", "erase", ids[0], "--json")).stdout) == {"status": "done"}
+    text = await admin.attempt("user", "erase", "nobody", ids[1], ids[1])
+    assert (text.returncode, text.stdout) == (1, f"erased {ids[1]}\n")
+    assert "failed to erase nobody" in text.stderr and "erased 1 of 2" in text.stderr
+    mixed = await admin.attempt("user", "erase", ids[2], "nobody", "--json")
+    done, failed = json.loads(mixed.stdout)["users"]
+    assert mixed.returncode == 1 and done == {"user_id": ids[2], "status": "done"}
+    assert (failed["user_id"], failed["status"]) == ("nobody", "failed") and "not_found" in failed["error"]
+    await admin.run("user", "erase", ids[3], (await sign_up(admin, "Wave E"))["user_id"])
+    assert await admin.all("/users?query=wave", "users") == []
+
+
 async def test_erasing_hands_groups_over(admin, console):
     first, second, *leavers = [await sign_up(admin, name) for name in ("First", "Second", "Lea", "Leo", "Lex", "Liv")]
     others = [first["user_id"], second["user_id"]]

@@ -130,10 +130,10 @@ struct AdministrationRoutes: Sendable {
         if sort.isEmpty {
             page = try await source.list(kind, text: text, after: after, limit: limit)
         } else {
-            guard sort == "storage", kind == .users else {
-                throw Refusal.invalid("sort", "can only be storage, for users")
+            guard let order = UserOrder(rawValue: sort), kind == .users else {
+                throw Refusal.invalid("sort", "can only be storage or created, for users")
             }
-            page = try await source.usersByStorage(text: text, after: after, limit: limit)
+            page = try await source.users(by: order, text: text, after: after, limit: limit)
         }
         // An invite's key has its secret, so a cursor must not stop at one that the caller does not get.
         if kind == .invites, let end = page.frontier,

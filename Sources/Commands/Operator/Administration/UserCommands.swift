@@ -27,7 +27,7 @@ struct UserCommand: AsyncParsableCommand {
 
     struct User: ListedItem {
         static let field = "users"
-        static let columns = ["id", "name", "username", "state", "last seen", "media", "sign-on"]
+        static let columns = ["id", "name", "username", "state", "last seen", "media", "sign-on", "created"]
 
         var user_id: String
         var name: String
@@ -38,6 +38,7 @@ struct UserCommand: AsyncParsableCommand {
         var provider_login: String?
         var provider_email: String?
         var admin: Bool?
+        var created_at: ListedTime
         var online: Bool
         var last_seen: ListedTime?
         var media_bytes: Int
@@ -48,7 +49,7 @@ struct UserCommand: AsyncParsableCommand {
         var cells: [String] {
             [
                 user_id, name, username ?? "-", state,
-                last_seen?.text ?? "never", CopyProgress.size(media_bytes), signOn,
+                last_seen?.text ?? "never", CopyProgress.size(media_bytes), signOn, created_at.text,
             ]
         }
 
@@ -97,7 +98,7 @@ struct UserCommand: AsyncParsableCommand {
         )
         var query: String?
 
-        @Option(help: "'storage' lists those with the most files first.")
+        @Option(help: "'created' lists the newest first, and 'storage' those with the most files.")
         var sort: String?
 
         func run() async throws {

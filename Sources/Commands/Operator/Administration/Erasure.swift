@@ -1,0 +1,148 @@
+import CommandKit
+import Foundation
+import MartletClient
+import NIOHTTP1
+import NodeConfig
+
+/// Hands one user's groups over, and erases the user.
+struct Erasure {
+    let user: String
+    /// Everybody whom the command erases. None of them can be chosen as an heir.
+    let leavers: [String]
+    let heir: String?
+    let keepImports: Bool
+    let asks: Bool
+    let options: AdminOptions
+
+    private struct Owned: Decodable {
+        struct Group: Decodable {
+            var group_id: String
+            var name: String
+            var heir_id: String?
+            var heir_name: String?
+        }
+
+        var groups: [Group]
+        var has_more_groups: Bool
+    }
+
+    private struct Imports: Decodable {
+        struct Group: Decodable {
+            var group_id: String
+            var name: String
+        }
+
+        var groups: [Group]
+    }
+
+    /// The operator has ended the input instead of answering.
+    struct Stopped: ProcessEnding {
+        let exit = ProcessExit.failed
+        let description = "stopped; nothing was changed"
+    }
+
+    private var path: String { "/users/\(user.percentEncoded)" }
+
+    /// Returns the node's response.
+    func run() async throws -> String {
+        if let heir { try await check(heir) }
+        var owned = Owned(groups: [], has_more_groups: false)
+        do {
+            owned = try options.decode(
+                Owned.self, from: try await options.send(.GET, path + "/owned-groups"))
+        } catch {
+            // Scripts do not depend on the list, which a node of an earlier release or a cluster in trouble cannot give.
+            if heir != nil || asks && !Self.isNotFound(error) { throw error }
+        }
+        for group in owned.groups { Self.note("\(user) owns '\(group.name)' (\(group.group_id))") }
+        if owned.has_more_groups { Self.note("The user has too many conversations to find every group.") }
+        // All answers come first, so that nothing has changed if the operator stops.
+        var heirs: [String?] = []
+        for group in owned.groups { heirs.append(asks ? try await ask(group) : heir) }
+        let keepsImports = try await decideOnImports(asks: asks)
+        for (group, chosen) in zip(owned.groups, heirs) {
+            if let chosen {
+                let groupPath = "/groups/\(group.group_id)"
+                _ = try await options.send(.POST, groupPath + "/members", ["user_ids": [chosen]])
+                _ = try await options.send(.POST, groupPath + "/owner", ["user_id": chosen])
+            }
+            Self.note(
+                "'\(group.name)' goes to \(chosen ?? group.heir_id ?? "nobody, as it has no other member")")
+            if chosen == nil, let standard = group.heir_id, (try? await isSuspended(standard)) == true {
+                Self.note("\(standard) is suspended; name another owner with 'martlet group owner'")
+            }
+        }
+        return try await options.send(.DELETE, path + (keepsImports ? "?keep_imports=1" : ""))
+    }
+
+    /// Whether the groups keep what the user has imported.
+    private func decideOnImports(asks: Bool) async throws -> Bool {
+        var groups: [Imports.Group] = []
+        do {
+            groups = try options.decode(
+                Imports.self, from: try await options.send(.GET, path + "/imports")
+            ).groups
+        } catch {
+            // A node of an earlier release has no such list, and would ignore `keep_imports`.
+            if keepImports || asks && !Self.isNotFound(error) { throw error }
+        }
+        for group in groups {
+            Self.note("\(user) imported the history of '\(group.name)' (\(group.group_id))")
+        }
+        if groups.isEmpty { return keepImports }
+        let keeps = try keepImports || asks && askAboutImports()
+        Self.note(keeps ? "The imported history stays" : "The imported history is deleted too")
+        return keeps
+    }
+
+    private func askAboutImports() throws -> Bool {
+        while true {
+            StandardStream.output.write("Leave the imported history to the members? yes or no: ")
+            guard let line = readLine() else { throw Stopped() }
+            switch line.trimmingCharacters(in: .whitespaces).lowercased() {
+            case "y", "yes": return true
+            case "n", "no": return false
+            default: continue
+            }
+        }
+    }
+
+    /// `nil` leaves it to the group's own rule.
+    private func ask(_ group: Owned.Group) async throws -> String? {
+        let standard = group.heir_id.map { "\(group.heir_name ?? $0) (\($0))" } ?? "nobody"
+        while true {
+            StandardStream.output.write(
+                "Who gets '\(group.name)'? User ID, or Enter for \(standard): ".printable)
+            guard let line = readLine() else { throw Stopped() }
+            let answer = line.trimmingCharacters(in: .whitespaces)
+            if answer.isEmpty { return nil }
+            do {
+                try await check(answer)
+                return answer
+            } catch let failure as CommandFailure {
+                Self.note(failure.description)
+            }
+        }
+    }
+
+    private func check(_ heir: String) async throws {
+        guard !heir.isEmpty, !leavers.contains(heir) else {
+            throw CommandFailure(.failed, "the groups must go to another user")
+        }
+        if try await isSuspended(heir) {
+            throw CommandFailure(.failed, "\(heir) is suspended, and could not manage a group")
+        }
+    }
+
+    private func isSuspended(_ user: String) async throws -> Bool {
+        struct Person: Decodable { var suspended: Bool }
+        let text = try await options.send(.GET, "/users/\(user.percentEncoded)")
+        return try options.decode(Person.self, from: text).suspended
+    }
+
+    private static func isNotFound(_ error: any Error) -> Bool {
+        (error as? CommandFailure)?.description.hasSuffix("(not_found)") == true
+    }
+
+    static func note(_ text: String) { StandardStream.error.write(text.printable + "\n") }
+}
