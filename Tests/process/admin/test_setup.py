@@ -94,6 +94,23 @@ async def test_the_doctor_follows_the_public_address(tmp_path, run_node):  # noq
     found = failures(*trust)
     assert found.keys() == {"backup", "push keys", "disk"} and "3 days" in found["backup"]
 
+    (tmp_path / "cert.pem").write_bytes(KEY.certificate(days=(-70, 20.5)))
+    os.kill(node.process.pid, signal.SIGHUP)
+
+    async def has_warned():
+        return [each["kind"] for each in (await cluster.admin(1, "/cluster"))["warnings"]] == ["certificate"]
+
+    def expiries(*options):
+        checks = json.loads(martlet("doctor", "--json", "--config", path, *options).stdout)["checks"]
+        return [each for each in checks if "expires" in each["detail"]]
+
+    await poll("the node warns of its certificate", 30, has_warned)
+    [own] = expiries(*trust)
+    assert (own["check"], own["status"]) == ("certificate", "warning") and "tls.client.cert on" in own["advice"]
+    # Without the authority, the doctor's own finding is about trust.
+    [relayed] = expiries()
+    assert (relayed["check"], relayed["status"]) == ("cluster", "warning") and "tls.client.cert" in relayed["detail"]
+
     for days, words in (((-85, 5.5), "it expires in 5 days"), ((-90, -3), "it expired 3 days ago")):
         (tmp_path / "cert.pem").write_bytes(KEY.certificate(days=days))
         os.kill(node.process.pid, signal.SIGHUP)

@@ -7,6 +7,7 @@ struct Doctor: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "doctor", abstract: "Check this server through its public address.",
         discussion: """
+            Reports the cluster's faults and warnings. \
             Checks the files that the node needs, DNS, the port, the certificate, a WebSocket, an upload, the push keys, \
             the relay for calls, the bucket, the services and timers, the clock, the disk, the backup and its copy off site, and \
             says what to do about each failure. Exits with 1 if any check fails. Run it as root: \
@@ -31,10 +32,12 @@ struct Doctor: AsyncParsableCommand {
         let service = try PackagedService(file: config)
         let host = HostChecks(service: service)
         var findings = [await host.readiness()]
-        findings += await host.cluster()
-        if let files = host.files(in: config) { findings.append(files) }
+        let cluster = await ClusterChecks(asking: service.admin)
         let outside = await PublicChecks(service, authorityFile: ca)
-        findings += outside.findings
+        let merged = cluster.findings(beside: outside)
+        findings += merged.cluster
+        if let files = host.files(in: config) { findings.append(files) }
+        findings += merged.outside
         findings.append(host.pushKey(served: outside.server))
         findings += await RelayChecks(node: service.node, authorityFile: ca).findings()
         // Containers are configured through their environment.

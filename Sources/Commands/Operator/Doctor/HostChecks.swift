@@ -27,18 +27,6 @@ struct HostChecks {
                 : "Run 'sudo systemctl start martlet', and read 'journalctl -u martlet'.")
     }
 
-    /// The cluster's faults. A single node without any gets no line.
-    func cluster() async -> [Finding] {
-        guard let text = try? await service.admin.get("/cluster"),
-            let cluster = try? service.admin.decode(Status.Cluster.self, from: text),
-            let faults = cluster.faults
-        else { return [] }
-        let advice = Status.advice
-        let outage = cluster.outageReason.map { [Finding.failed("cluster", $0, advice)] } ?? []
-        let findings = outage + faults.map { Finding.warning("cluster", $0.summary, advice) }
-        return findings.isEmpty && cluster.members.count > 1 ? [.ok("cluster", "no faults")] : findings
-    }
-
     /// Root can read every file, so the node's user has to try them. `nil` if that is the current user.
     func files(in config: String) -> Finding? {
         guard let user = DataOwner(of: node.dataDirectory)?.name else { return nil }

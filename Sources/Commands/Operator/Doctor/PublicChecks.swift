@@ -19,6 +19,8 @@ struct PublicChecks {
     private(set) var server: Server?
     /// The `Date` header of a proxy, minus this host's time.
     private(set) var proxyClockOffset: Double?
+    /// The certificate whose expiry the findings report.
+    private(set) var certificate: ServedCertificate?
 
     init(_ service: PackagedService, authorityFile: String?) async {
         if let url = service.node.clientURL, var endpoint = Endpoint(url) {
@@ -94,6 +96,7 @@ struct PublicChecks {
             ?? .failed(
                 "certificate", "port \(endpoint.port) does not speak TLS",
                 "Phones need HTTPS for encryption and push. \(Self.setup), or give your proxy a certificate.")
+        self.certificate = certificate
         var greeting: [Finding] = []
         do {
             let connection = try await RESTConnection.connect(to: endpoint, timeout: .seconds(10))
@@ -114,6 +117,7 @@ struct PublicChecks {
             if cause != .untrustedCertificate, cause != .wrongCertificateName {
                 greeting = [.failed("HTTPS", cause.summary, "Read the logs of the node and its proxy.")]
             } else if verdict.status != .failed {
+                self.certificate = nil
                 verdict = .failed(
                     "certificate", cause.summary,
                     "Check that DNS points to this server, and that it serves the full chain of a public certificate "

@@ -3,9 +3,13 @@ import NIOCore
 import NIOPosix
 import NIOSSL
 import NodeConfig
+import Operations
 
 /// The validity of the certificate that a server shows, whether or not it is trusted.
 struct ServedCertificate: Sendable {
+    /// An overdue renewal fails the check once less than this is left.
+    private static let urgentSeconds: Double = 14 * 86_400
+
     var start: Date
     var end: Date
 
@@ -47,6 +51,11 @@ struct ServedCertificate: Sendable {
         return nil
     }
 
+    /// Seconds since 1970.
+    private var validity: ClosedRange<Int> {
+        Int(min(start, end).timeIntervalSince1970)...Int(end.timeIntervalSince1970)
+    }
+
     func finding(now: Date) -> Finding {
         let left = end.timeIntervalSince(now)
         let renew =
@@ -57,13 +66,20 @@ struct ServedCertificate: Sendable {
                 "certificate", "it is valid only from \(start.formatted(.iso8601))",
                 "Check this server's clock.")
         }
-        // Clients renew when about a third of the lifetime is left, so by now several attempts have failed.
-        if left < min(14 * 86_400, end.timeIntervalSince(start) / 4) {
-            return .failed("certificate", "it expires in \(Finding.span(left))", renew)
-        }
+        let isNear = CertificateExpiry.isNear(validity, now: Int(now.timeIntervalSince1970))
         let detail = "trusted, and expires in \(Finding.span(left))"
-        return left < 14 * 86_400
-            ? .warning("certificate", detail, "Make sure that it is renewed in time.")
-            : .ok("certificate", detail)
+        return switch (isNear, left < Self.urgentSeconds) {
+        case (true, true): .failed("certificate", "it expires in \(Finding.span(left))", renew)
+        case (true, false): .warning("certificate", detail, renew)
+        case (false, true): .warning("certificate", detail, "Make sure that it is renewed in time.")
+        case (false, false): .ok("certificate", detail)
+        }
+    }
+
+    /// The summary of the warning that `node` raises if its client port has this certificate.
+    func warningSummary(on node: String, now: Date) -> String? {
+        CertificateExpiry.warning(
+            key: "tls.client.cert", on: node, validity: validity, now: Int(now.timeIntervalSince1970)
+        ) { Date(timeIntervalSince1970: Double($0)).formatted(.iso8601) }?.summary
     }
 }
