@@ -3,7 +3,7 @@
 import { get } from "./api.js";
 import { charts } from "./charts.js";
 import { el, filledTable, nodes, section, svg } from "./dom.js";
-import { faultsView } from "./faults.js";
+import { faultsView, warningsView } from "./faults.js";
 import { age, duration, rate, size } from "./format.js";
 import { linksView } from "./links.js";
 import { membersTable } from "./members.js";
@@ -17,24 +17,40 @@ const COLORS = ["#3b6fd4", "#a66410", "#1d8078", "#b0488f", "#4a8038", "#7a5bd0"
 /** @param {Json} [member] */
 const color = (member) => member ? COLORS[(member.number - 1) % COLORS.length] : "#8a94a3";
 
+/** @param {number} count @param {string} noun */
+const counted = (count, noun) => `${count} ${noun}${count === 1 ? "" : "s"}`;
+
 /** The tone and text of the cluster's worst condition. @param {Json} cluster */
-export function health({ members, unavailable, under_replicated, moves, outage, faults = [] }) {
-  const away = /** @type {Json[]} */ (members).filter((member) => member.state !== "left" && member.gossip !== "alive");
+export function health(cluster) {
+  const { unavailable, under_replicated, moves, outage, outage_reason, forming, faults = [], warnings = [] } = cluster;
+  const members = /** @type {Json[]} */ (cluster.members);
+  const away = members.filter((member) => member.state !== "left" && member.gossip !== "alive");
+  if (members.some((member) => member.node_id === cluster.answered_by && member.state === "left")) {
+    return ["bad", "This node has left the cluster"];
+  }
+  if (forming) return ["wait", "Not ready: " + forming];
   if (faults.some((/** @type {Json} */ fault) => fault.kind === "cut_off")) {
     return ["bad", "This node reaches no quorum"];
   }
-  if (unavailable) return ["bad", `${outage ? "Outage: " : ""}${unavailable} partitions have no quorum`];
-  if (outage) return ["bad", "Outage: some messages cannot be delivered"];
+  if (outage) return ["bad", "Outage: " + (outage_reason ?? "some messages cannot be delivered")];
+  if (unavailable) return ["bad", `${unavailable} partitions have no quorum`];
   if (away.length) {
     const names = away.map((member) => member.name).join(", ");
     return ["wait", `${names} ${away.length > 1 ? "are" : "is"} not responding; all partitions are available`];
   }
-  if (faults.length) {
-    return ["wait", `${faults.length} ${faults.length > 1 ? "faults" : "fault"}; all partitions are available`];
-  }
+  if (faults.length) return ["wait", counted(faults.length, "fault") + "; all partitions are available"];
   if (under_replicated) return ["wait", under_replicated + " partitions are under-replicated"];
-  return ["good", moves.length ? "Healthy, moving partitions" : "Healthy"];
+  if (cluster.moves_wait) return ["wait", "Moves are waiting; all partitions are available"];
+  const text = moves.length || cluster.replicas_to_move ? "Healthy, moving partitions" : "Healthy";
+  return warnings.length ? ["wait", `${text}; ${counted(warnings.length, "warning")}`] : ["good", text];
 }
+
+/** How much remains to be moved, and why it waits. @param {Json} cluster */
+const moveNotes = ({ replicas_to_move, moves_wait }) =>
+  nodes([
+    replicas_to_move > 0 && el("p", {}, `${counted(replicas_to_move, "replica")} still to be copied or dropped.`),
+    moves_wait && el("p", { className: "wait" }, `Waiting: ${moves_wait}.`),
+  ]);
 
 /** The operator's choices that differ from the defaults. @param {Json} cluster */
 const policyNotes = ({ healing, preferred_zone }) =>
@@ -82,9 +98,9 @@ function swatch(member, text, title = "") {
 
 /** The live view of the cluster. `update` takes `GET /cluster`. */
 export function clusterView() {
-  const members = membersTable(), faults = faultsView(), links = linksView();
+  const members = membersTable(), warnings = warningsView(), faults = faultsView(), links = linksView();
   const numbers = el("div", { id: "figures" }), history = el("div", { id: "charts" });
-  const survives = el("p", { id: "survives" }), moves = el("div", {}), details = el("div", {});
+  const survives = el("p", { id: "survives" }), moves = el("div", { id: "moves" }), details = el("div", {});
   const grid = el("div", { id: "grid" }), legend = el("div", { id: "legend" });
   const ringView = svg("svg", { id: "ring", viewBox: "-110 -110 220 220", role: "img", "aria-label": "The hash ring" });
   const policy = el("div", { id: "policy" });
@@ -101,19 +117,25 @@ export function clusterView() {
     numbers.replaceChildren(...figures(node));
     survives.textContent = cluster.survives?.summary ?? "";
     members.update(cluster);
+    warnings.update(cluster);
     faults.update(cluster);
     links.update(cluster);
     policy.replaceChildren(...policyNotes(cluster));
-    moving.hidden = !cluster.moves.length;
+    moving.hidden = !cluster.moves.length && !cluster.replicas_to_move;
     const moveRows = cluster.moves.map((/** @type {Json} */ move) => [
       move.partition,
       move.stage,
       `${names(move.from)} → ${names(move.to)}`,
       typeof move.lag_entries === "number"
         ? `${move.lag_entries} entries behind, ${size(move.snapshot_bytes ?? 0)} of snapshot sent`
-        : move.leader && "led by " + names([move.leader]),
+        : move.leader
+        ? "led by " + names([move.leader])
+        : move.stage === "queued" && "not started",
     ]);
-    moves.replaceChildren(filledTable(["Partition", "Stage", "Replicas", "Progress"], moveRows, ""));
+    moves.replaceChildren(
+      ...moveNotes(cluster),
+      filledTable(["Partition", "Stage", "Replicas", "Progress"], moveRows, ""),
+    );
     const isDense = grid.classList.toggle("dense", ring.owners.length > NUMBERED_PARTITIONS_MAX);
     grid.replaceChildren(...ring.owners.map((/** @type {Json} */ { partition, leader, replicas }) => {
       const title = `partition ${partition}; leader ${names([leader])}; replicas ${names(replicas)}`;
@@ -132,6 +154,7 @@ export function clusterView() {
   }
 
   const elements = [
+    warnings.element,
     faults.element,
     section("", numbers),
     section("Nodes", survives, policy, el("div", { className: "scroll" }, members.element)),

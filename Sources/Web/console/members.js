@@ -38,7 +38,7 @@ export function membersTable() {
         [member.leaders],
         [member.replicas],
         [member.rtt_ms === null ? "–" : member.rtt_ms.toFixed(1) + " ms"],
-        [el("div", {}, note("client " + member.client), note("admin " + member.admin))],
+        ["client", "peer", "admin"].map((port) => member[port] && note(`${port} ${member[port]}`)),
         [member.version],
       ];
       cells.forEach((cell, index) => row.cells[index].replaceChildren(el("div", {}, ...cell)));

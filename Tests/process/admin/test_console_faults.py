@@ -1,4 +1,4 @@
-"""How the console shows faults. The page gets a real node's GET /cluster, with members and faults replaced."""
+"""How the console shows faults, warnings and moves. The page gets a real node's GET /cluster, with fields replaced."""
 
 import json
 from typing import Any
@@ -59,4 +59,27 @@ async def test_faults_and_links(shared_cluster: Cluster, browser: Browser) -> No
 
     await window.run("window.changes = { faults: [] }")
     await console.shows("Faults", False)
+    await console.shows("Warnings", False)
+    await console.shows("peer " + real["peer"])
+
+    async def says(changes: dict[str, Any], health: str, *texts: str) -> None:
+        await window.run(f"window.changes = {json.dumps(changes)}")
+        await window.until(health, f"document.querySelector('#health').innerText === {json.dumps(health)}")
+        for text in texts:
+            await console.shows(text)
+        assert await window.run("document.documentElement.scrollWidth <= innerWidth")
+
+    warning = {"kind": "seeds", "summary": "the seeds name no member " + "x" * 80, "advice": "Set seeds " + MARKUP}
+    await says({"warnings": [warning]}, "Healthy; 1 warning", warning["summary"], warning["advice"])
+    outage = {"outage": True, "outage_reason": "no node accepts clients", "advice": "Start what is down"}
+    await says(outage | {"warnings": [warning]}, "Outage: no node accepts clients", "Start what is down")
+    assert await window.run("document.querySelector('main').innerText.startsWith('Warnings')")
+    await console.picture("warnings")
+    await says({"outage": True, "unavailable": 8, "forming": "1 of 3 nodes"}, "Not ready: 1 of 3 nodes")
+    await says({"members": [real | {"state": "left"}]}, "This node has left the cluster")
+
+    queued = {"partition": 5, "stage": "queued", "from": ["1"], "to": ["2"]}
+    moves = {"members": members[:2], "moves": [queued], "replicas_to_move": 40, "moves_wait": "node2 is down"}
+    await says(moves, "Moves are waiting; all partitions are available", "40 replicas", "node2 is down", "not started")
+    await console.picture("moves")
     assert await window.run("problems") == []
