@@ -1,5 +1,6 @@
 import Consensus
 import Foundation
+import Health
 import Logging
 import NIOConcurrencyHelpers
 import NIOCore
@@ -60,7 +61,7 @@ final class MemberKeeper: Sendable {
 
     /// The members that do not respond. One that is new to this node gets the benefit of the doubt.
     func down(in metadata: ClusterMetadata) -> Set<NodeID> {
-        let (alive, known) = (alive, directory.entries)
+        let (alive, known) = (alive.subtracting(parts.ports.healthStatus.unreachable), directory.entries)
         let hadTime = parts.clock.tick().raw >= Coordinator.unheardMilliseconds
         return Set(
             metadata.members.values.filter { member in

@@ -140,7 +140,7 @@ extension Simulation {
     }
 
     private func checkReunion() {
-        guard let (absent, since) = years?.reunion, now - since > 500_000 else { return }
+        guard let since = years?.reunion?.since, now - since > 500_000 else { return }
         let voters = checker.configuration(of: .metadata)?.voters.map { node($0.node) } ?? []
         let healthy = voters.filter { $0.isRunning && $0.swim != nil }
         let haveMet = healthy.contains { node in
@@ -152,7 +152,7 @@ extension Simulation {
             beginEnding()
         } else if now - since > Years.reunion {
             checker.fail(
-                "nodes \(healthy.map(\.number)) are a healthy majority, and never meet without node \(absent) (rule Y1)"
+                "nodes \(healthy.map(\.number)) are a healthy majority, and never meet again (rule Y1)"
             )
         }
     }
