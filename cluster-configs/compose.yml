@@ -5,6 +5,9 @@
 #   chmod 644 secrets/*          # the containers' user must read them; the directory keeps other users out
 #   docker compose -f compose.yml up --detach --wait
 #   docker compose -f compose.yml exec node1 martlet invite --token-file /run/secrets/admin.token
+#
+# A decommissioned node exits with 77 at every start, and `unless-stopped` keeps restarting it. Once it has left, run
+# `docker compose -f compose.yml rm --stop NODE`, and delete its volume and its service below.
 name: martlet
 
 x-environment: &environment

@@ -10,7 +10,9 @@
 # MARTLET_LIMITS_TRUSTED_PROXIES. Traffic between pods is authenticated but not encrypted; to encrypt it, mount
 # certificates and set MARTLET_TLS_PEER_CERT, _KEY and _CA.
 #
-# To grow, raise `replicas`. To shrink, run `martlet decommission` for the last pod first, and delete its volume afterwards.
+# To grow, raise `replicas`. To shrink, run `martlet decommission` for the last pod, and lower `replicas` once
+# `martlet status` on another pod shows it as `left`. A removed node exits with 77 at every start, so until then the pod is
+# in CrashLoopBackOff and uses up the disruption budget. Delete its volume claim, or a later pod of that name exits too.
 apiVersion: v1
 kind: Service
 metadata:
