@@ -26,20 +26,21 @@ pytestmark = pytest.mark.cluster(nodes=1, partitions=2)
 # An argument that is declared with `path:` is a path. Any other must be in one of these.
 NUMBERS = """--nodes --expect-nodes --seconds partition --ttl --uses --hours --limit period --keep --at --partitions
     --warmup --size --pids --pairs --rate --window --members --live --connections --ramp --pid --watch --devices
-    --missed --kill --within --probes --probe-rate --users --conversations --messages --from --zones --active""".split()
+    --missed --kill --within --probes --probe-rate --users --conversations --messages --from --zones --active
+    factor --base-port""".split()
 ADDRESSES = "--admin --url --endpoints --roam-to".split()
 TEXTS = """--set --conversation --user --group node --to user --device --scope --cursor code query --sort --reason
     device --heir name --username group --owner users state hook --types bot report action --except --token --as
-    --with --prefix --column --encoding zone subcommands""".split()
+    --with --prefix --column --encoding zone subcommands token --name --zone --address""".split()
 
 GROUP = "00000000-0000-8000-8000-000000000001"
 # What a command needs to get to work, and to be done soon.
 REQUIRED = {"--conversation": GROUP, "group": GROUP, "partition": "0", "state": "on", "period": "1d", "--to": "disk"}
-REQUIRED |= {"--keep": "1"}
+REQUIRED |= {"--keep": "1", "factor": "1"}
 BRIEF = {"--seconds": "0.01", "--warmup": "0", "--pairs": "1", "--members": "2", "--connections": "1", "--devices": "1"}
 BRIEF |= {"--probes": "1", "--users": "2", "--conversations": "1", "--nodes": "4", "--partitions": "4"}
 # The node must survive the sweep.
-DISRUPTIVE = ("drain", "leave", "decommission", "replace", "media move", "demo")
+DISRUPTIVE = ("drain", "leave", "decommission", "replace", "replicas", "media move", "demo")
 
 ODD = "a b%20#?é'$x*[1]"
 NO_PATHS = {
@@ -69,6 +70,9 @@ def arguments_of(command: dict[str, Any], words: str = "") -> Iterator[Argument]
     # It changes the system, so ArgumentTests only parses its arguments.
     if words == "setup":
         assert not any("completionKind" in each for each in command["arguments"])
+        return
+    # It opens a port beyond loopback and restarts the service.
+    if words == "open-peer-port":
         return
     for each in command.get("arguments", []):
         if each["kind"] != "flag":
@@ -127,7 +131,7 @@ class Sweep:
         names = {"--config": "config", "file": "config", "--token-file": "token", "--ca": "ca", "--plan": "plan"}
         names |= {"--secret-file": "secret", "--key-file": "key", "--password-file": "key", "--cluster-tool": "tool"}
         names |= {"--data-dir": "empty", "--store": "empty", "--scratch": "empty", "survivors": "state"}
-        names |= {"--push-dir": "empty", "--recovery-code-file": "key"}
+        names |= {"--push-dir": "empty", "--recovery-code-file": "key", "--peer-cert": "ca", "--peer-key": "key"}
         if argument.name in ("backup", "--from"):
             return self.stock / ("empty" if argument.command == "backup copy" else "backup")
         return self.stock / names[argument.name]
@@ -154,6 +158,8 @@ class Sweep:
             if "--ca" in values:
                 return f"https://127.0.0.1:{port}"
             return f"http://{self.closed}" if command in DISRUPTIVE else f"http://127.0.0.1:{port}"
+        if str(argument) == "join --config":
+            return str(spare / "new.yaml")
         if name == "--token-file" or name == "--config" and command in ("doctor", "init", "node", "restore", "rebuild"):
             return str(self.content(argument))
         if name == "--data-dir" or argument.is_path and argument.is_required:
@@ -301,7 +307,8 @@ def test_the_wrong_kind_of_path_is_named(sweep: Sweep) -> None:
         is_kept = not wrong.is_file() or wrong.read_text() == "precious"
         return None if is_named and is_kept else describe(argument, kind, result)
 
-    paths = declarations([each for each in sweep.arguments if each.is_path])
+    # Without a valid token, join does not get to its paths.
+    paths = declarations([each for each in sweep.arguments if each.is_path and each.command != "join"])
     # Without a public address, doctor needs no CA.
     read = one_of_each_name([each for each in paths if sweep.content(each) and str(each) != "doctor --ca"])
     cases = [(each, "other") for each in paths] + [(each, "dangling") for each in read]

@@ -9,7 +9,7 @@ import signal
 
 import pytest
 
-from api_steps import eventually, new_users
+from api_steps import eventually, killed, new_users
 from checks import poll
 from cluster import ExtraNode, martlet, node_file, run_node_copy
 from processes import open_files
@@ -127,8 +127,21 @@ async def test_a_copy_of_a_running_node_is_fenced_off(module_cluster, tmp_path, 
         await cluster.start(3)
     await assert_undisturbed(cluster)
     code, output = await run_node_copy(cluster, tmp_path / "copy", EXTRA)
-    assert code == 1 and "fenced off" in output, output
+    assert code == 77 and "fenced off" in output, output
     await assert_undisturbed(cluster)
+
+
+async def test_a_refused_copy_stays_refused_while_the_original_reboots(module_cluster, tmp_path):
+    cluster, copy = module_cluster, tmp_path / "copy"
+    copy_running(cluster, 3, copy)
+    assert (await run_node_copy(cluster, copy, EXTRA))[0] == 77
+    async with killed(cluster, 3):
+        code, output = await run_node_copy(cluster, copy, EXTRA)
+        assert code == 77 and "fenced off" in output and "FENCED" in output, output
+    await assert_undisturbed(cluster)
+
+    rebuilt = await asyncio.to_thread(martlet, "rebuild", "--config", str(node_file(cluster, copy, EXTRA)))
+    assert rebuilt.returncode == 0 and not (copy / "FENCED").exists(), rebuilt
 
 
 async def test_a_node_that_lost_acknowledged_writes_exits_at_every_start(module_cluster, tmp_path):
@@ -154,6 +167,9 @@ async def test_the_original_is_fenced_off_if_its_copy_starts_first(cluster, tmp_
         await cluster.ready(EXTRA)
         await cluster.tool("start", "3", may_fail=True)
         await logs(cluster, 3, "fenced off")
+        await cluster.tool("kill", "3", may_fail=True)
+        output = await cluster.tool("start", "3", may_fail=True)
+        assert "exit code 77" in output and "fenced off" in output, output
         assert copy.process.poll() is None
     finally:
         copy.kill()

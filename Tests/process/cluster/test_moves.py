@@ -13,6 +13,10 @@ from moving import fill, load, metric, partition_copies, total
 OLD_NODES = (1, 2, 3)
 
 
+def in_flight(view):
+    return [move for move in view["moves"] if move["stage"] != "queued"]
+
+
 @pytest.mark.parametrize(
     ("partition_bytes", "move_rate", "message_rate", "message_bytes"),
     [
@@ -27,7 +31,7 @@ async def test_each_partition_is_copied_once(start_cluster, partition_bytes, mov
     await fill(cluster, 4 * partition_bytes, message_bytes=6_000, conversations=128)
 
     async def is_copying():
-        moves = (await cluster.admin(1, "/cluster"))["moves"]
+        moves = in_flight(await cluster.admin(1, "/cluster"))
         return moves and all(move["stage"] != "planned" for move in moves) and await partition_copies(cluster, 4)
 
     # An overloaded machine can cause another copy for good reasons: a new leader starts its own, and a move that is
@@ -37,7 +41,7 @@ async def test_each_partition_is_copied_once(start_cluster, partition_bytes, mov
 
     async def watch():
         view = await cluster.admin(1, "/cluster")
-        for move in view["moves"]:
+        for move in in_flight(view):
             partition = str(move["partition"])
             with contextlib.suppress(Failed):
                 terms[partition].add((await cluster.admin(1, f"/cluster/partitions/{partition}"))["term"])

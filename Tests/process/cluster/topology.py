@@ -8,7 +8,7 @@ import subprocess
 import time
 
 from checks import Failed, check, equal, poll, say
-from cluster import ROOT, martlet
+from cluster import ROOT, listening_pid, martlet
 
 
 class Operator:
@@ -69,12 +69,13 @@ async def join(operator):
         operator.only(range(1, number + 1))
         async def watch():
             view = await cluster.admin(1, "/cluster")
-            for move in view["moves"]:
+            in_flight = [move for move in view["moves"] if move["stage"] != "queued"]
+            for move in in_flight:
                 moves.add(move["stage"])
                 busy = [n for n in move["to"] if n not in move["from"]] + [n for n in move["from"] if n not in move["to"]]
                 for node in busy:
                     load = sum(node in m["to"] and node not in m["from"] or node in m["from"] and node not in m["to"]
-                               for m in view["moves"])
+                               for m in in_flight)
                     if load > 2:
                         raise Failed(f"{node} takes part in {load} moves")
             if view["under_replicated"] or view["moves"]:
@@ -115,16 +116,20 @@ async def decommission(operator):
     result = martlet("decommission", "1", "--admin", f"http://127.0.0.1:{cluster.admin_port(2)}")
     equal(result.returncode, 0, f"the order is accepted {result.stderr}")
     operator.only([2, 3, 4, 5])
+    # It responds for only ten seconds after it has left.
+    async def over():
+        return (await cluster.admin(1, "/node"))["progress"]["state"] == "left"
+    await poll("it knows itself that it has left", 120, over, every=0.5)
     views = await operator.settled(operator_states)
     left = next(m for m in views[0]["members"] if m["number"] == 1)
     equal((left["replicas"], left["leaders"]), (0, 0), "it holds and leads nothing")
     await operator.agree()
-    async def over():
-        return (await cluster.admin(1, "/node"))["progress"]["state"] == "left"
-    await poll("it knows itself that it has left", 15, over)
+    async def exited():
+        return listening_pid(cluster.admin_port(1)) is None
+    await poll("it exits by itself", 30, exited, every=0.5)
     await cluster.tool("stop", "1")
     text = await cluster.tool("start", "1", may_fail=True)
-    check("has left the cluster permanently" in text, "started again it is refused", text)
+    check("exit code 77" in text and "has left the cluster permanently" in text, "started again it is refused", text)
     await operator.progress()
 
 

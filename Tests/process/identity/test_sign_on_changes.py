@@ -41,7 +41,7 @@ async def test_leavers_go_and_others_stay_while_the_feature_level_rises(start_cl
     assert await statuses(site, phone, laptop) == [200, 200] and await is_level(5)
 
     await Operator(cluster).ok("POST", "/groups", body={"name": "Everybody", "owner_id": phone["user_id"]})
-    await poll("the feature level rises", 30, lambda: is_level(8))
+    await poll("the feature level rises", 30, lambda: is_level(9))
     await renewed(stays, 2)
     tablet = await site.sign_in(stays)
     stays.grants[1].is_revoked = True

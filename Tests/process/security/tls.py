@@ -120,7 +120,7 @@ async def test():
         stranger = ExtraNode(node_file(cluster, FILES / "stranger", 9, more=files))
         try:
             async def silent():
-                return "seed did not respond" in stranger.output
+                return "tls.peer must match the cluster's" in stranger.output
             await poll("a node with a stranger's certificate gets no answer", 30, silent)
             equal(len((await cluster.admin(1, "/cluster"))["members"]), 3, "and becomes no member")
         finally:

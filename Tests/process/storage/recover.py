@@ -12,7 +12,7 @@ from client import Client, Sender, verify
 from cluster import Cluster, martlet, run_node_copy
 
 
-DATA = ("IDENTITY", "FORMAT", "LOCK", "wal", "state")
+DATA = ("IDENTITY", "FORMAT", "LOCK", "MEMBERS", "wal", "state")
 
 
 async def quiet(cluster):
@@ -85,7 +85,7 @@ async def test():
         say(f"ok   all {total} acknowledged messages are on the survivor")
 
         code, output = await run_node_copy(cluster, lost / "node2", number=9)
-        equal(code, 1, "a lost node that is started again after all is refused")
+        equal(code, 77, "a lost node that is started again after all is refused")
         check("left the cluster permanently" in output, "and is told why", output[-600:])
 
         say("two empty nodes join")
