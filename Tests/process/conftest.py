@@ -19,6 +19,7 @@ import pytest
 import privileges
 from chromium import Browser
 from cluster import BINARY, ROOT, Cluster
+from configured_cluster import ConfiguredCluster
 
 pytest_plugins = ["buckets", "workers", "resuming"]
 
@@ -150,6 +151,19 @@ async def shared_cluster(request):
     """One node with the default configuration, shared by all tests. Do not stop it, and use `unique` IDs."""
     async with cluster_factory(request.session) as start:
         yield await start()
+
+
+@pytest.fixture
+async def servers(request, tmp_path):
+    """A `ConfiguredCluster` without nodes, for a test whose nodes differ in their settings or programs."""
+    failures_before = request.session.testsfailed
+    cluster = ConfiguredCluster(tmp_path)
+    yield cluster
+    await cluster.kill(*cluster.processes)
+    if request.session.testsfailed > failures_before:
+        cluster.show_logs()
+    else:
+        shutil.rmtree(tmp_path)
 
 
 @pytest.fixture

@@ -30,9 +30,9 @@ class SigningKey:
         claims = {"sub": "ann", "exp": int(time.time()) + 3600} | claims
         return jwt.encode(claims, self.private, algorithm or self.algorithm, {"kid": self.kid} if self.kid else {})
 
-    def certificate(self, encoding=serialization.Encoding.PEM, days=(-1, 1)):
+    def certificate(self, encoding=serialization.Encoding.PEM, days=(-1, 1), name="CN=test"):
         """Self-signed, for 127.0.0.1, and valid between these days from now."""
-        name = x509.Name.from_rfc4514_string("CN=test")
+        name = x509.Name.from_rfc4514_string(name)
         now = datetime.datetime.now(datetime.UTC)
         start, end = (now + datetime.timedelta(days=each) for each in days)
         builder = x509.CertificateBuilder(name, name, self.private.public_key(), 1, start, end)
