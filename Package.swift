@@ -138,6 +138,8 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
         .package(url: "https://github.com/apple/swift-nio-http2", from: "1.46.0"),
         .package(url: "https://github.com/apple/swift-crypto", from: "4.5.2"),
+        .package(url: "https://github.com/apple/swift-certificates", from: "1.21.1"),
+        .package(url: "https://github.com/apple/swift-asn1", from: "1.7.4"),
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift", from: "0.2.0"),
     ],
@@ -222,6 +224,13 @@ let package = Package(
                 "Vocabulary", "Codec", "Sealing", "Model", "PeerProtocol", "PeerFrames", "Observability",
                 "PortSecurity", log,
             ] + nio),
+        cold(
+            "Adapters/Joining",
+            [
+                "Codec", "NodeConfig", "PeerTransport", "SocketErrors", ssl, crypto,
+                .product(name: "X509", package: "swift-certificates"),
+                .product(name: "SwiftASN1", package: "swift-asn1"),
+            ] + nio),
         // The client port: what all routes share, then its subjects, then the server.
         hot("Adapters/GatewayCore", routes + ["ClientSession", "SocketErrors", jwt] + fetching),
         cold(
@@ -275,7 +284,7 @@ let package = Package(
                 "PeerFrames", "Membership", "Placement", "Consensus", "Chat", "ClientSession", "Snapshots",
                 "Shard", "Health", "Storage", "RocksStorage", "SearchIndex", "Observability", "NodeConfig",
                 "PeerTransport", "Push", "Admin", "Backup", "PortSecurity", "ObjectStorage", "Operations",
-                log, lifecycle,
+                "Joining", log, lifecycle,
             ] + gateway + nio + hummingbird),
 
         // Clients: programs that talk to a cluster from outside.
@@ -306,8 +315,7 @@ let package = Package(
             [
                 "Vocabulary", "Sealing", "Model", "Admin", "Backup", "Node", "NodeCore", "NodeConfig",
                 "Observability", "MartletClient", "ClientProtocol", "ObjectStorage", "CommandKit",
-                "Operations", arguments,
-                log, ssl, crypto,
+                "Operations", "Joining", "PeerProtocol", arguments, log, ssl, crypto,
             ] + nio + nioHTTP),
         .executableTarget(
             name: "martlet",
@@ -359,7 +367,9 @@ let package = Package(
                 "GoldenKit",
             ] + wire),
         tests("HealthTests", ["Vocabulary", "Codec", "Consensus", "Health", "GoldenKit"]),
-        tests("OperationsTests", ["Vocabulary", "PeerProtocol", "Placement", "Consensus", "Operations"]),
+        tests(
+            "OperationsTests",
+            ["Vocabulary", "Codec", "GoldenKit", "PeerProtocol", "Placement", "Consensus", "Operations"]),
         tests("ShardTests", ["Vocabulary", "Shard"]),
         tests("ClientSessionTests", ["Vocabulary", "Codec", "Model", "ClientProtocol", "ClientSession"]),
         tests("StorageTests", ["Vocabulary", "Codec", "PeerProtocol", "Snapshots", "Storage", "GoldenKit"]),
@@ -401,7 +411,7 @@ let package = Package(
             "CommandTests",
             [
                 "Bench", "CommandKit", "DevCluster", "Operator", "TerminalChat", "MartletClient",
-                "ClientTransport", "NodeConfig", arguments,
+                "ClientTransport", "NodeConfig", "Joining", arguments,
             ] + nio + nioHTTP),
     ],
     cxxLanguageStandard: .cxx17

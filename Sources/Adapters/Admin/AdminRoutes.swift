@@ -27,6 +27,7 @@ struct AdminRoutes: Sendable {
         addMedia(to: router)
         source.administration.map(AdministrationRoutes.init)?.add(to: router)
         source.bots.map(BotRoutes.init)?.add(to: router)
+        (source as? any JoinTokenSource).map(JoinTokenRoutes.init)?.add(to: router)
         WebConsole.add(to: router)
         return router
     }

@@ -4,7 +4,7 @@ import ArgumentParser
 package enum OperatorCommands {
     /// In the order in which `martlet --help` lists them.
     package static let all: [any ParsableCommand.Type] = [
-        Setup.self, Doctor.self,
+        Setup.self, Doctor.self, OpenPeerPort.self, JoinTokenCommand.self, Join.self,
         Initialise.self, RunNode.self, Status.self, WaitForNode.self, Locate.self, Drain.self, Undrain.self,
         Leave.self,
         Decommission.self, Replace.self, Replicas.self, Transfer.self, LeadersCommand.self, Healing.self,

@@ -50,6 +50,7 @@ final class NodeAssembly: Sendable {
     private let tokens: NodeTokens
     private let signOn: NodeSignOn?
     private let warnings: NodeWarnings
+    private let joinDesk: JoinDesk
     /// Failures that end this node.
     private let failures: AsyncStream<NodeFailure>
     private let failureSink: AsyncStream<NodeFailure>.Continuation
@@ -90,6 +91,7 @@ final class NodeAssembly: Sendable {
         loops = Array(group.makeIterator())
         admin = NodeAdmin(
             name: configuration.node.name, logger: logger, metrics: metrics, clock: clock, running: running)
+        joinDesk = JoinDesk(admin: admin, shared: shared)
         // Not healthy until the log has been read, because the node may not be allowed to start.
         let hasCluster = try directory.readIdentity()?.clusterID != nil
         admin.isOpening.withLockedValue { $0 = hasCluster }
@@ -104,7 +106,10 @@ final class NodeAssembly: Sendable {
         let server = AdminServer(
             address: configuration.listen.admin, source: admin, access: access,
             security: security.admin, group: group, logger: quiet("martlet.admin"))
+        let renewal = CertificateRenewal(tls: configuration.tls, security: security, logger: logger)
+        renewal.renewIfDue()
         try await withThrowingTaskGroup(of: Void.self) { tasks in
+            if configuration.tls.peerAuthorityKey != nil { tasks.addTask { try await renewal.run() } }
             tasks.addTask {
                 try await ListeningSockets.open(self.configuration.listen.admin, key: "listen.admin") {
                     try await server.run()
@@ -181,6 +186,7 @@ final class NodeAssembly: Sendable {
                 bootNonce: stamp.nonce, keys: keys.withLockedValue { $0.keys.map(\.bytes) }),
             group: group, outboxBytesMax: configuration.limits.peerQueueBytesMax,
             security: security.peer, memory: memory, logger: logger)
+        transport.onJoin(joinDesk.accept)
         let members = MemberFile.read(in: directory, logger: logger)
         if identity.cluster == nil {
             try await boot.join(&identity, node: node, transport: transport, loop: loops[0]) {

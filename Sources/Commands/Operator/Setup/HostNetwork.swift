@@ -45,6 +45,24 @@ enum HostNetwork {
         return (try? setting?.read(upToCount: 1)) == Data("0".utf8) ? "::" : "0.0.0.0"
     }
 
+    /// The IP address or name in what an operator typed; `nil` if it is neither, or a wildcard.
+    static func host(in text: String) -> String? {
+        let text = text.trimmingCharacters(in: .whitespacesAndNewlines)
+        let address =
+            HostPort("\(IPAddress(text)?.text ?? text):1")
+            ?? IPAddress(text).flatMap { HostPort("[\($0.text)]:1") }
+        return address?.isWildcard == false ? address?.host : nil
+    }
+
+    /// Where to listen in order to be reached at `address`, which may be a name, or a router's address.
+    static func listenAddress(for address: HostPort) -> HostPort {
+        if address.isLoopback { return address }
+        let (own, meant) = (ownAddresses, addresses(of: address.host))
+        if meant.count == 1, own.contains(meant[0]) { return HostPort(host: meant[0], port: address.port) }
+        let isVersion6 = !meant.isEmpty && meant.allSatisfy { $0.contains(":") }
+        return HostPort(host: isVersion6 ? "::" : "0.0.0.0", port: address.port)
+    }
+
     static func isInUse(_ address: HostPort) async -> Bool {
         do {
             let channel = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)

@@ -3,6 +3,7 @@ import CommandKit
 import CoreFoundation
 import Crypto
 import Foundation
+import Node
 import NodeConfig
 
 struct Setup: AsyncParsableCommand {
@@ -10,10 +11,10 @@ struct Setup: AsyncParsableCommand {
         commandName: "setup", abstract: "Turn the installed package into a public HTTPS service.",
         discussion: """
             Obtains a certificate with certbot, and sets up its renewal, the public URL, Web Push, encryption by \
-            default, a minimum password length, a nightly backup and coturn as the relay for calls. Then it starts \
-            the node and prints the first administrator's invite. The name must point to this server, with TCP ports \
-            80 and 443 open. Calls need TCP and UDP port 3478 and UDP ports 61000 to 61499. Run it as root. Running \
-            it again keeps your own settings in /etc/martlet/martlet.yaml.
+            default, a minimum password length, a nightly backup, a certificate authority for later nodes, and coturn \
+            as the relay for calls. Then it starts the node and prints the first administrator's invite. The name must \
+            point to this server, with TCP ports 80 and 443 open. Calls need TCP and UDP port 3478 and UDP ports 61000 \
+            to 61499. Run it as root. Running it again keeps your own settings in /etc/martlet/martlet.yaml.
             """)
 
     @Argument(help: "The public host name, such as chat.example.org.")
@@ -105,8 +106,10 @@ struct Setup: AsyncParsableCommand {
         let relaySettings = await startRelay(for: before, keys: editor.keys, domain: name, group: group)
         for (key, value) in relaySettings { try editor.set(key, to: value) }
         let isSecretNew = !hadSecret && access(secretFile, F_OK) == 0
-        let settings = plan.settings + relaySettings
-        if !settings.isEmpty { try save(editor.text, as: file) }
+        let peerSettings = try createAuthority(for: before)
+        for (key, value) in peerSettings { try editor.set(key, to: value) }
+        let settings = plan.settings + relaySettings + peerSettings
+        if !settings.isEmpty { try SetupFile.replace(configuration: file, with: editor.text) }
         for (key, value) in settings { say("Set \(key): \(value)") }
 
         let service = try PackagedService(file: file)
@@ -121,6 +124,16 @@ struct Setup: AsyncParsableCommand {
             "\nMartlet is running\(behindProxy ? " for" : " at") \(plan.url). Check it with 'sudo martlet doctor'."
         )
         try await invite(to: service)
+    }
+
+    /// A node that has peers without TLS could no longer reach them.
+    ///
+    /// - Returns: the settings of `tls.peer`, if they are new.
+    private func createAuthority(for node: NodeConfiguration) throws -> [(key: String, value: String)] {
+        guard node.tls.peer == nil, !node.mayHavePeers else { return [] }
+        let folder = try NodeFolder(
+            configurationFile: PackagedService.file, dataDirectory: node.dataDirectory)
+        return try PeerTLSSetup.create(for: node, host: node.advertise.peer.host, in: folder)
     }
 
     /// - Returns: the settings that the node still needs for the relay.
@@ -167,16 +180,6 @@ struct Setup: AsyncParsableCommand {
         }
         say("\nOpen this invite yourself. It works once, and its user becomes the first administrator.\n")
         say("\(FirstInvite.qrCode(of: link))\n\n\(link)")
-    }
-
-    private func save(_ text: String, as file: String) throws {
-        let target = URL(fileURLWithPath: file).resolvingSymlinksInPath().path
-        var old = stat()
-        guard stat(target, &old) == 0 else { throw CommandFailure(.failed, "cannot read \(target)") }
-        try SetupFile.write(text, to: target, mode: old.st_mode & 0o777, owner: old.st_uid, group: old.st_gid)
-        {
-            _ = try NodeConfiguration.load(file: $0)
-        }
     }
 
     /// The settings may have come from another server.

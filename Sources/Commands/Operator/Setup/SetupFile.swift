@@ -30,6 +30,16 @@ enum SetupFile {
         guard rename(draft, path) == 0 else { throw failure() }
     }
 
+    /// Keeps the file's owner and mode, and leaves it alone if the new text is not a valid configuration.
+    static func replace(configuration file: String, with text: String) throws {
+        let target = URL(fileURLWithPath: file).resolvingSymlinksInPath().path
+        var old = stat()
+        guard stat(target, &old) == 0 else { throw CommandFailure(.failed, "cannot read \(target)") }
+        try write(text, to: target, mode: old.st_mode & 0o777, owner: old.st_uid, group: old.st_gid) {
+            _ = try NodeConfiguration.load(file: $0)
+        }
+    }
+
     /// Seconds since a file was last changed; `nil` if it is missing.
     static func age(of path: String) -> Double? {
         var status = stat()

@@ -1,0 +1,155 @@
+import Foundation
+import NodeConfig
+
+// Releases exchange these as JSON, so add only optional fields, and rename nothing.
+
+/// What a joining server asks a member. Each request has a connection of its own.
+package struct JoinCall: Codable, Sendable {
+    package enum Step: Codable, Sendable {
+        /// Responded to with `offer`.
+        case describe
+        /// The member sends the nonce's `JoinProbe.marker` to this peer address, and responds with `probed`.
+        case probe(address: String, nonce: Data)
+        /// Uses the token up. Responded to with `granted`.
+        case claim(claim: JoinClaim)
+    }
+
+    static let bytesMax = 16_384
+
+    package var secret: Data
+    package var step: Step
+}
+
+package struct JoinClaim: Codable, Sendable {
+    package static let nameSyntax = "1 to 64 characters of A-Z, a-z, 0-9, '.', '_' and '-'"
+
+    package static func isName(_ text: String) -> Bool {
+        text.utf8.allSatisfy { $0 < 0x80 } && text.wholeMatch(of: #/[A-Za-z0-9._\-]{1,64}/#) != nil
+    }
+
+    /// Random. The token accepts the same claim again, in case the response was lost.
+    package var attempt: UInt64
+    /// `nil` lets the member choose.
+    package var name: String?
+    package var address: String
+    /// P-256 in DER, if the server wants a peer certificate.
+    package var publicKey: Data?
+
+    package init(name: String?, address: HostPort, publicKey: Data?) {
+        attempt = .random(in: .min ... .max)
+        self.name = name
+        self.address = address.description
+        self.publicKey = publicKey
+    }
+}
+
+package enum JoinReply: Codable, Sendable {
+    case refused(reason: String, isTemporary: Bool)
+    case offer(offer: JoinOffer)
+    /// - Parameter ping: a sealed datagram, to which the member's peer port responds.
+    case probed(ping: Data)
+    case granted(grant: JoinGrant)
+
+    /// Holds `JoinGrant.bytesMax` in Base64.
+    static let bytesMax = 24 << 20
+}
+
+/// What a server must know before it uses its token. It contains no secret.
+package struct JoinOffer: Codable, Sendable {
+    package struct Member: Codable, Hashable, Sendable {
+        package var name: String
+        /// Its peer address; `nil` unless it is running and has finished joining.
+        package var address: String?
+
+        package init(name: String, address: String?) {
+            self.name = name
+            self.address = address
+        }
+    }
+
+    package struct Software: Codable, Sendable {
+        package var version: String
+        package var protocolOldest: UInt16
+        package var protocolCurrent: UInt16
+        /// The cluster's.
+        package var featureLevel: UInt32
+
+        package init(version: String, protocols: ClosedRange<UInt16>, featureLevel: UInt32) {
+            self.version = version
+            (protocolOldest, protocolCurrent) = (protocols.lowerBound, protocols.upperBound)
+            self.featureLevel = featureLevel
+        }
+    }
+
+    /// How the member accepts clients. The new node does the same.
+    package struct ClientPort: Codable, Sendable {
+        package enum Certificate: String, Codable, Sendable {
+            /// The grant has a copy. With `certbot`, it has the name under which `martlet setup` renews it.
+            case copied, certbot
+            /// Each node uses its peer certificate.
+            case peer
+        }
+
+        package var listen: String
+        /// The host of the public URL, if the member advertises that in place of its own address.
+        package var publicName: String?
+        package var certificate: Certificate?
+        package var hasTrustedProxies = false
+
+        package init(listen: HostPort) { self.listen = listen.description }
+    }
+
+    /// The member that responds.
+    package var name: String
+    package var software: Software
+    /// Milliseconds since 1970.
+    package var time: Int64
+    package var client: ClientPort
+    /// All other members that have not left.
+    package var others: [Member] = []
+    /// The keys of the settings that a grant would have.
+    package var keys: [String] = []
+    /// The certificates in `tls.peer.ca`; `nil` if peers do not use TLS.
+    package var peerAuthorities: String?
+    package var canIssueCertificates = false
+    package var isInsecure = false
+    /// The cluster waits for more nodes before it accepts clients.
+    package var isForming = false
+
+    package init(name: String, software: Software, time: Int64, client: ClientPort) {
+        self.name = name
+        self.software = software
+        self.time = time
+        self.client = client
+    }
+}
+
+/// The cluster's settings and secrets for one new node.
+package struct JoinGrant: Codable, Sendable {
+    package enum Value: Codable, Hashable, Sendable {
+        case text(text: String)
+        case list(items: [String])
+        /// The joining server chooses the file's name.
+        case file(contents: Data)
+    }
+
+    /// Of all files together.
+    package static let bytesMax = 16 << 20
+
+    /// The shared keys, and those local ones that a new node takes over. A joining server accepts no other.
+    package static let keys = SharedSettings.keys.union([
+        "cluster.name", "cluster.partitions", "cluster.replication_factor", "insecure", "admin.token_file",
+        "log.level", "log.format", "limits.drain_ms", "tls.client.cert", "tls.client.key", "tls.client.ca",
+        "tls.peer.cert", "tls.peer.ca", "tls.peer.ca_key",
+    ])
+
+    package static func isFile(_ key: String) -> Bool { key.hasSuffix("_file") || key.hasPrefix("tls.") }
+
+    package var name: String
+    package var settings: [String: Value]
+
+    package init(name: String, settings: [String: Value]) {
+        self.name = name
+        self.settings = settings
+    }
+}

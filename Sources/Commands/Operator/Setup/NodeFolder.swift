@@ -1,0 +1,59 @@
+import CommandKit
+import Foundation
+import NodeConfig
+import NodeCore
+
+/// Where the files go that a command makes for a node, and who may read them.
+struct NodeFolder {
+    struct Access {
+        var owner: uid_t
+        var group: gid_t
+        var mode: mode_t
+    }
+
+    /// The folder of the peer port's files, in which the node renews its certificate. The systemd unit names it, too.
+    static let peerFolder = "peer"
+    static let peerFiles = [
+        "tls.peer.cert": "peer/node.pem", "tls.peer.key": "peer/node.key", "tls.peer.ca": "peer/ca.pem",
+        "tls.peer.ca_key": "peer/ca.key",
+    ]
+
+    let configurationFile: String
+    /// The package's service reads this configuration.
+    let isPackaged: Bool
+    let file: Access
+    /// For a directory that the node writes to.
+    let directory: Access
+    /// From the configuration's directory to the files. Several nodes may have their configurations in one directory.
+    private let prefix: String
+
+    init(configurationFile: String, dataDirectory: String) throws {
+        self.configurationFile = configurationFile
+        let path = URL(fileURLWithPath: configurationFile).standardized.path
+        guard path == PackagedService.file, let group = getpwnam(PackagedService.user)?.pointee.pw_gid else {
+            let user = geteuid() == 0 ? DataDirectory.ownership(of: dataDirectory)?.user ?? 0 : geteuid()
+            let group = user == geteuid() ? getegid() : getpwuid(user)?.pointee.pw_gid ?? getegid()
+            isPackaged = false
+            file = Access(owner: user, group: group, mode: 0o600)
+            directory = Access(owner: user, group: group, mode: 0o700)
+            prefix =
+                ((configurationFile as NSString).lastPathComponent as NSString).deletingPathExtension
+                + ".secrets/"
+            return
+        }
+        guard geteuid() == 0 else {
+            throw CommandFailure(.failed, "changing \(path) needs root; run this command with sudo")
+        }
+        isPackaged = true
+        file = Access(owner: 0, group: group, mode: 0o640)
+        directory = Access(owner: 0, group: group, mode: 0o770)
+        prefix = ""
+    }
+
+    /// How the configuration names a file.
+    func setting(for name: String) -> String { prefix + name }
+
+    func path(of name: String) -> String {
+        (TypedPath.parent(of: configurationFile) as NSString).appendingPathComponent(setting(for: name))
+    }
+}

@@ -1,0 +1,36 @@
+import Crypto
+import Foundation
+import Joining
+import NodeConfig
+
+/// Gives a single server a certificate authority for its future peers, and its own certificate.
+enum PeerTLSSetup {
+    /// Keeps an authority that an interrupted run has left.
+    ///
+    /// - Returns: the settings of `tls.peer`.
+    static func create(for node: NodeConfiguration, host: String, in folder: NodeFolder) throws
+        -> [(key: String, value: String)]
+    {
+        func path(_ key: String) -> String { folder.path(of: NodeFolder.peerFiles[key] ?? key) }
+        func write(_ text: String, as key: String) throws {
+            let access = folder.file
+            try SetupFile.write(
+                text, to: path(key), mode: access.mode, owner: access.owner, group: access.group)
+        }
+        var files = NewFiles()
+        try files.createDirectory(folder.path(of: NodeFolder.peerFolder), folder.directory)
+        if !NewFiles.exists(path("tls.peer.ca_key")) {
+            let authority = try PeerAuthority(now: Date())
+            try write(authority.certificateText(), as: "tls.peer.ca")
+            try write(authority.keyText(), as: "tls.peer.ca_key")
+        }
+        let authority = try PeerAuthority(certificates: path("tls.peer.ca"), key: path("tls.peer.ca_key"))
+        let key = P256.Signing.PrivateKey()
+        try write(key.pemRepresentation + "\n", as: "tls.peer.key")
+        try write(
+            authority.issue(
+                publicKey: key.publicKey.derRepresentation, name: node.node.name, host: host, now: Date()),
+            as: "tls.peer.cert")
+        return NodeFolder.peerFiles.sorted { $0.key < $1.key }.map { ($0.key, folder.setting(for: $0.value)) }
+    }
+}

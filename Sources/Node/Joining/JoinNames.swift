@@ -1,0 +1,31 @@
+import Consensus
+
+/// Names a joining server `nodeN`. It becomes a member only when it starts, so until then its token reserves the number:
+/// the low bits of `JoinToken.usedBy` hold it, and the others identify the attempt.
+enum JoinNames {
+    private static let numberMask: UInt64 = 0xFFFF
+
+    static func isSameAttempt(_ use: UInt64, _ attempt: UInt64) -> Bool { (use ^ attempt) & ~numberMask == 0 }
+
+    /// The value for `JoinToken.usedBy`.
+    static func use(by attempt: UInt64, wanted: String?, in metadata: ClusterMetadata) -> UInt64 {
+        let members = metadata.members.values.flatMap { [UInt64($0.number), number(in: $0.name)] }
+        let reserved = metadata.joinTokens.compactMap(\.usedBy).map { $0 & numberMask }
+        let chosen = wanted.map(number) ?? ((members + reserved).max() ?? 0) + 1
+        return attempt & ~numberMask | (chosen <= numberMask ? chosen : 0)
+    }
+
+    /// Two servers that join at the same moment may reserve the same number. The later one always sees that.
+    ///
+    /// - Parameter metadata: after `use` has been applied.
+    static func name(for use: UInt64, of token: String, in metadata: ClusterMetadata) -> String {
+        let holders = metadata.joinTokens.filter { $0.usedBy.map { $0 & numberMask } == use & numberMask }
+        return use & numberMask != 0 && holders.map(\.id) == [token]
+            ? "node\(use & numberMask)" : "node-\(token)"
+    }
+
+    /// Zero if the name has none.
+    private static func number(in name: String) -> UInt64 {
+        name.hasPrefix("node") ? UInt16(name.dropFirst(4)).map(UInt64.init) ?? 0 : 0
+    }
+}

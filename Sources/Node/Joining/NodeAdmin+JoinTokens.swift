@@ -1,0 +1,69 @@
+import Admin
+import Consensus
+import Joining
+import NodeConfig
+import NodeCore
+import Vocabulary
+
+extension NodeAdmin: JoinTokenSource {
+    private static let joinTokenMilliseconds: UInt64 = 3_600_000
+
+    func createJoinToken() async throws(AdminRefusal) -> NewJoinTokenView {
+        let running = try running()
+        guard running.state.service != .left else {
+            throw .refused("this node has left the cluster; create the token on a member")
+        }
+        guard let key = await running.metadata(once: { $0.accountKey != nil }).accountKey else {
+            throw .unavailable("the cluster is still starting; try again in a moment")
+        }
+        let address = running.configuration.advertise.peer
+        let ticket = JoinTicket(address: address, pin: JoinIdentity(accountKey: key).pin)
+        let now = clock.timestamp()
+        let token = JoinToken(
+            id: ticket.id, digest: JoinTicket.digest(of: ticket.secret),
+            expiresAt: now.advanced(by: Self.joinTokenMilliseconds))
+        do { try await running.actions.commit(.addJoinToken(token, at: now), needing: .operations) } catch {
+            guard error.message == "\(MetadataRefusal.tooManyTokens)" else { throw error }
+            throw .refused(
+                "there are \(JoinToken.countMax) unused join tokens already; see 'martlet join-token list', and revoke some"
+            )
+        }
+        await running.metadata { $0.joinTokens.contains(token) }
+        return NewJoinTokenView(
+            token: ticket.text, id: token.id, expiresAt: token.expiresAt.milliseconds,
+            peerAddress: address.description,
+            configFile: running.configuration.file.flatMap { try? TypedPath.absolute($0) })
+    }
+
+    func joinTokens() throws(AdminRefusal) -> [JoinTokenView] {
+        let now = clock.timestamp()
+        return try running().state.metadata.joinTokens.filter { $0.usedBy == nil && now < $0.expiresAt }
+            .map { JoinTokenView(id: $0.id, expiresAt: $0.expiresAt.milliseconds) }
+    }
+
+    func revokeJoinToken(id: String) async throws(AdminRefusal) {
+        let running = try running()
+        let isWanted: (JoinToken) -> Bool = { $0.id == id }
+        let metadata = await running.metadata { $0.joinTokens.contains(where: isWanted) }
+        guard let token = metadata.joinTokens.first(where: isWanted) else {
+            throw .notFound("there is no such join token; see 'martlet join-token list'")
+        }
+        // Success would suggest that nobody got the secrets.
+        guard token.usedBy == nil else {
+            throw .refused("this join token has been used already; 'martlet audit node.join' shows by whom")
+        }
+        try await running.actions.commit(.revokeJoinToken(id: id), needing: .operations)
+        await running.metadata { !$0.joinTokens.contains(where: isWanted) }
+    }
+}
+
+extension RunningNode {
+    /// This node's copy of group 0, which can lag behind a commit: as soon as it meets the condition, or after two seconds.
+    @discardableResult
+    func metadata(once condition: (ClusterMetadata) -> Bool) async -> ClusterMetadata {
+        for _ in 0..<40 where !condition(state.metadata) {
+            guard (try? await Task.sleep(for: .milliseconds(50))) != nil else { break }
+        }
+        return state.metadata
+    }
+}
