@@ -138,7 +138,6 @@ async def from_the_package_to_three_servers(hosts):
 
         for name in ("host2", "host3"):
             internet.connect(hosts[name])
-        hosts.follow("security", "Certificates for the nodes")
         hosts.follow("operations", "Growing from one server to three")
         await hosts.agree("host2", {"node1": "up", "node2": "up", "node3": "up"})
         addresses = ("10.0.0.3", "10.0.0.2", "10.0.0.1")

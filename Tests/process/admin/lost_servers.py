@@ -81,7 +81,7 @@ async def the_only_one(hosts: Hosts) -> None:
     equal(actions.count("user.suspend"), 2, "the audit log has the suspension and its repetition")
 
 
-def step_five(hosts: Hosts, new: str, first: str, others: str) -> None:
+def pass_renewals_on(hosts: Hosts, new: str, first: str, others: str) -> None:
     """Repeats the step of growing that passes renewals on, with other addresses."""
     *_, (_, _, proxy), (_, _, hook) = BLOCK.findall(sections("operations")[GROWING])
     hosts[new].run(textwrap.dedent(proxy))
@@ -94,12 +94,11 @@ async def of_a_grown_cluster(hosts: Hosts) -> None:
     internet.point("relay.example.org", "10.0.0.1")
     for name in ("host2", "host3", "host4"):
         internet.connect(hosts[name])
-    hosts.follow("security", "Certificates for the nodes")
     hosts.follow("operations", GROWING)
     await hosts.lose("host3", "node3", witness="host1")
     hosts.follow("runbooks", "A node is down")
     await hosts.agree("host4", {"node1": "up", "node2": "up", "node3": "left", "node4": "up"})
-    step_five(hosts, "host4", "host1", "10.0.0.2 10.0.0.4")
+    pass_renewals_on(hosts, "host4", "host1", "10.0.0.2 10.0.0.4")
     addresses = ("10.0.0.4", "10.0.0.2", "10.0.0.1")
     internet.point(NAME, *addresses)
     before = serial(first, "10.0.0.1")
@@ -108,11 +107,13 @@ async def of_a_grown_cluster(hosts: Hosts) -> None:
     for name in ("host1", "host4"):
         diagnoses(hosts[name], f"the doctor is content on {name}", {})
 
+    offsite_settings = first.read("/etc/martlet/restic.env")
     await hosts.lose("host1", "node1", witness="host2")
     second = hosts["host2"]
     internet.point(NAME, "10.0.0.4", "10.0.0.2")
     internet.point("relay.example.org", "10.0.0.2")
     second.run("apt-get install -y restic")
+    second.write("/etc/martlet/restic.env", offsite_settings)
     hosts["host4"].run("sed -i s/10.0.0.1/10.0.0.2/ /etc/nginx/conf.d/martlet-renewal.conf; systemctl restart nginx")
     hosts.follow("operations", "Losing the first server")
     second.run("systemctl start martlet-offsite")
