@@ -29,6 +29,15 @@ import Vocabulary
         #expect(reason?.hasPrefix("node2 cannot leave because node3 is down") == true)
     }
 
+    @Test func aLeavingMemberIsTheThirdVoterUntilItsLastReplicaHasGone() {
+        var state = ClusterMetadata(nodes: 3)
+        let all = (1...3).map(node)
+        _ = state.apply(.setMemberState(node(2), .leaving))
+        #expect(state.desiredMetadataVoters(current: all) == all)
+        state.settle()
+        #expect(state.desiredMetadataVoters(current: all) == [node(1), node(3)])
+    }
+
     @Test func withoutAMajorityTheWayOutIsNamed() {
         let state = ClusterMetadata(nodes: 2)
         #expect(state.change().lostMajority == nil)

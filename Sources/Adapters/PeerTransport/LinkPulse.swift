@@ -9,6 +9,14 @@ final class LinkPulse: Sendable {
 
     private let last = Atomic<UInt64>(0)
 
+    private let isLink = Atomic(false)
+
+    /// The `LinkProbe` has arrived or, from an earlier release, a frame that only links carry.
+    var isOpenLink: Bool {
+        get { isLink.load(ordering: .relaxed) }
+        set { isLink.store(newValue, ordering: .relaxed) }
+    }
+
     func beat() { last.store(NIODeadline.now().uptimeNanoseconds, ordering: .relaxed) }
 
     func isFresh(isQuiet: Bool) -> Bool {

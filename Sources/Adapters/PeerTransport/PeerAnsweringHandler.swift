@@ -155,6 +155,7 @@ final class PeerAnsweringHandler: ChannelInboundHandler {
         for frame in session.isForAnybody ? questions(frames, session) : frames {
             switch frame {
             case .control(let id, _) where LinkProbe.isRequest(id: id):
+                pulse.isOpenLink = true
                 channel.writePeerFrame(session.outgoing(LinkProbe.response))
             case .control(let id, let request):
                 if !isMember, case .fullSync = request { continue }
@@ -168,7 +169,9 @@ final class PeerAnsweringHandler: ChannelInboundHandler {
             default: plain.append(frame)
             }
         }
-        if isMember && !plain.isEmpty { transport.delegate?.received(plain, from: node) }
+        guard isMember, !plain.isEmpty else { return }
+        pulse.isOpenLink = true
+        transport.delegate?.received(plain, from: node)
     }
 
     /// If the other node did not know which node is at this address, it may only ask questions. Any other frame

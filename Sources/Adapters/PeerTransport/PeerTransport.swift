@@ -234,7 +234,8 @@ package final class PeerTransport: Sendable {
         return links.mapValues { link in
             PeerLinkState(
                 isSending: link.isOpen,
-                isReceiving: pulses[link.node]?.contains { $0.isFresh(isQuiet: isQuiet) } ?? false,
+                isReceiving: pulses[link.node]?.contains { $0.isOpenLink && $0.isFresh(isQuiet: isQuiet) }
+                    ?? false,
                 connections: link.connections, isNameFailing: failing.contains(link.host))
         }
     }

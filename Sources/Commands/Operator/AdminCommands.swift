@@ -57,13 +57,23 @@ struct Drain: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Move leaders and clients off a node. Its replicas stay.")
     @OptionGroup var options: AdminOptions
-    func run() async throws { try await options.order("/node/drain") }
+    @Argument(help: "Node ID, name or number. (default: the node at --admin)")
+    var node: String?
+
+    func run() async throws { try await options.order(nodePath(node) + "/drain") }
 }
 
 struct Undrain: AsyncParsableCommand {
     static let configuration = CommandConfiguration(abstract: "Return a drained node to service.")
     @OptionGroup var options: AdminOptions
-    func run() async throws { try await options.order("/node/undrain") }
+    @Argument(help: "Node ID, name or number. (default: the node at --admin)")
+    var node: String?
+
+    func run() async throws { try await options.order(nodePath(node) + "/undrain") }
+}
+
+private func nodePath(_ node: String?) -> String {
+    node.map { "/cluster/members/\($0.percentEncoded)" } ?? "/node"
 }
 
 struct Leave: AsyncParsableCommand {

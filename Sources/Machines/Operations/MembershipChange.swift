@@ -75,7 +75,7 @@ package struct MembershipChange: Sendable {
         }
         let after = applying(.setMemberState(node, .leaving))
         let blocked = MoveForecast(after, down: down).blocked.filter { $0.from.contains(node) }
-        let nextVoters = after.desiredMetadataVoters(current: voters)
+        let nextVoters = finalVoters(of: after)
         let needed = blocked.flatMap(\.to) + (lacksMajority(nextVoters) ? nextVoters : [])
         let awaited = Set(needed).intersection(down).filter { state.members[$0]?.state != .joining }
         guard !awaited.isEmpty else { return nil }
@@ -145,13 +145,18 @@ package struct MembershipChange: Sendable {
         return after
     }
 
+    /// The voters of group 0 once all leaving members have left.
+    private func finalVoters(of state: ClusterMetadata) -> [NodeID] {
+        state.desiredMetadataVoters(current: voters.filter { state.members[$0]?.state != .leaving })
+    }
+
     private func replicas(of state: ClusterMetadata) -> Int {
         min(state.replicationFactor, state.storingMembers.count)
     }
 
     /// The node failures that the cluster survives once its moves have ended, and all members are up.
     private func tolerance(of state: ClusterMetadata) -> Int {
-        max(0, min(replicas(of: state), state.desiredMetadataVoters(current: voters).count) - 1) / 2
+        max(0, min(replicas(of: state), finalVoters(of: state).count) - 1) / 2
     }
 
     private func redundancy(after command: MetadataCommand) -> String {
@@ -161,10 +166,14 @@ package struct MembershipChange: Sendable {
         }
         let after = applying(command)
         let (count, before) = (replicas(of: after), replicas(of: state))
+        let away = after.members.values.filter {
+            down.contains($0.node) && [.up, .draining, .dead].contains($0.state) && !$0.isGateway
+        }
+        let caveat = away.isEmpty ? "" : " There may be less redundancy while \(areDown(away.map(\.node)))."
         return "Afterwards each partition has \(count == 1 ? "1 replica" : "\(count) replicas")"
             + (count == before ? "" : " instead of \(before)")
             + ", and the cluster survives \(failures(tolerance(of: after)))"
             + (tolerance(of: after) == tolerance(of: state)
-                ? "." : " (now: \(failures(tolerance(of: state)))).")
+                ? "." : " (now: \(failures(tolerance(of: state)))).") + caveat
     }
 }

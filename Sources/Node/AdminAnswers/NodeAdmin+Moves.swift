@@ -39,7 +39,12 @@ extension NodeAdmin {
         cluster.movesWait = running.actions.change(metadata).reasonToWait(forecast)
         if cluster.movesWait == nil, forecast.replicas > 0 {
             let low = running.ports.healthStatus.lowDisks
-            let receiving = metadata.partitions.flatMap(\.incoming).map(\.node) + queued.flatMap(\.added)
+            // In a narrower set, the replicas that stay fetch files too.
+            let receiving =
+                metadata.partitions.flatMap {
+                    $0.nodesAfterMove.count < $0.voters.count ? $0.nodesAfterMove : $0.incoming.map(\.node)
+                }
+                + queued.flatMap(\.added)
             let names = low.intersection(receiving).compactMap { metadata.members[$0]?.name }.sorted()
             if !names.isEmpty { cluster.movesWait = "the moves wait for disk space on \(names.spelledOut)" }
         }

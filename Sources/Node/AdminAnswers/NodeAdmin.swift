@@ -54,11 +54,19 @@ final class NodeAdmin: AdminSource {
     }
 
     private var obstacleToJoining: String? {
-        joined.map(\.warnings.addressProblem) ?? joinProblem.withLockedValue { $0 }
+        guard let joined else { return joinProblem.withLockedValue { $0 } }
+        if let problem = joined.warnings.addressProblem { return problem }
+        // After a crash, a member learns the cluster's state again from a leader of group 0.
+        guard joined.state.metadata.formation == nil, joined.ports.transport.identity.bootEpoch > 1 else {
+            return nil
+        }
+        return
+            "it has restarted, and waits for a majority of the members; if they are lost for good, see 'martlet recover'"
     }
 
     private var notJoined: AdminRefusal {
-        .unavailable("this node has not joined a cluster yet" + (obstacleToJoining.map { ": \($0)" } ?? ""))
+        let state = joined == nil ? "has not joined a cluster yet" : "does not know the cluster's state yet"
+        return .unavailable("this node \(state)" + (obstacleToJoining.map { ": \($0)" } ?? ""))
     }
 
     var backup: (any BackupSource)? { self }

@@ -49,7 +49,9 @@ struct ClusterCondition {
                 "messages wait because some nodes cannot reach each other"
             } else if refusing > 0 {
                 "\(refusing) of \(count) partitions refuse sends, because their leader's disk is nearly full"
-            } else if !hasLeft, !metadata.members.values.contains(where: { $0.state == .up }) {
+            } else if !hasLeft, running.state.service != .serving,
+                !metadata.members.values.contains(where: { $0.state == .up })
+            {
                 "no node accepts clients; 'martlet undrain' returns one to service"
             } else {
                 nil

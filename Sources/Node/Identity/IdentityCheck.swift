@@ -16,7 +16,8 @@ struct IdentityCheck: Sendable {
     let loop: any EventLoop
     let logger: Logger
 
-    private static let rounds = 15
+    /// Twice as long as an earlier process counts as connected, because a refusal is final.
+    private static let rounds = 25
     private static let membersMax = 32
 
     /// Returns when a seed accepts this node, or when no seed answers.

@@ -187,7 +187,9 @@ final class NodeAssembly: Sendable {
             group: group, outboxBytesMax: configuration.limits.peerQueueBytesMax,
             security: security.peer, memory: memory, logger: logger)
         transport.onJoin(joinDesk.accept)
-        let members = MemberFile.read(in: directory, logger: logger)
+        // A new node may find the file of an earlier one.
+        let members =
+            identity.cluster == nil || stamp.epoch == 1 ? [:] : MemberFile.read(in: directory, logger: logger)
         if identity.cluster == nil {
             try await boot.join(&identity, node: node, transport: transport, loop: loops[0]) {
                 [admin] reason in

@@ -1,4 +1,5 @@
 import GatewayCore
+import Joining
 import Logging
 import NodeConfig
 import NodeCore
@@ -20,6 +21,7 @@ package struct NodeCredentials: Sendable {
         secrets = try configuration.secrets()
         gossipKeys = try NodeProcess.gossipKeys(secrets)
         security = try NodeSecurity(configuration.tls)
+        _ = try PeerAuthority(configuration.tls)
         keySet = try await Self.keySet(secrets.jwks, of: configuration)
         keySetDownload = try Self.download(configuration, certificates: secrets.jwksCertificates)
         try await EventService.sender(configuration, secrets).shutdown()

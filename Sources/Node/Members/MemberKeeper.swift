@@ -19,7 +19,8 @@ final class MemberKeeper: Sendable {
         var directory: MemberDirectory
         /// `nil` until this node has the key for its fingerprints.
         var report: MemberReport?
-        var stored: [NodeID: MemberEntry]
+        /// `nil` until this process has written the file.
+        var stored: [NodeID: MemberEntry]?
         var hasFailedToStore = false
         /// Peers with a question in flight.
         var asking: Set<NodeID> = []
@@ -49,7 +50,7 @@ final class MemberKeeper: Sendable {
         self.parts = parts
         self.wakeUps = wakeUps
         state = NIOLockedValueBox(
-            State(directory: MemberDirectory(of: parts.ports.node, stored: stored), stored: stored))
+            State(directory: MemberDirectory(of: parts.ports.node, stored: stored)))
     }
 
     var directory: MemberDirectory { state.withLockedValue { $0.directory } }

@@ -9,7 +9,7 @@ import Vocabulary
 /// caused by this node's own previous process, whose connections are still open. So it only counts if it continues
 /// for some seconds.
 package final class Fence: Sendable {
-    private static let patienceMilliseconds: UInt64 = 3_000
+    private static let patienceMilliseconds: UInt64 = 5_000
 
     private let clock: NodeClock
     private let end: @Sendable (NodeFailure) -> Void

@@ -28,7 +28,15 @@ extension ClusterMetadata {
         let voters = Self.voters(wanted, from: keeping + coming).map(\.node)
         // With nobody to vote the voters stay as they are: an empty configuration could never change again.
         let missing = staying.isEmpty ? current : []
-        return (voters + missing).sorted()
+        return (voters + (missing.isEmpty ? stillNeeded(current, besides: voters) : missing)).sorted()
+    }
+
+    /// Fewer than three voters survive no failure. So a leaving member votes until its last replica has gone, and its
+    /// removal can still be cancelled if another node fails meanwhile (rule Y6).
+    private func stillNeeded(_ current: [NodeID], besides voters: [NodeID]) -> [NodeID] {
+        guard voters.count < 3, Feature.operations.isEnabled(at: featureLevel) else { return [] }
+        let leaving = current.filter { members[$0]?.state == .leaving && holdsReplicas($0) }.sorted()
+        return voters.count + leaving.count < 3 ? [] : Array(leaving.prefix(3 - voters.count))
     }
 
     /// The first `count` candidates of which no zone has a majority. Three voters that survive the loss of a zone are

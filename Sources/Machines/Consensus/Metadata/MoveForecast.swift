@@ -39,7 +39,9 @@ package struct MoveForecast: Sendable {
         }
         func lacksMajority(_ nodes: [NodeID]) -> Bool { nodes.count(where: down.contains) * 2 >= nodes.count }
         blocked =
-            inFlight.filter { lacksMajority($0.from) || lacksMajority($0.to) }
+            inFlight.filter {
+                lacksMajority($0.from) || lacksMajority($0.to) || $0.added.contains(where: down.contains)
+            }
             + queued.filter {
                 coordinator.isBlocked($0, state, liveness) || lacksMajority($0.from)
                     || $0.added.contains(where: down.contains)
