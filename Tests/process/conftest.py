@@ -2,7 +2,7 @@
 
 Each worker takes whole files, has its own range of ports, and shares one Chromium and one `shared_cluster` among its
 files. Use `module_cluster` for another configuration, and `cluster` only if the test kills nodes or changes the
-cluster. `fleet` gives each node its own settings.
+cluster. `servers` gives each node its own settings.
 
 Modules import each other by bare name, so file names must be unique across folders. Pin a new Python package in
 requirements.txt; a test must not install into the shared environment.
@@ -154,7 +154,7 @@ async def shared_cluster(request):
 
 
 @pytest.fixture
-async def fleet(request, tmp_path):
+async def servers(request, tmp_path):
     """A `ConfiguredCluster` without nodes, for a test whose nodes differ in their settings or programs."""
     failures_before = request.session.testsfailed
     cluster = ConfiguredCluster(tmp_path)

@@ -27,17 +27,17 @@ async def devices_kept(user, node):
     return len((await user.ok("GET", "/users/me/devices", node=node))["devices"])
 
 
-async def test_the_most_cautious_member_counts_even_while_it_is_down(fleet):
+async def test_the_most_cautious_member_counts_even_while_it_is_down(servers):
     # Only an insecure cluster accepts a retention of less than a day.
-    fleet.common |= STRICT | {"insecure": True, "cluster.partitions": 1, "seeds": [fleet.peer(1), fleet.peer(3)]}
-    await fleet.form(1)
+    servers.common |= STRICT | {"insecure": True, "cluster.partitions": 1, "seeds": [servers.peer(1), servers.peer(3)]}
+    await servers.form(1)
     # As a gateway, it never leads the partition, and the cluster works without it.
-    fleet.configure(2, LENIENT | {"node.weight": 0})
-    await fleet.start(2)
-    await fleet.warns(1, *DIFFERENCES)
-    ann, bob = await new_users(fleet, "ann", "bob")
+    servers.configure(2, LENIENT | {"node.weight": 0})
+    await servers.start(2)
+    await servers.warns(1, *DIFFERENCES)
+    ann, bob = await new_users(servers, "ann", "bob")
     group = (await ann.ok("POST", "/groups", {"name": "Brief", "member_ids": []}))["group_id"]
-    await Operator(fleet).ok("PATCH", "/groups/{}", group, body={"retention_ms": 1_000})
+    await Operator(servers).ok("PATCH", "/groups/{}", group, body={"retention_ms": 1_000})
     chat = (await ann.send(bob, "precious"))["conversation_id"]
 
     async def assert_lenient(node):
@@ -46,29 +46,29 @@ async def test_the_most_cautious_member_counts_even_while_it_is_down(fleet):
         assert await devices_kept(bob, node) == 3
 
     await assert_lenient(1)
-    await fleet.kill(2)
-    await fleet.restart(1)
+    await servers.kill(2)
+    await servers.restart(1)
     await assert_lenient(1)
 
     # Node 3 has never met node 2.
-    await fleet.start(3)
-    await fleet.sees(1, "replicas", {3: 1})
-    await fleet.warns(3, *DIFFERENCES)
-    await fleet.succeed(3, "decommission", "node1")
-    await fleet.sees(3, "state", {1: "left"})
-    await fleet.kill(1)
+    await servers.start(3)
+    await servers.sees(1, "replicas", {3: 1})
+    await servers.warns(3, *DIFFERENCES)
+    await servers.succeed(3, "decommission", "node1")
+    await servers.sees(3, "state", {1: "left"})
+    await servers.kill(1)
     await assert_lenient(3)
 
-    await fleet.kill(3)
-    (fleet.data(3) / "MEMBERS").unlink()
-    await fleet.start(3)
-    [paused] = await fleet.warns(3, "retention is paused, because the settings of node2 are not known")
+    await servers.kill(3)
+    (servers.data(3) / "MEMBERS").unlink()
+    await servers.start(3)
+    [paused] = await servers.warns(3, "retention is paused, because the settings of node2 are not known")
     assert paused["kind"] == "settings_unknown"
     await await_retention(ann, group, 3)
     assert await texts(ann, chat, 3) == ["precious"]
 
-    fleet.configure(2, STRICT)
-    await fleet.start(2)
+    servers.configure(2, STRICT)
+    await servers.start(2)
     await eventually("retention erases once all agree", lambda: texts(ann, chat, 3), [])
     assert await devices_kept(bob, 3) == 2
-    await fleet.warns(3)
+    await servers.warns(3)

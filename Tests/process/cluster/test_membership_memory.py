@@ -3,38 +3,38 @@
 from checks import poll
 
 
-async def test_members_meet_without_their_seed(fleet):
-    await fleet.form(3)
-    await fleet.kill(1)
-    await fleet.delivers(2)
-    await fleet.kill(2, 3)
-    await fleet.start(2, 3)
-    await fleet.delivers(3)
-    assert (await fleet.members(2, "peer"))[1] == fleet.peer(1), "the status has the address of a node that is down"
+async def test_members_meet_without_their_seed(servers):
+    await servers.form(3)
+    await servers.kill(1)
+    await servers.delivers(2)
+    await servers.kill(2, 3)
+    await servers.start(2, 3)
+    await servers.delivers(3)
+    assert (await servers.members(2, "peer"))[1] == servers.peer(1), "the status has the address of a node that is down"
 
     # Node 3 knows nobody now, so node 2 has to find it.
-    await fleet.kill(2, 3)
-    (fleet.data(3) / "MEMBERS").write_text("{ damaged")
-    await fleet.start(2, 3)
-    await fleet.delivers(3)
-    assert "ignoring the stored addresses" in fleet.log(3)
+    await servers.kill(2, 3)
+    (servers.data(3) / "MEMBERS").write_text("{ damaged")
+    await servers.start(2, 3)
+    await servers.delivers(3)
+    assert "ignoring the stored addresses" in servers.log(3)
 
 
-async def test_a_member_that_was_down_meets_one_that_joined_meanwhile(fleet):
-    await fleet.form(3)
-    await fleet.kill(3)
-    await fleet.delivers(1)
+async def test_a_member_that_was_down_meets_one_that_joined_meanwhile(servers):
+    await servers.form(3)
+    await servers.kill(3)
+    await servers.delivers(1)
     # After this restart, gossip has no record of node 3.
-    await fleet.kill(1, 2)
-    await fleet.start(1, 2)
-    await fleet.start(4)
+    await servers.kill(1, 2)
+    await servers.start(1, 2)
+    await servers.start(4)
 
     async def is_stored():
-        return fleet.peer(3) in (fleet.data(4) / "MEMBERS").read_text()
+        return servers.peer(3) in (servers.data(4) / "MEMBERS").read_text()
 
     await poll("node 4 has stored the address of node 3", 60, is_stored)
-    await fleet.kill(1, 2, 4)
-    fleet.launch(3, 4)
-    await fleet.logs(3, "node.name=node4")
-    await fleet.start(2)
-    await fleet.sees(3, "gossip", {2: "alive", 4: "alive"})
+    await servers.kill(1, 2, 4)
+    servers.launch(3, 4)
+    await servers.logs(3, "node.name=node4")
+    await servers.start(2)
+    await servers.sees(3, "gossip", {2: "alive", 4: "alive"})

@@ -10,29 +10,29 @@ from moving import metric
 from signing_keys import SigningKey
 
 
-def logged(fleet, number, event, text):
-    return sum(f"warning {event}" in line and text in line for line in fleet.log(number).splitlines())
+def logged(servers, number, event, text):
+    return sum(f"warning {event}" in line and text in line for line in servers.log(number).splitlines())
 
 
-async def test_settings_that_differ_are_named_until_they_agree(fleet):
+async def test_settings_that_differ_are_named_until_they_agree(servers):
     secret, password = secrets.token_hex(32), secrets.token_hex(16)
     # None of these is a difference: two defaults, a local key, and the same secret in another file.
-    copy = fleet.file("copy.secret", fleet.secret + b"\n")
+    copy = servers.file("copy.secret", servers.secret + b"\n")
     harmless = {"limits.devices_max": 10, "search.enabled": True, "limits.drain_ms": 7, "auth.hs256_secret_file": copy}
     mistakes = {
         "accounts.password_min": 20,
-        "auth.hs256_secret_file": fleet.file("other.secret", secret),
-        "events.url": f"http://127.0.0.1:{fleet.admin_port(3)}/{password}",
-        "events.secret_file": fleet.file("events.secret", secret),
+        "auth.hs256_secret_file": servers.file("other.secret", secret),
+        "events.url": f"http://127.0.0.1:{servers.admin_port(3)}/{password}",
+        "events.secret_file": servers.file("events.secret", secret),
     }
-    fleet.configure(2, harmless)
-    await fleet.form(2)
-    fleet.configure(3, mistakes)
-    await fleet.start(3)
-    await fleet.settled()
+    servers.configure(2, harmless)
+    await servers.form(2)
+    servers.configure(3, mistakes)
+    await servers.start(3)
+    await servers.settled()
 
-    for number in fleet.numbers:
-        warnings = await fleet.warns(
+    for number in servers.numbers:
+        warnings = await servers.warns(
             number,
             "accounts.password_min differs: the default on node1 and node2; '20' on node3",
             "auth.hs256_secret_file differs: fingerprint",
@@ -41,72 +41,72 @@ async def test_settings_that_differ_are_named_until_they_agree(fleet):
         )
         assert all(each["kind"] == "settings_differ" and "on all nodes" in each["advice"] for each in warnings)
         assert re.search(r"fingerprint \w+ on node1 and node2; fingerprint \w+ on node3$", warnings[1]["summary"])
-    status = await fleet.succeed(1, "status", "--check")
+    status = await servers.succeed(1, "status", "--check")
     lines = {line for line in status.splitlines() if line.startswith("WARNING: ")}
     assert lines == {f"WARNING: {each['summary']}. {each['advice']}" for each in warnings}
-    counts = await metric(fleet, 1, "warnings")
+    counts = await metric(servers, 1, "warnings")
     assert counts.pop("settings_differ") == 4 and set(counts.values()) == {0}
-    await fleet.logs(1, "accounts.password_min differs")
+    await servers.logs(1, "accounts.password_min differs")
 
-    visible = status + json.dumps(await fleet.view(3)) + fleet.log(1) + fleet.log(2)
-    visible += "".join((fleet.data(number) / "MEMBERS").read_text() for number in fleet.numbers)
-    for text in (secret, fleet.secret.decode(), password):
+    visible = status + json.dumps(await servers.view(3)) + servers.log(1) + servers.log(2)
+    visible += "".join((servers.data(number) / "MEMBERS").read_text() for number in servers.numbers)
+    for text in (secret, servers.secret.decode(), password):
         assert text[:8] not in visible and hashlib.sha256(text.encode()).hexdigest()[:8] not in visible
 
-    await fleet.restart(3, {key: fleet.common.get(key) for key in mistakes})
-    for number in fleet.numbers:
-        await fleet.warns(number)
-    await fleet.logs(1, "warning cleared")
-    assert logged(fleet, 1, "raised", "accounts.password_min differs") == 1
-    assert set((await metric(fleet, 1, "warnings")).values()) == {0}
-    assert "WARNING" not in await fleet.succeed(1, "status")
+    await servers.restart(3, {key: servers.common.get(key) for key in mistakes})
+    for number in servers.numbers:
+        await servers.warns(number)
+    await servers.logs(1, "warning cleared")
+    assert logged(servers, 1, "raised", "accounts.password_min differs") == 1
+    assert set((await metric(servers, 1, "warnings")).values()) == {0}
+    assert "WARNING" not in await servers.succeed(1, "status")
 
 
-async def test_seeds_that_could_not_be_used_again_are_named(fleet):
-    await fleet.form(2)
-    await fleet.start(3)
-    await fleet.succeed(1, "decommission", "node3")
-    await fleet.sees(1, "state", {3: "left"})
-    await fleet.kill(3)
-    client = f"127.0.0.1:{fleet.client_port(2)}"
-    await fleet.restart(2, {"seeds": [fleet.peer(3)]})
-    await fleet.restart(1, {"seeds": [fleet.peer(2), client]})
+async def test_seeds_that_could_not_be_used_again_are_named(servers):
+    await servers.form(2)
+    await servers.start(3)
+    await servers.succeed(1, "decommission", "node3")
+    await servers.sees(1, "state", {3: "left"})
+    await servers.kill(3)
+    client = f"127.0.0.1:{servers.client_port(2)}"
+    await servers.restart(2, {"seeds": [servers.peer(3)]})
+    await servers.restart(1, {"seeds": [servers.peer(2), client]})
     for number in (1, 2):
-        retired, mistyped = await fleet.warns(
+        retired, mistyped = await servers.warns(
             number,
-            f"the seeds of node2 name no member ({fleet.peer(3)})",
+            f"the seeds of node2 name no member ({servers.peer(3)})",
             f"the seed {client} of node1 is the client port of node2",
         )
-        assert retired["kind"] == mistyped["kind"] == "seeds" and fleet.peer(2) in mistyped["advice"]
+        assert retired["kind"] == mistyped["kind"] == "seeds" and servers.peer(2) in mistyped["advice"]
 
-    await fleet.restart(2, {"seeds": [fleet.peer(3), fleet.peer(1)]})
-    await fleet.warns(2, f"the seed {client} of node1")
+    await servers.restart(2, {"seeds": [servers.peer(3), servers.peer(1)]})
+    await servers.warns(2, f"the seed {client} of node1")
 
 
-async def test_certificates_near_their_end_are_named_until_they_are_reloaded(fleet):
+async def test_certificates_near_their_end_are_named_until_they_are_reloaded(servers):
     def reload(number):
-        fleet.processes[number].process.send_signal(signal.SIGHUP)
+        servers.processes[number].process.send_signal(signal.SIGHUP)
 
     old_key, new_key = SigningKey("old", "ES256"), SigningKey("new", "ES256")
     # Five days are no reason to warn of a certificate that is made for six.
     old, new = old_key.certificate(days=(-300, 5)), new_key.certificate(days=(-1, 5), name="CN=new")
     files = {"cert": old, "key": old_key.pem(), "ca": old + new}
-    fleet.common |= {f"tls.peer.{name}": fleet.file(name, content) for name, content in files.items()}
-    expired = fleet.file("client", old_key.certificate(days=(-300, -1)))
-    fleet.configure(2, {"tls.client.cert": expired, "tls.client.key": fleet.common["tls.peer.key"]})
-    await fleet.form(2)
+    servers.common |= {f"tls.peer.{name}": servers.file(name, content) for name, content in files.items()}
+    expired = servers.file("client", old_key.certificate(days=(-300, -1)))
+    servers.configure(2, {"tls.client.cert": expired, "tls.client.key": servers.common["tls.peer.key"]})
+    await servers.form(2)
 
     leaves, authorities = ([f"tls.peer.{name} on node{n} expires on 2" for n in (1, 2)] for name in ("cert", "ca"))
-    warnings = await fleet.warns(1, *leaves, *authorities, "tls.client.cert on node2 expired on 2")
+    warnings = await servers.warns(1, *leaves, *authorities, "tls.client.cert on node2 expired on 2")
     assert all(each["kind"] == "certificate" and "reload" in each["advice"] for each in warnings)
-    assert (await metric(fleet, 1, "warnings"))["certificate"] == 5
+    assert (await metric(servers, 1, "warnings"))["certificate"] == 5
 
     for name, content in {"cert": new, "client": new, "key": new_key.pem()}.items():
-        fleet.file(name, content)
+        servers.file(name, content)
     reload(2)
-    await fleet.warns(1, leaves[0], *authorities)
-    fleet.file("ca", new)
+    await servers.warns(1, leaves[0], *authorities)
+    servers.file("ca", new)
     reload(1)
     reload(2)
     for number in (1, 2):
-        await fleet.warns(number)
+        await servers.warns(number)

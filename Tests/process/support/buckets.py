@@ -204,7 +204,7 @@ class Bucket:
 
 
 @pytest.fixture(scope="session")
-async def servers(tmp_path_factory):
+async def bucket_servers(tmp_path_factory):
     started = {}
 
     async def get(kind):
@@ -220,8 +220,8 @@ async def servers(tmp_path_factory):
 
 
 @pytest.fixture
-async def server(request, servers):
-    return await servers(getattr(request, "param", "moto"))
+async def server(request, bucket_servers):
+    return await bucket_servers(getattr(request, "param", "moto"))
 
 
 @pytest.fixture

@@ -16,7 +16,7 @@ PATIENCE = 60
 
 
 class ConfiguredCluster(Cluster):
-    """Use the fixture `fleet`. Settings are configuration keys with dots, and None removes one."""
+    """Use the fixture `servers`. Settings are configuration keys with dots, and None removes one."""
 
     def __init__(self, directory):
         super().__init__(0, directory)
