@@ -34,6 +34,10 @@ async def test_the_status_follows_a_cluster_from_its_first_node(servers):
     assert "NOT READY" not in status
     assert {row[1]: row[header.index("peer")] for row in rows} == {f"node{n}": servers.peer(n) for n in (1, 2, 3)}
 
+    for command, state in (("drain", "draining"), ("undrain", "up")):
+        await servers.succeed(1, command, "node2")
+        await servers.sees(1, "state", {1: "up", 2: state})
+
     await servers.restart(3, {"node.name": "attic"})
     await servers.sees(1, "name", {1: "node1", 2: "node2", 3: "attic"})
     await servers.delivers(1)
@@ -66,6 +70,7 @@ async def test_recover_is_named_when_a_second_node_was_abandoned(servers):
     await servers.start(2)
     await servers.settled()
     await servers.destroy(2)
+    await servers.sees(1, "gossip", {2: "dead"})
 
     async def is_named():
         return "martlet recover" in (await servers.view(1))["advice"]

@@ -183,6 +183,7 @@ class ConfiguredCluster(Cluster):
                 states = {member["number"]: (member["state"], member["gossip"]) for member in members}
                 assert states == dict.fromkeys(self.numbers, ("up", "alive")), states
                 assert not (view["moves"] or view["under_replicated"] or view["unavailable"]), view
+                assert "unreachable" not in [fault["kind"] for fault in view["faults"]], view
                 assert view["survives"]["nodes"] == (view["replicas_wanted"] - 1) // 2, view
             return True
 
