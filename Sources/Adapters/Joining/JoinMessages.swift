@@ -20,14 +20,14 @@ package struct JoinCall: Codable, Sendable {
     package var step: Step
 }
 
-package struct JoinClaim: Codable, Sendable {
+package struct JoinClaim: Codable, Hashable, Sendable {
     package static let nameSyntax = "1 to 64 characters of A-Z, a-z, 0-9, '.', '_' and '-'"
 
     package static func isName(_ text: String) -> Bool {
         text.utf8.allSatisfy { $0 < 0x80 } && text.wholeMatch(of: #/[A-Za-z0-9._\-]{1,64}/#) != nil
     }
 
-    /// Random. The token accepts the same claim again, in case the response was lost.
+    /// Random. For a short time the member accepts the same claim again, in case the response was lost.
     package var attempt: UInt64
     /// `nil` lets the member choose.
     package var name: String?

@@ -9,20 +9,21 @@ import X509
 /// Its certificates are valid from the start of its own, which is 1970 if Martlet made it. So one that was renewed while
 /// the clock ran ahead still works afterwards, and a host that boots without the time still reaches its peers.
 package struct PeerAuthority: Sendable {
-    private static let day: TimeInterval = 86_400
-    private static let (lifetime, certificateLifetime) = (50 * 365 * day, 365 * day)
+    private static let certificateLifetime: TimeInterval = 365 * 86_400
+    /// The last second of 9999, which in X.509 means no expiry.
+    private static let never = Date(timeIntervalSince1970: 253_402_300_799)
 
     private let certificate: Certificate
     private let key: Certificate.PrivateKey
 
-    /// A new one.
-    package init(now: Date) throws {
+    /// A new one. It is valid whatever the clock shows, because replacing it takes work on every node.
+    package init() throws {
         let key = Certificate.PrivateKey(P256.Signing.PrivateKey())
         let name = try DistinguishedName { CommonName("Martlet peers \(UUID().uuidString.prefix(8))") }
         self.key = key
         certificate = try Certificate(
             version: .v3, serialNumber: Certificate.SerialNumber(), publicKey: key.publicKey,
-            notValidBefore: Date(timeIntervalSince1970: 0), notValidAfter: now + Self.lifetime, issuer: name,
+            notValidBefore: Date(timeIntervalSince1970: 0), notValidAfter: Self.never, issuer: name,
             subject: name,
             extensions: Certificate.Extensions {
                 Critical(BasicConstraints.isCertificateAuthority(maxPathLength: 0))

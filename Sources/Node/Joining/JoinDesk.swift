@@ -23,6 +23,7 @@ final class JoinDesk: Sendable {
     private let admin: NodeAdmin
     private let shared: SharedSettings
     private let server = NIOLockedValueBox<JoinServer?>(nil)
+    private let claims = NIOLockedValueBox(JoinClaims())
 
     init(admin: NodeAdmin, shared: SharedSettings) {
         self.admin = admin
@@ -55,8 +56,14 @@ final class JoinDesk: Sendable {
         }
         switch call.step {
         case .describe: return .offer(offer: try await offer(running))
-        case .probe(let address, let nonce):
-            await JoinProbe.callBack(try Self.address(address), nonce: nonce, on: running.shards[0].loop)
+        case .probe(let text, let nonce):
+            let address = try Self.address(text)
+            admin.logger.info(
+                "calling a joining server",
+                metadata: [
+                    "join.token": "\(token.id)", "join.address": "\(address)", "net.peer": "\(caller)",
+                ])
+            await JoinProbe.callBack(address, nonce: nonce, on: running.shards[0].loop)
             return .probed(ping: try ping(running))
         case .claim(let claim): return .granted(grant: try await grant(claim, token, from: caller, running))
         }
@@ -73,10 +80,12 @@ final class JoinDesk: Sendable {
         }
         var isAvailable = token.usedBy == nil
         if case .claim(let claim) = call.step, let use = token.usedBy {
-            isAvailable = JoinNames.isSameAttempt(use, claim.attempt)
+            let now = admin.clock.tick()
+            isAvailable = claims.withLockedValue { $0.use(of: token.id, by: claim, now: now) } == use
         }
-        guard isAvailable, admin.clock.timestamp() < token.expiresAt else {
-            let reason = isAvailable ? "has expired" : "has been used already"
+        if let reason = isAvailable
+            ? token.timeProblem(now: admin.clock.timestamp()) : "has been used already"
+        {
             admin.logger.notice(
                 "join token refused",
                 metadata: ["join.token": "\(token.id)", "join.reason": "\(reason)", "net.peer": "\(caller)"])
@@ -151,8 +160,10 @@ final class JoinDesk: Sendable {
         // An entry that is proposed without a majority could use the token up later, when the caller has given up.
         try await commit(.raiseFeatureLevel(Feature.operations.level), running)
         try Task.checkCancellation()
-        let use =
-            token.usedBy ?? JoinNames.use(by: claim.attempt, wanted: claim.name, in: running.state.metadata)
+        let (new, now) = (
+            JoinNames.newUse(wanted: claim.name, in: running.state.metadata), admin.clock.tick()
+        )
+        let use = claims.withLockedValue { $0.remember(claim, of: token.id, as: new, now: now) }
         try await commit(.useJoinToken(id: token.id, attempt: use, at: admin.clock.timestamp()), running)
         let metadata = await running.metadata { $0.joinTokens.contains { $0.usedBy == use } }
         let name = claim.name ?? JoinNames.name(for: use, of: token.id, in: metadata)

@@ -1,18 +1,19 @@
 import Consensus
 
 /// Names a joining server `nodeN`. It becomes a member only when it starts, so until then its token reserves the number:
-/// the low bits of `JoinToken.usedBy` hold it, and the others identify the attempt.
+/// the low bits of `JoinToken.usedBy` hold it, and the others are random.
 enum JoinNames {
     private static let numberMask: UInt64 = 0xFFFF
 
-    static func isSameAttempt(_ use: UInt64, _ attempt: UInt64) -> Bool { (use ^ attempt) & ~numberMask == 0 }
+    /// A value for `JoinToken.usedBy` that reserves no number.
+    static func newUse() -> UInt64 { .random(in: .min ... .max) & ~numberMask }
 
-    /// The value for `JoinToken.usedBy`.
-    static func use(by attempt: UInt64, wanted: String?, in metadata: ClusterMetadata) -> UInt64 {
+    /// The same for a joining server.
+    static func newUse(wanted: String?, in metadata: ClusterMetadata) -> UInt64 {
         let members = metadata.members.values.flatMap { [UInt64($0.number), number(in: $0.name)] }
         let reserved = metadata.joinTokens.compactMap(\.usedBy).map { $0 & numberMask }
         let chosen = wanted.map(number) ?? ((members + reserved).max() ?? 0) + 1
-        return attempt & ~numberMask | (chosen <= numberMask ? chosen : 0)
+        return newUse() | (chosen <= numberMask ? chosen : 0)
     }
 
     /// Two servers that join at the same moment may reserve the same number. The later one always sees that.

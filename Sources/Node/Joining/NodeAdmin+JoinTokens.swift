@@ -6,8 +6,6 @@ import NodeCore
 import Vocabulary
 
 extension NodeAdmin: JoinTokenSource {
-    private static let joinTokenMilliseconds: UInt64 = 3_600_000
-
     func createJoinToken() async throws(AdminRefusal) -> NewJoinTokenView {
         let running = try running()
         guard running.state.service != .left else {
@@ -21,7 +19,7 @@ extension NodeAdmin: JoinTokenSource {
         let now = clock.timestamp()
         let token = JoinToken(
             id: ticket.id, digest: JoinTicket.digest(of: ticket.secret),
-            expiresAt: now.advanced(by: Self.joinTokenMilliseconds))
+            expiresAt: now.advanced(by: JoinToken.lifetimeMilliseconds))
         do { try await running.actions.commit(.addJoinToken(token, at: now), needing: .operations) } catch {
             guard error.message == "\(MetadataRefusal.tooManyTokens)" else { throw error }
             throw .refused(
@@ -45,15 +43,34 @@ extension NodeAdmin: JoinTokenSource {
         let running = try running()
         let isWanted: (JoinToken) -> Bool = { $0.id == id }
         let metadata = await running.metadata { $0.joinTokens.contains(where: isWanted) }
-        guard let token = metadata.joinTokens.first(where: isWanted) else {
+        guard metadata.joinTokens.contains(where: isWanted) else {
             throw .notFound("there is no such join token; see 'martlet join-token list'")
         }
-        // Success would suggest that nobody got the secrets.
-        guard token.usedBy == nil else {
-            throw .refused("this join token has been used already; 'martlet audit node.join' shows by whom")
+        // This node's copy may lag, so group 0 decides whether a server came first. Time zero passes an expired token.
+        do {
+            try await running.actions.commit(.useJoinToken(id: id, attempt: JoinNames.newUse(), at: .zero))
+        } catch {
+            guard error.message == "\(MetadataRefusal.invalidToken)" else { throw error }
+            // Success would suggest that nobody got the secrets.
+            throw .refused(
+                "this join token has been used already, or revoked; 'martlet audit node.join' shows who has joined"
+            )
         }
-        try await running.actions.commit(.revokeJoinToken(id: id), needing: .operations)
+        // Nobody can use it any more, even if this fails.
+        try? await running.actions.commit(.revokeJoinToken(id: id))
         await running.metadata { !$0.joinTokens.contains(where: isWanted) }
+    }
+}
+
+extension JoinToken {
+    static let lifetimeMilliseconds: UInt64 = 3_600_000
+    private static let skewMilliseconds: UInt64 = 60_000
+
+    /// Why the token is not valid at this time; `nil` if it is. A clock that was set back must not revive it.
+    func timeProblem(now: Timestamp) -> String? {
+        if expiresAt <= now { return "has expired" }
+        return now.advanced(by: Self.lifetimeMilliseconds + Self.skewMilliseconds) < expiresAt
+            ? "was made later than this member's clock shows, so a clock is or was wrong" : nil
     }
 }
 

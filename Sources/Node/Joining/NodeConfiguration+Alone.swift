@@ -6,7 +6,9 @@ extension NodeConfiguration {
     package var mayHavePeers: Bool {
         let path = "\(dataDirectory)/\(MemberFile.name)"
         guard let data = FileManager.default.contents(atPath: path) else {
-            return cluster.expectNodes ?? 1 > 1 || seeds.contains { $0 != advertise.peer }
+            // Earlier releases have only this file. The first node of a cluster often has no seeds.
+            return FileManager.default.fileExists(atPath: "\(dataDirectory)/\(PeerMemory.fileName)")
+                || cluster.expectNodes ?? 1 > 1 || seeds.contains { $0 != advertise.peer }
         }
         return (try? JSONSerialization.jsonObject(with: data) as? [String: Any])?.isEmpty != true
     }

@@ -26,6 +26,20 @@ def pointing_to(token, address):
     return "mjt1-" + base64.urlsafe_b64encode(body + hashlib.sha256(body).digest()[:4]).decode().rstrip("=")
 
 
+def claim(servers, number, token, name):
+    """The response to a claim that always has the same random number."""
+    secret = base64.urlsafe_b64decode(token.removeprefix("mjt1-") + "==")[32:56]
+    step = {"claim": {"claim": {"attempt": 1 << 40, "name": name, "address": servers.peer(5)}}}
+    call = json.dumps({"secret": base64.b64encode(secret).decode(), "step": step}).encode()
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    with socket.create_connection(("127.0.0.1", servers.client_port(number) + 1), 30) as connection:
+        connection.sendall(b"JOIN")
+        with context.wrap_socket(connection) as secured, secured.makefile("rb") as stream:
+            secured.sendall(len(call).to_bytes(4) + call)
+            return json.loads(stream.read(int.from_bytes(stream.read(4))))
+
+
 async def test_one_node_grows_to_three(servers):
     settings = {
         "seeds": None,
@@ -64,6 +78,12 @@ async def test_one_node_grows_to_three(servers):
     assert "has been used already" in await servers.refusal(2, "join-token", "revoke", second["id"])
     entries = json.loads(await servers.succeed(1, "audit", "node.join", "--json"))["entries"]
     assert [entry["target"] for entry in entries] == ["node3", "node2"] and entries[0]["detail"] == second["id"]
+
+    # Only a lost response is sent again.
+    token = new_token(servers)["token"]
+    assert [claim(servers, 1, token, "extra")["granted"]["grant"]["name"] for _ in range(2)] == ["extra"] * 2
+    for number, name in ((1, "other"), (2, "extra")):
+        assert "used" in claim(servers, number, token, name)["refused"]["reason"]
 
     # A token from a node that has joined outlasts an outage, and then two servers race for it.
     token = new_token(servers, 2)["token"]
@@ -134,9 +154,10 @@ async def test_a_failed_join_leaves_nothing_and_can_be_repeated(servers, tmp_pat
     (tmp_path / "away").rename(secret)
     joins(servers, 2, token)
 
-    for directory in (tmp_path, shifted["cwd"]):
-        (directory / "wrong_clock").write_text("3601")
-    assert "has expired" in refusal(servers, 3, late["token"], **shifted)
+    for seconds, words in ((-3600, "a clock is or was wrong"), (3601, "has expired")):
+        for directory in (tmp_path, shifted["cwd"]):
+            (directory / "wrong_clock").write_text(str(seconds))
+        assert words in refusal(servers, 3, late["token"], **shifted)
     assert await servers.succeed(1, "join-token", "list") == "no join tokens\n"
 
 
@@ -165,3 +186,20 @@ async def test_a_server_without_the_pinned_key_is_told_nothing(servers):
         assert "does not belong to the cluster" in refusal(servers, 2, misled)
         assert heard.result() == b"JOIN"
     joins(servers, 2, pointing_to(token, servers.peer(1)))
+
+
+async def test_no_authority_is_made_through_a_link_or_beside_peers_without_tls(servers, tmp_path):
+    def open_port():
+        return run("open-peer-port", "192.0.2.1", "--config", servers.config(1))
+
+    servers.configure(1, {"seeds": None})
+    await servers.initialise(1)
+    before, folder = servers.config(1).read_text(), servers.config(1).with_suffix(".secrets")
+    folder.mkdir()
+    (folder / "peer").symlink_to(tmp_path)
+    assert "is a link" in open_port().stderr and not (tmp_path / "ca.key").exists()
+    (folder / "peer").unlink()
+
+    # The first node of a cluster, which has not run since its upgrade.
+    (servers.data(1) / "PEERS").write_text("{}")
+    assert "has peers that do not use TLS" in open_port().stderr and servers.config(1).read_text() == before

@@ -88,6 +88,8 @@ async def test_servers_join_once_the_peer_port_and_the_firewalls_are_open(server
     await poll("the first node sees the second", 60, is_known)
     with firewall(hosts[2], "ip saddr 10.0.0.3 tcp flags syn reject with tcp reset"), hosts[3].entered():
         assert f"cannot connect to node2 (10.0.0.2:{two})" in refusal(servers, 3, third)
+    with firewall(hosts[2], "ip saddr 10.0.0.3 meta length > 1200 drop"), hosts[3].entered():
+        assert f"the exchange with node2 (10.0.0.2:{two}) did not finish" in refusal(servers, 3, third)
     with hosts[3].entered():
         assert f"10.0.0.3:{three}" in joins(servers, 3, third).stdout
     await start(3, members=3)

@@ -16,6 +16,8 @@ struct JoinSurvey {
 
     /// The cluster reports a node whose clock is a minute off.
     private static let skewMillisecondsMax = 30_000.0
+    /// Less than a member waits for a request.
+    private static let stall = Duration.seconds(4)
 
     private let client: JoinClient
     /// Those that are running. The first one made the token.
@@ -44,9 +46,10 @@ struct JoinSurvey {
                 absent.append(name)
                 continue
             }
+            let start = ContinuousClock.now
             do { _ = try await add(address) } catch let failure as JoinClient.Failure {
-                // A member that is still starting accepts the connection and closes it.
-                guard case .interrupted = failure else {
+                // A member that is still starting closes the connection at once. A path that drops packets makes it stall.
+                guard case .interrupted = failure, ContinuousClock.now - start < Self.stall else {
                     throw Self.explain(failure, from: "\(name) (\(address))", port: address.port)
                 }
                 absent.append(name)

@@ -1,3 +1,5 @@
+import CommandKit
+import CoreFoundation
 import Crypto
 import Foundation
 import Joining
@@ -17,10 +19,14 @@ enum PeerTLSSetup {
             try SetupFile.write(
                 text, to: path(key), mode: access.mode, owner: access.owner, group: access.group)
         }
+        let directory = folder.path(of: NodeFolder.peerFolder)
+        for path in [directory, path("tls.peer.ca"), path("tls.peer.ca_key")] {
+            try refuseIfForeign(path, owner: folder.file.owner)
+        }
         var files = NewFiles()
-        try files.createDirectory(folder.path(of: NodeFolder.peerFolder), folder.directory)
+        try files.createDirectory(directory, folder.directory)
         if !NewFiles.exists(path("tls.peer.ca_key")) {
-            let authority = try PeerAuthority(now: Date())
+            let authority = try PeerAuthority()
             try write(authority.certificateText(), as: "tls.peer.ca")
             try write(authority.keyText(), as: "tls.peer.ca_key")
         }
@@ -32,5 +38,17 @@ enum PeerTLSSetup {
                 publicKey: key.publicKey.derRepresentation, name: node.node.name, host: host, now: Date()),
             as: "tls.peer.cert")
         return NodeFolder.peerFiles.sorted { $0.key < $1.key }.map { ($0.key, folder.setting(for: $0.value)) }
+    }
+
+    /// The node can write to the folder, and must not make root read or write other files through it.
+    private static func refuseIfForeign(_ path: String, owner: uid_t) throws {
+        var status = stat()
+        guard lstat(path, &status) == 0, status.st_mode & S_IFMT == S_IFLNK || status.st_uid != owner else {
+            return
+        }
+        throw CommandFailure(
+            .failed,
+            "\(path.printable) is a link or belongs to another user, so it is not used for the peers' authority. Move it "
+                + "away, or set tls.peer yourself")
     }
 }
