@@ -43,7 +43,7 @@ private struct Answer {
         #expect(
             Set(answer.json.keys) == [
                 "cluster_id", "name", "epoch", "replication_factor", "partition_count", "feature_level",
-                "answered_by", "under_replicated", "unavailable", "moves", "members",
+                "answered_by", "under_replicated", "unavailable", "moves", "members", "warnings",
             ])
         let members = try #require(answer.json["members"] as? [[String: Any]])
         #expect(

@@ -27,8 +27,7 @@ import Vocabulary
     @Test mutating func aMemberIsAskedUntilItsReportIsCurrentAndOthersAreAskedWhileItIsDown() {
         directory.update(gossip: [record(2)], state)
         let questions = directory.questions(in: state, alive: nodes(1, 2), now: .zero)
-        #expect(
-            questions.map(\.peer) == [node(2), node(2)] && questions.map(\.nodes) == [[node(2)], [node(3)]])
+        #expect(questions.map(\.peer) == [node(2)] && questions.map(\.nodes) == [[node(2), node(3)]])
         directory.hear(2, MemberReport(deletion: limits(retention: 0)))
         directory.hear(3, MemberReport(deletion: limits(retention: 0)), from: 2)
         #expect(directory.addresses == ["h2:1", "h3:1"])
@@ -62,6 +61,20 @@ import Vocabulary
         directory.update(gossip: [record(3, boot: 2)], state)
         #expect(retention(own: 30) == 0)
         _ = state.apply(.expel(node(3)))
+        #expect(retention(own: 30) == 90)
+    }
+
+    @Test mutating func afterARestartAllPeersAreAskedAboutAMemberThatIsDown() {
+        state = ClusterMetadata(nodes: 4)
+        let short = MemberReport(deletion: limits(retention: 30))
+        for number in 2...4 { directory.hear(number, short) }
+        directory = MemberDirectory(of: node(1), stored: directory.entries)
+        directory.update(gossip: [record(2), record(3)], state)
+        directory.hear(4, short, from: 2)
+        #expect(directory.questions(in: state, alive: nodes(1, 2, 3), now: .zero).map(\.peer) == [node(3)])
+        #expect(retention(own: 30) == 0)
+        directory.hear(4, MemberReport(deletion: limits(retention: 90)), boot: 2, from: 3)
+        #expect(directory.questions(in: state, alive: nodes(1, 2, 3), now: .zero).isEmpty)
         #expect(retention(own: 30) == 90)
     }
 

@@ -48,7 +48,7 @@ import Vocabulary
         let said = ClusterMetadata(nodes: 3).change().outcomeOfRemoving(node(2))
         #expect(
             said.contains(
-                "2 replicas instead of 3, and the cluster survives no node failure (now: the failure of one node)"
+                "2 replicas instead of 3, and the cluster survives no node failure (before: the failure of one node)"
             ))
     }
 

@@ -59,8 +59,9 @@ extension ClusterMetadata {
 extension MemberDirectory {
     mutating func hear(_ number: Int, _ report: MemberReport, boot: UInt32 = 1, from peer: Int? = nil) {
         let member = OperationsTests.node(number)
+        if peer == nil { update(gossip: [record(number, boot: boot)], ClusterMetadata()) }
         let entry = MemberEntry(
             address: "h\(number):1", incarnation: Incarnation(bootEpoch: boot).raw, report: report)
-        received([member: entry], to: (peer.map(OperationsTests.node) ?? member, "", [member]), now: .zero)
+        received([member: entry], to: (peer.map(OperationsTests.node) ?? member, "", [member]))
     }
 }

@@ -126,7 +126,7 @@ extension Simulation {
             carryOut(orders, of: node)
         case .members(let question, let asker): receive(question, asker: asker, on: node)
         case .memberEntries(let entries, let question, let asker):
-            if asker == node.id { node.directory?.received(entries, to: question, now: tick) }
+            if asker == node.id { node.directory?.received(entries, to: question) }
         case .join(let request, let asker): receive(join: request, asker: asker, on: node)
         case .joined(let answer, let asker): if asker == node.id { receive(joined: answer, on: node) }
         }

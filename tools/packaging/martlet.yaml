@@ -17,12 +17,12 @@ listen:
 
 cluster:                          # the same on every node
   name: martlet
-  gossip_key_file: gossip.key     # generated at installation; copy it from the first node to the others
-# replication_factor: 3           # this and partitions are fixed by `martlet init`
-# partitions: 1024
+  gossip_key_file: gossip.key     # generated at installation; `martlet join` copies it to further nodes
+# replication_factor: 3           # for `martlet init`; later, `martlet replicas` changes it
+# partitions: 1024                # fixed by `martlet init`
 
 auth:                             # the same on every node
-  hs256_secret_file: auth.secret  # your backend signs tokens with it; copy it like gossip.key
+  hs256_secret_file: auth.secret  # your backend signs tokens with it
 
 accounts:
   sign_up: invite                 # off, invite (`martlet invite` makes one) or open

@@ -140,12 +140,15 @@ struct AdminGuard: RouterMiddleware {
         guard let cookie = access.cookie else {
             throw AdminRefusal(
                 status: 401, code: "unauthenticated",
-                message: "this request concerns users' data and requires a token; set admin.token_file")
+                message:
+                    "this request concerns users' data or secrets and requires a token; set admin.token_file")
         }
         if carries(cookie.text, request) { return }
         var refusal = AdminRefusal(
             status: 401, code: "unauthenticated",
-            message: "this request concerns users' data; send the secret in \(cookie.path) as a bearer token")
+            message:
+                "this request concerns users' data or secrets; send the secret in \(cookie.path) as a bearer token"
+        )
         refusal.cookieFile = cookie.path
         throw refusal
     }

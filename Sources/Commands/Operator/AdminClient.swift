@@ -128,7 +128,10 @@ struct AdminOptions: ParsableArguments {
     /// Describes an error response, with a remedy if the cause is the port or the token.
     static func failure(_ answer: RESTConnection.Answer, from endpoint: Endpoint) -> CommandFailure {
         var reason = ErrorBody.reason(status: answer.status, body: answer.text)
-        if answer.status == 401 {
+        if answer.status == 401, answer.text.contains("cookie_file") {
+            reason +=
+                ". On the node's host, run the command with sudo; elsewhere, pass a token with --token-file."
+        } else if answer.status == 401 {
             reason += ". Check that this is the admin port, and pass its token with --token-file."
         } else if answer.status < 500, answer.headers.first(name: "server") != "martlet" {
             reason += ". --admin must point to a node's admin port (listen.admin)."

@@ -9,7 +9,7 @@ struct Rebuild: ParsableCommand {
         commandName: "rebuild",
         abstract: "Move a damaged node's data aside so that it can rejoin as a new node.",
         discussion: """
-            Use this after a node exits with code 65. Nothing is deleted: the log, state and identity are moved to \
+            Use this after a node exits with code 65, or with 77 as a copy. Nothing is deleted: the log, state and identity are moved to \
             damaged-N in the data directory. Then start the node and run 'martlet replace' for its old ID.
             """)
 
@@ -33,6 +33,11 @@ struct Rebuild: ParsableCommand {
         }
         print("moved to \(outcome.movedTo)" + (outcome.reason.map { "; the damage was: \($0)" } ?? ""))
         let old = outcome.oldNode ?? "NODE"
+        if outcome.wasFenced {
+            return print(
+                "next: give this node a name of its own, and run 'martlet node' to join as a new node; "
+                    + "run 'martlet replace \(old)' only if the original no longer exists")
+        }
         print(
             "next: run 'martlet node' to rejoin as a new node, then 'martlet replace \(old)' against any other node"
         )

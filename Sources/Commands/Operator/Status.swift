@@ -140,7 +140,8 @@ struct Status: AsyncParsableCommand {
         if let advice = cluster.advice {
             print(advice.printable + ".")
         } else if cluster.faults?.isEmpty == false {
-            print(Self.advice)
+            let isDown = cluster.members.contains { $0.gossip == "dead" && $0.state != "left" }
+            print(isDown ? "See the runbook 'A node is down'." : Self.advice)
         }
         for warning in cluster.warnings ?? [] {
             print("WARNING: \(warning.summary.printable). \(warning.advice.printable)")

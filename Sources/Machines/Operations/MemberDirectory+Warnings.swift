@@ -2,10 +2,13 @@ import Consensus
 import Vocabulary
 
 extension MemberDirectory {
-    private static let valueLengthMax = 80
+    private static let valueLengthMax = 160
     private static let valuesMax = 4
+    private static let retentionKey = "limits.retention_ms"
+    private static let retentionCaution =
+        " The default is forever. Once no node has the longer period, older messages are deleted."
     private static let cautiousKeys = [
-        "limits.retention_ms": "; messages are kept for the longest period",
+        retentionKey: "; messages are kept for the longest period",
         "limits.devices_max": "; the highest limit applies",
     ]
 
@@ -29,7 +32,7 @@ extension MemberDirectory {
 
     private static func pause(for unknown: [ClusterMember]) -> ClusterWarning {
         ClusterWarning(
-            .settingsUnknown, subject: "limits.retention_ms",
+            .settingsUnknown, subject: retentionKey,
             summary:
                 "retention is paused, because the settings of \(unknown.map(\.name).spelledOut) are not known",
             advice: unknown.allSatisfy(\.canReport)
@@ -59,7 +62,8 @@ extension MemberDirectory {
                 .settingsDiffer, subject: key,
                 summary: "\(key) differs: " + parts.joined(separator: "; ") + (cautiousKeys[key] ?? ""),
                 advice: "Give \(key) the same \(key.hasSuffix("_file") ? "contents" : "value") on all nodes, "
-                    + "and restart those that you change one at a time.")
+                    + "and restart those that you change one at a time."
+                    + (key == retentionKey ? retentionCaution : ""))
         }
     }
 

@@ -13,13 +13,15 @@ package struct MemberDirectory: Sendable {
 
     package static let nodesPerQuestionMax = 256
     private static let questionsPerRoundMax = 16
-    /// How often the others are asked about a member that none of them knows.
-    private static let repeatMilliseconds: UInt64 = 5_000
 
     let node: NodeID
     package private(set) var entries: [NodeID: MemberEntry]
-    /// Members that were down when a peer last responded about them. A stored entry may be out of date until then.
-    private var confirmed: [NodeID: Tick] = [:]
+    /// Members whose latest start this process knows of: from gossip, or from all living peers. A stored entry may be
+    /// out of date until then.
+    private var confirmed: Set<NodeID> = []
+    /// For each member that is down, the peers that have responded about it.
+    private var consulted: [NodeID: Set<NodeID>] = [:]
+    private var firstRound: Tick?
     private var rounds = 0
 
     package init(of node: NodeID, stored: [NodeID: MemberEntry] = [:]) {
@@ -32,6 +34,7 @@ package struct MemberDirectory: Sendable {
     /// Takes what gossip and group 0 know now. Only group 0 makes it forget a member.
     package mutating func update(gossip records: [MemberRecord], _ state: ClusterMetadata) {
         for record in records where record.status != .left {
+            if record.status.isPresent { confirmed.insert(record.node) }
             merge(
                 MemberEntry(address: record.addresses.peer, incarnation: record.incarnation.raw),
                 of: record.node)
@@ -40,7 +43,7 @@ package struct MemberDirectory: Sendable {
             // A recovery can undo a member's admission.
             let wasDropped = state.members[member] == nil && entry.memberAt ?? .max < state.epoch.raw
             if state.hasLeft(member) || wasDropped {
-                (entries[member], confirmed[member]) = (nil, nil)
+                (entries[member], consulted[member]) = (nil, nil)
             } else if entry.memberAt == nil, state.members[member] != nil {
                 entries[member]?.memberAt = state.epoch.raw
             }
@@ -53,25 +56,33 @@ package struct MemberDirectory: Sendable {
         let peers = others.filter { alive.contains($0.node) && $0.canReport }.compactMap { member in
             entries[member.node].map { (node: member.node, entry: $0) }
         }
-        guard !peers.isEmpty else { return [] }
-        rounds += 1
-        // Each round begins with another peer, so that some that do not respond cannot hold up the rest.
-        let turn = peers[(rounds % peers.count)...] + peers[..<(rounds % peers.count)]
-        let direct: [Question] = turn.filter { $0.entry.reportedIn != $0.entry.incarnation }
-            .prefix(Self.questionsPerRoundMax).map { ($0.node, $0.entry.address, [$0.node]) }
-        let away = others.filter { member in
-            guard !alive.contains(member.node), member.state != .joining else { return false }
-            guard let asked = confirmed[member.node] else { return true }
-            let isMissing = member.canReport ? report(of: member.node) == nil : entries[member.node] == nil
-            return isMissing && now.since(asked) >= Self.repeatMilliseconds
+        let away = others.filter {
+            !alive.contains($0.node) && ($0.state != .joining || entries[$0.node] != nil)
         }
-        guard !away.isEmpty, let relay = turn.first else { return direct }
-        return direct + [(relay.node, relay.entry.address, away.prefix(Self.nodesPerQuestionMax).map(\.node))]
+        confirm(away.map(\.node), by: Set(peers.map(\.node)), now: now)
+        let unknown = away.filter { !confirmed.contains($0.node) || report(of: $0.node) == nil }.map(\.node)
+        let questions: [Question] = peers.compactMap { peer, entry in
+            let own = entry.reportedIn == entry.incarnation ? [] : [peer]
+            let nodes = own + unknown.filter { consulted[$0]?.contains(peer) != true }
+            return nodes.isEmpty ? nil : (peer, entry.address, Array(nodes.prefix(Self.nodesPerQuestionMax)))
+        }
+        guard !questions.isEmpty else { return [] }
+        // Each round begins with another peer, so that some that do not respond cannot hold up the rest.
+        rounds += 1
+        let first = rounds % questions.count
+        return Array((questions[first...] + questions[..<first]).prefix(Self.questionsPerRoundMax))
     }
 
-    package mutating func received(_ response: [NodeID: MemberEntry], to question: Question, now: Tick) {
+    private mutating func confirm(_ away: [NodeID], by peers: Set<NodeID>, now: Tick) {
+        firstRound = firstRound ?? now
+        // Gossip may not have found the peers yet.
+        if peers.isEmpty, now.since(firstRound ?? now) < Coordinator.unheardMilliseconds { return }
+        confirmed.formUnion(away.filter { peers.isSubset(of: consulted[$0] ?? []) })
+    }
+
+    package mutating func received(_ response: [NodeID: MemberEntry], to question: Question) {
         for member in question.nodes {
-            if member != question.peer { confirmed[member] = now }
+            if member != question.peer { consulted[member, default: []].insert(question.peer) }
             if let entry = response[member] { merge(entry, of: member) }
         }
     }
@@ -110,7 +121,7 @@ package struct MemberDirectory: Sendable {
         return counted(in: state).reduce(state.members[node] == nil ? own.keepingMessages : own) {
             limits, member in
             let known = entries[member]?.report.map { limits.mostCautious(with: $0.deletion) } ?? limits
-            return report(of: member) == nil ? known.keepingMessages : known
+            return confirmed.contains(member) && report(of: member) != nil ? known : known.keepingMessages
         }
     }
 }

@@ -174,6 +174,6 @@ package struct MembershipChange: Sendable {
             + (count == before ? "" : " instead of \(before)")
             + ", and the cluster survives \(failures(tolerance(of: after)))"
             + (tolerance(of: after) == tolerance(of: state)
-                ? "." : " (now: \(failures(tolerance(of: state)))).") + caveat
+                ? "." : " (before: \(failures(tolerance(of: state)))).") + caveat
     }
 }

@@ -48,7 +48,7 @@ package struct SeedCheck: Sendable {
             ClusterWarning(
                 .seeds, subject: node,
                 summary: "the seeds of \(node) name no member (\(seeds.map(\.text).spelledOut)), "
-                    + "so it could not join again after a rebuild",
+                    + "so it could not join again after losing its disk",
                 advice: "Set seeds to the peer addresses in 'martlet status', and restart \(node).")
         ]
     }

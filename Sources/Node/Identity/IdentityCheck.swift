@@ -1,6 +1,7 @@
 import Logging
 import NIOCore
 import NodeCore
+import Operations
 import PeerFrames
 import PeerProtocol
 import PeerTransport
@@ -20,11 +21,11 @@ struct IdentityCheck: Sendable {
     private static let rounds = 25
     private static let membersMax = 32
 
-    /// Returns when a seed accepts this node, or when no seed answers.
-    func run() async throws {
+    /// Returns true when a member accepts this node, and false when none responds.
+    func run() async throws -> Bool {
         for round in 1...Self.rounds {
-            let refusals = try await ask(isFirst: round == 1)
-            guard let refusal = refusals.max(by: { $0.gravity < $1.gravity }) else { return }
+            let (refusals, isAccepted) = try await ask(isFirst: round == 1)
+            guard let refusal = refusals.max(by: { $0.gravity < $1.gravity }) else { return isAccepted }
             switch refusal {
             case .removed: throw NodeFailure.removed
             case .staleBoot: throw NodeFailure.fenced(refusal.reason)
@@ -35,10 +36,31 @@ struct IdentityCheck: Sendable {
             default: throw NodeFailure.refused(refusal.reason)
             }
         }
+        return false
     }
 
-    /// Why the seeds refuse this node. Empty if one accepts it and none says that it is a copy.
-    private func ask(isFirst: Bool) async throws -> [HandshakeRefusal] {
+    /// For a node that has started while no member responded. Returns once one has admitted it.
+    ///
+    /// The node listens by now, and may find itself at any address, so it calls particular members. Its links end the
+    /// process if they are refused.
+    static func awaitAdmission(of running: RunningNode) async throws {
+        let transport = running.ports.transport
+        while await running.gossip.isWaitingForAdmission,
+            !transport.linkStates().values.contains(where: \.isSending)
+        {
+            let entries = running.members.directory.entries
+            if entries.isEmpty { return }
+            for (member, entry) in entries.shuffled().prefix(membersMax) {
+                if let address = PeerAddress(entry.address) { transport.connect(to: member, at: address) }
+            }
+            for _ in 0..<10 where !transport.linkStates().values.contains(where: \.isSending) {
+                try await Task.sleep(for: .milliseconds(100))
+            }
+        }
+    }
+
+    /// Why the seeds refuse this node: no reason if one accepts it and none says that it is a copy.
+    private func ask(isFirst: Bool) async throws -> (refusals: [HandshakeRefusal], isAccepted: Bool) {
         let answers = await withTaskGroup(of: HandshakeRefusal??.self) { tasks in
             for seed in Set(seeds + members.shuffled().prefix(Self.membersMax)) {
                 tasks.addTask { await self.ask(seed, isFirst: isFirst) }
@@ -51,7 +73,10 @@ struct IdentityCheck: Sendable {
         let refusals = answers.compactMap(\.self)
         // A node that knows members needs no seed, whose address may belong to another cluster by now (rule Y1).
         let isTaken = refusals.count < answers.count || !members.isEmpty
-        return refusals.filter { $0 != .notInCluster && $0 != .wrongNode && (!isTaken || $0.isAboutIdentity) }
+        let binding = refusals.filter {
+            $0 != .notInCluster && $0 != .wrongNode && (!isTaken || $0.isAboutIdentity)
+        }
+        return (binding, refusals.count < answers.count)
     }
 
     /// `nil` if there is no answer, `.some(nil)` if the seed accepts this node.

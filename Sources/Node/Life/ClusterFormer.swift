@@ -22,6 +22,7 @@ enum ClusterFormer {
         -> ClusterID
     {
         try directory.refuseIfExcluded()
+        MemberFile.remove(in: directory, evenIfInherited: true)
         try removeUnfinishedLog(directory)
         var generator = SystemRandomNumberGenerator()
         let node = NodeID(high: generator.next(), low: generator.next())

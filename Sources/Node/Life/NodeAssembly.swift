@@ -144,7 +144,12 @@ final class NodeAssembly: Sendable {
                 try await OwnMembership(running: running, directory: self.directory, logger: self.logger)
                     .run()
             }
-            tasks.addTask { await running.members.run() }
+            tasks.addTask {
+                async let rounds: Void = running.members.run()
+                try await IdentityCheck.awaitAdmission(of: running)
+                await running.gossip.setMuted(false)
+                await rounds
+            }
             tasks.addTask { try await self.warnings.run(running) }
             tasks.addTask {
                 try await HealthWatch(running: running, clock: self.clock, logger: self.logger).run()
@@ -173,9 +178,15 @@ final class NodeAssembly: Sendable {
     private func start() async throws {
         pool.start()
         let seeds = try await SeedResolver.expand(configuration.seeds)
+        let found = try await bootstrap()
+        if try directory.readIdentity()?.cluster == nil {
+            MemberFile.remove(in: directory, evenIfInherited: false)
+        }
+        let members = MemberFile.read(in: directory, logger: logger)
+        let addresses = members.values.compactMap { PeerAddress($0.address) }
         let boot = NodeBoot(
             configuration: configuration, directory: directory, logger: logger,
-            seeds: try await bootstrap() ?? seeds)
+            seeds: found ?? seeds + addresses)
         var (identity, stamp) = try boot.begin()
         guard let node = identity.node else { throw NodeFailure.noCluster(directory.path) }
         let memory: PeerMemory
@@ -187,19 +198,18 @@ final class NodeAssembly: Sendable {
             group: group, outboxBytesMax: configuration.limits.peerQueueBytesMax,
             security: security.peer, memory: memory, logger: logger)
         transport.onJoin(joinDesk.accept)
-        // A new node may find the file of an earlier one.
-        let members =
-            identity.cluster == nil || stamp.epoch == 1 ? [:] : MemberFile.read(in: directory, logger: logger)
+        var isAdmitted = true
         if identity.cluster == nil {
             try await boot.join(&identity, node: node, transport: transport, loop: loops[0]) {
                 [admin] reason in
                 admin.joinProblem.withLockedValue { $0 = reason }
             }
         } else {
-            try await IdentityCheck(
-                transport: transport, seeds: boot.seeds,
-                members: members.values.compactMap { PeerAddress($0.address) }, loop: loops[0], logger: logger
-            ).run()
+            isAdmitted =
+                try await IdentityCheck(
+                    transport: transport, seeds: seeds, members: addresses, loop: loops[0],
+                    logger: logger
+                ).run() || members.isEmpty
         }
         guard let cluster = identity.cluster else { throw NodeFailure.noCluster(directory.path) }
         transport.setCluster(cluster)
@@ -211,7 +221,8 @@ final class NodeAssembly: Sendable {
                 "limits.send_filter_bytes": "\(configuration.caches.sendFilterBytes)",
             ])
         let running = try await assemble(
-            identity, node: node, cluster: cluster, transport: transport, memory: memory, stored: members)
+            identity, node: node, cluster: cluster, transport: transport, memory: memory, stored: members,
+            isAdmitted: isAdmitted)
         self.running.withLockedValue { $0 = running }
         if wasReloaded.withLockedValue({ $0 }) { await reloadKeys() }
         if configuration.node.acceptsClients {
@@ -244,7 +255,7 @@ final class NodeAssembly: Sendable {
 
     private func assemble(
         _ identity: NodeIdentity, node: NodeID, cluster: ClusterID, transport: PeerTransport,
-        memory: PeerMemory, stored: [NodeID: MemberEntry]
+        memory: PeerMemory, stored: [NodeID: MemberEntry], isAdmitted: Bool
     ) async throws -> RunningNode {
         admin.isOpening.withLockedValue { $0 = true }
         let storage = try NodeStorage(
@@ -280,6 +291,7 @@ final class NodeAssembly: Sendable {
         let news = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
         let gossip = try await NodePeers(
             configuration: configuration, seeds: seeds, stored: stored.values.map(\.address),
+            isMuted: !isAdmitted,
             keys: keys.withLockedValue { $0 }, clock: clock,
             logger: logger,
             loops: loops, gossipLoop: gossipGroup.next(), end: { [failureSink] in failureSink.yield($0) },

@@ -24,7 +24,7 @@ struct NodeBoot {
             if let known = try directory.readIdentity() {
                 identity = known
             } else {
-                guard !configuration.seeds.isEmpty else { throw NodeFailure.noCluster(directory.path) }
+                guard !seeds.isEmpty else { throw NodeFailure.noCluster(directory.path) }
                 identity = NodeIdentity(
                     nodeID: NodeID(high: generator.next(), low: generator.next()).description, clusterID: nil,
                     bootEpoch: 0, number: nil, metadataReplica: nil, name: configuration.node.name)
@@ -42,8 +42,8 @@ struct NodeBoot {
         _ identity: inout NodeIdentity, node: NodeID, transport: PeerTransport, loop: any EventLoop,
         onRefusal: @escaping @Sendable (String) -> Void
     ) async throws {
-        guard !configuration.seeds.isEmpty else { throw NodeFailure.noCluster(directory.path) }
-        logger.info("joining", metadata: ["join.seeds": "\(configuration.seeds.map(\.description))"])
+        guard !seeds.isEmpty else { throw NodeFailure.noCluster(directory.path) }
+        logger.info("joining", metadata: ["join.seeds": "\(seeds.map(\.description))"])
         let request = JoinRequest(
             node: node, name: configuration.node.name, zone: configuration.node.zone ?? "",
             weight: configuration.node.weight)

@@ -17,6 +17,8 @@ struct NodePeers {
     let seeds: [PeerAddress]
     /// The members' addresses from the last run.
     let stored: [String]
+    /// No member has admitted this process yet.
+    let isMuted: Bool
     let keys: GossipKeyRing
     let clock: NodeClock
     let logger: Logger
@@ -71,6 +73,7 @@ struct NodePeers {
                 for shard in ports.shards { shard.post(.suspicion(record.node, record.status != .alive)) }
             })
         await gossip.setMemberAddresses(stored)
+        if isMuted { await gossip.setMuted(true) }
         roster.attach { gossip.members }
         let links = NodeLinks(
             ports: ports, state: state, logger: logger, handover: handover, fence: fence,

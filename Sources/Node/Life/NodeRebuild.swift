@@ -1,4 +1,5 @@
 import Foundation
+import Logging
 import NodeConfig
 import NodeCore
 import Vocabulary
@@ -12,6 +13,8 @@ package enum NodeRebuild {
         package var oldNode: String?
         package var movedTo: String
         package var reason: String?
+        /// The old node may be running well elsewhere.
+        package var wasFenced: Bool
     }
 
     /// Moves log, state and identity together into a separate directory. Nothing is deleted.
@@ -27,11 +30,16 @@ package enum NodeRebuild {
         }
         let reason = try directory.condemnation() ?? directory.missingStorage() ?? directory.fencingReason()
         guard reason != nil || isForced else { throw NodeFailure.notDamaged(directory.path) }
-        guard !configuration.seeds.isEmpty else { throw NodeFailure.noCluster(directory.path) }
+        let members = MemberFile.read(in: directory, logger: Logger(label: "martlet"))
+        guard !configuration.seeds.isEmpty || !members.isEmpty else {
+            throw NodeFailure.noCluster(directory.path)
+        }
+        if !members.isEmpty { try directory.write(members.byName, named: MemberFile.inheritedName) }
+        let isFenced = directory.fencingReason() != nil
         // The log names the node whose replicas are here, even if the identity is missing or was replaced by a later
         // attempt to start.
         let old = directory.logOwner()?.description ?? (try? directory.readIdentity()?.nodeID)
-        return Outcome(oldNode: old, movedTo: try directory.setAside(), reason: reason)
+        return Outcome(oldNode: old, movedTo: try directory.setAside(), reason: reason, wasFenced: isFenced)
     }
 }
 

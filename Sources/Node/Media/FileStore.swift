@@ -69,6 +69,10 @@ final class FileStore: MediaStore {
         return FileDraft(draft, of: file, store: self)
     }
 
+    func holders(of file: MediaFile) -> [[NodeID]] {
+        file.location.isInBucket ? [] : keeper.holders(of: file.id)
+    }
+
     fileprivate func keep(_ draft: ChunkDraft, of file: MediaFile) async throws(Refusal) -> MediaChunk {
         guard file.location.isInBucket else { return try await keeper.keep(draft, of: file.id) }
         let chunk = try await keeper.onDisk { try draft.finish() }

@@ -1,3 +1,4 @@
+import Foundation
 import Logging
 import NodeCore
 import Operations
@@ -7,12 +8,17 @@ import Vocabulary
 enum MemberFile {
     static let name = "MEMBERS"
 
+    /// The same file after `martlet rebuild`. The new node joins through these members, even if its seeds are gone.
+    static let inheritedName = "MEMBERS.rebuilt"
+
     /// A damaged file does not prevent the start: the other members still know this node, and unknown settings delete
     /// nothing.
     static func read(in directory: DataDirectory, logger: Logger) -> [NodeID: MemberEntry] {
         do {
-            return [NodeID: MemberEntry](
-                byName: try directory.read([String: MemberEntry].self, named: name) ?? [:])
+            let entries =
+                try directory.read([String: MemberEntry].self, named: name)
+                ?? directory.read([String: MemberEntry].self, named: inheritedName)
+            return [NodeID: MemberEntry](byName: entries ?? [:])
         } catch {
             logger.warning("ignoring the stored addresses of the members", metadata: ["error": "\(error)"])
             return [:]
@@ -21,6 +27,14 @@ enum MemberFile {
 
     static func write(_ entries: [NodeID: MemberEntry], in directory: DataDirectory) throws {
         try directory.write(entries.byName, named: name)
+        try? FileManager.default.removeItem(atPath: directory.path + "/" + inheritedName)
+    }
+
+    /// Removes the file of an earlier node, which may have belonged to another cluster.
+    static func remove(in directory: DataDirectory, evenIfInherited: Bool) {
+        for name in evenIfInherited ? [name, inheritedName] : [name] {
+            try? FileManager.default.removeItem(atPath: directory.path + "/" + name)
+        }
     }
 }
 

@@ -114,7 +114,7 @@ final class MemberKeeper: Sendable {
                 state.withLockedValue { state in
                     state.asking.remove(question.peer)
                     if let entries {
-                        state.directory.received(entries, to: question, now: parts.clock.tick())
+                        state.directory.received(entries, to: question)
                     }
                 }
                 if entries?.isEmpty == false { startRound() }

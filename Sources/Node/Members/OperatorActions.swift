@@ -210,7 +210,7 @@ final class OperatorActions: Sendable {
     }
 
     private func leave(_ leaving: NodeID) async throws(AdminRefusal) -> String {
-        if state.metadata.hasLeft(leaving) { throw .refused("the member has already left") }
+        try refuseIfLeft(leaving)
         let change = change(state.metadata)
         if let reason = change.refusalToRemove(leaving) { throw .refused(reason) }
         try await commit(.setMemberState(leaving, .leaving))
@@ -255,8 +255,15 @@ final class OperatorActions: Sendable {
         return change.outcome(ofReplicationFactor: factor)
     }
 
+    func refuseIfLeft(_ member: NodeID) throws(AdminRefusal) {
+        if state.metadata.hasLeft(member) { throw .refused("the member has already left") }
+    }
+
     private func replace(_ lost: NodeID) async throws(AdminRefusal) {
-        if members.alive.contains(lost) { throw .refused("the member is alive; decommission it instead") }
+        try refuseIfLeft(lost)
+        if !members.down(in: state.metadata).contains(lost), members.alive.contains(lost) {
+            throw .refused("the member is alive; decommission it instead")
+        }
         if let reason = state.metadata.refusalToRemove(lost, alive: members.alive) {
             throw .refused(change(state.metadata).lostMajority ?? reason)
         }

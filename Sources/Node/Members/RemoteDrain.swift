@@ -15,6 +15,7 @@ extension RunningNode {
             try await actions.carryOut(isDraining ? .drain : .undrain)
             return
         }
+        try actions.refuseIfLeft(member)
         guard Feature.release3.isEnabled(at: state.metadata.featureMax) else {
             throw .refused("some nodes have not been upgraded yet; use the member's own admin port")
         }

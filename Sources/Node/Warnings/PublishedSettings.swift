@@ -6,6 +6,8 @@ import Vocabulary
 /// The shared settings that this process uses, in the form in which members compare them (rule Y2).
 struct PublishedSettings: Sendable {
     private static let gossipKey = "cluster.gossip_key_file"
+    /// Nodes read this file again whenever it changes, and each may have credentials of its own.
+    private static let bucketCredentials = "media.s3.credentials_file"
     private static let keySet = "auth.jwks_file"
 
     private let shared: SharedSettings
@@ -21,6 +23,7 @@ struct PublishedSettings: Sendable {
                 digests[key] = SHA256.hash(Array(text.utf8))
             case .text(let text): texts[key] = text
             case .list(let items): texts[key] = items.sorted().joined(separator: ", ")
+            case .file where key == Self.bucketCredentials: texts[key] = "set"
             case .file: read(key)
             }
         }

@@ -31,6 +31,15 @@ extension ChunkKeeper {
         return .lost
     }
 
+    /// The replicas of the file's partition, before and after any move in flight.
+    package func holders(of file: MediaID) -> [[NodeID]] {
+        let metadata = state.metadata
+        guard let assignment = metadata.assignment(of: .of(file, count: metadata.partitionCount)) else {
+            return []
+        }
+        return [assignment.nodes, assignment.nodesAfterMove]
+    }
+
     /// Whether a node has a chunk; `nil` when it does not answer.
     package func has(_ place: ChunkPlace, on other: NodeID) async -> Bool? {
         let question = ChunkRequest.read(place, offset: 0, count: 0)

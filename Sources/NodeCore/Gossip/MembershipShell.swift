@@ -32,6 +32,7 @@ package actor MembershipShell {
     private var machine: SWIM
     private var socket: GossipSocket?
     private var timer: RepeatedTask?
+    private var isMuted = false
     private var roundTrips: [NodeID: Double] = [:]
     private var reportedRoundTrip: UInt64 = 0
     private var withoutUDP: Set<NodeID> = []
@@ -96,6 +97,16 @@ package actor MembershipShell {
 
     /// Sets the stored addresses of the members, which are tried beside the seeds.
     package func setMemberAddresses(_ addresses: [String]) { machine.setMemberAddresses(addresses) }
+
+    /// Whether the node waits for a member to admit it.
+    package var isWaitingForAdmission: Bool { isMuted }
+
+    /// While muted, no datagram is sent. Unlike a connection, a datagram is believed without a check that its sender is
+    /// not a copy (rule M4).
+    package func setMuted(_ isMuted: Bool) {
+        if self.isMuted, !isMuted { announceNewReport() }
+        self.isMuted = isMuted
+    }
 
     /// Makes the other members fetch this node's report again.
     package func announceNewReport() {
@@ -167,6 +178,7 @@ package actor MembershipShell {
     }
 
     private func send(_ datagram: GossipDatagram, to address: String) {
+        if isMuted { return }
         if case .ping(let sequence, _?) = datagram.body { pinged = (sequence, .now()) }
         socket?.send(datagram, to: address)
     }

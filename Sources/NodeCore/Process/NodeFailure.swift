@@ -39,7 +39,7 @@ package enum NodeFailure: ProcessEnding {
             "the seed \(seed) already belongs to cluster \(cluster); run 'martlet node' to join it, or stop that cluster before creating or restoring another"
         case .badGossipKey(let reason): "cluster.gossip_key_file: \(reason)"
         case .noCluster(let directory):
-            "\(directory) does not belong to a cluster: run 'martlet init' once to form one, set cluster.expect_nodes, or configure seeds to join one"
+            "\(directory) does not belong to a cluster: run 'martlet init' once to form one, set cluster.expect_nodes, or configure seeds to join one that exists"
         case .storageCorrupt(let reason):
             """
             storage corrupt: \(reason)
@@ -62,14 +62,14 @@ package enum NodeFailure: ProcessEnding {
             """
             this node is fenced off: \(reason).
             Its data directory was copied, or restored from an old copy. Only one of the two may run, and the cluster \
-            keeps the other. To add a node, start it with an empty data directory. If the directory was restored, run \
-            'martlet rebuild' and start: it joins as a new node. Then replace the old one ('martlet replace').
+            keeps the other. Run 'martlet rebuild' and start: it joins as a new node. If the directory was restored, \
+            then replace the old one ('martlet replace').
             The file FENCED in the data directory keeps this copy from starting again.
             """
         case .refused(let reason): "every reachable seed rejected this node: \(reason)"
         case .removed:
             """
-            this node has left the cluster permanently: \(HandshakeRefusal.removed.reason).
+            this node has left the cluster permanently.
             To join as a new node, start with an empty data directory.
             """
         }

@@ -8,7 +8,11 @@ extension DataDirectory {
     /// Why the cluster has refused this copy; `nil` if it has not.
     package func fencingReason() -> String? {
         guard FileManager.default.fileExists(atPath: path + "/" + Self.fencedName) else { return nil }
-        return (try? read(String.self, named: Self.fencedName)) ?? "the cluster has refused it before"
+        guard let mark = try? read([String: String].self, named: Self.fencedName) else {
+            return "the cluster has refused it before"
+        }
+        // An earlier release leaves the file behind when it rebuilds the node.
+        return mark["node_id"] == (try? readIdentity()?.nodeID) ? mark["reason"] : nil
     }
 
     /// Records a failure that is final.
@@ -17,7 +21,8 @@ extension DataDirectory {
         case .removed: note(hasLeft: true)
         case .fenced(let reason):
             // On a full disk, an empty file may still fit.
-            if (try? write(reason, named: Self.fencedName)) == nil {
+            let mark = ["node_id": (try? readIdentity()?.nodeID) ?? "", "reason": reason]
+            if (try? write(mark, named: Self.fencedName)) == nil {
                 _ = FileManager.default.createFile(atPath: path + "/" + Self.fencedName, contents: nil)
             }
         default: break

@@ -72,10 +72,13 @@ final class MediaWorld {
     private(set) var violations: [String] = []
     private(set) var sent = 0
     private(set) var kills = 0
+    /// The replica set sometimes narrows to one or two nodes.
+    let narrows: Bool
     var digest: StateDigest { store.digest(group: Self.group, generation: 0) }
 
     init(seed: UInt64) {
         random = SeededGenerator(seed: seed)
+        narrows = seed.isMultiple(of: 2)
         partition = MovingPartition(nodes: nodes)
         for node in nodes { disks[node] = SimulatedChunks() }
         _ = apply(.ensureUsers(people, at: now))

@@ -14,7 +14,7 @@ extension MediaWorld {
             let others = nodes.filter { !holders.contains($0) }
             // The set narrows, widens again, or has one or two of three replaced.
             if holders.count < 3 { return partition.plan(target: Array((holders + others).prefix(3))) }
-            if random.chance(percent: 25) {
+            if narrows, random.chance(percent: 25) {
                 return partition.plan(
                     target: Array(
                         holders.shuffled(using: &random).dropFirst(.random(in: 1...2, using: &random))))

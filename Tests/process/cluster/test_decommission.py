@@ -111,7 +111,7 @@ async def test_a_decommission_says_why_it_waits_and_is_cancelled_from_another_no
     assert "node2 is not leaving" in await servers.refusal(1, "decommission", "node2", "--cancel")
 
     said = await servers.succeed(3, "decommission", "node2")
-    assert "2 replicas instead of 3, and the cluster survives no node failure (now: the failure of one node)" in said
+    assert "2 replicas instead of 3, and the cluster survives no node failure (before: the failure of one node)" in said
     assert "martlet decommission node2 --cancel" in said
     await waits(servers, 1, "disk space on node3")
     await servers.kill(3)

@@ -14,6 +14,9 @@ package protocol MediaStore: AnyObject, Sendable {
     ///   replaces it.
     func draft(of file: MediaFile, after tail: MediaChunk?) async throws(Refusal) -> any MediaDraft
 
+    /// The nodes that a file's chunks go to, before and after any move in flight. Empty for a file in the bucket.
+    func holders(of file: MediaFile) -> [[NodeID]]
+
     /// Opens a chunk, wherever it is.
     func open(_ chunk: MediaChunk, of file: MediaFile) async throws(Refusal) -> any MediaBytes
 

@@ -22,6 +22,8 @@ struct MediaUpload {
     /// Chunks that are durable, but not recorded in the log yet.
     private var kept: [MediaChunk] = []
     private var keeping: Task<Result<MediaChunk, Refusal>, Never>?
+    /// Where the chunks that are not recorded yet were sent.
+    private var holders: [[NodeID]]
     private let bytesPerUser: Int
 
     /// - Parameter last: the last chunk that the file has so far.
@@ -32,6 +34,7 @@ struct MediaUpload {
         self.file = file
         self.store = store
         self.cluster = cluster
+        holders = store.holders(of: file)
         if let last, last.size < MediaChunk.sizeMax { tail = last }
     }
 
@@ -144,6 +147,11 @@ struct MediaUpload {
     }
 
     private mutating func record(isEnd: Bool = false, hash: ChunkHash? = nil) async throws(Refusal) {
+        // A move copies only the chunks that the log has recorded.
+        while case let current = store.holders(of: file), current != holders {
+            holders = current
+            for chunk in kept { try await store.copy(chunk, of: file, to: file) }
+        }
         let part = MediaAppend(
             id: file.id, owner: file.owner, offset: file.received, chunks: kept, isEnd: isEnd, hash: hash)
         let start = file.received / MediaChunk.sizeMax * MediaChunk.sizeMax

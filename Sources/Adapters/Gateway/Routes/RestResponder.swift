@@ -114,6 +114,10 @@ final class RestResponder: Sendable {
             let nodes = services.cluster.clientOrigins
             var description = services.description
             description.name = services.cluster.clusterName ?? description.name
+            if let agreed = services.cluster.deletionLimits {
+                description.limits.retentionMilliseconds = agreed.retentionMilliseconds
+                description.limits.devicesMax = agreed.devicesMax
+            }
             description.title = branding.title
             if branding.logo != nil {
                 description.logoURL =

@@ -28,7 +28,7 @@ struct EraseUser: AsyncParsableCommand {
     var heir: String?
     @Flag(help: "Let groups keep the WhatsApp history that the user has imported.")
     var keepImports = false
-    @Flag(help: "Do not ask.")
+    @Flag(help: "Do not ask about groups and imports. Erasing itself is never confirmed.")
     var yes = false
 
     private struct Outcome: Encodable {

@@ -101,7 +101,8 @@ struct Join: AsyncParsableCommand {
         var grant = try await survey.claim(
             JoinClaim(name: name, address: plan.advertisedPeer, publicKey: publicKey), from: source)
         grant.settings.merge(peerFiles) { $1 }
-        try await install(grant, plan, seeds: survey.members.map(\.address), in: target)
+        try await install(
+            grant, plan, seeds: [plan.advertisedPeer] + survey.members.map(\.address), in: target)
         try await finish(grant.name, plan, folder: target.folder)
     }
 
@@ -223,7 +224,9 @@ struct Join: AsyncParsableCommand {
         let file = folder.configurationFile
         say("Wrote \(file.printable) for \(name), with the peer address \(plan.advertisedPeer).")
         if [.copied, .certbot].contains(plan.offer.client.certificate) {
-            say("The certificate for clients is a copy. When it is renewed, replace it here, too.")
+            say(
+                "The certificate for clients is a copy. When it is renewed, replace the files that tls.client names here, too."
+            )
         }
         if plan.offer.client.hasTrustedProxies {
             warn("limits.trusted_proxies is not copied; set it if a proxy is in front of this node")

@@ -39,7 +39,7 @@ struct JoinTarget {
         if NewFiles.exists(file), !isUntouched {
             throw CommandFailure(
                 .failed,
-                "\(file.printable) exists already, and join never overwrites a configuration. If no node needs it, move it away"
+                "\(file.printable) exists already, and join never overwrites a configuration. This server may be a member already ('martlet status'). If no node needs the file, move it away"
             )
         }
         if NewFiles.exists(dataDirectory) {
