@@ -3,7 +3,7 @@
 import secrets
 
 from administration import Operator
-from api_steps import eventually, new_users
+from api_steps import eventually, new_users, sign_up
 
 STRICT = {"limits.retention_ms": 1_000, "limits.devices_max": 2}
 LENIENT = {"limits.retention_ms": 86_400_000, "limits.devices_max": 3}
@@ -27,9 +27,25 @@ async def devices_kept(user, node):
     return len((await user.ok("GET", "/users/me/devices", node=node))["devices"])
 
 
+async def sessions_kept(servers, node):
+    credentials = {"username": "cat" + secrets.token_hex(4), "password": secrets.token_hex()}
+    answer = await sign_up(servers, "Cat", node, **credentials)
+    for _ in range(3):
+        assert answer.status == 201, answer
+        body = {"request_id": secrets.token_hex(), **credentials}
+        answer = await servers.rest(node, "POST", "/v1/sessions", body, seconds=60)
+    return len((await servers.rest(node, "GET", "/v1/users/me/devices", token=answer.json["token"])).json["devices"])
+
+
+async def announced(servers, node):
+    limits = (await servers.rest(node, "GET", "/v1/server")).json["limits"]
+    return {key: limits[key.removeprefix("limits.")] for key in STRICT}
+
+
 async def test_the_most_cautious_member_counts_even_while_it_is_down(servers):
     # Only an insecure cluster accepts a retention of less than a day.
     servers.common |= STRICT | {"insecure": True, "cluster.partitions": 1, "seeds": [servers.peer(1), servers.peer(3)]}
+    servers.common["accounts.sign_up"] = "open"
     await servers.form(1)
     # As a gateway, it never leads the partition, and the cluster works without it.
     servers.configure(2, LENIENT | {"node.weight": 0})
@@ -46,6 +62,8 @@ async def test_the_most_cautious_member_counts_even_while_it_is_down(servers):
         assert await devices_kept(bob, node) == 3
 
     await assert_lenient(1)
+    assert await announced(servers, 1) == LENIENT
+    assert await sessions_kept(servers, 1) == 3
     await servers.kill(2)
     await servers.restart(1)
     await assert_lenient(1)
@@ -71,4 +89,5 @@ async def test_the_most_cautious_member_counts_even_while_it_is_down(servers):
     await servers.start(2)
     await eventually("retention erases once all agree", lambda: texts(ann, chat, 3), [])
     assert await devices_kept(bob, 3) == 2
+    assert await announced(servers, 3) == STRICT
     await servers.warns(3)

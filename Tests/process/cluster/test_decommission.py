@@ -42,7 +42,8 @@ async def test_a_removed_node_causes_no_fault_and_exits(servers):
     assert "ask another node" in views[2][-1]["advice"]
     await assert_excluded(servers, 2)
     await servers.succeed(1, "status", "--check")
-    assert "has already left" in await servers.refusal(1, "decommission", "node2", "--cancel")
+    for command, *options in (["decommission", "--cancel"], ["replace"], ["drain"]):
+        assert "has already left" in await servers.refusal(1, command, "node2", *options)
 
     # It needs no other node to know that.
     await servers.kill(1)

@@ -144,6 +144,34 @@ async def test_a_refused_copy_stays_refused_while_the_original_reboots(module_cl
     assert rebuilt.returncode == 0 and not (copy / "FENCED").exists(), rebuilt
 
 
+async def test_a_copy_that_starts_unheard_does_not_displace_the_original(module_cluster, tmp_path):
+    """With another key, no member responds to the copy, so it starts without having been checked."""
+    cluster, key = module_cluster, tmp_path / "key"
+
+    async def boot_epochs():
+        views = [await cluster.admin(number, "/cluster") for number in cluster.numbers]
+        return {member["boot_epoch"] for view in views for member in view["members"] if member["number"] == 3}
+
+    async def listens():
+        return "listening for clients" in copy.output
+
+    await assert_undisturbed(cluster)
+    original = {json.loads((home(cluster, 3) / "IDENTITY").read_text())["boot_epoch"]}
+    await eventually("all know the original's boot epoch", boot_epochs, original)
+    copy_running(cluster, 3, tmp_path / "copy")
+    key.write_text("5a" * 32 + "\n")
+    copy = ExtraNode(node_file(cluster, tmp_path / "copy", EXTRA, key=key))
+    try:
+        await poll("the copy has started", 60, listens)
+        shutil.copyfile(pathlib.Path(cluster.directory) / "gossip.key", key)
+        copy.process.send_signal(signal.SIGHUP)
+        assert await copy.ended(60) == 77 and "fenced off" in copy.output, copy.output
+    finally:
+        copy.kill()
+    assert await boot_epochs() == original
+    await assert_undisturbed(cluster)
+
+
 async def test_a_node_that_lost_acknowledged_writes_exits_at_every_start(module_cluster, tmp_path):
     """The copy's boot epoch is that of an ordinary restart. Node 3 of the module's cluster stays down."""
     cluster, reason = module_cluster, "rolled back to an older state"

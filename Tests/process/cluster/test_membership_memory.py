@@ -3,6 +3,13 @@
 from checks import poll
 
 
+async def has_stored(servers, number, other):
+    async def probe():
+        return servers.peer(other) in (servers.data(number) / "MEMBERS").read_text()
+
+    await poll(f"node {number} has stored the address of node {other}", 60, probe)
+
+
 async def test_members_meet_without_their_seed(servers):
     await servers.form(3)
     await servers.kill(1)
@@ -28,13 +35,22 @@ async def test_a_member_that_was_down_meets_one_that_joined_meanwhile(servers):
     await servers.kill(1, 2)
     await servers.start(1, 2)
     await servers.start(4)
-
-    async def is_stored():
-        return servers.peer(3) in (servers.data(4) / "MEMBERS").read_text()
-
-    await poll("node 4 has stored the address of node 3", 60, is_stored)
+    await has_stored(servers, 4, 3)
     await servers.kill(1, 2, 4)
     servers.launch(3, 4)
     await servers.logs(3, "node.name=node4")
     await servers.start(2)
     await servers.sees(3, "gossip", {2: "alive", 4: "alive"})
+
+
+async def test_a_rebuilt_first_server_joins_again_without_seeds(servers):
+    servers.configure(1, {"seeds": None})
+    await servers.form(3)
+    await has_stored(servers, 1, 2)
+    await servers.kill(1)
+    assert "martlet replace" in await servers.succeed(1, "rebuild", "--force")
+    await servers.start(1)
+    await servers.sees(2, "gossip", {1: "dead", 4: "alive"})
+    await servers.succeed(2, "replace", 1)
+    await servers.sees(1, "replicas", {1: 0, 4: servers.common["cluster.partitions"]})
+    await servers.delivers(1)

@@ -1,15 +1,19 @@
 """`martlet replicas` changes the replication factor of a running cluster."""
 
 import asyncio
+import base64
 import contextlib
+import hashlib
+import http.client
 import os
 
 from checks import poll
 from client import Sender, verify
 from media import Files
-from stored_files import assert_served
+from stored_files import MEBIBYTE, assert_served
 
 NODES = (1, 2, 3, 4, 5)
+TUS = {"Tus-Resumable": "1.0.0", "Content-Type": "application/offset+octet-stream"}
 
 
 def chunks(servers, number, media):
@@ -125,3 +129,64 @@ async def test_refusals_change_nothing_and_a_recovered_server_becomes_healthy(se
     await servers.settled()
     assert "1 replica each; 0 under-replicated" in await servers.succeed(1, "status", "--check")
     await servers.delivers(1)
+
+
+@contextlib.asynccontextmanager
+async def paused_upload(servers, node, holder):
+    """Sends all but the last byte of a file, and yields a function that sends the rest and returns the file.
+
+    The request has a checksum, so the log records none of its chunks before the end.
+    """
+    files, data = Files(servers), os.urandom(2 * MEBIBYTE + 100)
+    _, headers, _ = await files.asked(node, "POST", "/v1/media/uploads", "ann", b"", TUS | {"Upload-Length": len(data)})
+    place = headers["location"]
+    media = place.rsplit("/", 1)[1]
+    checksum = "sha256 " + base64.b64encode(hashlib.sha256(data).digest()).decode()
+    headers = TUS | {"Content-Length": len(data), "Upload-Offset": 0, "Upload-Checksum": checksum}
+    connection = http.client.HTTPConnection("127.0.0.1", servers.client_port(node), timeout=60)
+
+    async def is_stored():
+        return len(chunks(servers, holder, media)) == 2
+
+    async def offset():
+        return int((await files.asked(node, "HEAD", place, "ann"))[1]["upload-offset"])
+
+    async def finish():
+        connection.send(data[-1:])
+        status = (await asyncio.to_thread(connection.getresponse)).status
+        if status != 204:
+            assert (status, await offset()) == (503, 0)
+            assert (await files.asked(node, "PATCH", place, "ann", data, TUS | {"Upload-Offset": 0}))[0] == 204
+        return media, data, None
+
+    with contextlib.closing(connection):
+        await asyncio.to_thread(connection.request, "PATCH", place, data[:-1], headers | files.headers("ann"))
+        await poll("the replica has the full chunks", 60, is_stored)
+        assert await offset() == 0
+        yield finish
+
+
+async def test_an_upload_that_spans_a_move_is_whole_or_can_be_resumed(servers):
+    servers.common["cluster.partitions"] = 1
+    await servers.form(1)
+    await servers.succeed(1, "replicas", 1)
+    # The uploads arrive at a gateway, which never holds the partition.
+    servers.configure(3, {"node.weight": 0})
+    await servers.start(2)
+    await servers.start(3)
+    await has_replicas(servers, 1)
+    await servers.delivers(3)
+    replicas = await servers.members(3, "replicas")
+    heir, holder = sorted((1, 2), key=replicas.get)
+
+    async with paused_upload(servers, 3, holder) as early, paused_upload(servers, 3, holder) as late:
+        await servers.succeed(3, "decommission", f"node{holder}")
+        await servers.sees(3, "state", {holder: "left"})
+        files = [await early()]
+        await servers.destroy(holder)
+        # The second upload has now lost every copy of its first chunks.
+        for chunk in servers.data(3).glob("media/chunks/*/*"):
+            chunk.unlink(missing_ok=True)
+        files.append(await late())
+    await servers.destroy(3)
+    await assert_served(servers, files, user="ann", nodes=[heir])
