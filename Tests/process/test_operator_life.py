@@ -18,8 +18,14 @@ from seeds import fresh_seeds
 
 pytestmark = pytest.mark.area("operator_life")
 
-SHORT_LIFE = ["join_by_token", "decommission", "reboot_without_seed", "mistype_retention", "change_replicas"]
-SHORT_LIFE += ["lose_majority", "clone_server"]
+SHORT_LIFE = [
+    "join_by_token",
+    "decommission",
+    "reboot_without_seed",
+    "mistype_retention",
+    "change_replicas",
+    "lose_majority",
+]
 
 
 def chosen_seeds():

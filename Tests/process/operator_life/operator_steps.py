@@ -165,7 +165,9 @@ async def replace_disk(life):
     await cluster.admit(server)
     await await_member(life, asked, server.node_id, state="up", gossip="alive")
     await asked.command("replace", lost)
-    await await_member(life, asked, lost, replicas=0)
+    # With fewer members than the replication factor, its replicas have nowhere to go.
+    if cluster.replication_factor <= len(cluster.members):
+        await await_member(life, asked, lost, replicas=0)
     await asked.command("decommission", lost)
 
 
