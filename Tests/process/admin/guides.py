@@ -13,7 +13,7 @@ import going_public
 import lost_servers
 import public_bot
 import services
-from checks import check, equal, main, say
+from checks import check, equal, main, poll, say
 from cluster import ROOT
 from debian_roots import CODENAMES
 from machines import newest_package, with_version
@@ -27,12 +27,46 @@ parser.add_argument("--story", action="append", help="only the story of this nam
 options = parser.parse_args()
 
 
+def form_cluster(all_hosts):
+    # The guide reaches the new servers only through ssh.
+    for number in (2, 3):
+        all_hosts.add(f"host{number}", number, has_martlet=True)
+    all_hosts.follow("quick-start", "Run a cluster of three")
+
+
+async def renews_its_peer_certificate(host):
+    """The unit's sandbox and the files' owners must let the running node replace its certificate."""
+    process = host.unit("martlet", "MainPID")
+    host.run("""cd /etc/martlet/peer
+        openssl x509 -x509toreq -in node.pem -key node.key -copy_extensions copy |
+            faketime -f -300d openssl x509 -req -copy_extensions copy -CA ca.pem -CAkey ca.key -days 365 -out ~/due.pem
+        cat ~/due.pem >node.pem
+        systemctl reload martlet""")
+
+    async def is_renewed():
+        return host.run(f"openssl x509 -in /etc/martlet/peer/node.pem -checkend {360 * 86_400}")
+
+    await poll("the peer certificate is renewed", 60, is_renewed, every=1)
+    equal(host.unit("martlet", "MainPID"), process, f"{host.home.name} renews its peer certificate without a restart")
+
+
+async def stays_stopped(host):
+    async def has_failed():
+        return host.unit("martlet") == "failed"
+
+    await poll("the removed node has exited", 180, has_failed, every=1)
+    equal([host.unit("martlet", key) for key in ("ExecMainStatus", "NRestarts")], ["77", "0"],
+          "systemd does not restart a removed node")
+
+
 async def years(all_hosts):
     """What happens to a cluster in its life."""
     all_hosts.follow("quick-start", "Install the package")
     all_hosts.follow("quick-start", "Run one server without a public name")
-    all_hosts.follow("quick-start", "Run a cluster of three")
+    form_cluster(all_hosts)
     await all_hosts.agree("host2", {"node1": "up", "node2": "up", "node3": "up"})
+    for name in ("host1", "host2"):
+        await renews_its_peer_certificate(all_hosts[name])
     all_hosts.follow("operations", "Monitoring")
     all_hosts.follow("runbooks", "A disk is full")
     following = with_version(all_hosts.package, lambda version: f"{version}+next", all_hosts.directory)
@@ -40,12 +74,15 @@ async def years(all_hosts):
     equal({all_hosts[f"host{n}"].run("dpkg-query -W -f '${Version}' martlet")[-5:] for n in (1, 2, 3)}, {"+next"},
           "all nodes are upgraded")
     await all_hosts.lose("host3", "node3", witness="host1")
+    all_hosts.add("host4", 4, has_martlet=True)
     all_hosts.follow("runbooks", "A node is down")
     await all_hosts.agree("host4", {"node1": "up", "node2": "up", "node3": "left", "node4": "up"})
+    all_hosts["host4"].run("martlet decommission node2")
+    await stays_stopped(all_hosts["host2"])
 
 
 async def secured(all_hosts):
-    all_hosts.follow("quick-start", "Run a cluster of three")
+    form_cluster(all_hosts)
     all_hosts.follow("security", "Certificates for the nodes")
     all_hosts.follow("security", "TLS")
     page = all_hosts["host2"].run("curl -fs --cacert /etc/martlet/ca.pem https://10.0.0.1:8410/")
@@ -53,7 +90,7 @@ async def secured(all_hosts):
 
 
 async def restored(all_hosts):
-    all_hosts.follow("quick-start", "Run a cluster of three")
+    form_cluster(all_hosts)
     for heading in ("Making a backup", "Checking a backup", "Restoring"):
         all_hosts.follow("operations", heading)
     await all_hosts.agree("host2", {"node1": "up", "node2": "up", "node3": "up"})
