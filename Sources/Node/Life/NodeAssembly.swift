@@ -350,29 +350,10 @@ final class NodeAssembly: Sendable {
         let media = MediaUpkeep(
             state: state, ports: ports, clusterAccess: clusterAccess, files: files,
             moveBytesPerSecond: configuration.thresholds.moveBytesPerSecond, metrics: metrics)
-        var clientPort = GatewayConfiguration(
-            host: configuration.listen.client.host, port: configuration.listen.client.port,
-            limits: configuration.limits, security: security.client,
-            description: ServerDescription(
-                name: configuration.cluster.name, version: SoftwareVersion.text,
-                signUp: configuration.accounts.signUp.rawValue, webPushKey: push?.webPushKey,
-                limits: configuration.limits),
-            accounts: configuration.accounts)
-        clientPort.limitConnections(configuration)
-        clientPort.nodeName = configuration.node.name
-        clientPort.branding = Branding(title: configuration.server.title, logo: secrets.logo)
+        var clientPort = GatewayConfiguration.clientPort(
+            configuration, secrets, security: security.client, signOn: signOn, webPushKey: push?.webPushKey)
         let administrators = AdministratorPort(source: admin, logger: quiet("martlet.admin"))
         clientPort.administratorDesk = { try await administrators.respond(to: $0, by: $1, from: $2) }
-        clientPort.identityProvider = signOn?.provider
-        clientPort.previews = configuration.previews
-        let relay = CallRelay(urls: configuration.calls.turnURLs, secret: secrets.turnSecret ?? [])
-        clientPort.calls = configuration.calls.isEnabled ? relay : nil
-        clientPort.description.signOn = signOn?.description
-        clientPort.description.hasSearch = configuration.hasSearch
-        clientPort.description.encryptsByDefault = configuration.encryptsByDefault
-        if configuration.push.isEnabled {
-            clientPort.pushGraceMilliseconds = configuration.push.graceMilliseconds
-        }
         let gateway = GatewayServer(
             configuration: clientPort,
             cluster: clusterAccess, tokens: tokens.verifier { state.accountKey }, group: group,

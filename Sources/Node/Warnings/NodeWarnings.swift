@@ -95,7 +95,7 @@ final class NodeWarnings: Sendable {
         var watch = SeedWatch(running: running)
         var checked: (members: [String], at: Tick)?
         while true {
-            try await Task.sleep(for: .seconds(2))
+            try await Task.sleep(for: checked == nil ? .milliseconds(300) : .seconds(1))
             let members =
                 running.members.directory.addresses + running.state.metadata.present.map(\.name).sorted()
             if let checked, checked.members == members,

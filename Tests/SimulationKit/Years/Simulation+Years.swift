@@ -71,6 +71,18 @@ extension Simulation {
         crash(node, isPowerLoss: false)
     }
 
+    /// If all other members left, the short period would be the longest configured one, and deleting would be right.
+    private func correctLastMember() {
+        let staying = checker.metadata.members.values.filter {
+            ![.joining, .leaving, .left].contains($0.state)
+        }
+        guard staying.count == 1, case let last = node(staying[0].node), last.hasTypo else { return }
+        note("node \(last.number) gets the right retention")
+        last.settings.limits = plan.chat.limits
+        last.hasTypo = false
+        crash(last, isPowerLoss: false)
+    }
+
     func changeReplicationFactor() {
         let state = checker.metadata
         // Two voters cannot tell which has diverged, and one has only its own clock.
@@ -113,6 +125,7 @@ extension Simulation {
             if node.isRunning { announceLeaving(node) }
             if now - time.since > Years.verdictLife { checkSilence(of: node) }
         }
+        if years != nil { correctLastMember() }
         checkReunion()
     }
 
@@ -134,7 +147,7 @@ extension Simulation {
         years?.reunion = (absent, now)
         for node in nodes {
             stop(node, isPowerLoss: false)
-            node.settings.limits = plan.chat.limits
+            (node.settings.limits, node.hasTypo) = (plan.chat.limits, false)
         }
         reviveAll()
     }
