@@ -40,6 +40,8 @@ COPIES = ("flushed", "logged")
 # The feature level to which older data rises when it is opened.
 FLOOR = 7
 PARTITIONS = 4
+# From level 9 on, only an inbox with more than 64 conversations has indexes.
+LARGE_INBOX = 66
 WRITTEN_AT = datetime.datetime(2024, 1, 15, tzinfo=datetime.UTC)
 ZONE = "west"
 TRANSIENT_FIELDS = {"connected", "exported_at", "last_active_at", "node_id"}
@@ -131,6 +133,8 @@ class Writer:
 
     async def write(self):
         self.facts["level"] = (await self.cluster.admin(1, "/cluster"))["feature_level"]
+        if self.facts["level"] >= 9 and self.copy == COPIES[0]:
+            await self.rotate_account_key()
         for step in (self.users, self.accounts, self.direct_chat, self.reactions, self.groups, self.files, self.push):
             await step()
         if self.facts["level"] >= 5:
@@ -141,6 +145,8 @@ class Writer:
             await self.level_seven()
         if self.facts["level"] >= 8:
             await self.level_eight()
+        if self.facts["level"] >= 9:
+            await self.level_nine()
 
     async def record(self):
         self.facts["responses"] = [
@@ -412,6 +418,41 @@ class Writer:
 
         await poll("the edit is part of the catch-up", 20, has_arrived)
         await poll("it is no longer repeated to the device that confirms it", 20, is_confirmed)
+
+    async def rotate_account_key(self):
+        """This ends all sessions, so it precedes the other data, whose tokens then depend on the new key."""
+        body = {"request_id": uuid.uuid4().hex, "name": "Before the rotation"}
+        self.facts["session_of_the_first_key"] = await self.call(None, "POST", "/v1/accounts", body)
+        admin = Operator(self.cluster)
+        await admin.ok("POST", "/account-key", body={"sign_out": True})
+        for kind in ("invites", "accounts", "bots", "hooks"):
+            await admin.ok("DELETE", f"/account-key/{kind}")
+
+    async def level_nine(self):
+        """The replication factor, a join token, new kinds of devices, and an inbox that has grown indexes."""
+        admin = Operator(self.cluster)
+        for path in ("/cluster/replicas?factor=1", "/join-tokens"):
+            response = await admin.call("POST", path)
+            check(response.status < 300, f"POST {path} succeeds", response)
+        self.facts["audit"] = await admin.all("/audit", "entries")
+
+        user = f"android-{self.copy}"
+        for device in ("phone", "martlet-script-1"):
+            await self.connect(user, device)
+        registration = {"provider": "fcm", "token": secrets.token_hex(32), "data_only": True}
+        await self.call(user, "PUT", "/v1/users/me/devices/phone/push", registration)
+        self.will_read(user, "/v1/users/me/devices")
+
+        login = self.facts["login"]
+        kept, removed = [await self.call(None, "POST", "/v1/sessions", login) for _ in range(2)]
+        await self.call(None, "DELETE", f"/v1/users/me/devices/{removed['device_id']}", token=kept["token"])
+        self.facts["removed_session"] = removed
+
+        user = self.facts["popular"] = f"popular-{self.copy}"
+        await self.connect(user)
+        for n in range(LARGE_INBOX):
+            await self.send(f"fan{n}-{self.copy}", user, f"Fan mail {n}")
+        self.will_read(user, "/v1/conversations?limit=100")
 
 
 def edits(client):

@@ -20,10 +20,11 @@ import tempfile
 import unittest.mock
 
 from checks import check, equal, main, say
+from client import send_frame
 from cluster import BINARY
 from encrypted_clients import urls
 from javascript import Program
-from released_data import WRITTEN_AT, backdated_cluster, portable, restart
+from released_data import WRITTEN_AT, backdated_cluster, call, portable, restart
 from swift_device import SwiftDevice
 from test_swift_encryption import HELPERS, Web, to
 from test_terminal_encryption import script
@@ -111,6 +112,8 @@ class Writer:
         body = {"name": "Unencrypted", "member_ids": [self.sam.user_id]}
         group_id = (await self.cluster.rest(1, "POST", "/v1/groups", body, user="backend")).json["group_id"]
         self.facts["unencrypted"] = {"group_id": group_id}
+        # Sam would encrypt a group that has no message yet.
+        await call(self.cluster, "backend", "POST", "/v1/messages", send_frame(group_id, "open", "first", group=True))
         equal(await self.sam.refusal("send", group_id=group_id, content="no"), "plaintext_not_allowed", "Sam is asked")
         await self.sam.allow_plaintext(group_id=group_id)
 

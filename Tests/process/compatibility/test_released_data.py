@@ -17,7 +17,7 @@ from backup import succeed
 from checks import poll
 from client import Client, fresh_id, send_frame
 from providers import Providers
-from released_data import COPIES, FLOOR, PARTITIONS, ZONE, call, edits, push_settings, restart, transfer
+from released_data import COPIES, FLOOR, LARGE_INBOX, PARTITIONS, ZONE, call, edits, push_settings, restart, transfer
 from stored_files import config_of
 
 FIXTURES = pathlib.Path(__file__).parent / "fixtures"
@@ -287,6 +287,25 @@ async def test_the_badge_continues_from_the_stored_total(release, upgraded, fact
         return [badge for name, (_, badge) in providers.shown["apns"].items() if name not in before]
 
     assert await poll("APNs is notified", 60, badges) == [4]
+
+
+async def test_the_rotated_account_key_and_the_replication_factor_stay(release, upgraded, copies):
+    if FEATURE_LEVELS[release] < 9:
+        pytest.skip("this release can change neither")
+    assert (await Operator(upgraded).ok("GET", "/account-key"))["generation"] == 1
+    body = {"refresh_token": copies[COPIES[0]]["session_of_the_first_key"]["refresh_token"]}
+    assert (await upgraded.rest(1, "POST", "/v1/sessions/refresh", body)).status == 401
+    assert (await upgraded.admin(1, "/cluster"))["replication_factor"] == 1
+
+
+async def test_a_device_learns_of_its_removal_and_a_large_inbox_catches_up(release, upgraded, facts):
+    if FEATURE_LEVELS[release] < 9:
+        pytest.skip("this release records no removals, and has one kind of inbox")
+    body = {"refresh_token": facts["removed_session"]["refresh_token"]}
+    assert (await upgraded.rest(1, "POST", "/v1/sessions/refresh", body)).json["error"]["reason"] == "revoked"
+    async with Client(upgraded, facts["popular"], 1, "phone") as client:
+        for n in range(LARGE_INBOX):
+            await client.message(f"Fan mail {n}")
 
 
 async def test_push_registrations_still_deliver(upgraded, facts, providers):
