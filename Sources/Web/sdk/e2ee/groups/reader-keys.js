@@ -117,7 +117,7 @@ export class ReaderKeys {
       if (!pin) continue;
       const next = { generation, epoch: session.roster?.users.get(user) === pin.key ? epoch : epoch + 1 };
       const result = putInUse(inUse.get(user), pin, next), isPending = !!(pin.offered || pin.isUnconfirmed);
-      const key = pin.offered ?? pin.key, last = this.#lastNoticeOf(user);
+      const key = pin.offered ?? pin.key, last = this.#lastNoticeOf(user, pin);
       inUse.set(user, result.inUse);
       const isTold = last?.keys?.some(([, each]) => each === key) && (last.pending || !isPending);
       if (result.isNews && !isTold) news.push({ user, key, isPending });
@@ -144,8 +144,8 @@ export class ReaderKeys {
 
   /** A former key has been taken as still in use. The server may never let the log reach its successor. @param {string} user_id */
   async announce(user_id) {
-    const { key = "", isUnconfirmed = false } = await this.pin(user_id) ?? {};
-    if (this.#lastNoticeOf(user_id)?.keys?.some(([, each]) => each === key)) return;
+    const pin = await this.pin(user_id), { key = "", isUnconfirmed = false } = pin ?? {};
+    if (this.#lastNoticeOf(user_id, pin)?.keys?.some(([, each]) => each === key)) return;
     this.#session.notify({ kind: "keys_changed", user_ids: [user_id], keys: [[user_id, key]] }, isUnconfirmed);
   }
 
@@ -156,10 +156,11 @@ export class ReaderKeys {
     if (!isNoticed) session.notify({ kind: "keys_changed", user_ids: [user_id], keys: [[user_id, key]] });
   }
 
-  /** @param {string} user */
-  #lastNoticeOf(user) {
-    return this.#session.head.notices.findLast(({ kind, user_ids }) =>
-      kind === "keys_changed" && user_ids.includes(user)
+  /** Skips those of `reportForeign`, which do not change the key in use. @param {string} user @param {Pin | undefined} pin */
+  #lastNoticeOf(user, pin) {
+    const known = [pin?.key, pin?.offered, ...pin?.former ?? [], ...pin?.passed ?? []];
+    return this.#session.head.notices.findLast(({ kind, user_ids, keys }) =>
+      kind === "keys_changed" && user_ids.includes(user) && (!keys || keys.some(([, key]) => known.includes(key)))
     );
   }
 }
