@@ -218,6 +218,10 @@ async function checkReaders(life, chat) {
     .filter(({ id, owner }) =>
       !ownerOf(model, id).isReleased && isAdmitted(model.chats[chat], owner) && isCertain(owner)
     );
+  // A device that could not store the event of a departure finds that in the history.
+  for (const { id } of looking.filter(({ hasDiskFailed }) => hasDiskFailed)) {
+    await life.devices[id].use((client) => client.history(life.place(id, chat), { limit: PAGE }));
+  }
   await life.until("readers", async () => {
     await life.questions.answer(chat);
     const views = new Map();

@@ -13,6 +13,7 @@ const DESCRIPTIONS = {
   voteMissedKeys: "vote or reaction: a device has never met its author's key",
   voteReset: "vote or reaction: a secret is lost",
   voteNotReader: "vote or reaction: from before the admission, or changed since the backup",
+  voteUnsigned: "vote or reaction: the device has not seen its author's unsigned admission",
   voteRolledBack: "vote or reaction: a restore has undone a change of keys",
   starRestored: "star: it or its key has changed since the backup",
   starReset: "star: the secret is lost",

@@ -105,6 +105,7 @@ export function mayNotCount(model, message, author, { step, readers, secrets }, 
   // The released client has no standby, and its later devices get only what an earlier one has archived.
   if (reader.isReleased && (!(device.unlockedAt < step) || !isWorking(device))) return "voteReleased";
   if (!readers.includes(reader.name) || !(members[reader.name]?.since < step)) return "voteNotReader";
+  if (members[author] && !knowsOf(model.chats[message.chat], device, author)) return "voteUnsigned";
   // Nobody can vouch for keys whose secret is lost, nor for an admission under them.
   const concerned = [author, members[author]?.admittedBy, reader.name];
   if (concerned.some((name) => model.people[name]?.reset > step)) return "voteReset";

@@ -6,6 +6,7 @@ import {
   hasMissedKeys,
   hasVerified,
   mayAskToShare,
+  mayDistrustAcceptance,
   mayEverHold,
   mustKnowVerified,
   pairOf,
@@ -157,7 +158,7 @@ export class Questions {
 
   #mayHold(id, contact) {
     const life = this.#life, { model } = life, name = model.devices[id].owner;
-    const { code, step } = this.#accepted[pairOf(name, contact)] ?? {};
+    const { code, step, on } = this.#accepted[pairOf(name, contact)] ?? {};
     if (model.people[contact].wasRolledBack) return true;
     if (model.devices[id].isSwift || !hasVerified(model, name, contact)) return false;
     // The server's time must not decide whether a verification is newer than a change of keys, so the person does.
@@ -165,7 +166,8 @@ export class Questions {
     // Signing a device out keeps only the verifications of keys that had been accepted where that was done.
     if (model.people[name].secret > step && model.devices[id].addedAt < step) return true;
     return code !== life.code(contact) || !remembers(model, name, step) ||
-      hasMissedKeys(model, model.devices[id], contact);
+      hasMissedKeys(model, model.devices[id], contact) ||
+      mayDistrustAcceptance(model, model.devices[id], model.devices[on], contact);
   }
 
   /** The person accepts the contact's present keys on this device. */
@@ -176,7 +178,7 @@ export class Questions {
     );
     // The Swift SDK does not tell the account's other devices.
     if (life.model.devices[id].isSwift) return;
-    this.#accepted[pairOf(device.owner, contact)] = { code: life.code(contact), step: life.model.step };
+    this.#accepted[pairOf(device.owner, contact)] = { code: life.code(contact), step: life.model.step, on: id };
   }
 
   #acceptHeld(id, contact) {

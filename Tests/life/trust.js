@@ -48,10 +48,16 @@ export function readersBesides(model, id, name) {
     .filter((each) => each !== name);
 }
 
+/** A new device does not join a chat that its user has deleted from the list, so it may meet the keys there late. */
+function wasUnlistedAtSignIn(model, chat, { owner, addedAt }) {
+  return !!messagesIn(model, chat).findLast(({ step }) => step < addedAt)?.copies[owner]?.isCleared;
+}
+
 /** Call this after each step. Nothing announces new keys, so a device meets them with a chat's next message. */
 export function noteKeysMet(model) {
   for (const device of workingDevices(model)) {
     for (const { id, members } of Object.values(model.chats).filter((chat) => isAdmitted(chat, device.owner))) {
+      if (wasUnlistedAtSignIn(model, id, device)) continue;
       const latest = Math.max(device.addedAt, ...messagesIn(model, id).map(({ step }) => step));
       // A device that was there before an admission learns of it with the next message.
       const isKnown = (name) => !members[name].admittedBy || latest >= members[name].admittedAt;
@@ -74,6 +80,13 @@ export const hasMissedKeys = (model, device, contact) =>
   Object.values(model.messages).some((message) =>
     message.author === contact && message.copies[device.owner] && hasMissedKeysOf(model, device, message)
   );
+
+/** A device takes another's acceptance only if that one knew the key that it replaces (pins.md, "Verifications"). */
+export function mayDistrustAcceptance(model, device, accepter, contact) {
+  const current = `${contact} ${model.people[contact].secret}`;
+  const last = Object.keys(device.keysMet ?? {}).findLast((key) => key.startsWith(contact + " ") && key !== current);
+  return !!last && !accepter.keysMet?.[last];
+}
 
 /**
  * Whether a device may ask its user before it gives a member some of the `unseen` messages. Unless the member has lost
