@@ -53,8 +53,9 @@ async def test_seeds(cluster):
 
 @pytest.mark.slow
 @pytest.mark.timeout(3600)
-async def test_many_seeds(cluster):
-    await require_success(cluster, seeds=fresh_seeds(200))
+@pytest.mark.parametrize("batch", range(4))
+async def test_many_seeds(cluster, batch):
+    await require_success(cluster, seeds=fresh_seeds(50))
 
 
 @pytest.mark.slow

@@ -55,9 +55,10 @@ async def test_adversaries(url):
 
 
 @pytest.mark.slow
-@pytest.mark.timeout(7200)
-async def test_adversaries_with_many_seeds(url):
-    await run_with_both_reducers(url, seeds=fresh_seeds(500))
+@pytest.mark.timeout(3600)
+@pytest.mark.parametrize("batch", range(10))
+async def test_adversaries_with_many_seeds(url, batch):
+    await run_with_both_reducers(url, seeds=fresh_seeds(50))
 
 
 @pytest.mark.slow
