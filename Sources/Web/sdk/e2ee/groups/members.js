@@ -7,6 +7,8 @@ import { outlastingStorage } from "../base/storage-retry.js";
 import { reduce } from "../core/group-state.js";
 import { timeAfter } from "../core/intents.js";
 import { prepare, synchronize } from "./commits.js";
+import { catchUp } from "./decisions.js";
+import { readProofs } from "./joining.js";
 import { readLog } from "./log-reader.js";
 
 /** @import { GroupEvent } from "../core/types.d.ts" */
@@ -15,6 +17,17 @@ import { readLog } from "./log-reader.js";
 /** @import { Activation } from "./activation.js" */
 /** @import { Conversations } from "./conversations.js" */
 /** @import { Session } from "./session.js" */
+
+/**
+ * A member's decisions count only until their departure is applied. An evicted device cannot follow the log, so it catches
+ * up instead. Otherwise it could miss its own readmission, and wait for members who wait for it.
+ * @param {Session} session
+ */
+async function readDecisions(session) {
+  await readLog(session);
+  if (!session.state?.isEvicted || !session.view.active) return;
+  session.replace({ state: await catchUp(session, (await readProofs(session)).commits) });
+}
 
 export class Members {
   #parts;
@@ -201,10 +214,15 @@ export class Members {
       );
       // After an error that is not retried, the user is still shown the event.
       const failed = this.#parts.host.log.failed("reading the log", { conversation: session.id });
-      if (isNews) await readLog(session).catch((error) => canRetry(error) ? Promise.reject(error) : failed(error));
+      if (isNews) {
+        await readDecisions(session).catch((error) => canRetry(error) ? Promise.reject(error) : failed(error));
+      }
       const before = session.state;
       for (const event of departures.sort((a, b) => a.seq - b.seq)) session.apply(event);
-      if (session.state !== before) await session.save();
+      if (session.state === before) return;
+      // An earlier attempt to join may have failed because of these users' decisions.
+      session.unadmittedIn = "";
+      await session.save();
     });
   }
 
