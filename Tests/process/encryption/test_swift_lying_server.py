@@ -192,6 +192,41 @@ async def test_edits_stay_with_their_message(proxy, sam, ann, bob):
     assert contents(sam, "change") == ["edited"]
 
 
+async def test_a_page_that_an_edit_has_overtaken_shows_the_edit(proxy, sam, ann):
+    first = await tell(ann, sam, "first")
+    with proxy.holding("/messages$") as arrival:
+        history = asyncio.create_task(sam.texts(**to(ann)))
+        await arrival
+        await ann.edit(message=first, content="edited")
+        await sam.update("change", content="edited")
+    assert await history == ["edited"]
+
+
+async def test_a_poll_reports_a_vote_that_cannot_be_opened(proxy, sam, ann):
+    question = await sam.send(**to(ann), poll="When?", options=["now", "later"])
+    await ann.update("message", message_id=question["message_id"])
+    await ann.vote(message=question, choices=[1])
+
+    def with_a_copy_as_sams(page):
+        for votes in (message["annotations"] for message in page["messages"] if message.get("annotations")):
+            votes += [votes[0] | to(sam), votes[0] | {"value": "damaged"}]
+        return page
+
+    with proxy.lying("/messages$", with_a_copy_as_sams):
+        [message] = await sam.messages(**to(ann))
+    assert (message["poll"]["voters"], message["poll"]["unreadable"]) == ([[], [ann.user_id]], 1)
+
+
+async def test_the_safety_number_follows_a_new_secret_but_not_the_directory(proxy, swift, sam):
+    cat = await swift(proxy.node_url, name="Cat")
+    await tell(cat, sam, "hello")
+    first = await sam.safety_number(**to(cat))
+    with proxy.lying(DIRECTORY, lambda page: {"users": [page["users"][0] | {"account_key": "A" * 43}]}):
+        assert await sam.safety_number(**to(cat)) == first
+    await cat.replace_secret()
+    assert await sam.safety_number(**to(cat)) == await cat.safety_number(**to(sam)) != first
+
+
 async def test_a_false_conversation_for_a_known_message(proxy, sam, ann, bob):
     plain, own = await sam.send(**to(bob), content="plain"), await tell(sam, ann, "own")
     await sam.start()

@@ -143,7 +143,7 @@ extension MessageRecord {
             && versions[ChangeSlot.edit.key] == nil && !isGone(now: now)
     }
 
-    private func hasLaterEdit(than body: OpenedBody) -> Bool {
+    package func hasLaterEdit(than body: OpenedBody) -> Bool {
         guard let edits = versions[ChangeSlot.edit.key] else { return false }
         guard case .edit = body.payload else { return edits.trusted != nil || body.doubt != nil }
         return edits.outdate(body.version, isDoubted: body.doubt != nil)

@@ -14,7 +14,7 @@ public struct Poll: Hashable, Sendable {
     public let allowsMultiple: Bool
     /// For each option, the users who chose it, in the order of their votes.
     public private(set) var voters: [[String]]
-    /// How many votes are malformed or encrypted, and therefore not counted.
+    /// How many votes are malformed or cannot be decrypted, and therefore not counted.
     public private(set) var unreadableCount = 0
     /// Who closed the poll; `nil` while it is open.
     public private(set) var closedBy: String?

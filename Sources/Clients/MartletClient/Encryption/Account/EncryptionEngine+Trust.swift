@@ -81,9 +81,9 @@ extension EncryptionEngine {
         guard try await currentStatus() == .ready, let own = unlocked?.secret.accountKey else {
             throw ClientError.locked
         }
-        if device.pins[user] == nil, IDs.isUser(user),
-            let key = try await api.listing(of: user)?["account_key"].exactName
-        {
+        if let pin = device.pins[user] {
+            if status.state == .connected { try await followChange(from: pin.offered ?? pin.key, of: user) }
+        } else if IDs.isUser(user), let key = try await api.listing(of: user)?["account_key"].exactName {
             device.pins.met(key, of: user)
             try await save()
         }
@@ -102,6 +102,17 @@ extension EncryptionEngine {
                 historyRecipients: chat.record.historyRecipients ?? [],
                 disappearingMilliseconds: Int64(chat.record.state?.timer ?? 0),
                 notices: try await notices().filter { $0.conversationID == id })
+        }
+    }
+
+    /// The directory alone changes no pin. If it lists another key, the chats' logs show whether that is true.
+    private func followChange(from known: String, of user: String) async throws {
+        guard let listed = try? await api.listing(of: user)?["account_key"].exactName, listed != known
+        else { return }
+        for id in device.encrypted.keys {
+            try await withChat(id) { chat in
+                if chat.record.roster?.users[user] != nil { try await follow(chat) }
+            }
         }
     }
 

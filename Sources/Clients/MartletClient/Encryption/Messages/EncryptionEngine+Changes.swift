@@ -28,7 +28,16 @@ extension EncryptionEngine {
             }
         }
         for var annotation in claimed.annotations {
-            guard let change = try await check(annotation, record: &record, in: chat) else { continue }
+            guard let change = try await check(annotation, record: &record, in: chat) else {
+                // An empty vote stays, so that the poll reports it as unreadable.
+                if annotation.kind == Poll.voteKind, annotation.isEncrypted,
+                    !checked.message.annotations.contains(where: { $0.slot == annotation.slot })
+                {
+                    (annotation.value, annotation.closes, annotation.isEncrypted) = ("", nil, false)
+                    checked.message.annotations.append(annotation)
+                }
+                continue
+            }
             (annotation.value, annotation.closes, annotation.isEncrypted) = (
                 change.value, change.closes, false
             )

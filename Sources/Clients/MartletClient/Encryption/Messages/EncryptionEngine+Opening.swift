@@ -6,6 +6,8 @@ struct CheckedMessage {
     var message: Message
     var content: Payload.Content?
     var bodies: [OpenedBody] = []
+    /// It is unreadable only because this device has already seen a later edit.
+    var isOvertaken = false
 }
 
 /// The only path from the server's messages to the app (rule T1).
@@ -23,6 +25,17 @@ extension EncryptionEngine {
     }
 
     func open(_ claimed: [Message], in chat: EncryptedChat, isLive: Bool = false) async throws
+        -> [CheckedMessage?]
+    {
+        var results = try await check(claimed, in: chat, isLive: isLive)
+        // An edit can overtake a frame or a page of history.
+        for case (let index, let stale?) in results.enumerated() where stale.isOvertaken {
+            results[index] = try await fetch(stale.message.id, in: chat) ?? stale
+        }
+        return results
+    }
+
+    private func check(_ claimed: [Message], in chat: EncryptedChat, isLive: Bool) async throws
         -> [CheckedMessage?]
     {
         let messages = claimed.map { placed($0, in: chat) }
@@ -70,7 +83,7 @@ extension EncryptionEngine {
     func fetch(_ id: String, in chat: EncryptedChat) async throws -> CheckedMessage? {
         do {
             let page = try await api.messages(of: chat.id, around: id, limit: 3).page()
-            return try await open(page.items.filter { $0.id == id }, in: chat).first ?? nil
+            return try await check(page.items.filter { $0.id == id }, in: chat, isLive: false).first ?? nil
         } catch let error as ClientError where error.isRejection && error.refusal?.code != Refusal.foreignCode
         {
             return nil
@@ -152,7 +165,6 @@ extension EncryptionEngine {
             return checked
         }
         if claimed.isEncrypted {
-
             try await fill(&checked, from: claimed, record: &record, in: chat)
             guard checked.content != nil else { return checked }
         } else {
@@ -192,7 +204,10 @@ extension EncryptionEngine {
             let shown = try await show(
                 body, as: claimed.id, in: chat,
                 rule: { try record.show(body, claims: claims, related: $0, in: facts(of: chat)) })
-        else { return }
+        else {
+            checked.isOvertaken = record.hasLaterEdit(than: body)
+            return
+        }
         // Lowers `joinSeq`, a claim of the server, if a message sent after the join proves it too high.
         if case .message = body.payload, !body.key.origin.contains(.archive), let sent = body.key.epoch,
             let joined = chat.state.joinEpoch, sent >= joined, claims.seq <= chat.state.joinSeq ?? 0
