@@ -190,7 +190,9 @@ export async function checkBanners(life, device, chat) {
     const { length } = notices.filter(({ kind, user_ids }) =>
       kind === "keys_changed" && user_ids.includes(life.users[contact])
     );
-    if (length > life.changesOfKeys(contact)) {
+    const changes = life.changesOfKeys(contact);
+    // A key that was accepted on another device is held again whenever the person's own secret is replaced.
+    if (length > changes + (changes && hasVerified(model, name, contact) ? life.changesOfKeys(name) : 0)) {
       throw new Failure("notice", `${where} has ${length} notices about the keys of ${contact}`);
     }
   }

@@ -154,6 +154,8 @@ export class SwiftClient extends EventEmitter {
     replaceKeys: () => this.#replacing("replace_secret"),
     // It gets a new secret only by its recovery code.
     newSecret: () => undefined,
+    // Only this device, which checks and publishes its keys when it is asked for its status.
+    devices: async () => [{ current: true, has_keys: await this.#call("status") === "ready" }],
     newDevices: async () => (await this.#notices("new_device")).map(({ device_id }) => ({ device_id, has_keys: true })),
     acknowledgeDevices: async () => this.#acknowledge(await this.#notices("new_device")),
     acknowledge: async (place) => this.#acknowledge((await this.#call("conversation", place)).notices),

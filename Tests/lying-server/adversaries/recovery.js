@@ -33,6 +33,11 @@ export async function checkRecovery(stage) {
     cast.tablet?.close();
     for (const device of [ann, bob]) {
       server.stop(device.name);
+      // A thief's sign-ins can push a device over the account's limit.
+      if (device.chat?.state === "signed_out") {
+        device.close();
+        await must(`${device.name} cannot sign in`, () => stage.open(device, { recovery_code: stage.code }));
+      }
       if (!device.chat) await must(`${device.name} cannot start`, () => stage.open(device));
       await world.until(() => device.chat.state === "online");
     }
