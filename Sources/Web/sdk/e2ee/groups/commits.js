@@ -241,6 +241,8 @@ async function join(session, lookups, isSending) {
     propose(session, generation, result, proofs, { roster, admissions, invited, isJoining: true });
     return true;
   }
+  // The author of a readmission may depart before the next attempt.
+  if (session.state?.isEvicted) session.replace({ state: admissions });
   // The group lacks this user: a member is still adding devices, or has thrown the user out without the right to.
   if (admissions.members.has(place.self)) {
     session.leftOutIn = attemptOf(session);

@@ -7,8 +7,6 @@ import { outlastingStorage } from "../base/storage-retry.js";
 import { reduce } from "../core/group-state.js";
 import { timeAfter } from "../core/intents.js";
 import { prepare, synchronize } from "./commits.js";
-import { catchUp } from "./decisions.js";
-import { readProofs } from "./joining.js";
 import { readLog } from "./log-reader.js";
 
 /** @import { GroupEvent } from "../core/types.d.ts" */
@@ -19,14 +17,13 @@ import { readLog } from "./log-reader.js";
 /** @import { Session } from "./session.js" */
 
 /**
- * A member's decisions count only until their departure is applied. An evicted device cannot follow the log, so it catches
- * up instead. Otherwise it could miss its own readmission, and wait for members who wait for it.
+ * A member's decisions count only until their departure is applied. An evicted device cannot follow the log, and catches
+ * up by trying to join. Otherwise it could miss its own readmission, and wait for members who wait for it.
  * @param {Session} session
  */
 async function readDecisions(session) {
   await readLog(session);
-  if (!session.state?.isEvicted || !session.view.active) return;
-  session.replace({ state: await catchUp(session, (await readProofs(session)).commits) });
+  if (session.state?.isEvicted) await synchronize(session, false);
 }
 
 export class Members {
