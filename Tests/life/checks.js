@@ -192,7 +192,8 @@ export async function checkBanners(life, device, chat) {
     );
     const changes = life.changesOfKeys(contact);
     // A key that was accepted on another device is held again whenever the person's own secret is replaced.
-    if (length > changes + (changes && hasVerified(model, name, contact) ? life.changesOfKeys(name) : 0)) {
+    const mayBeHeldAgain = changes && life.questions.hasAcceptedElsewhere(device, contact);
+    if (length > changes + (mayBeHeldAgain ? life.changesOfKeys(name) : 0)) {
       throw new Failure("notice", `${where} has ${length} notices about the keys of ${contact}`);
     }
   }

@@ -20,6 +20,8 @@ export class Questions {
   #life;
   /** The contact's recovery code, which stands for the keys, when a person last accepted those. By pair. */
   #accepted = {};
+  /** The devices on which a person has ever accepted a contact's keys. By pair. */
+  #accepters = {};
   /** The step in which a person last allowed plaintext, by person and chat. */
   #consents = {};
   /** The recovery code that each device was last seen to have. */
@@ -156,6 +158,10 @@ export class Questions {
       this.#accepted[pairOf(name, contact)].code !== life.code(contact);
   }
 
+  hasAcceptedElsewhere({ id, owner }, contact) {
+    return [...this.#accepters[pairOf(owner, contact)] ?? []].some((each) => each !== id);
+  }
+
   #mayHold(id, contact) {
     const life = this.#life, { model } = life, name = model.devices[id].owner;
     const { code, step, on } = this.#accepted[pairOf(name, contact)] ?? {};
@@ -179,6 +185,7 @@ export class Questions {
     // The Swift SDK does not tell the account's other devices.
     if (life.model.devices[id].isSwift) return;
     this.#accepted[pairOf(device.owner, contact)] = { code: life.code(contact), step: life.model.step, on: id };
+    (this.#accepters[pairOf(device.owner, contact)] ??= new Set()).add(id);
   }
 
   #acceptHeld(id, contact) {

@@ -48,16 +48,18 @@ export function readersBesides(model, id, name) {
     .filter((each) => each !== name);
 }
 
-/** A new device does not join a chat that its user has deleted from the list, so it may meet the keys there late. */
-function wasUnlistedAtSignIn(model, chat, { owner, addedAt }) {
-  return !!messagesIn(model, chat).findLast(({ step }) => step < addedAt)?.copies[owner]?.isCleared;
+/** A new device joins a chat that its user has deleted only with the next message, which races with the next step. */
+function mayNotHaveJoined(model, chat, { owner, addedAt }) {
+  const messages = messagesIn(model, chat),
+    wasDeleted = messages.findLast(({ step }) => step < addedAt)?.copies[owner]?.isCleared;
+  return !!wasDeleted && !messages.some(({ step }) => step > addedAt && step < model.step);
 }
 
 /** Call this after each step. Nothing announces new keys, so a device meets them with a chat's next message. */
 export function noteKeysMet(model) {
   for (const device of workingDevices(model)) {
     for (const { id, members } of Object.values(model.chats).filter((chat) => isAdmitted(chat, device.owner))) {
-      if (wasUnlistedAtSignIn(model, id, device)) continue;
+      if (mayNotHaveJoined(model, id, device)) continue;
       const latest = Math.max(device.addedAt, ...messagesIn(model, id).map(({ step }) => step));
       // A device that was there before an admission learns of it with the next message.
       const isKnown = (name) => !members[name].admittedBy || latest >= members[name].admittedAt;

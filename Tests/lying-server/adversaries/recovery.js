@@ -4,6 +4,8 @@
 import { confirmSecret, signOutThief, verify } from "./people.js";
 
 const ATTEMPTS = 3;
+/** With her own three devices, Ann then exceeds the limit of ten. */
+const SIGN_INS_TO_DISPLACE = 8;
 
 export async function checkRecovery(stage) {
   const { world, cast, server, rooms: { group } } = stage, { ann, bob } = cast;
@@ -34,7 +36,7 @@ export async function checkRecovery(stage) {
     for (const device of [ann, bob]) {
       server.stop(device.name);
       // A thief's sign-ins can push a device over the account's limit.
-      if (device.chat?.state === "signed_out") {
+      if (device === ann && stage.thief?.signIns >= SIGN_INS_TO_DISPLACE && device.chat?.state === "signed_out") {
         device.close();
         await must(`${device.name} cannot sign in`, () => stage.open(device, { recovery_code: stage.code }));
       }

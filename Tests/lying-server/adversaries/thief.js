@@ -6,6 +6,7 @@ import { intrude, WAYS } from "./intrusion.js";
 import { accountKeysOf, deviceUnder } from "./keys.js";
 
 export class Thief {
+  signIns = 0;
   hasMadeSecret = false;
 
   constructor({ world }) {
@@ -59,6 +60,7 @@ export const THIEF_MOVES = {
   "sign-in": {
     async run(stage) {
       const recovery_code = await stage.world.tools.recoveryCode((await stage.thief.secrets()).at(-1));
+      stage.thief.signIns++;
       await using(stage, stage.world.device("the thief's own"), () => {}, { recovery_code });
     },
   },
