@@ -6,7 +6,7 @@ from collections.abc import AsyncIterator
 import pytest
 
 from checks import goal, poll
-from fault_reports import logged, one_set_aside, reported, set_aside
+from fault_reports import logged, one_set_aside, reported, set_aside, soon
 from partial_faults import FAULTS, cut_link, isolated, neighbour, no_udp, slow_disk
 from routed_cluster import PACKAGES, PATIENCE, Node, RoutedCluster, routed_cluster
 from steady_traffic import Traffic, steady_traffic
@@ -86,8 +86,13 @@ async def test_blocked_udp_is_reported_and_stops_nothing(cluster: RoutedCluster,
         await logged(cluster.nodes, "detected", "udp")
         await traffic.delivers()
         assert "UDP" in await witness.succeed("status", "--check")
-        metrics = await witness.metrics()
-        assert (metrics[f'peer_udp_up{{peer="{sick}"}}'], metrics[f'peer_link_up{{peer="{sick}"}}']) == (0, 1)
+
+        # The other end may have reported the fault first.
+        async def the_witness_has_noticed_it_too() -> None:
+            metrics = await witness.metrics()
+            assert (metrics[f'peer_udp_up{{peer="{sick}"}}'], metrics[f'peer_link_up{{peer="{sick}"}}']) == (0, 1)
+
+        await soon(the_witness_has_noticed_it_too)
 
 
 async def test_without_healing_a_fault_is_only_reported(cluster: RoutedCluster, traffic: Traffic) -> None:

@@ -114,7 +114,8 @@ async def refused(cluster, sender):
     await cluster.tool("down")
     os.environ["MARTLET_LIMITS_DISK_LOW_BYTES"] = str(1 << 50)
     await cluster.start(1, 2, 3)
-    await says(cluster, 1, "nearly full")
+    # A fault that all nodes share does not fail /readyz (V5).
+    await cluster.ready(1, 2, 3)
 
     async def full():
         answer = await cluster.rest(
