@@ -4,6 +4,7 @@ import { Failure } from "../failure.js";
 import { canEncryptFor, groups, hasKeys, isAdmitted, isWorking, ownerOf, people, workingDevices } from "../model.js";
 import { cancelDebts, welcome } from "../promises.js";
 import { mayEverHold } from "../trust.js";
+import { send } from "./messages.js";
 
 /** Calls `choose` for each working device in each group to which its owner is admitted. */
 const byMembers = (choose) => (model) =>
@@ -217,6 +218,7 @@ export const letIn = {
   choices: byMembers((model, chat, actor) =>
     names(model, (name) => chat.members[name] && !isAdmitted(chat, name) && canEncryptFor(model, actor, name))
   ),
+  refusals: send.refusals,
   perform: admit,
   apply: admitted,
 };
