@@ -34,10 +34,16 @@ class Progress:
 
     @classmethod
     def of(cls, parent: Path, commit: str, names: Iterable[str]) -> "Progress":
-        """Resumes an interrupted run. Discards any other run, whose builds this one will overwrite."""
+        """Resumes an interrupted run. Discards a finished one, whose builds this one will overwrite.
+
+        Raises FileExistsError if an interrupted run has another commit or other steps: it may have taken hours.
+        """
         folder = _folder(parent, names)
+        for marker in parent.glob("*/unfinished-*"):
+            if marker != folder / f"unfinished-{commit}":
+                raise FileExistsError(marker.name.removeprefix("unfinished-"))
         for other in parent.glob("*"):
-            if other != folder or not (other / f"unfinished-{commit}").exists():
+            if not (other / f"unfinished-{commit}").exists():
                 shutil.rmtree(other)
         return cls(folder, commit)._begin()
 

@@ -103,15 +103,19 @@ def test_an_interrupted_run_repeats_only_the_unfinished_steps(tmp_path):
 
     def run(commit):
         log.write_text("")
-        runner = Runner(Progress.of(tmp_path / "progress", commit, ["all"]))
+        progress = Progress.of(tmp_path / "progress", commit, ["all"])
+        runner = Runner(progress)
         first = Stage([step("good"), step("flaky", f"test -e {again}")], beside=[step("beside")])
         cut = step("cut", f"test -e {again} || kill -INT {os.getpid()}")
         runner.run([first, Stage([cut, step("last")])])
+        progress.finish()
         return log.read_text().split(), [result.step.name for result in runner.results if not result.passed]
 
     with pytest.raises(KeyboardInterrupt):
         run("one")
     again.touch()
+    with pytest.raises(FileExistsError, match="one"):
+        run("two")
     assert run("one") == (["cut", "last"], ["flaky"])
     started, failed = run("two")
     assert (len(started), failed) == (5, [])
