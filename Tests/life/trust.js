@@ -28,7 +28,7 @@ export function mustKnowVerified(model, name, contact) {
 
 /** The archive cannot be listed, so a device that replaces the secret carries over only the contacts that it has met. */
 export function noteUnmetContacts(model, device) {
-  const met = Object.keys(device.keysMet ?? {}).map((key) => key.split(" ")[0]);
+  const met = Object.keys(device.keysMet ?? {}).filter((key) => device.keysMet[key]).map((key) => key.split(" ")[0]);
   const current = Object.values(model.chats).filter((chat) => isAdmitted(chat, device.owner))
     .flatMap(({ id }) => readersBesides(model, id, device.owner));
   for (const contact of Object.keys(model.people).filter((name) => ![...met, ...current].includes(name))) {
@@ -55,18 +55,27 @@ function mayNotHaveJoined(model, chat, { owner, addedAt }) {
   return !!wasDeleted && !messages.some(({ step }) => step > addedAt && step < model.step);
 }
 
-/** Call this after each step. Nothing announces new keys, so a device meets them with a chat's next message. */
+/**
+ * Call this after each step. Nothing announces new keys, so a device meets them with a chat's next message. A step does
+ * not wait for that, so it is uncertain (`false`) if the next step takes the device away.
+ */
 export function noteKeysMet(model) {
-  for (const device of workingDevices(model)) {
+  const working = workingDevices(model);
+  for (const device of Object.values(model.devices)) {
+    if (!working.includes(device)) { for (const key of device.keysJustMet ?? []) device.keysMet[key] = false; }
+    device.keysJustMet = [];
+  }
+  for (const device of working) {
     for (const { id, members } of Object.values(model.chats).filter((chat) => isAdmitted(chat, device.owner))) {
       if (mayNotHaveJoined(model, id, device)) continue;
       const latest = Math.max(device.addedAt, ...messagesIn(model, id).map(({ step }) => step));
       // A device that was there before an admission learns of it with the next message.
       const isKnown = (name) => !members[name].admittedBy || latest >= members[name].admittedAt;
       for (const name of readersBesides(model, id, device.owner)) {
-        const { secret } = model.people[name];
-        if (secret <= latest && isKnown(name) && isKnown(device.owner)) {
-          (device.keysMet ??= {})[`${name} ${secret}`] = true;
+        const { secret } = model.people[name], key = `${name} ${secret}`;
+        if (secret <= latest && isKnown(name) && isKnown(device.owner) && !device.keysMet?.[key]) {
+          (device.keysMet ??= {})[key] = true;
+          device.keysJustMet.push(key);
         }
       }
     }
