@@ -110,6 +110,18 @@ export async function earlier_edit_replayed(world) {
   assert.equal(ann.events.update.at(-1).content, newest);
 }
 
+export async function edit_overtakes_its_message(world) {
+  const [ann, bob] = await world.users("ann", "bob"), group = await world.group(bob, ann), late = [];
+  ann.line.liar.route = (frame, deliver) => frame.conversation_id ? late.push(() => deliver(frame)) : deliver(frame);
+  const message = await bob.say(group);
+  await bob.edit(group, message);
+  const [edited] = await ann.history(group);
+  delete ann.line.liar.route;
+  for (const deliver of late) deliver();
+  const live = await world.until(() => ann.events.message.find(({ seq }) => seq === edited.seq));
+  assert.deepEqual([live.unreadable, live.content], [undefined, edited.content]);
+}
+
 export async function end_of_plaintext_is_fixed(world) {
   const [ann, bob] = await world.users("ann", "bob");
   await bob.sayInPlaintext(new DirectChat(world.sdk, () => [ann, bob]), "plain");

@@ -156,16 +156,12 @@ export class Reading {
     const session = this.#conversations.session(id);
     if (claimed.length) session.peer ??= this.#conversations.target(claimed[0]).peer;
     const messages = await this.#opener.openMessages(session, claimed, isLive);
-    // An edit can overtake a page of history.
-    for (const [at, { unreadable, message_id }] of isLive ? [] : messages.entries()) {
+    // An edit can overtake a frame or a page of history.
+    for (const [at, { unreadable, message_id, type }] of messages.entries()) {
       if (unreadable !== "replayed" || !this.#parts.records.get(message_id)?.revision) continue;
-      const { claimed: page } = await this.#page(id, { around: message_id, limit: 1 });
-      const again = await this.#opener.openMessages(
-        session,
-        page.filter((each) => each.message_id === message_id),
-        false,
-      );
-      messages[at] = again[0] ?? messages[at];
+      const page = await this.#page(id, { around: message_id, limit: 1 }).catch(unlessRefused);
+      const current = page?.claimed.find((each) => each.message_id === message_id);
+      if (current) [messages[at]] = await this.#opener.openMessages(session, [{ ...current, type }], false);
     }
     await this.#sharing.notice(session, messages);
     const events = messages.filter(({ message_type }) => message_type === "system")
