@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { Forger, movedTo } from "../forgery.js";
-import { COMMIT, decide, pendingOf, reads, refusal } from "../shortcuts.js";
+import { COMMIT, decide, pendingOf, reads, refusal, stateOf } from "../shortcuts.js";
 
 const REMOVAL = "DELETE /v1/groups/{id}/members/{user}";
 
@@ -199,4 +199,20 @@ export async function flooded_links_survive_removal(world) {
   const writing = await ann.say(group);
   await world.settle();
   assert.ok(!eve.received(writing), `Eve reads Ann by a link from before the removal; notices [${pendingOf(ann)}]`);
+}
+
+export async function link_outlasts_the_removal_of_an_evictor(world) {
+  const [ann, eve] = await world.users("ann", "eve"), group = await world.group(ann, eve);
+  await ann.chat.groups.role(group.id, eve.user_id, "admin");
+  await eve.chat.groups.invite(group.id);
+  await world.delivered(await ann.say(group), eve);
+  assert.equal(stateOf(ann, group).links.length, 1);
+  eve.close();
+  await new Forger(world, group, eve).evict({ leave: [ann.user_id] });
+  await world.settle();
+  await ann.line.call("DELETE", `/v1/groups/${group.id}/members/${eve.user_id}`);
+  await world.settle();
+  await ann.say(group);
+  const { links, former } = stateOf(ann, group);
+  assert.deepEqual([links, former.get(eve.user_id)?.wasRemoved], [[], true]);
 }

@@ -108,3 +108,33 @@ export async function reader_left_out_starts_no_generation(world) {
   assert.equal((await forger.view()).generation, generation);
   await world.delivered(await bob.say(group), ann);
 }
+
+/** Ann follows a commit whose decisions have a false signature, and Bob skips it. Each then waits for the other. */
+export async function leaving_does_not_end_a_deadlock(world) {
+  const [ann, bob, eve] = await world.users("ann", "bob", "eve"), group = await world.group(ann, bob, eve);
+  await world.settle();
+  for (const device of [ann, bob, eve]) device.close();
+  const { mls } = world.tools, forger = new Forger(world, group, eve), self = await forger.self();
+  let state = forger.ownGroup();
+  const decide = async (decisions, isEvicted, damage) => {
+    const remove = mls.roster(state).filter(isEvicted).map((leaf) => leaf.leafIndex);
+    const { proof, authenticatedData } = await forger.sign(self, decisions);
+    const result = await mls.createCommit(state, { accept: () => true, remove, authenticatedData });
+    await forger.commit(result, { decisions: { ...proof, ...damage } });
+    state = result.next;
+    return proof;
+  };
+  const isOf = ({ device }) => (leaf) => String(leaf.signatureKey) === String(device.identity);
+  const { signature } = await decide({ remove: [bob.user_id] }, isOf(await new Forger(world, group, bob).self()));
+  await decide({ admit: [bob.user_id], remove: [ann.user_id] }, (leaf) => !isOf(self)(leaf), { signature });
+  await eve.line.call("DELETE", `/v1/groups/${group.id}/members/${eve.user_id}`);
+  for (const device of [ann, bob]) await device.open();
+  await world.settle();
+  for (const device of [ann, bob]) await assert.rejects(device.say(group), { code: "not_admitted" });
+
+  await bob.chat.groups.leave(group.id);
+  await world.settle();
+  await group.add(ann, bob);
+  await world.delivered(await ann.say(group), bob);
+  await world.delivered(await bob.say(group), ann);
+}

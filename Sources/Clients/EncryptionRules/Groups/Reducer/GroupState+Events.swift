@@ -57,6 +57,8 @@ extension GroupState {
         case .abandoned(let seq):
             former[me] = nil
             members = OrderedMap(isEvicted ? [] : [(me, seq)])
+            // Any of the members may have been removed.
+            end(links)
         case .resolved: return
         }
         // A member who removes all others and then leaves must not make the group unusable.

@@ -133,6 +133,8 @@ function step(state, self, event) {
   if (event.type === "abandoned") {
     next.former.delete(self);
     next.members = new Map([[self, event.seq]]);
+    // Any of the members may have been removed.
+    endLinks(next, () => true);
   }
   // A member who has thrown the others out must not take the group along when they go.
   if (next.isEvicted && (event.type === "abandoned" || !next.members.size)) reinstate(next, self);

@@ -199,6 +199,47 @@ async function start(session, lookups, known) {
 const attemptOf = ({ view, head }) => `${view.generation} ${view.epoch} ${view.member_epoch} ${head.inviteSecret}`;
 
 /**
+ * Prepares an external commit, and catches up with the group that it would join. Changes neither the state nor the group.
+ * Resolves to undefined if the group info is invalid, and to "overtaken" if a commit has come since the log was read.
+ * @param {Session} session
+ */
+async function examine(session) {
+  const { view, parts: { identity } } = session, { generation, epoch } = view;
+  const info = await expect(HANDSHAKE, session.get("/group-info")).catch((error) =>
+    error.code === "not_found" ? undefined : Promise.reject(error)
+  );
+  if (info?.position > view.position) return "overtaken";
+  const commits = commitsBefore((await readProofs(session)).commits, generation, epoch);
+  /** @type {{ changes?: Changes }} */
+  const found = {};
+  const accept = (/** @type {Changes} */ changes) => (found.changes = changes).epoch === epoch;
+  const options = { accept, groupId: groupID(session, generation) };
+  const result = await joinExternally(identity.device, decode(info?.message), options).catch(invalid);
+  const { changes } = found, before = result && changes && await rosterOf(session, generation, changes, commits);
+  if (!result || !changes || !before) return undefined;
+  const group = { generation, changes, roster: before, commits, seq: view.last_seq };
+  return { result, changes, before, admissions: await stateAtJoin(session, group, false) };
+}
+
+/**
+ * Reads the members' decisions, and commits nothing. An evicted device cannot follow the log, so it catches up instead.
+ * Otherwise it could miss its own readmission, and wait for members who wait for it.
+ * @param {Session} session
+ */
+export async function readDecisions(session) {
+  for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts++) {
+    await readLog(session);
+    const { state, view: { active, generation, epoch } } = session;
+    if (!state?.isEvicted || !active || !session.parts.identity.proof || session.isInEpoch()) return;
+    const entry = await examine(session);
+    if (entry === "overtaken") continue;
+    const caughtUp = entry?.admissions ??
+      await catchUp(session, commitsBefore((await readProofs(session)).commits, generation, epoch));
+    return session.replace({ state: caughtUp });
+  }
+}
+
+/**
  * Joins by an external commit, or starts a generation if this one cannot be joined.
  * Returns false if the user is not admitted.
  * @param {Session} session
@@ -206,29 +247,17 @@ const attemptOf = ({ view, head }) => `${view.generation} ${view.epoch} ${view.m
  * @param {boolean} isSending
  */
 async function join(session, lookups, isSending) {
-  const { head, view, parts: { identity } } = session, { generation, epoch } = view;
+  const { head, view: { generation }, parts: { identity } } = session;
   if ([session.unadmittedIn, !isSending && session.leftOutIn].includes(attemptOf(session))) return false;
   // A device that was removed because the account has new keys must not come back with the old ones.
   await identity.publish();
   const { proof } = identity;
   if (!proof) return false;
-  const info = await expect(HANDSHAKE, session.get("/group-info")).catch((error) =>
-    error.code === "not_found" ? undefined : Promise.reject(error)
-  );
-  // A commit has come since the log was read.
-  if (info?.position > view.position) return true;
-  const place = session.place(generation),
-    commits = commitsBefore((await readProofs(session)).commits, generation, epoch);
-  /** @type {{ changes?: Changes }} */
-  const found = {};
-  const accept = (/** @type {Changes} */ changes) => (found.changes = changes).epoch === epoch;
-  const options = { accept, groupId: groupID(session, generation) };
-  const result = await joinExternally(identity.device, decode(info?.message), options).catch(invalid);
-  const { changes } = found, before = result && changes && await rosterOf(session, generation, changes, commits);
-  if (!result || !changes || !before) return start(session, lookups);
+  const entry = await examine(session);
+  if (entry === "overtaken") return true;
+  if (!entry) return start(session, lookups);
 
-  const group = { generation, changes, roster: before, commits, seq: view.last_seq };
-  const admissions = await stateAtJoin(session, group, false);
+  const { result, changes, before, admissions } = entry, place = session.place(generation);
   /** @type {Proofs} */
   const proofs = { devices: [proof], external: true };
   if (head.inviteSecret) proofs.invite = await proveInvite(await inviteKeys(decode(head.inviteSecret)), place, proof);
@@ -241,8 +270,6 @@ async function join(session, lookups, isSending) {
     propose(session, generation, result, proofs, { roster, admissions, invited, isJoining: true });
     return true;
   }
-  // The author of a readmission may depart before the next attempt.
-  if (session.state?.isEvicted) session.replace({ state: admissions });
   // The group lacks this user: a member is still adding devices, or has thrown the user out without the right to.
   if (admissions.members.has(place.self)) {
     session.leftOutIn = attemptOf(session);

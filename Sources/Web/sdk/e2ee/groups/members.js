@@ -6,7 +6,7 @@ import { failure, isRejection, unlessRefused } from "../base/errors.js";
 import { outlastingStorage } from "../base/storage-retry.js";
 import { reduce } from "../core/group-state.js";
 import { timeAfter } from "../core/intents.js";
-import { prepare, synchronize } from "./commits.js";
+import { prepare, readDecisions, synchronize } from "./commits.js";
 import { readLog } from "./log-reader.js";
 
 /** @import { GroupEvent } from "../core/types.d.ts" */
@@ -15,16 +15,6 @@ import { readLog } from "./log-reader.js";
 /** @import { Activation } from "./activation.js" */
 /** @import { Conversations } from "./conversations.js" */
 /** @import { Session } from "./session.js" */
-
-/**
- * A member's decisions count only until their departure is applied. An evicted device cannot follow the log, and catches
- * up by trying to join. Otherwise it could miss its own readmission, and wait for members who wait for it.
- * @param {Session} session
- */
-async function readDecisions(session) {
-  await readLog(session);
-  if (session.state?.isEvicted) await synchronize(session, false);
-}
 
 export class Members {
   #parts;
