@@ -195,10 +195,9 @@ export class Members {
     if (!departures.length || isDirectID(session.id)) return;
     await session.transact(async () => {
       const { state, head } = session, { self } = session.place();
-      // The log may admit them first, or again.
-      const isNews = departures.some((event) =>
-        event.seq > head.afterSeq || state && reduce(state, self, event) !== state
-      );
+      // The log may admit them first, or again. An evicted device may have read past decisions that it has not applied.
+      const isNews = state?.isEvicted ||
+        departures.some((event) => event.seq > head.afterSeq || state && reduce(state, self, event) !== state);
       // After an error that is not retried, the user is still shown the event.
       const failed = this.#parts.host.log.failed("reading the log", { conversation: session.id });
       if (isNews) {
