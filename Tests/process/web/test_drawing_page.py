@@ -34,6 +34,7 @@ WATCH = """{
   })).observe(document, { subtree: true, childList: true, attributes: true, characterData: true });
 }"""
 FEED = "document.querySelector('[role=feed]')"
+HISTORY_FETCHED = "performance.getEntriesByType('resource').some(({ name }) => name.includes('/messages?limit=60'))"
 
 
 async def costs_at_most(page: Page, action: Callable[[], Awaitable[Any]], **budget: int) -> None:
@@ -58,6 +59,8 @@ async def test_a_message_draws_its_own_rows_and_a_keystroke_none(shared_cluster:
     chat = f"/conversations/{last['conversation_id']}"
     page = await ann.open("Bob")
     await page.shows(f"Old {MESSAGES - 1}", "article")
+    # Live events can fill the chat first. When its history arrives, the list goes to the end again.
+    await page.until("the history is there", f"{HISTORY_FETCHED} && {FEED}.ariaBusy === 'false'")
     await page.run(WATCH)
 
     only_the_start = """!!document.querySelector('[data-seq="1"] ~ .gap')"""
