@@ -187,8 +187,8 @@ export class Life {
     return this.#codes[`${device.owner} ${this.model.step}`] = code;
   }
 
-  code(name) {
-    return this.#codes[`${name} ${this.model.people[name].secret}`];
+  code(name, model = this.model) {
+    return this.#codes[`${name} ${model.people[name].secret}`];
   }
 
   /** How often a person's keys have been replaced. */

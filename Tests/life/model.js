@@ -33,7 +33,8 @@ export const newDeviceID = (model, name) => name + model.step;
 export function addDevice(model, owner, isUnlocked) {
   const id = newDeviceID(model, owner);
   const since = { addedAt: model.step, signedInAt: model.step, unlockedAt: isUnlocked ? model.step : undefined };
-  return model.devices[id] = { id, owner, state: "online", isUnlocked, isDiskFull: false, ...since };
+  const firstSecret = isUnlocked ? model.people[owner].secret : undefined;
+  return model.devices[id] = { id, owner, state: "online", isUnlocked, isDiskFull: false, firstSecret, ...since };
 }
 
 /** The device may need the recovery code again. */
@@ -69,6 +70,7 @@ export function knowsOf(chat, device, name) {
 export function noteLateDevices(model) {
   for (const device of devices(model)) {
     device.unlockedAt = device.isUnlocked ? device.unlockedAt ?? model.step : undefined;
+    if (device.isUnlocked) device.firstSecret ??= ownerOf(model, device.id).secret;
     if (isWorking(device)) Object.assign(device, { secret: ownerOf(model, device.id).secret, lacksPackage: false });
     if (!device.isUnlocked || ownerOf(model, device.id).isReleased) continue;
     for (const chat of groups(model).filter(({ members }) => members[device.owner])) {

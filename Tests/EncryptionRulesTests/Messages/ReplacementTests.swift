@@ -39,6 +39,15 @@ struct ReplacementTests {
         #expect(keyring.sealable.isEmpty && !keyring.mayPublish(over: old.accountKey))
     }
 
+    @Test mutating func enteringAReplacedSecretThatIsListedAgainPublishesTheCurrentOne() throws {
+        let (current, unknown) = (next.secret, try AccountSecret(userID: old.userID, using: &random))
+        var keyring = try unlock(Keyring(secret: old), with: current)
+        let entries = [(unknown, unknown), (old, unknown), (current, current), (old, old)]
+        let noted = entries.map { keyring.noteRestored($0, listedKey: $1.accountKey) }
+        #expect(noted == [false, false, false, true])
+        #expect(keyring.secret == current && keyring.overwritten == [old.accountKey])
+    }
+
     @Test func anAbandonedSecretCannotUnlockTheDevice() {
         var keyring = Keyring(secret: old)
         keyring.abandon(next)

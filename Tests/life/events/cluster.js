@@ -104,6 +104,15 @@ function publisherOf(model, { name, maker, isReleased }) {
 const knowsBackedUpKey = ({ backup }, { reset, secret, lostSecret }) =>
   reset <= backup.step || lostSecret <= backup.step && secret === reset;
 
+/** A device that has only inherited the backed-up secret's archive key cannot tell that secret from a newer one. */
+const needsBackedUpCode = ({ backup }, { name, reset }, { firstSecret }) =>
+  reset <= backup.step && firstSecret > backup.people[name].secret;
+
+/** The code is refused if another device has published a secret in between, which this one replaces unaided. */
+const enterBackedUpCode = (life, device) =>
+  device.use(({ encryption }) => encryption.restore(life.code(device.owner, life.model.backup)))
+    .catch((error) => error.code === "wrong_recovery_code" || Promise.reject(error));
+
 /** Otherwise it depends on which of a person's devices comes back first, and the model has no answer. */
 const isSecretCertain = (model, person) =>
   !hasNewSecret(model, person) || publisherOf(model, person) && knowsBackedUpKey(model, person) ||
@@ -156,6 +165,7 @@ export const restore = {
     for (const person of people(model).filter((each) => hasNewSecret(model, each))) {
       const publisher = publisherOf(model, person), device = life.devices[publisher?.id];
       if (publisher?.signedInAt > backup.step) await life.operator.withoutKills(() => device.signInAgain());
+      if (publisher && needsBackedUpCode(model, person, publisher)) await enterBackedUpCode(life, device);
       await device?.published();
     }
   },

@@ -65,6 +65,16 @@ package struct Keyring: Sendable, Equatable {
         !isReplaced && listedKey != secret.accountKey && listedKey.map(overwritten.contains) != false
     }
 
+    /// Call this for a secret that the user enters. If it is a replaced one that the server lists again, as after a
+    /// restore, the current key may be published over it. Returns whether that is the case.
+    package mutating func noteRestored(_ other: AccountSecret, listedKey: String?) -> Bool {
+        guard !isReplaced, replaced.contains(other.archiveKey), listedKey == other.accountKey else {
+            return false
+        }
+        overwritten = (overwritten + [other.accountKey]).unique().suffix(Self.earlierLimit)
+        return true
+    }
+
     /// Switches to a secret that this device has created. Call it once the server lists that secret's key.
     package static func adopting(_ replacement: Replacement, previous: Keyring?) -> Keyring {
         var next = previous ?? Keyring(secret: replacement.secret)

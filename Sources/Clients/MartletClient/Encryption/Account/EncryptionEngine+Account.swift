@@ -104,6 +104,7 @@ extension EncryptionEngine {
         if keyring?.isUnlocked(listedKey: listed) == true {
             return keyring?.addForReading(secret, records: records) == true
         }
+        if keyring?.noteRestored(secret, listedKey: listed) == true { return true }
         try updateLock(listedKey: listed)
         try await save()
         guard
