@@ -123,6 +123,7 @@ extension EncryptionEngine {
             try? await withChat(id) { _ in try await announceEncryption(of: id) }
         }
         try await deleteFromArchive(keyring: unlocked)
+        try await archiveSharedKeysAgain(under: unlocked.secret)
         try await followRetention(keyring: unlocked)
         return areChoicesDone && isSecretSettled && areNotesDone && device.unannounced.isEmpty
     }

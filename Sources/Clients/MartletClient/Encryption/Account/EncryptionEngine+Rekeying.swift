@@ -117,11 +117,16 @@ extension EncryptionEngine {
         }
     }
 
-    /// Uploads all local message keys, except those whose messages retention has removed.
+    /// Uploads the local message keys that did not come from this secret's archive.
     func archiveKeys(under secret: AccountSecret) async throws {
+        try await archiveKeys(under: secret) { $0.fetchedUnder != secret.accountKey }
+    }
+
+    /// Uploads the chosen local message keys, except those whose messages retention has removed.
+    func archiveKeys(under secret: AccountSecret, where isChosen: (BodyKey) -> Bool) async throws {
         for page in 0..<(try await table.pageCount) {
             let keys = try await table.values(of: BodyKey.self, onPage: page).filter {
-                $0.fetchedUnder != secret.accountKey && $0.position ?? .max >= archivedFrom($0.conversationID)
+                isChosen($0) && $0.position ?? .max >= archivedFrom($0.conversationID)
             }
             guard try await archive(keys, under: secret) else { return }
         }

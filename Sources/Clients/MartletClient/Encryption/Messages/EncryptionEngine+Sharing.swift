@@ -163,6 +163,14 @@ extension EncryptionEngine {
         }
     }
 
+    /// A restore may have undone the upload of keys that others shared, and the standby never had those.
+    func archiveSharedKeysAgain(under secret: AccountSecret) async throws {
+        guard let cluster = clusterID, cluster != device.sharedKeysCluster else { return }
+        try await archiveKeys(under: secret) { $0.epoch == nil }
+        device.sharedKeysCluster = cluster
+        try await save()
+    }
+
     private func keepShared(_ keys: [BodyKey], in chat: EncryptedChat, keyring: Keyring) async throws {
         let archived = try await searchArchive(
             for: keys.filter { $0.sharedBy != nil }.map(\.place), in: chat, keyring: keyring)

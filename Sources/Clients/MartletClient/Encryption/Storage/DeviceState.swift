@@ -48,4 +48,6 @@ struct DeviceState: Codable, Equatable {
     var archiveDeletions: [String: [JSON]] = [:]
     /// `ArchiveRetention.keptFrom` by conversation.
     var archivedFrom: [String: Int]?
+    /// The cluster whose archive has the keys that others shared. A restore changes its ID.
+    var sharedKeysCluster: String?
 }

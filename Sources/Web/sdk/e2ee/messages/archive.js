@@ -261,6 +261,20 @@ export class Archive {
     await this.#vault.write([[ARCHIVED_UNDER, account]]);
   }
 
+  /** A restore may have undone the upload of keys that others shared, and the standby never had those. @param {string} id */
+  async restored(id) {
+    const vault = this.#vault;
+    // A key that is being deleted must not be queued.
+    await vault.lock("keyring", async () => {
+      const [start = 0] = await vault.get([ARCHIVED_FROM + id]);
+      const shared = uploadsOf(await vault.list(`${KEYS}${id} `, 2 ** 31 - 1))
+        .filter(([, { epoch, position = 0 }]) => epoch === undefined && position >= start);
+      if (!shared.length) return;
+      await vault.write(shared);
+      this.hurry();
+    });
+  }
+
   /** Deletes the keys of deleted messages. After a failure, the next call continues. */
   prune() {
     // An upload must not bring one of them back.

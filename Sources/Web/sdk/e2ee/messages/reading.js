@@ -74,6 +74,7 @@ export class Reading {
     // This device may have missed commits that are gone now.
     if (frame.type === "gone") this.#conversations.maintain({ id }).catch(this.#failed("rejoining", id));
     if (frame.type === "restored") await this.#rewind(session, frame.up_to_seq);
+    if (frame.type === "restored") await this.#parts.archive.restored(id);
     if (frame.type === "annotation") {
       await this.#conversations.readyIfLocked();
       return this.#opener.openAnnotation(session, frame, () => this.#find(id, frame.message_id).catch(unlessRefused));
