@@ -77,13 +77,16 @@ export class Incoming {
 
   /** Waits out failures of the network and of storage, because the message would otherwise be lost. @param {Json} frame @param {Json[]} waiting */
   async #open(frame, waiting) {
-    for (let attempts = 0; !this.#encryption.isClosed; attempts++) {
+    for (let attempts = 0, wasLocked = false; !this.#encryption.isClosed; attempts++) {
       try {
         return await (await this.#encryption.engine()).reading.receive(frame, waiting, this.#urgent);
       } catch (/** @type {Json} */ error) {
         this.#encryption.log.failed("opening a frame", { type: frame.type, seq: frame.seq })(error);
-        this.hasFailed ||= !canRetry(error) && (error.code !== "encryption_unsupported" || !!error.is_broken);
-        if (canRetry(error)) await sleep(backoff(attempts));
+        // The device was locked in the middle of the work, or the session is about to end or to get a new token.
+        const mayPass = canRetry(error) || error.code === "keys_locked" && !wasLocked || error.status === 401;
+        wasLocked ||= error.code === "keys_locked";
+        this.hasFailed ||= !mayPass && (error.code !== "encryption_unsupported" || !!error.is_broken);
+        if (mayPass) await sleep(backoff(attempts));
         else if (frame.type === "message") return this.#withoutEngine(frame);
         else if (frame.type === "update") return judgeBareUpdate(frame);
         else return frame.type === "annotation" ? undefined : frame;
