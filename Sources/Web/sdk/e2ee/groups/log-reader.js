@@ -140,9 +140,11 @@ export async function takeKey(session, { position, message }) {
 /** Checks a sender when its message arrives. @param {Session} session @param {DeviceProof} sender @returns {Promise<Pick<BodyKey, "doubt" | "account">>} */
 async function doubtAbout(session, sender) {
   const { state, keys, parts: { host, trust } } = session, { user_id, account_key } = sender;
-  const { standing, account } = await keys.attribute(sender).catch(host.log.failed("checking a sender")) ??
+  const checked = await keys.attribute(sender).catch(host.log.failed("checking a sender"));
+  const { standing, account } = checked ??
     { standing: await keys.standing(user_id, account_key), account: account_key };
-  if (standing === "unknown") {
+  // A first key that could not be checked or stored leaves a doubt, but is no change.
+  if (standing === "unknown" && (checked || await keys.pin(user_id))) {
     await trust.contradict(user_id);
     keys.reportForeign(user_id, account);
   }

@@ -6,6 +6,7 @@ import { encode } from "../base/encoding.js";
 import { namedBy, nextPin, pinUnder, retiredKeys, verificationOf, withStatement } from "../core/pins.js";
 import { storedPin, upgradedPin } from "../legacy/records.js";
 import { CLOCK_SKEW_MAX_MS } from "./account-records.js";
+import { accountsOf, lookUp } from "./directory.js";
 
 /** @import { Source, Vault } from "../base/vault.js" */
 /** @import { Pin, PinEvent, Statement, Verification } from "../core/types.d.ts" */
@@ -47,6 +48,14 @@ export class Trust {
     return user_ids.map((user, at) => {
       return user === host.user_id ? own : withRetired(pinUnder(upgradedPin(stored[2 * at]), key), stored[2 * at + 1]);
     });
+  }
+
+  /** A user's pin. If there is none yet, the directory's key becomes it. @param {string} user_id */
+  async pinOrMeet(user_id) {
+    const [pin] = await this.pins([user_id]);
+    if (pin) return pin;
+    await this.take("met", accountsOf(await lookUp(this.#parts.host, [user_id])));
+    return (await this.pins([user_id]))[0];
   }
 
   /** Those of these users whose keys wait for a decision. @param {string[]} user_ids */

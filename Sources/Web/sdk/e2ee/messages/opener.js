@@ -404,7 +404,8 @@ export class Opener {
 
   /** The doubt about a message's sender ends when the key that it came with is pinned. @param {BodyKey} key */
   async #isAccepted({ sender, account = "" }) {
-    const [pin] = await this.#parts.trust.pins([sender]);
+    const { host, trust } = this.#parts;
+    const pin = await trust.pinOrMeet(sender).catch(host.log.failed("pinning a sender"));
     // After a reset, this user's former keys include what the server listed before.
     const former = pin?.isSelf ? this.#parts.identity.ownedAccountKeys : pin?.former;
     return pin?.key === account && !pin.isHeldAgain || !!former?.includes(account);
