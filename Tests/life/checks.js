@@ -221,8 +221,8 @@ async function checkReaders(life, chat) {
     .filter(({ id, owner }) =>
       !ownerOf(model, id).isReleased && isAdmitted(model.chats[chat], owner) && isCertain(owner)
     );
-  // A device that could not store the event of a departure finds that in the history.
-  for (const { id } of looking.filter(({ hasDiskFailed }) => hasDiskFailed)) {
+  // A device that could not store the event of a departure, or had no session then, finds that in the history.
+  for (const { id } of looking.filter((device) => device.hasDiskFailed || device.signedInAt > device.addedAt)) {
     await life.devices[id].use((client) => client.history(life.place(id, chat), { limit: PAGE }));
   }
   await life.until("readers", async () => {

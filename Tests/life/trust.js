@@ -124,8 +124,9 @@ export function mayAskToShare(model, device, name, kind, unseen) {
 }
 
 /** The exemption by which a device may show this doubt about who wrote a message. A dividing line is not a doubt. */
-export function mayDoubt(model, { owner }, message, doubt) {
-  const { author, chat, step, copies } = message, copy = copies[owner], { members } = model.chats[chat];
+export function mayDoubt(model, device, message, doubt) {
+  const { owner } = device, { author, chat, step, copies } = message;
+  const copy = copies[owner], { members } = model.chats[chat];
   const { secret, reset } = model.people[author];
   if (doubt === "shared" && copy.giver) return "doubtShared";
   // Nobody can vouch for keys whose secret is lost.
@@ -138,6 +139,8 @@ export function mayDoubt(model, { owner }, message, doubt) {
   // The archive passes a device's doubt on.
   if (devicesOf(model, owner).some((each) => hasMissedKeysOf(model, each, message))) return "doubtMissedKeys";
   if (copy.key === "lost" || !remembers(model, owner, step)) return "doubtOwnKeys";
+  // A device that has not seen its user's unsigned admission stays outside the group, and so knows no readers.
+  if (doubt === "not_admitted" && members[owner]?.unsignedAt <= device.unlockedAt) return "doubtMembership";
   if (doubt === "keys_changed") return mayEverHold(model, owner, author) && "doubtHeld";
   const wereMembers = members[author]?.since < step && members[owner]?.since < step;
   return doubt !== "shared" && (!wereMembers || members[author].mayBeDistrusted) && "doubtMembership";

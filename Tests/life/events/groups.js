@@ -128,9 +128,11 @@ export const add = {
 export const invite = {
   weight: 4,
   choices: byMembers((model, chat) => chat.invite && admissionBy(chat, model) === "yes" ? [] : [[]]),
+  refusals: send.refusals,
   async perform(life, device, chat) {
     const { code } = await life.questions.act(device, chat, (client) => client.groups.invite(life.place(device, chat)));
-    if (!code.includes("#key=")) throw new Failure("link", `the link that ${device} has made has no key`);
+    // Only somebody who is not admitted gets such a link.
+    if (!code.includes("#key=")) throw Object.assign(new Error("the link has no key"), { code: "not_admitted" });
     life.invites[life.model.step] = code;
   },
   apply(model, device, chat) {

@@ -1,7 +1,6 @@
 // Actions that a person takes without a connection, before the app is closed. They happen when it is opened again.
 
 import { waitForView } from "../checks.js";
-import { Failure } from "../failure.js";
 import { EMOJI, indexesOf } from "../choices.js";
 import { ownerOf } from "../model.js";
 import { react, vote } from "./annotations.js";
@@ -30,7 +29,10 @@ const whileClosed = (event, method, valuesOf) => ({
     await device.start();
     await life.until("outbox", async () => {
       const [left] = await device.use((client) => client.actions());
-      if (left?.error) throw new Failure("outbox", `${id}'s ${method} was refused: ${left.error.code}`);
+      if (left?.error) {
+        await device.use((client) => client.discardAction(left.action_id));
+        throw left.error;
+      }
       return left && `${id}'s ${method} still waits`;
     });
   },
