@@ -48,6 +48,14 @@ struct ReplacementTests {
         #expect(keyring.secret == current && keyring.overwritten == [old.accountKey])
     }
 
+    @Test mutating func anEnteredSecretKeepsItsBackupForPublishingItAgain() throws {
+        let backup = try AccountBackup(secret: next.secret, earlier: next.earlier, using: &random)
+        var keyring = try Keyring.unlocking(
+            with: next.secret, previous: nil, listedKey: next.secret.accountKey, backup: backup, records: [])
+        keyring.learn(backup: AccountBackup(text: nil), records: [])
+        #expect(keyring.sealable == [old.archiveKey])
+    }
+
     @Test func anAbandonedSecretCannotUnlockTheDevice() {
         var keyring = Keyring(secret: old)
         keyring.abandon(next)

@@ -16,7 +16,8 @@ package struct Keyring: Sendable, Equatable {
     package private(set) var formerAccountKeys: [String] = []
     /// The archive keys of earlier account secrets whose replacement has been verified.
     private var replaced: [ArchiveKey] = []
-    /// The earlier archive keys that may be uploaded. Empty unless this device created the secret.
+    /// The earlier archive keys that may be uploaded. Unless this device created the secret, they are those
+    /// that its backup had.
     package private(set) var sealable: [ArchiveKey] = []
     /// The account keys that this secret replaced. If a restored server lists one, this device
     /// publishes the current key again.
@@ -99,7 +100,9 @@ package struct Keyring: Sendable, Equatable {
         let parcels = backup.parcels + records
         let (farewell, key) = (secret.farewell, secret.archiveKey)
         let marked = Self.marked(by: secret, in: parcels)
-        let older = ((backup.earlierKeys(under: key) ?? []) + (marked ?? [])).filter { $0 != key }
+        let inherited = backup.earlierKeys(under: key) ?? []
+        let older = (inherited + (marked ?? [])).filter { $0 != key }
+        if sealable.isEmpty { sealable = inherited.suffix(Self.earlierLimit) }
         let hasFarewell = parcels.contains { $0.id == farewell.id && $0.data == farewell.data }
         // When full, ignores new keys instead of evicting: anybody with the secret could flood the server's
         // list.

@@ -136,6 +136,7 @@ extension EncryptionEngine {
     /// recover those keys from the encryption log.
     @discardableResult
     func archive(_ keys: [BodyKey], under secret: AccountSecret) async throws -> Bool {
+        try requireCurrent(secret)
         let keys = keys.filter(\.mayBeArchived)
         do {
             var upload = ArchiveUpload(keys, secret: secret)
@@ -150,6 +151,13 @@ extension EncryptionEngine {
             scheduleUpkeep()
         }
         return true
+    }
+
+    /// The server can delay an upload until its secret is replaced. Later keys must not go under that one (T8).
+    func requireCurrent(_ secret: AccountSecret) throws {
+        guard unlocked?.secret == secret else {
+            throw ClientError(.unavailable, "the account's secret has changed meanwhile")
+        }
     }
 
     /// Commits in each conversation, and returns the errors by ID. A slow one continues alongside the next,

@@ -179,6 +179,7 @@ extension EncryptionEngine {
             try await keep(archived[shared.name] ?? shared, in: chat)
             if let key = try await key(shared.name, in: chat) { kept.append(key) }
         }
+        try requireCurrent(keyring.secret)
         var upload = ArchiveUpload(kept, secret: keyring.secret)
         var stored = try await api.archived(upload.blockIDs)
         while let records = try upload.nextWrites(stored: stored, using: &random) {

@@ -33,6 +33,8 @@ function withRetired(pin, statements) {
 export class Trust {
   #parts;
   #onChange;
+  /** @type {Map<string, Promise<void>>} */
+  #meetings = new Map();
 
   /** @param {Parts} parts @param {(user_ids: string[]) => void} onChange Their keys have changed, or have been decided on. */
   constructor(parts, onChange) {
@@ -50,12 +52,13 @@ export class Trust {
     });
   }
 
-  /** A user's pin. If there is none yet, the directory's key becomes it. @param {string} user_id */
-  async pinOrMeet(user_id) {
-    const [pin] = await this.pins([user_id]);
-    if (pin) return pin;
-    await this.take("met", accountsOf(await lookUp(this.#parts.host, [user_id])));
-    return (await this.pins([user_id]))[0];
+  /** Pins the directory's key for a user who has no pin yet. Concurrent calls share one lookup. @param {string} user_id */
+  async meet(user_id) {
+    if ((await this.pins([user_id]))[0]) return;
+    const meeting = this.#meetings.get(user_id) ?? lookUp(this.#parts.host, [user_id])
+      .then((contacts) => this.take("met", accountsOf(contacts))).finally(() => this.#meetings.delete(user_id));
+    this.#meetings.set(user_id, meeting);
+    await meeting;
   }
 
   /** Those of these users whose keys wait for a decision. @param {string[]} user_ids */

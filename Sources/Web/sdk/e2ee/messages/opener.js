@@ -403,9 +403,11 @@ export class Opener {
   }
 
   /** The doubt about a message's sender ends when the key that it came with is pinned. @param {BodyKey} key */
-  async #isAccepted({ sender, account = "" }) {
+  async #isAccepted({ sender, account = "", isArchived }) {
     const { host, trust } = this.#parts;
-    const pin = await trust.pinOrMeet(sender).catch(host.log.failed("pinning a sender"));
+    // An archived doubt is another device's, which may know better than the directory.
+    if (!isArchived) await trust.meet(sender).catch(host.log.failed("pinning a sender"));
+    const [pin] = await trust.pins([sender]);
     // After a reset, this user's former keys include what the server listed before.
     const former = pin?.isSelf ? this.#parts.identity.ownedAccountKeys : pin?.former;
     return pin?.key === account && !pin.isHeldAgain || !!former?.includes(account);
