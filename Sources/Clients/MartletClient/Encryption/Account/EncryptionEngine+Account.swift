@@ -77,6 +77,8 @@ extension EncryptionEngine {
         }
         changes += 1
         try await checkAccount()
+        // A replaced code unlocks nothing unless the server has taken the current key again.
+        guard device.isUnlocked else { throw ClientError.wrongRecoveryCode }
         scheduleUpkeep(seeksKeys: true)
     }
 
