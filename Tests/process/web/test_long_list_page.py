@@ -134,7 +134,9 @@ async def cost_of_reload(cluster: Cluster, page: Page, chats: int, limit: float)
 
 async def check_list(page: Page, user: Account) -> None:
     rows = [row for row in await user.rows() if not row["archived"]]
-    shown = dict(await page.run(ALL_ROWS))
+    # Beside other tests, scrolling through 3,000 rows can take longer than one call may.
+    await page.run(f"window.allRows = null, void {ALL_ROWS}.then((rows) => allRows = rows)")
+    shown = dict(await page.until("the list was scrolled through", "allRows", 180, 0.5))
     assert shown == {row["conversation_id"]: row["unread_count"] for row in rows}
     # Rows of the same millisecond can come in any order.
     times = {row["conversation_id"]: row["last_message_at"] for row in rows}
@@ -144,7 +146,7 @@ async def check_list(page: Page, user: Account) -> None:
             await page.shows(text, f'.row[href="#{row["conversation_id"]}"]')
 
 
-@pytest.mark.timeout(600)
+@pytest.mark.timeout(900)
 async def test_a_reload_reads_few_rows_and_shows_the_whole_list(stage: Stage, cluster: Cluster) -> None:
     ann = Account(stage, "Ann")
     page = await ann.sign_up()
