@@ -216,7 +216,7 @@ export class Questions {
       // may come from one device while another has read the message.
       const unseen = messagesIn(life.model, chat).filter(({ id, copies }) =>
         !life.seen.has(`${name} ${id}`) ||
-        (kind === "history" || life.model.chats[chat].trimmedAt) && copies[name]?.giver
+        kind === "history" || life.model.chats[chat].trimmedAt && copies[name]?.giver
       );
       const topic = [device.owner, chat, name, kind].join(" ");
       if (!this.#agreed.has(topic) && !mayAskToShare(life.model, life.model.devices[id], name, kind, unseen)) {

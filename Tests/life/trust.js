@@ -7,7 +7,8 @@
 //   verification must hold on all devices, unless the secret was replaced by one that had never met the contact, and the
 //   contact must see `held_by`.
 // - ask before it shares earlier messages only if the member has lost the secret. Or the member has never had those
-//   messages, and one of the two has a new device or new keys, or the released client has made the group.
+//   messages, and one of the two has a new device or new keys, or the released client has made the group, or
+//   whoever admitted the member has gone.
 // - mark a message as unconfirmed only if somebody has lost the secret, has left or has shared it, or a device was away
 //   for the whole life of the author's key. Votes and reactions under such a key may be missing too.
 
@@ -49,7 +50,7 @@ export function readersBesides(model, id, name) {
 }
 
 /** A new device joins a chat that its user has deleted only with the next message, which races with the next step. */
-function mayNotHaveJoined(model, chat, { owner, addedAt }) {
+export function mayNotHaveJoined(model, chat, { owner, addedAt }) {
   const messages = messagesIn(model, chat),
     wasDeleted = messages.findLast(({ step }) => step < addedAt)?.copies[owner]?.isCleared;
   return !!wasDeleted && !messages.some(({ step }) => step > addedAt && step < model.step);
@@ -116,10 +117,12 @@ export function mayAskToShare(model, device, name, kind, unseen) {
     }
     // An admission under keys that have been replaced could be a thief's.
     const hasChangedKeys = person.hasChangedKeys || model.people[members[name]?.admittedBy]?.hasChangedKeys;
+    // A device forgets since when a former member could read.
+    const admitter = members[members[name]?.admittedBy], isAdmitterLater = !admitter || admitter.since > step;
     // Only the server says that a group of the released client shows its history.
     return !copy.isAddressed &&
       (!model.chats[chat].isHistorySigned || isLaterThan(members[name]?.since) || !!hasChangedKeys ||
-        members[members[name]?.admittedBy]?.since > step);
+        !!members[name]?.admittedBy && isAdmitterLater);
   });
 }
 

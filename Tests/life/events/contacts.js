@@ -2,7 +2,7 @@
 
 import { Failure } from "../failure.js";
 import { devicesOf, hasLeaf, isAdmitted, isWorking, ownerOf, workingDevices } from "../model.js";
-import { mustKnowVerified, pairOf, readersBesides } from "../trust.js";
+import { mayNotHaveJoined, mustKnowVerified, pairOf, readersBesides } from "../trust.js";
 
 /** `[device, chat, contact]` for each reader of each encrypted chat of a current client. */
 const contacts = (model) =>
@@ -24,7 +24,7 @@ export const verify = {
     const { number } = await numberOn(life, id, contact);
     // A member who is out of the MLS group does not learn of new keys there.
     const canCompare = other && !model.people[contact].isReleased &&
-      !model.chats[chat].members[contact].mayBeDistrusted;
+      !model.chats[chat].members[contact].mayBeDistrusted && !mayNotHaveJoined(model, chat, other);
     if (canCompare && number !== (await numberOn(life, other.id, model.devices[id].owner)).number) {
       throw new Failure("safety number", `${id} and ${other.id} show different safety numbers`);
     }

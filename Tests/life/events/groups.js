@@ -28,8 +28,8 @@ function enter(model, chat, name, admission, giver) {
     admittedAt: model.step,
     admittedOn: undefined,
   };
-  // The released client does not trust a user who first appears in a new generation.
-  chat.members[name].mayBeDistrusted ||= isKeyless || chat.isRestarting;
+  // The released client does not trust a user who first appears in a new generation. Whom it has taken out starts one.
+  chat.members[name].mayBeDistrusted ||= isKeyless || chat.isRestarting || chat.members[giver]?.mayBeDistrusted;
   // It signs no admissions either, and whom it has admitted signs none that a later device could check.
   if (giver && (model.people[giver].isReleased || chat.members[giver]?.unsignedAt)) {
     chat.members[name].unsignedAt = model.step;

@@ -3,7 +3,7 @@
 
 export class Oracle {
   #stage;
-  /** For each honest device: `{ hasVerified, hasMet, marks, versions, checked }`. */
+  /** For each honest device: `{ hasVerified, hasMet, marks, laterRooms, versions, checked }`. */
   #views = new Map();
   /** The users whom the server has begun to impersonate. */
   #impersonated = new Set();
@@ -51,6 +51,14 @@ export class Oracle {
 
   verified(device) {
     this.#view(device).hasVerified = true;
+  }
+
+  /** A chat that starts later does not repeat the notice of a key that the user has dismissed (pins.md). */
+  dismissed(device, room) {
+    const view = this.#view(device), { cast, rooms } = this.#stage, contact = this.#stage.contactOf(device).name;
+    if (!this.#hasNoticed(device, room, "keys_changed", cast[contact], view.marks[contact] ?? Infinity)) return;
+    view.laterRooms ??= Object.values(rooms)
+      .filter(({ id }) => !this.#writings.some(({ conversation }) => conversation === id));
   }
 
   /** Only the notices from now on can be about the server's keys. */
@@ -152,7 +160,8 @@ export class Oracle {
     }
     const user = name.split(" ").at(-1);
     if (cast[user].user_id === device.user_id || view.hasVerified) return false;
-    return !view.hasMet || this.#hasNoticed(device, room, "keys_changed", cast[user], view.marks[user]);
+    return !view.hasMet || !!view.laterRooms?.includes(room) ||
+      this.#hasNoticed(device, room, "keys_changed", cast[user], view.marks[user]);
   }
 
   // Checks

@@ -111,7 +111,10 @@ export const PEOPLE_MOVES = {
   },
   dismiss: {
     choices: [DEVICES, ROOMS],
-    run: inRoom((_, device, room) => device.chat.encryption.acknowledge(room.place(device))),
+    run: inRoom(({ oracle }, device, room) => {
+      oracle.dismissed(device, room);
+      return device.chat.encryption.acknowledge(room.place(device));
+    }),
   },
   verify: { choices: [DEVICES], run: on(verify) },
   found: {
