@@ -103,4 +103,6 @@ Deno.test("unreadable messages at the end are not reported as read", () => {
   assert.equal(timelines.lastReadable(EMPTY, { last_seq: 4, encrypted: true }), 0);
   const messages = [{ seq: 2, unreadable: "not_for_device", awaited: "sender" }, { seq: 3 }];
   assert.equal(timelines.lastReadable({ ...timeline, messages }, { last_seq: 3, encrypted: true }), 1);
+  const beforeDeleted = [{ seq: 2, unreadable: "locked" }, { seq: 3, deleted: true }];
+  assert.equal(timelines.lastReadable({ ...timeline, messages: beforeDeleted }, { last_seq: 3, encrypted: true }), 1);
 });

@@ -222,7 +222,9 @@ export const closed = (timeline) => ({ ...timeline, opening: undefined, found: u
 /** The seq to report as read at the end of a chat. Senders must not see unreadable messages as read. @param {Timeline} timeline @param {{ last_seq: number, encrypted?: boolean }} talk */
 export function lastReadable({ messages, isFresh }, { last_seq, encrypted }) {
   if (encrypted && !isFresh) return 0;
-  const readable = messages.findLastIndex(({ unreadable, message_type }) => !unreadable && message_type !== "system");
+  const readable = messages.findLastIndex((each) =>
+    !each.unreadable && !each.deleted && each.message_type !== "system"
+  );
   const missed = messages.find(({ unreadable, awaited, mine }, at) =>
     awaited === "sender" || at > readable && unreadable && !mine && !awaited
   );
