@@ -30,7 +30,8 @@ export function mustKnowVerified(model, name, contact) {
 /** The archive cannot be listed, so a device that replaces the secret carries over only the contacts that it has met. */
 export function noteUnmetContacts(model, device) {
   const met = Object.keys(device.keysMet ?? {}).filter((key) => device.keysMet[key]).map((key) => key.split(" ")[0]);
-  const current = Object.values(model.chats).filter((chat) => isAdmitted(chat, device.owner))
+  const current = Object.values(model.chats)
+    .filter((chat) => isAdmitted(chat, device.owner) && !mayNotHaveJoined(model, chat.id, device))
     .flatMap(({ id }) => readersBesides(model, id, device.owner));
   for (const contact of Object.keys(model.people).filter((name) => ![...met, ...current].includes(name))) {
     (model.people[device.owner].mayForget ??= {})[contact] = model.step;
