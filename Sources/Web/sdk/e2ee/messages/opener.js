@@ -385,7 +385,8 @@ export class Opener {
     return Promise.all(sealed.map(async (each) => {
       const { sender, envelope } = each, key = keys.get(nameOf(each));
       if (!key) {
-        const named = others.filter(({ id }) => id === each.id);
+        // The sender's own key may have arrived since the search.
+        const named = others.filter((other) => other.id === each.id && other.sender !== sender);
         return isJunk(envelope) || await isOfAnother(session, each.body, named) ? {} : undefined;
       }
       const { id, generation, isFromRetiredArchive, sharedBy, position = envelope.position } = key;
