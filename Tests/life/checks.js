@@ -222,7 +222,10 @@ async function checkReaders(life, chat) {
       !ownerOf(model, id).isReleased && isAdmitted(model.chats[chat], owner) && isCertain(owner)
     );
   // A device that could not store the event of a departure, or had no session then, finds that in the history.
-  for (const { id } of looking.filter((device) => device.hasDiskFailed || device.signedInAt > device.addedAt)) {
+  const mayHaveMissed = ({ hasDiskFailed, signedInAt, addedAt, wipedAt }) =>
+    hasDiskFailed || signedInAt > addedAt || wipedAt;
+  for (const { id } of looking.filter(mayHaveMissed)) {
+    await life.devices[id].use((client) => client.encryption.conversation(life.place(id, chat)));
     await life.devices[id].use((client) => client.history(life.place(id, chat), { limit: PAGE }));
   }
   await life.until("readers", async () => {
