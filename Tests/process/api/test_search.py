@@ -285,9 +285,10 @@ async def test_a_deletion_that_arrives_in_a_snapshot_leaves_the_index(cluster: C
         await say(cluster, ann, cat, "unsearchedword " + "x" * 60_000)
 
     async def is_dropped() -> bool:
-        return (await cluster.admin(1, "/cluster/partitions/0"))["first"] > deletion + 10
+        logs = [await cluster.admin(number, "/cluster/partitions/0") for number in (1, 2)]
+        return all(log["first"] > deletion + 10 for log in logs)
 
-    await poll("the log no longer has the deletion", 120, is_dropped)
+    await poll("no log has the deletion", 120, is_dropped)
     await cluster.start(3)
     await index_has(cluster, "quetzalbird", False)
     assert await partition_copies(cluster, 3)
