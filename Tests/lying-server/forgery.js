@@ -40,10 +40,10 @@ export class Forger {
   }
 
   /** The archive record that has a body's key, optionally from one sender, after the device has uploaded all its keys. */
-  async archived(hash, sender) {
+  async archived(hash, sender, formerSecret) {
     const { mls, blockID, openBlock, openRecord } = this.#tools, device = this.#device;
     await device.chat.encryption.recoveryCode();
-    const { secret } = device.vault().get("identity");
+    const secret = formerSecret ?? device.vault().get("identity").secret;
     const archiveKey = await mls.expandWithLabel(secret, "martlet archive", new TextEncoder().encode(device.user_id));
     const blocks = await Promise.all(Array.from({ length: 20 }, (_, at) => blockID(archiveKey, this.#room.id, at)));
     const { records } = await this.#call("POST", "/v1/users/me/archive/lookup", { ids: [hash, ...blocks] });

@@ -1,8 +1,8 @@
-// T8: deleting an own message before its key has a position.
+// T8: deleting an own message, or replacing the secret, before its key has a position.
 
 import assert from "node:assert/strict";
 import { Forger } from "../forgery.js";
-import { isView, linked, refusal } from "../shortcuts.js";
+import { isView, linked, refusal, secretOf } from "../shortcuts.js";
 
 async function archivedByLaptop(world) {
   const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
@@ -54,4 +54,26 @@ export async function history_waits_for_placing(world) {
   const start = world.clock.now;
   await ann.history(direct);
   assert.ok(world.clock.now - start < 2_000, `the page took ${world.clock.now - start} ms`);
+}
+
+/** The server holds an upload back while a stolen device is signed out, and until another message has arrived. */
+export async function delayed_upload_uses_the_stolen_secret(world) {
+  const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
+  const stolen = await linked(world, ann, "stolen"), secret = secretOf(stolen), held = Promise.withResolvers();
+  stolen.close();
+  await world.delivered(await ann.say(direct), bob);
+  let views = 0;
+  ann.line.liar.request = ({ site }) => isView(site) && views++ < 1 && held.promise;
+  const uploading = world.attempt(() => ann.chat.encryption.recoveryCode());
+  await world.settle();
+  assert.equal(views, 1, "setup");
+  const signingOut = world.attempt(() => ann.chat.account.revoke(stolen.device_id));
+  await world.settle();
+  assert.notDeepEqual(secretOf(ann), secret, "setup");
+  await world.delivered(await bob.say(direct), ann);
+  held.resolve();
+  await Promise.all([uploading, signingOut]);
+  const forger = new Forger(world, direct, ann), { hash } = await forger.newest();
+  assert.ok(await forger.archived(hash), "the key is not archived");
+  assert.ok(!await forger.archived(hash, bob, secret), "the thief can read a message from after the sign-out");
 }

@@ -88,9 +88,7 @@ export class AccountRecords {
 
   /** Empty while the device is locked. A revoked device has the earlier archive keys, so only the current one counts. @param {string[]} names */
   async #lookUp(names) {
-    // Another tab may have replaced the secret.
-    const reload = async () => this.#identity.adopt((await this.#vault.get(["identity"]))[0]);
-    await reload();
+    await this.#identity.reload();
     if (!this.#identity.proof) return [];
     const { secret } = this.#identity.unlocked(), key = await this.#identity.derive(secret, "archive");
     const ids = (await Promise.all(names.map((name) => this.#identity.derive(secret, name)))).map(encode);
@@ -98,7 +96,7 @@ export class AccountRecords {
     for (const batch of batches(ids, BATCH_MAX)) {
       for (const { id, data } of await lookUpRecords(this.#host, batch)) records.set(id, data);
     }
-    await reload();
+    await this.#identity.reload();
     const isCurrent = String(this.#identity.unlocked().secret) === String(secret);
     return await Promise.all(ids.map(async (id) => {
       const data = records.get(id);

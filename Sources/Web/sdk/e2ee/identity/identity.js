@@ -139,6 +139,11 @@ export class Identity {
     if (before.device_id && isChanged) this.#host.emit({ kind: "status", status: saved.proof ? "ready" : "locked" });
   }
 
+  /** Another tab may have replaced the secret. Unlike `load`, this does not wait for a change that is under way. */
+  async reload() {
+    await this.adopt((await this.#vault.get(["identity"]))[0]);
+  }
+
   /** @param {Partial<Saved>} changes @param {[string, Json][]} more */
   async #save(changes, more = []) {
     const saved = { ...this.#saved, ...changes };

@@ -198,11 +198,15 @@ export class Archive {
       this.#queued = 0;
       await this.#renewIfDue();
       for (let isOver = false; this.#identity.proof && !isOver;) {
-        const [archiveKey] = this.#identity.archiveKeys(), unplaced = await vault.list(SINGLE, BATCH_MAX);
+        const unplaced = await vault.list(SINGLE, BATCH_MAX);
         await this.#place(unplaced.map(([, key]) => key));
         const singles = (isAll ? await vault.list(SINGLE, BATCH_MAX) : [])
           .filter(([name]) => unplaced.some(([each]) => each === name));
         const stored = await vault.list(UPLOAD, BATCH_MAX), queued = queuedBlocks(stored, isAll);
+        // The server can delay `place` until the secret is replaced. Later keys must not go under the old one (T8).
+        await this.#identity.reload();
+        if (!this.#identity.proof) return;
+        const [archiveKey] = this.#identity.archiveKeys();
         const rest = await this.#uploadBlocks(archiveKey, queued.map((block) => block.map(([, key]) => key)));
         await this.#uploadSingles(archiveKey, [...singles.map(([, { sent: _, ...key }]) => key), ...rest]);
         const done = [...singles, ...queued.flat()];
