@@ -105,4 +105,6 @@ Deno.test("unreadable messages at the end are not reported as read", () => {
   assert.equal(timelines.lastReadable({ ...timeline, messages }, { last_seq: 3, encrypted: true }), 1);
   const beforeDeleted = [{ seq: 2, unreadable: "locked" }, { seq: 3, deleted: true }];
   assert.equal(timelines.lastReadable({ ...timeline, messages: beforeDeleted }, { last_seq: 3, encrypted: true }), 1);
+  const deleted = [{ ...messages[0], deleted: true }, { seq: 3, unreadable: "locked", deleted: true }];
+  assert.equal(timelines.lastReadable({ ...timeline, messages: deleted }, { last_seq: 3, encrypted: true }), 3);
 });

@@ -225,8 +225,8 @@ export function lastReadable({ messages, isFresh }, { last_seq, encrypted }) {
   const readable = messages.findLastIndex((each) =>
     !each.unreadable && !each.deleted && each.message_type !== "system"
   );
-  const missed = messages.find(({ unreadable, awaited, mine }, at) =>
-    awaited === "sender" || at > readable && unreadable && !mine && !awaited
+  const missed = messages.find(({ unreadable, awaited, mine, deleted }, at) =>
+    !deleted && (awaited === "sender" || at > readable && unreadable && !mine && !awaited)
   );
   return missed ? missed.seq - 1 : last_seq;
 }
