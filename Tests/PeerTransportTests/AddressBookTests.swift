@@ -57,17 +57,17 @@ private func at(_ milliseconds: Int64) -> NIODeadline { .uptimeNanoseconds(0) + 
 
 @Suite(.timeLimit(.minutes(10))) struct AddressBookTests {
     @Test func knownAddressesAreDialledWhileLookupsHang() async throws {
-        let outage = DispatchGroup()
-        let book = AddressBook { _ in
-            outage.wait()
-            return addresses("::1", "127.0.0.2", "127.0.0.1")
-        }
-        _ = await book.currentAddresses(of: "b")
-        outage.enter()
-        defer { outage.leave() }
-        _ = book.check(["b"])
         try await LinkRig.run { rig in
             let b = try await rig.listener(2)
+            let outage = DispatchGroup()
+            let book = AddressBook { _ in
+                outage.wait()
+                return addresses("::1", "127.0.0.2", b.address.host)
+            }
+            _ = await book.currentAddresses(of: "b")
+            outage.enter()
+            defer { outage.leave() }
+            _ = book.check(["b"])
             let named = PeerAddress(host: "b", port: b.address.port)
             let a = rig.transport(1, addressBook: book)
             #expect(await rig.call(named, from: a) == .success(.refused("asked [1]")))
@@ -102,7 +102,7 @@ private func at(_ milliseconds: Int64) -> NIODeadline { .uptimeNanoseconds(0) + 
             a.connect(to: b.node, at: PeerAddress(host: "b", port: b.address.port))
             #expect(await reports.nextClosedPort() == b.node)
             #expect(a.linkStates()[b.node]?.isSending == false)
-            current.withLockedValue { $0 = "127.0.0.1" }
+            current.withLockedValue { $0 = b.address.host }
             #expect(await reports.next() == .opened(b.node))
             let state = try #require(a.linkStates()[b.node])
             #expect(state.isSending && !state.isReceiving)

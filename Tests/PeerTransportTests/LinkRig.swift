@@ -114,10 +114,21 @@ final class LinkRig: Sendable {
     static let cluster = ClusterID(high: 7, low: 7)
     static let key = [UInt8](repeating: 3, count: 32)
 
+    private static let count = NIOLockedValueBox(0)
+
     let loop: any EventLoop
+    /// A loopback address of this rig's own, so that no other test can listen on a port that this one has closed.
+    private let host: String
     private let transports = NIOLockedValueBox<[PeerTransport]>([])
 
-    private init(loop: any EventLoop) { self.loop = loop }
+    private init(loop: any EventLoop) {
+        self.loop = loop
+        let number = Self.count.withLockedValue { count in
+            count += 1
+            return count
+        }
+        host = "127.1.\(number / 256).\(number % 256)"
+    }
 
     /// Runs a test on one event loop, and then stops its transports.
     static func run(_ test: (LinkRig) async throws -> Void) async throws {
@@ -158,10 +169,10 @@ final class LinkRig: Sendable {
             node, cluster: cluster, key: key, outboxBytesMax: outboxBytesMax, memory: memory)
         let reports = Reports(answers: answers)
         transport.setDelegate(reports)
-        try await transport.listen(host: "127.0.0.1", port: 0)
+        try await transport.listen(host: host, port: 0)
         return LinkEnd(
             transport: transport, reports: reports,
-            address: PeerAddress(host: "127.0.0.1", port: transport.localPort ?? 0))
+            address: PeerAddress(host: host, port: transport.localPort ?? 0))
     }
 
     /// Starts a TCP server that never sends. Also returns a future of its first accepted socket.
@@ -172,8 +183,8 @@ final class LinkRig: Sendable {
                 promise.succeed(channel)
                 return channel.eventLoop.makeSucceededVoidFuture()
             }
-            .bind(host: "127.0.0.1", port: 0).get()
-        return (PeerAddress(host: "127.0.0.1", port: server.localAddress?.port ?? 0), promise.futureResult)
+            .bind(host: host, port: 0).get()
+        return (PeerAddress(host: host, port: server.localAddress?.port ?? 0), promise.futureResult)
     }
 
     /// Starts a TCP server that passes the frames of each connection to a new handler.
@@ -187,8 +198,8 @@ final class LinkRig: Sendable {
                     try channel.pipeline.syncOperations.addHandler(handler())
                 }
             }
-            .bind(host: "127.0.0.1", port: 0).get()
-        return PeerAddress(host: "127.0.0.1", port: server.localAddress?.port ?? 0)
+            .bind(host: host, port: 0).get()
+        return PeerAddress(host: host, port: server.localAddress?.port ?? 0)
     }
 
     func call(
