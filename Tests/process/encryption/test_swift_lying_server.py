@@ -465,6 +465,36 @@ async def test_a_locked_device_of_either_sdk_makes_no_secret(proxy, swift, modul
     assert proxy.bodies("/account-key") == []
 
 
+async def test_shared_keys_that_a_full_archive_refuses_after_a_restore_are_uploaded_later(proxy, swift, ann):
+    tom = await swift(encryption="off", name="Tom")
+    await tom.kill()
+    group = {"group_id": await ann.create_group(members=[tom.user_id])}
+    await ann.send(**group, content="early")
+    await tom.start(encryption="required")
+    await tom.sees(["early"], **group)
+
+    async def uploads():
+        return [body for body in proxy.bodies("/archive") if body.get("bulk")]
+
+    async def deletions():
+        return [body for body in proxy.bodies("/notes/delete") if body["ids"]]
+
+    def full():
+        return web.json_response({"error": {"code": "storage_full", "message": "full"}}, status=507)
+
+    await poll("the note with the shared key is deleted", 30, deletions)
+    await tom.kill()
+    proxy.alter_frame = lambda frame: frame | {"cluster_id": str(uuid.UUID(int=1))} if "cluster_id" in frame else frame
+    with proxy.lying(ARCHIVE, lambda _: {"records": []}):
+        with proxy.ignoring("POST .*/archive$", full):
+            proxy.requests.clear()
+            await tom.start(encryption="required")
+            await poll("the first upload is refused", 30, uploads)
+        proxy.requests.clear()
+        await proxy.inject({"type": "devices_changed"})
+        await poll("the upload is repeated", 30, uploads)
+
+
 async def test_deleting_an_own_message_looks_for_its_block_in_the_archive(proxy, sam, ann):
     own = await tell(sam, ann, "to be deleted")
     envelope = json.loads([frame for frame in proxy.bodies("/ws") if "content" in frame][-1]["content"])

@@ -122,18 +122,21 @@ extension EncryptionEngine {
         try await archiveKeys(under: secret) { $0.fetchedUnder != secret.accountKey }
     }
 
-    /// Uploads the chosen local message keys, except those whose messages retention has removed.
-    func archiveKeys(under secret: AccountSecret, where isChosen: (BodyKey) -> Bool) async throws {
+    /// Uploads the chosen local message keys, except those whose messages retention has removed. Returns
+    /// false if the archive is full.
+    @discardableResult
+    func archiveKeys(under secret: AccountSecret, where isChosen: (BodyKey) -> Bool) async throws -> Bool {
         for page in 0..<(try await table.pageCount) {
             let keys = try await table.values(of: BodyKey.self, onPage: page).filter {
                 isChosen($0) && $0.position ?? .max >= archivedFrom($0.conversationID)
             }
-            guard try await archive(keys, under: secret) else { return }
+            guard try await archive(keys, under: secret) else { return false }
         }
+        return true
     }
 
-    /// Uploads message keys to the archive. Returns false if it is full; devices added later must then
-    /// recover those keys from the encryption log.
+    /// Uploads message keys to the archive. Returns false if it is full. Upkeep then retries the keys that
+    /// others shared, and later devices must recover the rest from the encryption log.
     @discardableResult
     func archive(_ keys: [BodyKey], under secret: AccountSecret) async throws -> Bool {
         try requireCurrent(secret)
@@ -144,7 +147,10 @@ extension EncryptionEngine {
             while let records = try upload.nextWrites(stored: stored, using: &random) {
                 stored = try await api.archive(keys: records)
             }
-        } catch let error as ClientError where error.refusal?.code == "storage_full" { return false }
+        } catch let error as ClientError where error.refusal?.code == "storage_full" {
+            device.sharedKeysCluster = nil
+            return false
+        }
         // If a message was deleted during the upload, its key must be removed from the archive again.
         for key in keys where try await table.bytes(BodyKey.tag + key.conversationID + key.name.text) == nil {
             device.archiveDeletions[key.conversationID, default: []].append(key.place.json)

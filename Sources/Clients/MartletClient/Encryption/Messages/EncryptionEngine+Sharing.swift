@@ -163,10 +163,11 @@ extension EncryptionEngine {
         }
     }
 
-    /// A restore may have undone the upload of keys that others shared, and the standby never had those.
+    /// Repeats the upload of keys that others shared, if it failed or a restore may have undone it. The
+    /// standby never had those keys.
     func archiveSharedKeysAgain(under secret: AccountSecret) async throws {
         guard let cluster = clusterID, cluster != device.sharedKeysCluster else { return }
-        try await archiveKeys(under: secret) { $0.epoch == nil }
+        guard try await archiveKeys(under: secret, where: { $0.epoch == nil }) else { return }
         device.sharedKeysCluster = cluster
         try await save()
     }
@@ -179,6 +180,8 @@ extension EncryptionEngine {
             try await keep(archived[shared.name] ?? shared, in: chat)
             if let key = try await key(shared.name, in: chat) { kept.append(key) }
         }
+        // The note cannot be opened again under a new secret, so upkeep must upload these keys.
+        if unlocked?.secret != keyring.secret { device.sharedKeysCluster = nil }
         try requireCurrent(keyring.secret)
         var upload = ArchiveUpload(kept, secret: keyring.secret)
         var stored = try await api.archived(upload.blockIDs)

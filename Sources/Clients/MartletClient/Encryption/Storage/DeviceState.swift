@@ -48,6 +48,7 @@ struct DeviceState: Codable, Equatable {
     var archiveDeletions: [String: [JSON]] = [:]
     /// `ArchiveRetention.keptFrom` by conversation.
     var archivedFrom: [String: Int]?
-    /// The cluster whose archive has the keys that others shared. A restore changes its ID.
+    /// The cluster whose archive has the keys that others shared. A restore changes its ID, and a failed
+    /// upload clears this.
     var sharedKeysCluster: String?
 }
