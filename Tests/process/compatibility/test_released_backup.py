@@ -17,7 +17,7 @@ GENERATIONS = (["deleted before the backup", "rows"], ["rows", "changes"], ["row
 
 
 @pytest.mark.packages("xz-utils")
-@pytest.mark.parametrize("release", ["49e3da27"])
+@pytest.mark.parametrize("release", ["49e3da27", "cc091b3c"])
 async def test_the_owner_adds_a_generation_and_each_one_restores(release, start_cluster, tmp_path):
     subprocess.run(["tar", "-xf", FIXTURES / f"{release}-backup.tar.xz", "-C", tmp_path, "--no-same-owner"], check=True)
     folder, group = tmp_path / "backup", (tmp_path / "group").read_text()

@@ -15,7 +15,7 @@ FIXTURES = pathlib.Path(__file__).parent / "fixtures"
 
 
 @pytest.mark.packages("xz-utils")
-@pytest.mark.parametrize("release", ["d93cadf7", "49e3da27"])
+@pytest.mark.parametrize("release", ["d93cadf7", "49e3da27", "cc091b3c"])
 async def test_the_file_is_served_and_restored(release, bucket, start_cluster, tmp_path):
     subprocess.run(["tar", "-xf", FIXTURES / f"{release}-bucket.tar.xz", "-C", tmp_path, "--no-same-owner"], check=True)
     keep_backup_claims(tmp_path / "node1")

@@ -17,7 +17,7 @@ from javascript import Program, bundle
 FIXTURES = pathlib.Path(__file__).parent / "fixtures"
 
 
-@pytest.fixture(scope="module", params=["b561689", "caa1f614", "d93cadf7", "49e3da27"])
+@pytest.fixture(scope="module", params=["b561689", "caa1f614", "d93cadf7", "49e3da27", "cc091b3c"])
 def released(request, tmp_path_factory):
     folder = tmp_path_factory.mktemp("released")
     with tarfile.open(FIXTURES / f"{request.param}-sdk.tar.xz") as archive:

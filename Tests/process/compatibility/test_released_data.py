@@ -21,7 +21,7 @@ from released_data import COPIES, FLOOR, LARGE_INBOX, PARTITIONS, ZONE, call, ed
 from stored_files import config_of
 
 FIXTURES = pathlib.Path(__file__).parent / "fixtures"
-FEATURE_LEVELS = {"c03699b": 4, "b561689": 5, "caa1f614": 6, "d93cadf7": 7, "49e3da27": 8}
+FEATURE_LEVELS = {"c03699b": 4, "b561689": 5, "caa1f614": 6, "d93cadf7": 7, "49e3da27": 8, "cc091b3c": 9}
 pytestmark = pytest.mark.packages("xz-utils")
 
 

@@ -34,7 +34,7 @@ HISTORY = [*BEFORE_THE_KILL, *MISSED, UNSENT]
 pytestmark = pytest.mark.packages("xz-utils")
 
 
-@pytest.fixture(scope="module", params=["49e3da27"])
+@pytest.fixture(scope="module", params=["49e3da27", "cc091b3c"])
 def directory(request, tmp_path_factory):
     directory, archive = tmp_path_factory.mktemp("released"), FIXTURES / f"{request.param}-group.tar.xz"
     subprocess.run(["tar", "-xf", archive, "-C", directory, "--no-same-owner"], check=True)

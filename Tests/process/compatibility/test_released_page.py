@@ -17,7 +17,7 @@ from released_data import FLOOR, PARTITIONS
 from released_page import NAMES, cut_off, recovery_code
 
 FIXTURES = pathlib.Path(__file__).parent / "fixtures"
-FEATURE_LEVELS = {"b561689": 5, "caa1f614": 6, "d93cadf7": 7, "49e3da27": 8}
+FEATURE_LEVELS = {"b561689": 5, "caa1f614": 6, "d93cadf7": 7, "49e3da27": 8, "cc091b3c": 9}
 DIRECT = ("Hello, Bob", "こんにちは 🎉", "Corrected", "Harbour")
 GROUP = ("Who comes?", "Count me in", "While Ann was away", "Thanks for adding me", "Written offline")
 DRAFT = "find('textbox', 'Message')?.value === 'Half a thought'"
