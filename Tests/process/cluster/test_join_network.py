@@ -66,7 +66,9 @@ async def test_servers_join_once_the_peer_port_and_the_firewalls_are_open(server
     await start(1, members=1)
 
     with hosts[1].entered():
-        second, third = (new_token(servers)["token"] for _ in range(2))
+        piped, third = run("join-token", "--config", servers.config(1)), new_token(servers)["token"]
+    assert piped.stderr == "", "a pipe leaves the operator nothing to run"
+    second = piped.stdout.split()[-1]
     one, two, three = (servers.client_port(number) + 1 for number in (1, 2, 3))
     for number, rule, words in (
         (1, f"tcp dport {one} reject with tcp reset", f"cannot connect to the member at 10.0.0.1:{one} over TCP"),

@@ -25,7 +25,7 @@ struct JoinTokenCommand: AsyncParsableCommand {
             let text = try await options.send(.POST, "/join-tokens")
             let made = try options.decode(NewJoinTokenView.self, from: text)
             let isLoopback = HostPort(made.peerAddress)?.isLoopback == true
-            if !options.json, !isLoopback {
+            if !options.json, !isLoopback, isatty(STDOUT_FILENO) == 1 {
                 StandardStream.error.write(
                     "Run this as root on the new server. It works once, within an hour.\n")
             }
