@@ -27,7 +27,7 @@ export const identity = {
   derive: (from, purpose) => derive(user_id, from, purpose),
   archiveKeys: () => [archiveKey],
   listing: () => ({}),
-  adopt() {},
+  reload() {},
 };
 
 export const vaultWith = (values = {}) => ({ get: (names) => Promise.resolve(names.map((name) => values[name])) });
