@@ -50,7 +50,7 @@ export async function named_message_stays_from_a_changed_key(world) {
 }
 
 /** An earlier release has sent from a restored store, so the message's MLS key is used up for everybody. */
-export async function receipt_waits_for_the_sender(world) {
+async function heldReceipt(world) {
   const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
   const restore = ann.backUp();
   await ann.open();
@@ -68,9 +68,21 @@ export async function receipt_waits_for_the_sender(world) {
   await world.clock.pass(5_000);
   assert.equal(await deliveredSeq(bob, direct), seq - 1);
   ann.line.liar = {};
+  return { ann, bob, direct, writing };
+}
+
+export async function receipt_waits_for_the_sender(world) {
+  const { ann, bob, direct, writing } = await heldReceipt(world);
   await ann.open();
   assert.ok(await world.until(() => shows(bob, direct, writing)));
-  assert.ok(await world.until(async () => await deliveredSeq(bob, direct) === seq));
+  assert.ok(await world.until(async () => await deliveredSeq(bob, direct) === writing.sent.seq));
+}
+
+/** The sender's SDK stays closed, so it shares no key. */
+export async function deletion_releases_the_receipt(world) {
+  const { ann, bob, direct, writing: { sent } } = await heldReceipt(world);
+  await ann.line.call("DELETE", `/v1/messages/${sent.message_id}?for=everyone`);
+  assert.ok(await world.until(async () => await deliveredSeq(bob, direct) >= sent.seq));
 }
 
 export async function junk_holds_no_receipt(world) {

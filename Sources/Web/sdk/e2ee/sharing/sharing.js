@@ -84,7 +84,7 @@ export class Sharing {
     if (type === "key_note" || type === "sync_done") this.wake(this.gaps.ids);
     if (type === "group" || type === "restored") this.#ranges.delete(id);
     if (type === "restored") await this.gaps.restored(id, frame.up_to_seq);
-    if (type === "group" || type === "restored") this.readable(id);
+    if (type === "group" || type === "restored" || frame.change === "deleted") this.readable(id);
     if (type === "restored") this.#giver.forget();
   }
 
