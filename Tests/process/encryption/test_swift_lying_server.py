@@ -465,13 +465,12 @@ async def test_a_locked_device_of_either_sdk_makes_no_secret(proxy, swift, modul
     assert proxy.bodies("/account-key") == []
 
 
-async def test_shared_keys_that_a_full_archive_refuses_after_a_restore_are_uploaded_later(proxy, swift, ann):
+@pytest.mark.parametrize("after_a_restore", [False, True])
+async def test_shared_keys_that_a_full_archive_refuses_are_uploaded_later(proxy, swift, ann, after_a_restore):
     tom = await swift(encryption="off", name="Tom")
     await tom.kill()
     group = {"group_id": await ann.create_group(members=[tom.user_id])}
     await ann.send(**group, content="early")
-    await tom.start(encryption="required")
-    await tom.sees(["early"], **group)
 
     async def uploads():
         return [body for body in proxy.bodies("/archive") if body.get("bulk")]
@@ -482,9 +481,15 @@ async def test_shared_keys_that_a_full_archive_refuses_after_a_restore_are_uploa
     def full():
         return web.json_response({"error": {"code": "storage_full", "message": "full"}}, status=507)
 
-    await poll("the note with the shared key is deleted", 30, deletions)
-    await tom.kill()
-    proxy.alter_frame = lambda frame: frame | {"cluster_id": str(uuid.UUID(int=1))} if "cluster_id" in frame else frame
+    def restored(frame):
+        return frame | {"cluster_id": str(uuid.UUID(int=1))} if "cluster_id" in frame else frame
+
+    if after_a_restore:
+        await tom.start(encryption="required")
+        await tom.sees(["early"], **group)
+        await poll("the note with the shared key is deleted", 30, deletions)
+        await tom.kill()
+        proxy.alter_frame = restored
     with proxy.lying(ARCHIVE, lambda _: {"records": []}):
         with proxy.ignoring("POST .*/archive$", full):
             proxy.requests.clear()

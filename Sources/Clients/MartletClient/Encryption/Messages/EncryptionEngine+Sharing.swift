@@ -152,14 +152,9 @@ extension EncryptionEngine {
                     intake.key(for: $0.envelope, sender: $0.name.sender, on: record)
                 }
             }
-            var keepsNote = intake.keepsNote
-            do {
-                try await keepShared(keys, in: chat, keyring: keyring)
-            } catch let error as ClientError where error.refusal?.code == "storage_full" {
-                keepsNote = true
-            }
+            let isArchived = try await keepShared(keys, in: chat, keyring: keyring)
             _ = try await open(messages, in: chat)
-            return keepsNote
+            return intake.keepsNote || !isArchived
         }
     }
 
@@ -172,7 +167,9 @@ extension EncryptionEngine {
         try await save()
     }
 
-    private func keepShared(_ keys: [BodyKey], in chat: EncryptedChat, keyring: Keyring) async throws {
+    /// Returns false if the archive is full.
+    private func keepShared(_ keys: [BodyKey], in chat: EncryptedChat, keyring: Keyring) async throws -> Bool
+    {
         let archived = try await searchArchive(
             for: keys.filter { $0.sharedBy != nil }.map(\.place), in: chat, keyring: keyring)
         var kept: [BodyKey] = []
@@ -182,12 +179,7 @@ extension EncryptionEngine {
         }
         // The note cannot be opened again under a new secret, so upkeep must upload these keys.
         if unlocked?.secret != keyring.secret { device.sharedKeysCluster = nil }
-        try requireCurrent(keyring.secret)
-        var upload = ArchiveUpload(kept, secret: keyring.secret)
-        var stored = try await api.archived(upload.blockIDs)
-        while let records = try upload.nextWrites(stored: stored, using: &random) {
-            stored = try await api.archive(keys: records)
-        }
+        return try await archive(kept, under: keyring.secret)
     }
 
     /// Returns the notes to delete, or `nil` if the request has to wait.
