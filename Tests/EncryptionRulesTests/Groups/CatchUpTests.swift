@@ -53,6 +53,23 @@ struct CatchUpTests {
         }
     }
 
+    @Test func anEvictedDeviceCatchesUpWithoutAGroupToJoin() throws {
+        let (world, ann, bob, cat) = try World.group()
+        try ann.decide(["remove": ["bob"]])
+        try bob.read()
+        try ann.decide(["admit": ["bob", "dan"]])
+        for device in [bob, cat] {
+            device.record.dropGroup()
+            try device.withLookups {
+                try device.record.catchUpIfEvicted(view: world.view, trust: &device.trust)
+            }
+        }
+        #expect(bob.readers == ["ann", "bob", "cat", "dan"])
+        #expect(cat.readers == ["ann", "bob", "cat"])
+        bob.record.departed(["dan"], isRemoved: true, seq: world.log.count + 1)
+        #expect(bob.record.state?.former["dan"]?.isRemoved == true)
+    }
+
     @Test(arguments: ["phone", "another"])
     func aReplacedAccountKeyIsTrustedOnlyFromAKnownDevice(name: String) throws {
         let (world, ann, _, _) = try World.group()

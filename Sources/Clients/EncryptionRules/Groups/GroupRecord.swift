@@ -77,6 +77,15 @@ package struct GroupRecord: Sendable, Equatable, Codable {
         stateChanged(from: before, trust: &trust)
     }
 
+    /// An evicted device cannot follow the log, and catches up when it tries to join. Call this if there is
+    /// no group to join, as after a restore. Otherwise a departure would overtake the missed commits.
+    package mutating func catchUpIfEvicted(view: GroupView, trust: inout Trust) throws {
+        guard state?.isEvicted == true else { return }
+        try change(&trust) { record, trust in
+            record.state = try record.caughtUp(to: view.nextGeneration, joining: nil, trust: &trust)
+        }
+    }
+
     /// Call this when the server reports `left` or `removed`, in seq order and after reading the log.
     package mutating func departed(_ users: [String], isRemoved: Bool, seq: Int) {
         guard !scope.isDirect, let before = state else { return }

@@ -24,14 +24,13 @@ extension EncryptionEngine {
     func follow(_ chat: EncryptedChat, repairs: Bool = false, withMembers: Bool = false) async throws {
         do {
             let page = try await readLog(chat, withMembers: withMembers)
-            guard let view = chat.view, view.isActive, device.isUnlocked, page.epoch.number > 0, !isPushReader
-            else {
-                return
-            }
+            guard let view = chat.view, view.isActive, device.isUnlocked, !isPushReader else { return }
             let isBroken = chat.record.brokenGeneration == page.epoch.generation
-            if isBroken ? repairs : chat.record.isRenewalDue(goneUpTo: view.goneUpTo, now: now) {
+            if page.epoch.number == 0 || (isBroken && !repairs) {
+                try await decide(in: chat) { try $0.catchUpIfEvicted(view: view, trust: &$1) }
+            } else if isBroken || chat.record.isRenewalDue(goneUpTo: view.goneUpTo, now: now) {
                 _ = try await advance(chat, isSending: true)
-            } else if !isBroken, !chat.record.isInGroup || chat.record.epoch ?? .zero < page.epoch {
+            } else if !chat.record.isInGroup || chat.record.epoch ?? .zero < page.epoch {
                 _ = try await advance(chat, isSending: false)
             }
         } catch let error as ClientError where error.isRejection {}
