@@ -75,8 +75,10 @@ struct CatchUp {
             let invited = try joining?.holders.invited(
                 joiner, by: proofs.invite, state: state, intents: intents, scope: scope, trust: &trust)
         {
+            let isNew = isFresh && !state.isReader(joiner.userID) && firstKeys[joiner.userID] == nil
             let event = CommitEvent(epoch: epoch, seq: seq, invited: invited, isEpochClaimed: true)
             state.apply(.commit(event), me: scope.me)
+            if isNew, state.isReader(joiner.userID) { firstKeys[joiner.userID] = [joiner.accountKey] }
         }
         guard let (signer, decisions) = entry.signed,
             (state.awaited?.state ?? state).mayDecide(signer.userID, me: scope.me)

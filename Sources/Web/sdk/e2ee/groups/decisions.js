@@ -7,7 +7,7 @@ import { conformJSON, count, flag, list, name, object, oneOf, text } from "../..
 import { encode } from "../base/encoding.js";
 import { isCertified, sign, verify } from "../base/signatures.js";
 import { compareEpochs } from "../core/epochs.js";
-import { founded, LINKS_MAX, mayDecide, SIGNED_KEYS_MAX, TIMERS } from "../core/group-state.js";
+import { founded, isReader, LINKS_MAX, mayDecide, SIGNED_KEYS_MAX, TIMERS } from "../core/group-state.js";
 import { FORMER_MAX, isAccepted } from "../core/pins.js";
 import { isStandby } from "../identity/standby.js";
 import { USERS_MAX } from "./proofs.js";
@@ -229,7 +229,11 @@ export async function catchUp(session, commits, group) {
       state = session.fold(state, { type: "readded", user_ids: usersOf(commit) });
     }
     const invited = group && await invitedBy(session, state, proofs, proofs.devices?.[0], group);
-    if (invited) state = session.fold(state, { type: "commit", generation, epoch, seq, invited, isEpochClaimed: true });
+    if (invited) {
+      const { user, account } = invited, isNew = isFirst && !isReader(state, user) && !firstKeys.has(user);
+      state = session.fold(state, { type: "commit", generation, epoch, seq, invited, isEpochClaimed: true });
+      if (isNew && account && isReader(state, user)) firstKeys.set(user, [account]);
+    }
     if (!signer) continue;
     if (!mayDecide(state.awaited?.state ?? state, place.self, signer.user_id) && !session.isPeer(signer.user_id)) {
       continue;
