@@ -40,8 +40,14 @@ async def shows(user, chat, expected, node=1, query=""):
     await eventually(f"node {node} shows {expected}", lambda: texts(user, chat, node, query), expected)
 
 
+async def stored_texts(user):
+    """The texts that are not erased, for a user who has acknowledged none. Unlike the history, catch-up hides nothing."""
+    frames = (await user.ok("GET", "/poll?device=witness&wait_ms=0"))["events"]
+    return [frame["content"] for frame in frames if frame["type"] == "message" and not frame.get("deleted")]
+
+
 async def erased(servers):
-    """How many messages the running processes have erased, by reason."""
+    """How many messages the running processes have erased, by reason. A change of leader can leave some uncounted."""
     counts = {}
     for number in servers.numbers:
         metrics = (await servers.http(servers.admin_port(number), "GET", "/metrics")).text
@@ -89,20 +95,22 @@ async def test_all_clocks_years_ahead_hide_but_erase_nothing(servers, clocks):
     group = (await ann.ok("POST", "/groups", {"name": "Choir", "member_ids": []}))["group_id"]
     invite = (await ann.ok("POST", f"/groups/{group}/invites", {"expires_in_ms": DAY * 1_000}))["code"]
 
-    async def assert_hidden():
+    async def assert_hidden(then_kept):
         await clock_warnings(servers, AHEAD, 3)
         for number in servers.numbers:
             await shows(bob, chat, [], number)
             await shows(bob, chat, [], number, "&stale_ok=1")
         assert await download(shared, bob) == 404
         assert (await bob.call("POST", f"/invites/{invite}/join")).status in (404, 410)
-        await erases_only_the_next_brief_message(servers, clocks)
+        # The leader often changes at this jump, because each node first sees only its own clock move.
+        clocks.skip(11 * 60)
+        await eventually("only what is really due is erased", lambda: stored_texts(bob), then_kept)
 
     clocks.set_error(10 * YEAR)
-    await assert_hidden()
+    await assert_hidden(then_kept=["brief", "fleeting", "precious", "{}"])
     await servers.kill(1, 2, 3)
     await servers.start(1, 2, 3)
-    await assert_hidden()
+    await assert_hidden(then_kept=["fleeting", "precious", "{}"])
 
     # A new invite removes expired ones, and the round that releases a deleted message's file removes unused uploads.
     await ann.ok("POST", f"/groups/{group}/invites")
