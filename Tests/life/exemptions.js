@@ -18,6 +18,7 @@ const DESCRIPTIONS = {
   starRestored: "star: it or its key has changed since the backup",
   starReset: "star: the secret is lost",
   doubtOwnKeys: "doubt: the reader has lost the secret, or the cluster was restored",
+  doubtLine: "doubt: a later Swift device has it only from the archive of a replaced secret",
   doubtReset: "doubt: the author, or whoever admitted the author, has lost the secret",
   doubtAway: "doubt: the author changed keys outside the group",
   doubtMissedKeys: "doubt: a device has never met the author's key",

@@ -143,6 +143,9 @@ export function mayDoubt(model, device, message, doubt) {
   // The archive passes a device's doubt on.
   if (devicesOf(model, owner).some((each) => hasMissedKeysOf(model, each, message))) return "doubtMissedKeys";
   if (copy.key === "lost" || !remembers(model, owner, step)) return "doubtOwnKeys";
+  // The Swift SDK does not say which messages are above the dividing line.
+  const isAboveLine = step < Math.min(device.unlockedAt, model.people[owner].secret);
+  if (device.isSwift && doubt === "retired_key" && isAboveLine) return "doubtLine";
   // A device that has not seen its user's unsigned admission stays outside the group, and so knows no readers.
   if (doubt === "not_admitted" && members[owner]?.unsignedAt <= device.unlockedAt) return "doubtMembership";
   if (doubt === "keys_changed") return mayEverHold(model, owner, author) && "doubtHeld";
