@@ -1,5 +1,4 @@
 import Consensus
-import CoreFoundation
 import Foundation
 import Logging
 import NodeCore
@@ -74,10 +73,11 @@ struct ClockFile: Codable {
     /// is the log's modification time, since those releases already trusted that clock.
     private static func lastWrite(to directory: DataDirectory) -> Timestamp? {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: directory.walPath)) ?? []
-        let seconds = names.compactMap { name -> Int? in
-            var status = stat()
-            return stat(directory.walPath + "/" + name, &status) == 0 ? status.st_mtim.tv_sec : nil
+        let seconds = names.compactMap { name -> Int64? in
+            let attributes = try? FileManager.default.attributesOfItem(atPath: directory.walPath + "/" + name)
+            let date = attributes?[.modificationDate] as? Date
+            return date.flatMap { Int64(exactly: $0.timeIntervalSince1970.rounded(.down)) }
         }
-        return seconds.filter { (0..<1 << 40).contains($0) }.max().map { Timestamp(Int64($0) * 1_000) }
+        return seconds.filter { (0..<1 << 40).contains($0) }.max().map { Timestamp($0 * 1_000) }
     }
 }

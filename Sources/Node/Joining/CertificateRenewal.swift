@@ -1,4 +1,3 @@
-import CoreFoundation
 import Foundation
 import Joining
 import Logging
@@ -48,14 +47,14 @@ struct CertificateRenewal: Sendable {
     private func replace(_ link: String, with text: String) throws(JoinFailure) {
         let path = URL(fileURLWithPath: link).resolvingSymlinksInPath().path
         let (draft, bytes) = (path + ".new", Array(text.utf8))
-        var old = stat()
+        let mode = (try? FileManager.default.attributesOfItem(atPath: path))?[.posixPermissions] as? Int
         unlink(draft)
         let descriptor = open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         defer {
             if descriptor >= 0 { close(descriptor) }
             unlink(draft)
         }
-        guard descriptor >= 0, stat(path, &old) == 0, fchmod(descriptor, old.st_mode & 0o777) == 0,
+        guard descriptor >= 0, let mode, fchmod(descriptor, mode_t(mode & 0o777)) == 0,
             write(descriptor, bytes, bytes.count) == bytes.count, fsync(descriptor) == 0,
             rename(draft, path) == 0
         else {
