@@ -106,7 +106,8 @@ struct RawClient {
         try await send(bytes: Array(text.utf8), first: first)
     }
 
-    func send(bytes payload: [UInt8], first: UInt8 = 0x81) async throws {
+    /// All copies go out in one write, so a busy test process cannot spread them over time.
+    func send(bytes payload: [UInt8], first: UInt8 = 0x81, copies: Int = 1) async throws {
         var frame = [first]
         if payload.count < 126 {
             frame.append(0x80 | UInt8(payload.count))
@@ -117,7 +118,7 @@ struct RawClient {
         let mask: [UInt8] = [1, 2, 3, 4]
         frame += mask
         frame += payload.enumerated().map { $1 ^ mask[$0 & 3] }
-        try await write(frame)
+        try await write(Array(repeatElement(frame, count: copies).joined()))
     }
 
     /// The next frame; `nil` at the end of the stream.

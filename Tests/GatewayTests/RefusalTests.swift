@@ -175,7 +175,7 @@ import Vocabulary
             let token = try await rig.token()
             let code = try await RawClient.connect(rig.port) { client in
                 _ = try await client.upgrade("/v1/ws?device=phone", token: token)
-                for _ in 0..<2_100 { try await client.send(#"{"type":"ping"}"#) }
+                try await client.send(bytes: Array(#"{"type":"ping"}"#.utf8), copies: 2_100)
                 return try await client.closeCode()
             }
             #expect(code == 4_008)
