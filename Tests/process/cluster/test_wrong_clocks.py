@@ -41,7 +41,7 @@ async def shows(user, chat, expected, node=1, query=""):
 
 
 async def stored_texts(user):
-    """The texts that are not erased, for a user who has acknowledged none. Unlike the history, catch-up hides nothing."""
+    """The texts that are not erased, for a user who has acknowledged none. Catch-up does not hide expired ones."""
     frames = (await user.ok("GET", "/poll?device=witness&wait_ms=0"))["events"]
     return [frame["content"] for frame in frames if frame["type"] == "message" and not frame.get("deleted")]
 
