@@ -178,11 +178,14 @@ async function invitedIn(session, state, { invite }, joiner, { leaves, roster })
   }
 }
 
-/** The users whom a commit claims to bring into the group. @param {LoggedCommit | undefined} commit @returns {string[]} */
-export const usersOf = (commit) => [
-  ...commit?.proofs?.devices?.map(({ user_id }) => user_id) ?? [],
-  ...commit?.proofs?.absent?.users.map(([user]) => user) ?? [],
+/** The users whom a commit claims to bring into the group, with their keys. @param {LoggedCommit | undefined} commit */
+const accountsOf = (commit) => [
+  ...commit?.proofs?.devices?.map(({ user_id, account_key }) => [user_id, account_key]) ?? [],
+  ...commit?.proofs?.absent?.users ?? [],
 ];
+
+/** @param {LoggedCommit | undefined} commit @returns {string[]} */
+export const usersOf = (commit) => accountsOf(commit).map(([user]) => user);
 
 /**
  * K9: whether a device that one of these account keys has certified names the signer's key as its own. The device that
@@ -213,6 +216,8 @@ export async function catchUp(session, commits, group) {
   const place = session.place(), known = session.knownState, isFirst = !known;
   /** Members may have replaced the keys with which they were admitted. @type {Map<string, string[]>} */
   const firstKeys = new Map();
+  /** @param {string[]} account */
+  const noteFirstKey = ([user, key]) => isFirst && !firstKeys.has(user) && firstKeys.set(user, [key]);
   const founders = usersOf(commits[0]), isPresent = (/** @type {string} */ user) => !!group?.roster.users.has(user);
   let state = known;
   for (const commit of commits) {
@@ -230,9 +235,9 @@ export async function catchUp(session, commits, group) {
     }
     const invited = group && await invitedBy(session, state, proofs, proofs.devices?.[0], group);
     if (invited) {
-      const { user, account } = invited, isNew = isFirst && !isReader(state, user) && !firstKeys.has(user);
+      const wasReader = isReader(state, invited.user);
       state = session.fold(state, { type: "commit", generation, epoch, seq, invited, isEpochClaimed: true });
-      if (isNew && account && isReader(state, user)) firstKeys.set(user, [account]);
+      if (!wasReader && isReader(state, invited.user)) noteFirstKey(accountsOf(commit)[0]);
     }
     if (!signer) continue;
     if (!mayDecide(state.awaited?.state ?? state, place.self, signer.user_id) && !session.isPeer(signer.user_id)) {
@@ -256,10 +261,7 @@ export async function catchUp(session, commits, group) {
     if (!origin.author || !decisions) continue;
     await session.keys.noteRetired(origin, decisions);
     state = session.fold(state, { type: "commit", generation, epoch, seq, ...origin, decisions, isMissed: true });
-    const added = (proofs.devices ?? []).map(({ user_id, account_key }) => [user_id, account_key]);
-    for (const [user, key] of isFirst ? [...added, ...proofs.absent?.users ?? []] : []) {
-      if (!firstKeys.has(user)) firstKeys.set(user, [key]);
-    }
+    accountsOf(commit).forEach(noteFirstKey);
   }
   return state;
 }
