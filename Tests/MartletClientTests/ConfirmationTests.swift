@@ -21,11 +21,11 @@ import Testing
         #expect(ledger.due == NIODeadline.uptimeNanoseconds(5_000_000_000))
     }
 
-    @Test(arguments: ["default", "older node", "manual receipts", "own cursor"])
+    @Test(arguments: ["default", "not accepted", "manual receipts", "own cursor"])
     func theConfirmFrameFollowsTheReceiptsAndIsSentOnlyInTheDefaultSetup(setup: String) async throws {
         let accepting = #"{"type":"welcome","user_id":"ann","device_id":"d","accepts_confirm":true}"#
         let server = try await Self.server(first: [
-            setup == "older node" ? Self.welcome() : accepting, Self.message(1),
+            setup == "not accepted" ? Self.welcome() : accepting, Self.message(1),
             #"{"type":"sync_done","cursor":"z"}"#,
         ])
         let client = try await connect(

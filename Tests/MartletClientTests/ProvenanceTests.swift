@@ -7,8 +7,8 @@ import Testing
     private struct Case: Decodable {
         var `is`: String
         var status: Int
-        var path, type, cluster, code, message, description: String?
-        var expectsHeader, isFirstRun: Bool?
+        var cluster, code, message: String?
+        var isFirstRun: Bool?
     }
 
     /// martlet.js is tested against the same table.
@@ -16,12 +16,9 @@ import Testing
         let table = URL(fileURLWithPath: "Tests/web/provenance-cases.json")
         for row in try JSONDecoder().decode([Case].self, from: Data(contentsOf: table)) {
             let evidence = Provenance.Evidence(
-                path: row.path ?? "/v1/users/me", status: row.status, contentType: row.type,
-                cluster: row.cluster,
+                status: row.status, cluster: row.cluster,
                 refusal: row.code.map { Refusal(status: row.status, code: $0, message: row.message ?? "no") },
-                knownCluster: row.isFirstRun == true ? nil : "known",
-                expectsHeader: row.expectsHeader == true,
-                description: row.description.flatMap(Provenance.Description.init(rawValue:)))
+                knownCluster: row.isFirstRun == true ? nil : "known")
             #expect(Provenance(evidence).rawValue == row.is, "\(row)")
         }
     }

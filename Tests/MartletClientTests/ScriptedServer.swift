@@ -87,7 +87,8 @@ private final class DescriptionHandler: ChannelInboundHandler, RemovableChannelH
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard case .head(let request) = unwrapInboundIn(data), request.uri == "/v1/server" else { return }
-        let head = HTTPResponseHead(version: .http1_1, status: .ok, headers: ["Connection": "close"])
+        let headers: HTTPHeaders = ["Connection": "close", Provenance.header: "scripted"]
+        let head = HTTPResponseHead(version: .http1_1, status: .ok, headers: headers)
         context.write(wrapOutboundOut(.head(head)), promise: nil)
         context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
     }

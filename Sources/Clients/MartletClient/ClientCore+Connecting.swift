@@ -5,8 +5,7 @@ extension ClientCore {
         guard case .waiting = phase, !isSuspended else { return }
         isDialDelayed = max(eventsPastDemand, lanes.count) > EventLimits.hard
         guard !isDialDelayed else { return }
-        var endpoint = backoff.endpoint()
-        if ignoresBasePath { endpoint.basePath = "" }
+        let endpoint = backoff.endpoint()
         dialled = endpoint
         guard let credentials = context.credentials else {
             return open(endpoint, token: options.token(), device: options.device)
@@ -125,8 +124,6 @@ extension ClientCore {
     /// The connection or the attempt failed. The next attempt follows after `delay` milliseconds, or the backoff.
     func ended(_ reason: String, delay: UInt64?) {
         if let error = connectFailure(reason) { return finish(error) }
-        // Retrying without the URL's path prefix was only a guess, so the next attempt includes it again.
-        if firstWelcome != nil { ignoresBasePath = false }
         leaveConnection()
         superseded.take()?.close()
         if let dialled { context.nodes.failed(dialled) }

@@ -39,7 +39,7 @@ extension ClientCore {
     ) {
         guard isCurrent(connection) else { return }
         // REST probes bypass `prepareChannel`, so with that option they say nothing about the WebSocket.
-        let canAsk = options.prepareChannel == nil && !ignoresBasePath
+        let canAsk = options.prepareChannel == nil
         let found: EventLoopFuture<Endpoint?> = loop.nonisolated().makeFutureWithTask {
             guard canAsk, !nodes.isEmpty else { return nodes.first }
             return await HTTPPool(silence: .seconds(2)).firstReachable(of: nodes)

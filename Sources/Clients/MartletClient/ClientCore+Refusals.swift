@@ -22,34 +22,14 @@ extension ClientCore {
     }
 
     func upgradeRefused(by node: Endpoint, with response: RESTConnection.Response) {
-        // Retries without the base path: version 0.2 ignored it, so programs may still pass a wrong one.
-        if response.refusal?.code == "not_found", firstWelcome != nil, !node.basePath.isEmpty {
-            ignoresBasePath = true
-            attemptTimer?.cancel()
-            phase = .waiting
-            return dial()
+        let provenance = context.transport.provenance(of: response, to: .GET)
+        if provenance == .cluster, let refusal = context.transport.refusal(in: response) {
+            return refused(by: node, refusal)
         }
-        attemptTimer?.cancel()
-        attempts += 1
-        let attempt = attempts
-        phase = .authorizing(attempt: attempt)
-        // A REST probe would bypass `prepareChannel`, so with that option the result is assumed.
-        let assumed: Provenance.Description? = options.prepareChannel == nil ? nil : .withoutHeader
-        loop.nonisolated().makeFutureWithTask { [transport = context.transport] in
-            await transport.provenance(
-                of: response, to: APIRequest(.GET, "/v1/ws"), at: node, assuming: assumed)
-        }
-        .assumeIsolated().whenSuccess { provenance in
-            guard case .authorizing(attempt) = self.phase else { return }
-            if provenance == .cluster, let refusal = self.context.transport.refusal(in: response) {
-                return self.refused(by: node, refusal)
-            }
-            if response.status < 429 { self.wasRefusedByProxy = true }
-            let error = ClientError(foreign: response, provenance, at: node, as: .unavailable)
-            // Asks for a new token next time: the cluster may only look foreign because it replaced its keys.
-            if provenance == .otherCluster { self.rejectedToken = self.token?.text }
-            self.attemptFailed(error)
-        }
+        if response.status < 429 { wasRefusedByProxy = true }
+        // Asks for a new token next time: the cluster may only look foreign because it replaced its keys.
+        if provenance == .otherCluster { rejectedToken = token?.text }
+        attemptFailed(ClientError(foreign: response, provenance, at: node, as: .unavailable))
     }
 
     /// Tells the app once if another cluster responds, because that outage may never end.

@@ -8,7 +8,7 @@ final class ClientCore {
     enum Phase {
         /// Before `start`, between two attempts, or suspended.
         case waiting
-        /// Waiting for this attempt's token, or to learn whether a node or a proxy has refused it.
+        /// Waiting for this attempt's token.
         case authorizing(attempt: UInt64)
         /// Dialling, or upgraded and not welcomed yet.
         case connecting(RawConnection)
@@ -75,7 +75,6 @@ final class ClientCore {
     var failures: [String: String] = [:]
     /// When a node last refused the connection with `overloaded`.
     var overloadedAt: NIODeadline?
-    var ignoresBasePath = false
     /// The code of the last frame, if that was an error.
     var lastErrorCode: String?
     var hasMetOtherCluster = false

@@ -47,7 +47,7 @@ public struct Welcome: Hashable, Sendable {
     public var serverTime: Int64
     /// The addresses to try if this node fails.
     public var nodes: [String]
-    /// Changes when the cluster is restored from a backup. Older nodes do not send it.
+    /// Changes when the cluster is restored from a backup.
     public var clusterID: String?
     /// Whether the connection accepts `confirm` frames.
     var acceptsConfirm = false

@@ -32,7 +32,7 @@ struct RestoreWatch {
     /// Only initializes `number`. Raising it before the `restored` frames arrive could hide a restore.
     mutating func sent(messageID: String) { number = number ?? Self.number(of: messageID) }
 
-    /// Returns true if the cluster was restored since the previous connection. Older nodes send no ID.
+    /// Returns true if the cluster was restored since the previous connection.
     mutating func welcomed(clusterID new: String?) -> Bool {
         guard let new, new != clusterID else { return false }
         defer { clusterID = new }

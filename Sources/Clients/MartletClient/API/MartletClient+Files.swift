@@ -104,14 +104,7 @@ extension MartletClient {
             var request = APIRequest(.GET, "/v1/media/\(mediaID)")
             request.headers.add(
                 name: "Range", value: "bytes=\(offset)-\(offset + Self.downloadPartBytes - 1)")
-            let response: RESTConnection.Response
-            do {
-                response = try await api.call(request)
-            } catch let error as ClientError where error.refusal?.status == 416 && offset == 0 {
-                // Version 0.2 servers respond with 416 to a range request for an empty file.
-                progress?(1)
-                return
-            }
+            let response = try await api.call(request)
             // A proxy may ignore the range and send the whole file.
             let part = response.status == 206 ? response.data : response.data.dropFirst(Int(offset))
             try take(part)

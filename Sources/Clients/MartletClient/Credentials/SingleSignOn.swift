@@ -54,11 +54,6 @@ public struct SingleSignOn: Sendable {
         try await self.init(
             endpoints,
             query: ["redirect_uri": redirectURI.absoluteString, "prompt": reauthenticate ? "login" : nil])
-        // A node that accepts the redirect URI appends a tag to `state`. Older nodes ignore the URI.
-        let state = URLComponents(string: url.absoluteString)?.queryItems?.last { $0.name == "state" }
-        guard state?.value?.contains(".") == true else {
-            throw ClientError(.unavailable, "this node cannot redirect to an app; it needs an upgrade")
-        }
     }
 
     private init(_ endpoints: [Endpoint], query: APIRequest.Query) async throws {

@@ -33,18 +33,9 @@ struct API: Sendable {
         try await call(APIRequest(method, path, json: json))
     }
 
-    /// Reads the encryption state, not the user's row of the conversation. The row can be missing or late, and older
-    /// servers omit its `encrypted` during an outage.
+    /// Reads the encryption state, not the user's row of the conversation, which can be missing or late.
     func isEncrypted(_ conversationID: String) async throws -> Bool {
-        do {
-            return try await call(.GET, "/v1/conversations/\(conversationID)/encryption").read {
-                try $0["encrypted"]
-            }
-        } catch let error as ClientError where error.refusal?.code == "not_found" {
-            // Only a server that predates encryption returns `not_found` here, even for an unknown
-            // conversation.
-            return false
-        }
+        try await call(.GET, "/v1/conversations/\(conversationID)/encryption").read { try $0["encrypted"] }
     }
 
     /// A list whose pages hold their items in the field `name`.

@@ -12,7 +12,6 @@ final class APITransport: Sendable {
     let retryFor: TimeAmount
     let limits = ServerLimits()
     private let clusterID = Mutex<String?>(nil)
-    private let expectsHeader = Atomic(false)
     private let overloadRetryFor: TimeAmount
     /// How long a node may take to respond before the client looks for another.
     private let failoverDelay: Duration
@@ -138,7 +137,7 @@ final class APITransport: Sendable {
             }
         }
         let status = answer.status
-        let provenance = await provenance(of: answer, to: request, at: node)
+        let provenance = self.provenance(of: answer, to: request.method)
         guard provenance == .cluster else {
             // 413 is final, because retrying it would block the outbox. A node's 416 has no body.
             if status == 413 || status == 416 {
@@ -171,41 +170,15 @@ final class APITransport: Sendable {
         return refusal
     }
 
-    /// Determines who sent a response; never `.unproven`. May request `GET /v1/server` if `description` is
-    /// nil.
-    func provenance(
-        of response: RESTConnection.Response, to request: APIRequest, at node: Endpoint,
-        assuming description: Provenance.Description? = nil
-    ) async -> Provenance {
+    /// Determines who sent a response.
+    func provenance(of response: RESTConnection.Response, to method: HTTPMethod) -> Provenance {
         var evidence = Provenance.Evidence(
-            path: request.path, status: response.status,
-            contentType: response.headers.first(name: "Content-Type"),
-            cluster: response.headers.first(name: Provenance.header), knownCluster: knownCluster,
-            expectsHeader: expectsHeader.load(ordering: .relaxed), description: description)
+            status: response.status, cluster: response.headers.first(name: Provenance.header),
+            knownCluster: knownCluster)
         if response.status >= 300 {
-            evidence.refusal = request.method == .HEAD ? Refusal(ofHead: response.status) : response.refusal
-        }
-        if evidence.cluster != nil { expectsHeader.store(true, ordering: .relaxed) }
-        if Provenance(evidence) == .unproven {
-            evidence.description = await describe(node)
-            // During an upgrade, a round-robin proxy could always send the request to an old node and this
-            // lookup to a new one. A random extra lookup breaks that pattern.
-            if evidence.description == .withHeader, Bool.random() {
-                evidence.description = await describe(node)
-            }
+            evidence.refusal = method == .HEAD ? Refusal(ofHead: response.status) : response.refusal
         }
         return Provenance(evidence)
-    }
-
-    private func describe(_ node: Endpoint) async -> Provenance.Description {
-        guard
-            let response = try? await pool.start(
-                .GET, "/v1/server", at: node, token: nil, headers: [:], body: nil,
-                deadline: .now() + .seconds(3)),
-            let answer = try? await pool.collect(response, from: node), answer.status == 200,
-            (try? answer.read { $0.contains("sign_up") }) == true
-        else { return .none }
-        return answer.headers.contains(name: Provenance.header) ? .withHeader : .withoutHeader
     }
 }
 
@@ -226,10 +199,14 @@ extension ClientError {
         foreign response: RESTConnection.Response, _ provenance: Provenance, at node: Endpoint, as code: Code
     ) {
         let isOther = provenance == .otherCluster
+        let reason =
+            response.status < 300
+            ? "the response has no \(Provenance.header) header, which a proxy must pass on"
+            : ErrorBody.reason(status: response.status, body: "")
         let message =
             isOther
             ? "another cluster responds at \(node) (\(response.refusal?.message ?? "")); if it has replaced this one, sign out"
-            : "\(node): \(ErrorBody.reason(status: response.status, body: ""))"
+            : "\(node): \(reason)"
         let status = code == .refused || response.status >= 429 ? response.status : 502
         let name = isOther ? provenance.rawValue : Refusal.foreignCode
         self.init(code, message, refusal: Refusal(status: status, code: name, message: message))

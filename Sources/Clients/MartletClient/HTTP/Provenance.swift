@@ -5,8 +5,6 @@ enum Provenance: String, Sendable {
     case otherCluster = "other_cluster"
     /// A proxy, a captive portal or anything else that is not a node.
     case proxy
-    /// Not known yet. Fetch `GET /v1/server`, and decide again with ``Evidence/description``.
-    case unproven
 
     static let header = "Martlet-Cluster"
 
@@ -19,39 +17,22 @@ enum Provenance: String, Sendable {
         4003: ["revoked", "session_ended", "suspended"],
     ]
 
-    /// Whether `GET /v1/server` at the same address reached a node, and if it sent the cluster ID header.
-    enum Description: String, Sendable {
-        case none
-        case withoutHeader = "without_header"
-        case withHeader = "with_header"
-    }
-
     struct Evidence {
-        var path: String
         var status: Int
-        var contentType: String?
-        /// The response's cluster ID header. Older nodes do not send it.
+        /// The response's cluster ID header.
         var cluster: String?
         /// Set if the body has the form of Martlet's errors.
         var refusal: Refusal?
         /// The cluster that last welcomed this client.
         var knownCluster: String?
-        /// Whether an earlier response had the header.
-        var expectsHeader = false
-        var description: Description?
-
-        /// Whether this looks like a proxy's page. The API sends no HTML, and plain text only for files.
-        fileprivate var isPage: Bool {
-            guard path.hasPrefix("/v1/"), let contentType else { return false }
-            let isFile = path.hasPrefix("/v1/media/") && !path.hasPrefix("/v1/media/uploads")
-            return contentType.hasPrefix("text/html") || contentType.hasPrefix("text/plain") && !isFile
-        }
     }
 
     init(_ evidence: Evidence) {
+        let isError = evidence.status >= 400
         // A proxy can replace the body and keep the headers.
-        let lacksBody = evidence.status >= 400 && evidence.refusal == nil
-        self = evidence.cluster == nil || lacksBody ? Self.withoutHeader(evidence) : .cluster
+        let lacksBody = isError && evidence.refusal == nil
+        let isRetried = isError && Self.retriedCodes.contains(evidence.refusal?.code ?? "")
+        self = (evidence.cluster != nil && !lacksBody) || isRetried ? .cluster : .proxy
         guard self == .cluster, let refusal = evidence.refusal, refusal.code == "unauthenticated",
             let known = evidence.knownCluster, evidence.cluster != known,
             !Self.verifiedReasons.contains(where: { refusal.message.contains($0) })
@@ -64,22 +45,5 @@ enum Provenance: String, Sendable {
     /// - Parameter lastError: The code of the last `error` frame, which a node repeats when it refuses the session.
     static func isNodesClose(code: UInt16, reason: String, lastError: String?) -> Bool {
         reason == lastError || closeReasons[code]?.contains(reason) ?? true
-    }
-
-    private static func withoutHeader(_ evidence: Evidence) -> Provenance {
-        let isSuccess =
-            (200..<300).contains(evidence.status)
-            || evidence.status == 303 && evidence.path.hasPrefix("/v1/oidc/start")
-        if isSuccess {
-            if evidence.isPage { return .proxy }
-            guard evidence.expectsHeader else { return .cluster }
-        } else {
-            guard let refusal = evidence.refusal, evidence.status >= 400,
-                refusal.code.allSatisfy({ ("a"..."z").contains($0) || $0 == "_" })
-            else { return .proxy }
-            if retriedCodes.contains(refusal.code) { return .cluster }
-        }
-        guard let description = evidence.description else { return .unproven }
-        return description == .none || description == .withHeader && !isSuccess ? .proxy : .cluster
     }
 }

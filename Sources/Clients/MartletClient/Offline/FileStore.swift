@@ -125,9 +125,8 @@ public final class FileStore: ClientStore {
         guard Self.isKey(key) else {
             throw ClientError(.invalid, "a key must have 1 to 128 characters from A-Z a-z 0-9 . _ ~ @ -")
         }
-        // The lease holder's file ends in `.tmp`, so every SDK version deletes it on opening the store. A
-        // suspended client thus detects that another client has used the store, even an older one without
-        // leases.
+        // The lease holder's file ends in `.tmp`, so opening the store deletes it. A suspended client thus
+        // detects that another client has used the store.
         return directory.appendingPathComponent(
             key + Self.suffix + (key == StoreKey.holder.name ? ".tmp" : "")
         ).path
