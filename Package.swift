@@ -356,7 +356,7 @@ let package = Package(
                 "MartletClient", "EncryptionRules", .product(name: "NIOCore", package: "swift-nio"),
             ],
             path: "Tests/SwiftDeviceKit", swiftSettings: strict),
-        sdkUser("Tests/SDKConformanceKit"),
+        sdkUser("Tests/SDKTourKit"),
         sdkUser("Tests/SDKCompatibilityKit", [.product(name: "NIOCore", package: "swift-nio")]),
 
         // Tests. Bytes that never change.

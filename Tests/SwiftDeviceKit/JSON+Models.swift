@@ -19,12 +19,13 @@ extension JSON {
         let known = error as? ClientError
         self = [
             "code": JSON(known?.refusal?.code ?? known?.code.description ?? "unexpected"),
-            "message": "\(error)",
+            "kind": JSON(known?.code.description), "message": "\(error)",
         ]
     }
 
     init(message: Message) {
         self.init(encoding: message)
+        self["text"] = JSON(message.text)
         self["encrypted"] = JSON(message.isEncrypted)
         self["starred"] = JSON(message.isStarred)
         switch message.protection {
@@ -39,6 +40,15 @@ extension JSON {
                 "voters": JSON(encoding: poll.voters), "unreadable": JSON(poll.unreadableCount),
                 "closed": JSON(poll.isClosed),
             ]
+        }
+    }
+
+    init(outgoing: OutgoingMessage) {
+        self = ["client_message_id": JSON(outgoing.id), "text": JSON(outgoing.draft.content)]
+        switch outgoing.status {
+        case .sent: self["status"] = "sent"
+        case .failed(let error): (self["status"], self["error"]) = ("failed", JSON(error: error))
+        default: self["status"] = "\(outgoing.status)"
         }
     }
 
@@ -82,9 +92,21 @@ extension JSON {
     }
 
     /// Nil for the updates that no test looks at.
-    init?(update: Update) {
+    init?(update: Update, of client: MartletClient) {
         let type: JSON
         switch update {
+        case .state(let state):
+            // The type `state` is for `MartletClient.states`.
+            (type, self) = ("connection", JSON(state: state))
+            self["port"] = JSON(client.endpoint.port)
+        case .refused(let refusal): (type, self) = ("refused", ["code": JSON(refusal.code)])
+        case .outgoing(let outgoing): (type, self) = ("outgoing", JSON(outgoing: outgoing))
+        case .typing(let typing): (type, self) = ("typing", ["user_id": JSON(typing.userID)])
+        case .presence(let presence):
+            (type, self) = (
+                "presence", ["user_id": JSON(presence.userID), "online": JSON(presence.isOnline)]
+            )
+        case .group(let event): (type, self) = ("group", ["event": JSON(event.event)])
         case .caughtUp: (type, self) = ("caught_up", [:])
         case .message(let message): (type, self) = ("message", JSON(message: message))
         case .decrypted(let message): (type, self) = ("decrypted", JSON(message: message))
@@ -100,7 +122,7 @@ extension JSON {
             type = "receipt"
             self = [
                 "message_id": JSON(receipt.messageID), "user_id": JSON(receipt.userID),
-                "status": JSON(receipt.status.rawValue),
+                "status": JSON(receipt.status.rawValue), "seq": JSON(receipt.seq),
             ]
         case .restored(let conversation, let seq):
             (type, self) = ("restored", ["conversation_id": JSON(conversation), "up_to_seq": JSON(seq)])

@@ -2,14 +2,18 @@ import Foundation
 import MartletClient
 import Synchronization
 
-/// Runs the calls that the shared scenario omits against a real node, and returns the checks that failed.
-final class Tour {
+/// Runs the calls that the shared scenario omits against a real node, and prints the list of checks that failed.
+///
+/// Usage: `SDKTourKit ADDRESS`. It sees only the SDK's public API.
+@main final class Tour {
     private let url: String
     private let ann: MartletClient
     private let bob: MartletClient
     private var failures: [String] = []
 
-    static func run(url: String) async throws -> [String] {
+    static func main() async throws { print(try await run(url: CommandLine.arguments[1])) }
+
+    private static func run(url: String) async throws -> [String] {
         let tour = try await Tour(url: url)
         let parts = [
             ("messages", tour.messages), ("groups", tour.groups), ("files", tour.files), ("mls", tour.mls),
