@@ -21,7 +21,7 @@ from chromium import Browser
 from cluster import BINARY, ROOT, Cluster
 from configured_cluster import ConfiguredCluster
 
-pytest_plugins = ["buckets", "conformance", "workers", "resuming"]
+pytest_plugins = ["buckets", "client_fixtures", "conformance", "workers", "resuming"]
 
 # Chromium cannot open a page on a system without any font.
 BROWSER_PACKAGES = ("chromium", "chromium-headless-shell", "fonts-dejavu-core")

@@ -3,7 +3,7 @@
 import pathlib
 from urllib.parse import quote
 
-import api_steps
+from api_steps import new_account
 
 
 class Operator:
@@ -39,6 +39,4 @@ class Operator:
 async def sign_up(admin, name, **more):
     """Signs up with an invite from the operator, and returns the session."""
     invite = await admin.ok("POST", "/invites?uses_max=1")
-    answer = await api_steps.sign_up(admin.cluster, name, admin.number, **{"invite": invite["code"]} | more)
-    assert answer.status == 201, answer
-    return answer.json
+    return await new_account(admin.cluster, name, admin.number, **{"invite": invite["code"]} | more)

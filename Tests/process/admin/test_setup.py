@@ -8,6 +8,7 @@ import time
 import pytest
 
 from account_steps import open_account_settings, shows
+from api_steps import sign_up
 from checks import poll
 from mock_provider import MockProvider
 from test_configuration import KEY, OTHER_KEY, martlet, run_node, write_node  # noqa: F401
@@ -148,18 +149,13 @@ async def test_the_doctor_works_with_single_sign_on(tmp_path, run_node):  # noqa
         provider.stop()
 
 
-async def test_new_passwords_have_a_minimum_length(start_cluster, shared_cluster, browser, unique):
-    def sign_up(cluster, password):
-        return cluster.rest(
-            1, "POST", "/v1/accounts", {"request_id": unique(password), "name": "Ann", "password": password}
-        )
-
-    assert (await sign_up(shared_cluster, "x")).status == 201, "without the key, any password is accepted"
+async def test_new_passwords_have_a_minimum_length(start_cluster, shared_cluster, browser):
+    assert (await sign_up(shared_cluster, password="x")).status == 201, "without the key, any password is accepted"
     cluster = await start_cluster(config={"accounts.password_min": 12})
-    refused = await sign_up(cluster, "ü" * 11)
+    refused = await sign_up(cluster, password="ü" * 11)
     assert (refused.status, refused.json["error"]["field"], refused.json["error"]["min"]) == (400, "password", 12)
-    assert (await sign_up(cluster, "")).status == 201, "an account needs no password"
-    ann = (await sign_up(cluster, "ü" * 12)).json
+    assert (await sign_up(cluster, password="")).status == 201, "an account needs no password"
+    ann = (await sign_up(cluster, password="ü" * 12)).json
     for new, status in (("eleven char", 400), ("twelve chars", 204)):
         assert (
             await cluster.rest(1, "PUT", "/v1/users/me/password", {"new": new}, token=ann["token"])

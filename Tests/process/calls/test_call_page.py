@@ -56,13 +56,6 @@ async def browser(tmp_path_factory):
 
 
 @pytest.fixture
-async def stage(module_cluster, browser):
-    stage = Stage(module_cluster, browser)
-    yield stage
-    await stage.close()
-
-
-@pytest.fixture
 async def plain_stage(start_cluster, browser, tmp_path):
     """Chats are not encrypted, and the relay is a socket that never answers."""
     (tmp_path / "turn.secret").write_text("s" * 32)

@@ -4,22 +4,14 @@ import pytest
 
 from call_support import devices_script, plays
 from page_steps import LOCK, choose_person
-from page_users import Stage
-from test_call_media import chromium  # noqa: F401
+from test_call_media import chromium as browser  # noqa: F401
 
-pytestmark = [pytest.mark.browser, pytest.mark.cluster(config={"encryption.default": True})]
+pytestmark = [pytest.mark.cluster(config={"encryption.default": True}), pytest.mark.stage(lean=True)]
 
 SECRET = "document.querySelector('.secret')?.textContent"
 LINK = "document.querySelector('.invite input')?.value"
 LOST = "[...document.querySelectorAll('dialog .lines li')].find((e) => e.innerText.includes('Last active'))"
 ASKED = "[...document.querySelectorAll('.security-banner button, .consent, .doubt, .failed')].map((e) => e.innerText)"
-
-
-@pytest.fixture
-async def stage(module_cluster, chromium):  # noqa: F811
-    stage = Stage(module_cluster, chromium, lean=True)
-    yield stage
-    await stage.close()
 
 
 async def phone(stage, number):

@@ -7,10 +7,6 @@ import re
 import pytest
 
 from checks import figures, poll
-from encrypted_clients import Clients, urls
-from javascript import Program
-
-pytestmark = pytest.mark.cluster(nodes=1, partitions=4)
 
 CHATS = 20
 # Records the frames that all clients receive, and the paths that they request.
@@ -26,13 +22,7 @@ SPY = """(Object.assign(globalThis, {
   },
 }), 0)"""
 
-
-@pytest.fixture
-async def js(module_cluster, tmp_path):
-    async with Program() as program:
-        clients = await Clients(program, urls(module_cluster), tmp_path).start()
-        await clients.run(SPY)
-        yield clients
+pytestmark = [pytest.mark.cluster(nodes=1, partitions=4), pytest.mark.js(script=SPY)]
 
 
 async def rows_read(cluster) -> float:

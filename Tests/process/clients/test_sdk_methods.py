@@ -3,19 +3,8 @@
 import pytest
 
 from encrypted_clients import Clients, urls
-from javascript import Program
 
-
-@pytest.fixture(scope="module")
-async def program():
-    async with Program() as program:
-        yield program
-
-
-@pytest.fixture
-async def js(program, module_cluster, tmp_path):
-    yield await Clients(program, urls(module_cluster), tmp_path).start()
-    await program.run("(intercept(), Object.values(globalThis).forEach((value) => value?.got && value.close()))")
+pytestmark = pytest.mark.js(shared=True)
 
 
 async def encrypted_group(js):
@@ -113,12 +102,12 @@ async def test_only_a_certified_device_counts_as_having_the_keys(js):
     assert await js.run("ann" + states) == [[False, False], [True, False], [True, True]]
 
 
-async def test_signing_out_with_a_backends_token_ends_push(program, start_cluster, tmp_path):
+async def test_signing_out_with_a_backends_token_ends_push(shared_program, start_cluster, tmp_path):
     (tmp_path / "push").write_text("ab" * 32)
     (tmp_path / "push").chmod(0o600)
     config = {"push.webhook.secret_file": tmp_path / "push", "push.webhook.hosts": "127.0.0.1"}
     cluster = await start_cluster(partitions=4, config=config)
-    js = await Clients(program, urls(cluster), tmp_path).start()
+    js = await Clients(await shared_program(), urls(cluster), tmp_path).start()
 
     async def registered():
         [device] = (await cluster.rest(1, "GET", "/v1/users/me/devices", user="cat")).json["devices"]

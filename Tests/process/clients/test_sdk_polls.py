@@ -4,8 +4,7 @@ import json
 
 import pytest
 
-from encrypted_clients import MARKER, Clients, files_with, urls
-from javascript import Program
+from encrypted_clients import MARKER, files_with
 
 both = pytest.mark.parametrize("is_encrypted", [False, True])
 
@@ -24,18 +23,7 @@ HELPERS = """(Object.assign(globalThis, {
 }), 0)"""
 QUESTION = {"question": "Where?", "options": ["Sea", "Hills", "Home"]}
 
-
-@pytest.fixture(scope="module")
-async def program():
-    async with Program() as program:
-        await program.run(HELPERS)
-        yield program
-
-
-@pytest.fixture
-async def js(program, module_cluster, tmp_path):
-    yield await Clients(program, urls(module_cluster), tmp_path).start()
-    await program.run("Object.values(globalThis).forEach((value) => value?.got && value.close())")
+pytestmark = pytest.mark.js(script=HELPERS, shared=True)
 
 
 async def group_with_poll(js, is_encrypted, settings=None, **poll):

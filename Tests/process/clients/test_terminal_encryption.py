@@ -11,19 +11,14 @@ from checks import poll
 from client import Client
 from cluster import BINARY
 from conformance import built
-from encrypted_clients import Clients, files_with, urls
-from javascript import Program
+from encrypted_clients import files_with
 from terminal_chat import Terminal
 from test_swift_sdk import address, running
 
+pytestmark = pytest.mark.js(on="shared_cluster")
+
 # Not that of other files, which may send theirs to the shared cluster in plaintext.
 MARKER = "kw4terminal"
-
-
-@pytest.fixture
-async def js(shared_cluster, tmp_path):
-    async with Program() as program:
-        yield await Clients(program, urls(shared_cluster), tmp_path).start()
 
 
 @pytest.fixture

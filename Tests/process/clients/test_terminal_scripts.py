@@ -14,19 +14,14 @@ import pytest
 from api_steps import new_users
 from checks import poll
 from cluster import BINARY
-from encrypted_clients import Clients, files_with, urls
-from javascript import Program
+from encrypted_clients import files_with, urls
 from terminal_chat import command
 from test_terminal_encryption import script
 
+pytestmark = pytest.mark.js(on="shared_cluster")
+
 MANUAL = pathlib.Path(__file__).parents[3] / "docs/integrations.md"
 MARKER, PASSWORD = "jx8scripts", "correct horse battery"
-
-
-@pytest.fixture
-async def js(shared_cluster, tmp_path):
-    async with Program() as program:
-        yield await Clients(program, urls(shared_cluster), tmp_path).start()
 
 
 @contextlib.asynccontextmanager

@@ -4,10 +4,10 @@ import pytest
 
 from encrypted_clients import MARKER, files_with
 from page_steps import LOCK, choose_person
-from page_users import PHONE, Stage
+from page_users import PHONE
 from test_encryption_page import SECRET, start_chat
 
-pytestmark = pytest.mark.cluster(config={"encryption.default": True})
+pytestmark = [pytest.mark.cluster(config={"encryption.default": True}), pytest.mark.stage(lean=True)]
 
 QUESTION = "Messages in this chat are not end-to-end encrypted"
 CHOICES = "[...document.querySelectorAll('.consent button')].map((e) => e.innerText).join()"
@@ -18,13 +18,6 @@ DENY_DEFAULT = """((real) => window.fetch = async (url, options) => {
   return Response.json({ ...about, encryption: { ...about.encryption, default: false } });
 })(fetch)"""
 KEEP_COPIED = "void (navigator.clipboard.writeText = async (text) => window.copied = text)"
-
-
-@pytest.fixture
-async def stage(module_cluster, browser):
-    stage = Stage(module_cluster, browser, lean=True)
-    yield stage
-    await stage.close()
 
 
 async def recovery_code(page):

@@ -6,31 +6,22 @@ import pytest
 
 from administration import Operator
 from checks import poll
-from encrypted_clients import MARKER, Clients, files_with, urls
-from javascript import ROOT, Program
-
-pytestmark = pytest.mark.cluster(
-    config={"limits.send_rate_per_second": 10_000, "limits.send_burst": 10_000, "limits.frame_rate_per_second": 50_000}
-)
+from encrypted_clients import MARKER, files_with
+from javascript import ROOT
 
 CASES = json.loads((ROOT / "Tests/web/search-cases.json").read_text())
 FOUND = """void (globalThis.found = (chat, query, options) =>
   chat.search(query, options).then((hits) => hits.partial ? "partial" : hits.map(shown)))"""
+CONFIG = {"limits.send_rate_per_second": 10_000, "limits.send_burst": 10_000, "limits.frame_rate_per_second": 50_000}
 
-
-@pytest.fixture(scope="module")
-async def program():
-    async with Program() as program:
-        await program.run(FOUND)
-        yield program
+pytestmark = [pytest.mark.cluster(config=CONFIG), pytest.mark.js(script=FOUND, shared=True)]
 
 
 @pytest.fixture
-async def js(program, module_cluster, tmp_path):
-    js = await Clients(program, urls(module_cluster), tmp_path).start()
+async def js(js):
+    """Ann and Bob have signed up."""
     await js.sign_up("ann", "bob")
-    yield js
-    await program.run("(intercept(), Object.values(globalThis).forEach((value) => value?.got && value.close()))")
+    return js
 
 
 async def finds(js, label, query, expected):

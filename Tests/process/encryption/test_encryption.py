@@ -5,22 +5,10 @@ import shutil
 
 import pytest
 
-from encrypted_clients import MARKER, Clients, files_with, urls
+from encrypted_clients import MARKER, files_with
 from javascript import Program, bundle
 
-pytestmark = pytest.mark.cluster(config={"encryption.default": True})
-
-
-@pytest.fixture(scope="module")
-async def program():
-    async with Program() as program:
-        yield program
-
-
-@pytest.fixture
-async def js(program, module_cluster, tmp_path):
-    yield await Clients(program, urls(module_cluster), tmp_path).start()
-    await program.run("(intercept(), Object.values(globalThis).forEach((value) => value?.got && value.close()))")
+pytestmark = [pytest.mark.cluster(config={"encryption.default": True}), pytest.mark.js(shared=True)]
 
 
 async def pair(js):

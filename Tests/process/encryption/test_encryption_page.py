@@ -11,9 +11,9 @@ from encrypted_clients import MARKER, Clients, files_with, urls
 from firefox import firefox
 from javascript import Program
 from notifications import notifications
-from page_users import PHONE, Stage, picture
+from page_users import PHONE, picture
 
-pytestmark = pytest.mark.cluster(config={"encryption.default": True})
+pytestmark = [pytest.mark.cluster(config={"encryption.default": True}), pytest.mark.stage(lean=True)]
 
 LOCK = 'header [aria-label="End-to-end encrypted"]'
 SECRET = "document.querySelector('.secret')?.textContent"
@@ -22,13 +22,6 @@ SPOIL_COMMITS = """((real) => void (window.realFetch = real, window.fetch = (url
 SHOWS_PICTURE = (
     "[...document.querySelectorAll('article img')].some((e) => e.src.startsWith('blob:') && e.naturalWidth === 400)"
 )
-
-
-@pytest.fixture
-async def stage(module_cluster, browser):
-    stage = Stage(module_cluster, browser, lean=True)
-    yield stage
-    await stage.close()
 
 
 @pytest.fixture(scope="module")

@@ -10,7 +10,7 @@ from checks import poll
 from encrypted_clients import Clients, urls
 from javascript import Program
 from notifications import notifications
-from page_users import PHONE, Stage
+from page_users import PHONE
 
 pytestmark = pytest.mark.cluster(config={"encryption.default": True})
 
@@ -29,13 +29,6 @@ STORED = """((name, work) => new Promise((resolve) => indexedDB.open(name).onsuc
   transaction.oncomplete = () => resolve(request.result);
   result.close();
 }))"""
-
-
-@pytest.fixture
-async def stage(module_cluster, browser):
-    stage = Stage(module_cluster, browser)
-    yield stage
-    await stage.close()
 
 
 async def photograph(page, name):

@@ -3,13 +3,13 @@
 import asyncio
 import json
 import os
-import secrets
 import signal
 
 import pytest
 from websockets.asyncio.client import connect
 
 from account_steps import operator
+from api_steps import new_account
 from checks import poll
 
 pytestmark = pytest.mark.cluster(config={"encryption.default": True, "limits.devices_max": 2})
@@ -72,21 +72,18 @@ async def closing(socket):
     return socket.close_code, socket.close_reason
 
 
-async def sign_up(cluster):
-    body = {"request_id": secrets.token_hex(), "name": "Ann", "device_name": "Phone"}
-    response = await cluster.rest(1, "POST", "/v1/accounts", body)
-    assert response.status == 201, response
-    return Device(cluster, response.json)
+async def new_device(cluster):
+    return Device(cluster, await new_account(cluster, device_name="Phone"))
 
 
 @pytest.fixture
 async def ann(module_cluster):
-    return await sign_up(module_cluster)
+    return await new_device(module_cluster)
 
 
 @pytest.fixture(scope="module")
 async def bob(module_cluster):
-    return await sign_up(module_cluster)
+    return await new_device(module_cluster)
 
 
 async def test_a_user_without_a_session_still_gets_encrypted_messages(ann, bob):
@@ -152,7 +149,7 @@ async def test_only_connections_that_ask_hear_of_new_devices_and_keys(ann):
 
 async def test_a_note_is_announced_although_the_recipients_node_was_cut_off(start_cluster):
     cluster = await start_cluster(3, config={"encryption.default": True})
-    ann, bob = await sign_up(cluster), await sign_up(cluster)
+    ann, bob = await new_device(cluster), await new_device(cluster)
     message = {"recipient_type": "user", "recipient_id": ann.user, "client_message_id": "1", "message_type": "text"}
     chat = (await bob.call("POST", "/messages", message | {"content": "hello"}))["conversation_id"]
     await bob.call("POST", f"/conversations/{chat}/encryption/commits", COMMIT)
@@ -194,7 +191,7 @@ async def test_any_member_encrypts_a_new_group_unless_its_creator_declined(ann, 
 
 
 async def test_without_the_default_only_admins_encrypt_a_group(shared_cluster):
-    owner, member = await sign_up(shared_cluster), await sign_up(shared_cluster)
+    owner, member = await new_device(shared_cluster), await new_device(shared_cluster)
     group = await owner.call("POST", "/groups", {"name": "Club", "member_ids": [member.user]})
     response = await member.request("POST", f"/conversations/{group['group_id']}/encryption/commits", COMMIT)
     assert response.status == 403

@@ -4,8 +4,6 @@ import json
 
 import pytest
 
-from encrypted_clients import Clients, urls
-from javascript import Program
 
 pytestmark = pytest.mark.cluster(config={"encryption.default": True})
 
@@ -21,20 +19,18 @@ HELPERS = """(Object.assign(globalThis, {
 
 
 @pytest.fixture
-async def js(module_cluster, tmp_path):
+async def js(js):
     """Ann has an encrypted chat, and a locked laptop."""
-    async with Program() as program:
-        js = await Clients(program, urls(module_cluster), tmp_path).start()
-        await js.run("import('node:buffer').then(({ Buffer }) => void (globalThis.Buffer ??= Buffer))")
-        await js.run(HELPERS)
-        js.ann, _ = await js.sign_up("ann", "bob")
-        await js.run("bob.encrypt(ann.me).then(() => bob.send(ann.me, 'before')).then(() => 0)")
-        await js.received("ann", "before")
-        await js.sign_in("laptop", js.ann)
-        assert await js.run("laptop.encryption.status()") == "locked"
-        await js.run("""laptop.encryption.devices()
-          .then((all) => globalThis.device = all.find(({ current }) => current).device_id)""")
-        yield js
+    await js.run("import('node:buffer').then(({ Buffer }) => void (globalThis.Buffer ??= Buffer))")
+    await js.run(HELPERS)
+    js.ann, _ = await js.sign_up("ann", "bob")
+    await js.run("bob.encrypt(ann.me).then(() => bob.send(ann.me, 'before')).then(() => 0)")
+    await js.received("ann", "before")
+    await js.sign_in("laptop", js.ann)
+    assert await js.run("laptop.encryption.status()") == "locked"
+    await js.run("""laptop.encryption.devices()
+      .then((all) => globalThis.device = all.find(({ current }) => current).device_id)""")
+    return js
 
 
 async def answer(js, code):

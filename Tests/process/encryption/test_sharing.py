@@ -5,10 +5,6 @@ import uuid
 
 import pytest
 
-from encrypted_clients import Clients, urls
-from javascript import Program
-
-pytestmark = pytest.mark.cluster(config={"encryption.default": True})
 
 # `lie` changes the notes that a client lists, and `listed` counts how often it has seen one of a type.
 HELPERS = """(Object.assign(globalThis, {
@@ -26,13 +22,7 @@ HELPERS = """(Object.assign(globalThis, {
   },
 }), 0)"""
 
-
-@pytest.fixture
-async def js(module_cluster, tmp_path):
-    async with Program() as program:
-        clients = await Clients(program, urls(module_cluster), tmp_path).start()
-        await clients.run(HELPERS)
-        yield clients
+pytestmark = [pytest.mark.cluster(config={"encryption.default": True}), pytest.mark.js(script=HELPERS)]
 
 
 async def sees(js, reader, place, texts):

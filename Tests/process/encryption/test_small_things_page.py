@@ -4,13 +4,8 @@ import base64
 import io
 import json
 import zipfile
-from collections.abc import AsyncIterator
-
-import pytest
 
 from checks import poll
-from chromium import Browser
-from cluster import Cluster
 from encrypted_clients import MARKER, files_with
 from page_steps import LOCK, send_picture, shows_picture
 from page_users import PHONE, Page, Stage, User, picture
@@ -22,13 +17,6 @@ VCARDS = "".join(
 STICKERS = "[...document.querySelectorAll('{} .sticker img')].map((e) => e.naturalWidth).join()"
 WHATSAPP = "31/12/2023, 22:00 - Ann: Hello\n31/12/2023, 22:01 - Bob: Hi\n"
 RECORD_BADGE = "navigator.setAppBadge = async (count) => void (globalThis.badge = count); 0"
-
-
-@pytest.fixture
-async def stage(module_cluster: Cluster, browser: Browser) -> AsyncIterator[Stage]:
-    stage = Stage(module_cluster, browser)
-    yield stage
-    await stage.close()
 
 
 def file(name: str, text: str) -> str:

@@ -2,20 +2,12 @@
 
 import pytest
 
-from encrypted_clients import Clients, urls
-from javascript import Program
 
 pytestmark = pytest.mark.cluster(config={"encryption.default": True})
 
 WEEK_MS = 7 * 86_400_000
 ANNS_STANDBY = """bob.request('POST', '/v1/encryption/devices', { user_ids: [ann.user_id] })
   .then(({ users }) => users[0].devices.find(({ device_id }) => device_id === 'martlet-standby')?.signature_key)"""
-
-
-@pytest.fixture
-async def js(module_cluster, tmp_path):
-    async with Program() as program:
-        yield await Clients(program, urls(module_cluster), tmp_path).start()
 
 
 async def start_chat(js):

@@ -9,10 +9,11 @@ import pytest
 from aiohttp import web
 
 from checks import poll
-from encrypted_clients import Clients, urls
-from javascript import Program
+from encrypted_clients import urls
 from lying_proxy import LyingProxy
 from swift_device import SwiftDevice
+
+pytestmark = pytest.mark.js(on="shared_cluster")
 
 DIRECTORY, PUBLISH = "/encryption/devices$", "PUT .*/account-key$"
 PASSWORD = "correct horse battery"
@@ -73,12 +74,6 @@ async def stolen(swift, sam):
     await acknowledge(sam, device.device_id)
     await device.kill()
     return device
-
-
-@pytest.fixture
-async def js(proxy, tmp_path):
-    async with Program() as program:
-        yield await Clients(program, [proxy.node_url], tmp_path).start()
 
 
 async def shown_link(js, label):

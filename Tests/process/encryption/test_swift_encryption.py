@@ -11,10 +11,7 @@ import pytest
 from account_steps import operator
 from checks import poll
 from encrypted_clients import MARKER, Clients, files_with, urls
-from javascript import Program
 from swift_device import SwiftDevice
-
-pytestmark = pytest.mark.cluster(partitions=2, config={"encryption.default": True})
 
 PASSWORD = "correct horse battery"
 DAY = 86_400_000
@@ -52,15 +49,14 @@ class Web(Clients):
         await poll(f"the history of {label}", 30, compare)
 
 
+pytestmark = [
+    pytest.mark.cluster(partitions=2, config={"encryption.default": True}),
+    pytest.mark.js(kind=Web, script=HELPERS),
+]
+
+
 def to(device):
     return {"user_id": device.user_id}
-
-
-@pytest.fixture
-async def js(module_cluster, tmp_path):
-    async with Program() as program:
-        await program.run(HELPERS)
-        yield await Web(program, urls(module_cluster), tmp_path).start()
 
 
 @pytest.fixture

@@ -7,7 +7,6 @@ from urllib.parse import urlsplit
 
 from administration import Operator
 from checks import poll
-from client import fresh_id
 from configured_cluster import PATIENCE, ConfiguredCluster
 
 PASSWORD = "correct horse battery"
@@ -29,10 +28,6 @@ async def created(servers: ConfiguredCluster, path: str, body: dict, token: str 
     answer = await servers.rest(1, "POST", path, body, token=token)
     assert answer.status < 300, answer
     return answer.json
-
-
-async def sign_up(servers: ConfiguredCluster, name: str, **more: str) -> dict:
-    return await created(servers, "/v1/accounts", {"request_id": fresh_id(), "name": name, **more})
 
 
 async def status_of(servers: ConfiguredCluster, token: str, number: int = 1) -> int:

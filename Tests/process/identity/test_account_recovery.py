@@ -6,16 +6,11 @@ import secrets
 import pytest
 
 from account_steps import open_account_settings, operator, shows
+from api_steps import new_account
 from client import Client
 from window import Window
 
 PASSWORD = "correct horse"
-
-
-async def sign_up(cluster, **fields):
-    answer = await cluster.rest(1, "POST", "/v1/accounts", {"request_id": secrets.token_hex(), "name": "Ann"} | fields)
-    assert answer.status == 201, answer
-    return answer.json
 
 
 def rename(cluster, session, username, **more):
@@ -33,7 +28,7 @@ async def node(start_module_cluster):
 
 
 async def test_a_username_signs_in_is_found_and_is_freed(node):
-    ben, other = await sign_up(node, password=PASSWORD), await sign_up(node)
+    ben, other = await new_account(node, password=PASSWORD), await new_account(node)
     assert (await rename(node, ben, "Ben.Müller")).json["username"] == "Ben.Müller"
     for typed in ("@BEN.MULLER ", ben["user_id"]):
         assert (await sign_in(node, typed)).json["user_id"] == ben["user_id"]
@@ -54,8 +49,8 @@ async def test_a_username_signs_in_is_found_and_is_freed(node):
 
 
 async def test_usernames_and_user_ids_never_shadow_each_other(node):
-    kim = await sign_up(node, user_id="Kim")
-    other = await sign_up(node)
+    kim = await new_account(node, user_id="Kim")
+    other = await new_account(node)
     await node.rest(1, "GET", "/v1/users/me", user="Backend")
     for username in ("kim", "KÏM", "backend", kim["user_id"]):
         assert (await rename(node, other, username)).code == "user_exists", username
@@ -66,11 +61,11 @@ async def test_usernames_and_user_ids_never_shadow_each_other(node):
         body = {"request_id": secrets.token_hex(), "name": "Lee", "user_id": user_id}
         assert (await node.rest(1, "POST", "/v1/accounts", body)).code == "user_exists"
     await node.rest(1, "DELETE", "/v1/users/me", token=other["token"])
-    await sign_up(node, user_id="lee")
+    await new_account(node, user_id="lee")
 
 
 async def test_one_of_many_gets_a_username(node):
-    sessions = [await sign_up(node) for _ in range(6)]
+    sessions = [await new_account(node) for _ in range(6)]
     body = {"request_id": secrets.token_hex(), "name": "Sam", "user_id": "sam"}
     answers = await asyncio.gather(
         *(rename(node, each, "Sam") for each in sessions), node.rest(1, "POST", "/v1/accounts", body)
@@ -80,7 +75,7 @@ async def test_one_of_many_gets_a_username(node):
 
 
 async def test_a_device_replaces_a_forgotten_password_and_the_others_are_told(node):
-    phone = await sign_up(node, password=PASSWORD)
+    phone = await new_account(node, password=PASSWORD)
     user = phone["user_id"]
     laptop = (await sign_in(node, user)).json
     async with Client(node, user, 1, laptop["device_id"], token=laptop["token"]) as client:
@@ -93,7 +88,7 @@ async def test_a_device_replaces_a_forgotten_password_and_the_others_are_told(no
 
 
 async def test_suspension_closes_every_way_in_and_cancels_the_earlier_reset_link(node):
-    session = await sign_up(node, password=PASSWORD)
+    session = await new_account(node, password=PASSWORD)
     user = session["user_id"]
     await rename(node, session, "leaver")
     earlier = (await operator(node, "POST", f"/users/{user}/reset"))["url"].split("#reset=")[1]
@@ -106,7 +101,7 @@ async def test_suspension_closes_every_way_in_and_cancels_the_earlier_reset_link
 
     assert (await sign_in(node, "leaver")).code == (await reset()).code == "suspended"
     assert (await sign_in(node, "leaver", "wrong")).code == "wrong_credentials"
-    assert (await rename(node, await sign_up(node), "leaver")).code == "user_exists"
+    assert (await rename(node, await new_account(node), "leaver")).code == "user_exists"
     await operator(node, "POST", f"/users/{user}/unsuspend")
 
     assert (await reset(code[:20])).json["error"]["field"] == "code"

@@ -5,17 +5,9 @@ import json
 import pytest
 
 from page_steps import create_group, sign_up
-from page_users import PHONE, Stage
+from page_users import PHONE
 
-pytestmark = pytest.mark.cluster(config={"encryption.default": True})
-
-
-@pytest.fixture
-async def stage(module_cluster, browser):
-    stage = Stage(module_cluster, browser, lean=True)
-    stage.origin = stage.origin.replace("127.0.0.1", "localhost")
-    yield stage
-    await stage.close()
+pytestmark = [pytest.mark.cluster(config={"encryption.default": True}), pytest.mark.stage(host="localhost", lean=True)]
 
 
 async def iphone(stage, path, is_app):

@@ -12,6 +12,7 @@ from types import SimpleNamespace
 import pytest
 
 from administration import Operator
+from api_steps import new_account
 from checks import poll
 from client import Client
 from cluster import ROOT, mint
@@ -20,7 +21,7 @@ from encrypted_clients import Clients, urls
 from javascript import Program
 from join_steps import joins, new_token, refusal
 from mock_provider import MockProvider, Person
-from rotation_steps import PASSWORD, Credentials, created, reload, rotate, sign_up, status_of
+from rotation_steps import PASSWORD, Credentials, created, reload, rotate, status_of
 from shifted_clocks import DAY, YEAR, ShiftedClocks
 from test_single_sign_on import Site, renewed
 
@@ -68,7 +69,7 @@ async def test_the_token_secret_is_a_list_that_is_reloaded(servers):
 
 async def test_a_gentle_rotation_survives_a_wrong_clock_and_a_restore(servers, tmp_path, monkeypatch):
     await servers.form(1)
-    first = await Credentials.issue(servers, await sign_up(servers, "Ann"), "First")
+    first = await Credentials.issue(servers, await new_account(servers, "Ann"), "First")
     people = {"people": [{"name": "Cy", "email": "cy@example.org"}]}
     imported = await Operator(servers).ok("POST", "/users", body=people)
     await servers.succeed(1, "backup", tmp_path / "backup", "--keep", 2)
@@ -184,7 +185,7 @@ async def test_signing_everybody_out_warns_of_lockouts_and_keeps_encrypted_histo
 
 async def test_an_interrupted_sign_out_can_be_repeated(servers):
     await servers.form(1)
-    operator, ann = Operator(servers), await sign_up(servers, "Ann")
+    operator, ann = Operator(servers), await new_account(servers, "Ann")
     leaked = await Credentials.issue(servers, ann, "Monitor")
     # The first half of the command's requests.
     await operator.ok("POST", "/account-key", body={"sign_out": True})

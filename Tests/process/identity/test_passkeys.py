@@ -11,8 +11,9 @@ import pytest
 from account_steps import operator
 from authenticator import PRESENT, Authenticator, encode
 from curl import curl
-from encrypted_clients import Clients, files_with, urls
-from javascript import Program
+from encrypted_clients import files_with, urls
+
+pytestmark = pytest.mark.js(on="node")
 
 PASSKEYS = "/v1/users/me/passkeys"
 addresses = (f"198.51.100.{number}" for number in itertools.count(1))
@@ -22,12 +23,6 @@ addresses = (f"198.51.100.{number}" for number in itertools.count(1))
 async def node(start_module_cluster):
     """It trusts `X-Forwarded-For`, so that each account has a rate limit of its own."""
     return await start_module_cluster(config={"limits.trusted_proxies": ["127.0.0.1"]})
-
-
-@pytest.fixture
-async def js(node, tmp_path):
-    async with Program() as program:
-        yield await Clients(program, urls(node), tmp_path).start()
 
 
 class Account:

@@ -5,20 +5,13 @@ import re
 import pytest
 
 from account_steps import operator
-from page_users import PHONE, Stage
+from page_steps import new_person
+from page_users import PHONE
 
-pytestmark = pytest.mark.cluster(config={"encryption.default": True})
+# An IP address cannot have passkeys.
+pytestmark = [pytest.mark.cluster(config={"encryption.default": True}), pytest.mark.stage(host="localhost")]
 
 SECRET = "document.querySelector('.secret')?.textContent"
-
-
-@pytest.fixture
-async def stage(module_cluster, browser):
-    stage = Stage(module_cluster, browser)
-    # An IP address cannot have passkeys.
-    stage.origin = stage.origin.replace("127.0.0.1", "localhost")
-    yield stage
-    await stage.close()
 
 
 async def look(page, name):
@@ -27,18 +20,10 @@ async def look(page, name):
     assert not re.search(r"\bkeys?\b", text, re.IGNORECASE), text
 
 
-async def sign_up(stage, name, **options):
-    page = await stage.open("/", **options)
-    await page.fill("Your name", name)
-    await page.click("Start chatting")
-    page.user_id = await page.until("there is a session", "localStorage.getItem('martlet user')")
-    return page
-
-
 async def ann_with_a_chat(stage, has_prf, **options):
     """Ann has an encrypted chat with Bob, and adds a passkey from the banner."""
     [friend] = await stage.users("Bob")
-    bob, ann = await friend.open(width=390, lean=True), await sign_up(stage, "Ann", **options)
+    bob, ann = await friend.open(width=390, lean=True), await new_person(stage, "Ann", **options)
     await ann.call("WebAuthn.enable")
     features = {"hasResidentKey": True, "hasUserVerification": True, "isUserVerified": True, "hasPrf": has_prf}
     await ann.call(

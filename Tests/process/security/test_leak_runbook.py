@@ -10,10 +10,11 @@ import subprocess
 
 import pytest
 
+from api_steps import new_account
 from checks import poll
 from client import Client, Sender, verify
 from configured_cluster import PATIENCE
-from rotation_steps import PASSWORD, Credentials, created, reload, sign_up, status_of
+from rotation_steps import PASSWORD, Credentials, created, reload, status_of
 
 NODES = (1, 2, 3)
 NEW_KEY = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
@@ -82,7 +83,7 @@ async def test_after_the_runbook_no_leaked_secret_works_and_no_message_is_lost(s
         servers.configure(number, {key: str(tmp_path / name) for key, name in files.items()})
     await servers.form(3)
     await servers.delivers(1)
-    ann = await sign_up(servers, "Ann", password=PASSWORD)
+    ann = await new_account(servers, "Ann", password=PASSWORD)
     leaked = await Credentials.issue(servers, ann, "Monitor")
     invite = json.loads(await servers.succeed(1, "invite", "--admin", "--json"))["code"]
     reset = json.loads(await servers.succeed(1, "user", "reset", ann["user_id"], "--json"))["url"].split("#reset=")[1]

@@ -13,6 +13,13 @@ async def sign_up(cluster, name="Ann", node=1, **fields):
     return await cluster.rest(node, "POST", "/v1/accounts", body, seconds=60)
 
 
+async def new_account(cluster, name="Ann", node=1, **fields):
+    """Signs up, and returns the session."""
+    answer = await sign_up(cluster, name, node, **fields)
+    assert answer.status == 201, answer
+    return answer.json
+
+
 async def create_group(cluster, token, name, members, **fields):
     """Returns the group's ID. Only users who already exist become members."""
     answer = await cluster.rest(1, "POST", "/v1/groups", {"name": name, "member_ids": members, **fields}, token=token)

@@ -13,6 +13,14 @@ async def sign_up(page, name):
     await page.has(".side .search")
 
 
+async def new_person(stage, name, path="/", **options):
+    """Opens a page in a new profile, and signs up there."""
+    page = await stage.open(path, **options)
+    await sign_up(page, name)
+    page.user_id = await page.until("there is a session", "localStorage.getItem('martlet user')")
+    return page
+
+
 async def await_keys(page):
     """Signing up waits only briefly for this. A chat that a peer opens earlier asks for consent to plaintext."""
     is_published = "(e) => e.name.endsWith('/key-packages') && e.responseStatus >= 200 && e.responseStatus < 300"

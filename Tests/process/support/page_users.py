@@ -157,10 +157,10 @@ def picture(width, height):
 class Stage:
     """The users and pages of one test. `defaults` are options of `Window.open` for all its pages."""
 
-    def __init__(self, cluster, browser, **defaults):
+    def __init__(self, cluster, browser, host="127.0.0.1", **defaults):
         self.cluster, self.browser, self.pages = cluster, browser, []
         self.defaults = defaults
-        self.origin = f"http://127.0.0.1:{cluster.page_port(1)}"
+        self.origin = f"http://{host}:{cluster.page_port(1)}"
 
     async def users(self, *names):
         users = [User(self, name) for name in names]

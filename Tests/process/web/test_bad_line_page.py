@@ -9,6 +9,8 @@ from checks import poll
 from page_steps import await_keys, create_group, shows_picture, shows_results, sign_up, start_chat
 from page_users import PHONE, Page, Stage, picture
 
+pytestmark = pytest.mark.stage(on="cluster_behind_line")
+
 SIZE = 862_000
 CONTENT = bytes(at % 251 for at in range(SIZE))
 PDF = f"new File([Uint8Array.from({{ length: {SIZE} }}, (_, at) => at % 251)], 'plan.pdf')"
@@ -40,12 +42,10 @@ COUNT_SAVES = """{
 
 
 @pytest.fixture
-async def stage(start_cluster, browser, line):
+async def cluster_behind_line(start_cluster, line):
     cluster = await start_cluster(nodes=1, config={"encryption.default": True, "advertise.client_url": line.origin})
     line.port = cluster.page_port(1)
-    stage = Stage(cluster, browser)
-    yield stage
-    await stage.close()
+    return cluster
 
 
 @pytest.fixture

@@ -4,21 +4,14 @@ import pytest
 
 import test_phone_page
 from page_steps import await_keys, create_group, sign_up, start_chat
-from page_users import PHONE, Page, Stage
+from page_users import PHONE, Page
 from test_call_page import permit
 from test_phone_page import touch
 
-pytestmark = pytest.mark.cluster(nodes=1, config={"encryption.default": True})
+pytestmark = [pytest.mark.cluster(nodes=1, config={"encryption.default": True}), pytest.mark.stage(lean=True)]
 
 # This browser has a microphone.
 browser = test_phone_page.browser
-
-
-@pytest.fixture
-async def stage(module_cluster, browser):
-    stage = Stage(module_cluster, browser, lean=True)
-    yield stage
-    await stage.close()
 
 
 async def phone(stage, name):

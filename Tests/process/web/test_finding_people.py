@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
+from page_steps import new_person
 from checks import poll
-from chromium import Browser
 from client import Client
 from cluster import Cluster
 from encrypted_clients import MARKER
@@ -17,6 +17,8 @@ from notifications import notifications
 from page_users import PHONE, Page, Stage
 from providers import Providers
 from push import configure
+
+pytestmark = pytest.mark.stage(on="node")
 
 Json = dict[str, Any]
 
@@ -54,20 +56,6 @@ async def node(start_module_cluster: Callable[..., Any], providers: Payloads) ->
     return cluster
 
 
-@pytest.fixture
-async def stage(node: Cluster, browser: Browser) -> AsyncIterator[Stage]:
-    stage = Stage(node, browser)
-    yield stage
-    await stage.close()
-
-
-async def sign_up(stage: Stage, path: str, name: str, **options: Any) -> Page:
-    page = await stage.open(path, **options)
-    await page.fill("Your name", name)
-    await page.click("Start chatting")
-    return page
-
-
 async def administer(node: Cluster, path: str, body: Json) -> Json:
     cookie = pathlib.Path(node.directory, "node1", "admin.cookie").read_text().strip()
     answer = await node.http(node.admin_port(1), "POST", path, body, token=cookie)
@@ -96,7 +84,7 @@ async def test_new_chat_lists_people_and_invites_a_friend(stage: Stage, node: Cl
         "a backend's user cannot invite", "find('button', 'New group') && !find('button', 'Invite a friend')"
     )
 
-    inas = await sign_up(stage, f"/?invite={await operator_invite(node)}", "Ina")
+    inas = await new_person(stage, "Ina", f"/?invite={await operator_invite(node)}")
     await inas.click("New chat")
     await inas.shows("Zoe Abel", ".side")
     names = [name for name in await inas.run("chats()") if name in ("Blocked", "Émil", "Zoe Abel", "Suspended", "Ina")]

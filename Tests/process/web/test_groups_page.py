@@ -3,16 +3,9 @@
 import pytest
 
 from page_steps import LOCK, choose_person
-from page_users import PHONE, Stage
+from page_users import PHONE
 
-pytestmark = pytest.mark.cluster(config={"encryption.default": True})
-
-
-@pytest.fixture
-async def stage(module_cluster, browser):
-    stage = Stage(module_cluster, browser, lean=True)
-    yield stage
-    await stage.close()
+pytestmark = [pytest.mark.cluster(config={"encryption.default": True}), pytest.mark.stage(lean=True)]
 
 
 FIRST_HISTORY_FAILS = """{

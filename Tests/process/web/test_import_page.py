@@ -10,18 +10,16 @@ import time
 import wave
 import zipfile
 import zlib
-from collections.abc import AsyncIterator
 
 import pytest
 
 from checks import poll
 from chromium import Browser
-from cluster import Cluster
 from encrypted_clients import MARKER, files_with
 from page_steps import LOCK, shows_picture
 from page_users import PHONE, Page, Stage, User
 
-pytestmark = pytest.mark.cluster(config={"encryption.default": True})
+pytestmark = [pytest.mark.cluster(config={"encryption.default": True}), pytest.mark.stage(lean=True)]
 
 ENTRIES = "[...document.querySelectorAll('article.imported')].map((e) => Number(e.dataset.entry))"
 SCROLL = "document.querySelector('.scroll')"
@@ -32,13 +30,6 @@ STALL = """void (window.realFetch = fetch, window.fetch = async (url, options) =
   window.isStalled = true;
   return new Promise((_, reject) => options.signal?.addEventListener('abort', () => reject(options.signal.reason)));
 }, window.skipped = 0, window.isStalled = false)"""
-
-
-@pytest.fixture
-async def stage(module_cluster: Cluster, browser: Browser) -> AsyncIterator[Stage]:
-    stage = Stage(module_cluster, browser, lean=True)
-    yield stage
-    await stage.close()
 
 
 def png(width: int, height: int = 120) -> bytes:

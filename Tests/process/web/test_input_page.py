@@ -10,7 +10,10 @@ from javascript import ROOT
 from page_steps import await_keys, sign_up, start_chat
 from page_users import Stage, picture
 
-pytestmark = pytest.mark.cluster(config={"encryption.default": True, "limits.media_bytes_max": 100_000})
+pytestmark = [
+    pytest.mark.cluster(config={"encryption.default": True, "limits.media_bytes_max": 100_000}),
+    pytest.mark.stage(on="shared_cluster"),
+]
 
 # The content security policy does not let a script fetch a `blob:` URL.
 KEEP_BLOBS = """window.blobs = new Map();
@@ -29,13 +32,6 @@ SEEK = """(video) => new Promise((done) => {
   video.onseeked = () => done(video.currentTime / video.duration);
   video.currentTime = video.duration / 2;
 })"""
-
-
-@pytest.fixture
-async def stage(shared_cluster, browser):
-    stage = Stage(shared_cluster, browser)
-    yield stage
-    await stage.close()
 
 
 @pytest.fixture

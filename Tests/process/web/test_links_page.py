@@ -6,9 +6,9 @@ import pytest
 
 from chromium import Browser
 from page_steps import create_group, sign_up
-from page_users import PHONE, Stage
+from page_users import PHONE
 
-pytestmark = [pytest.mark.browser, pytest.mark.cluster(config={"encryption.default": True})]
+pytestmark = pytest.mark.cluster(config={"encryption.default": True})
 
 CODE = "document.querySelector('.code')?.textContent"
 # The page's QR code as a camera sees it: small, tilted and dull. One byte of brightness for each pixel.
@@ -28,7 +28,7 @@ FRAME = """(async () => {
 
 
 @pytest.fixture
-async def stage(request, module_cluster, tmp_path):
+async def browser(request, tmp_path):
     camera = tmp_path / "camera.y4m"
     film(camera, bytes(640 * 480))
     options = ["--use-fake-device-for-media-stream", f"--use-file-for-fake-video-capture={camera}"]
@@ -37,13 +37,9 @@ async def stage(request, module_cluster, tmp_path):
     options += [] if full else ["--use-fake-ui-for-media-stream"]
     browser = Browser(tmp_path / "chromium", options, full=full)
     await browser.start()
-    stage = Stage(module_cluster, browser)
-    stage.camera = camera
-    try:
-        yield stage
-        await stage.close()
-    finally:
-        await browser.stop()
+    browser.camera = camera
+    yield browser
+    await browser.stop()
 
 
 def film(path, brightness):
@@ -52,7 +48,7 @@ def film(path, brightness):
 
 async def scan(stage, page, shown, setting="granted"):
     await shown.has(".qr")
-    film(stage.camera, base64.b64decode(await shown.run(FRAME)))
+    film(stage.browser.camera, base64.b64decode(await shown.run(FRAME)))
     await stage.browser.call(
         "Browser.setPermission", permission={"name": "camera"}, setting=setting, browserContextId=page.context
     )

@@ -3,14 +3,12 @@
 import asyncio
 import re
 from collections import Counter
-from collections.abc import AsyncIterator
 from typing import Any
 from urllib.parse import quote, urlsplit
 
 import pytest
 
 from checks import figures, poll
-from chromium import Browser
 from cluster import Cluster
 from page_users import Page, Stage, User
 
@@ -27,7 +25,11 @@ CATCH_TOKEN = """{
 
 # The page acknowledges a message in every chat, and copies 500 chats for offline use.
 CONFIG = {"encryption.default": False, "limits.frame_rate_per_second": 100_000, "limits.frame_burst": 100_000}
-pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=1, partitions=4, config=CONFIG)]
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.cluster(nodes=1, partitions=4, config=CONFIG),
+    pytest.mark.stage(on="cluster"),
+]
 
 READS_MAX, COPIES_MAX, GROUP_EVERY = 400, 500, 10
 # The search index starts five seconds after a connection. That is the last work of a page load.
@@ -47,13 +49,6 @@ ALL_ROWS = """(async () => {
   }
   return [...rows];
 })()"""
-
-
-@pytest.fixture
-async def stage(cluster: Cluster, browser: Browser) -> AsyncIterator[Stage]:
-    stage = Stage(cluster, browser)
-    yield stage
-    await stage.close()
 
 
 class Account(User):

@@ -7,12 +7,12 @@ import pytest
 from checks import poll
 from notifications import notifications
 from page_steps import sign_up
-from page_users import Page, Stage
+from page_users import Page
 from providers import point
 from push import configure
 from web_push import Payloads, push_channel
 
-pytestmark = pytest.mark.full_browser
+pytestmark = [pytest.mark.full_browser, pytest.mark.stage(on="pushing_cluster")]
 
 # The browser's side of the push service. Each subscription has a new number, and the second one's endpoint is real.
 PUSH_SERVICE = """
@@ -68,10 +68,8 @@ async def providers(cluster, tmp_path):
 
 
 @pytest.fixture
-async def stage(cluster, providers, browser):
-    stage = Stage(cluster, browser)
-    yield stage
-    await stage.close()
+def pushing_cluster(cluster, providers):
+    return cluster
 
 
 async def shows(page, *expected):

@@ -78,13 +78,6 @@ async def browser(tmp_path_factory):
 
 
 @pytest.fixture
-async def stage(module_cluster, browser):
-    stage = Stage(module_cluster, browser)
-    yield stage
-    await stage.close()
-
-
-@pytest.fixture
 async def own_stage(cluster, browser):
     """On a node that has no other users, and may be killed."""
     stage = Stage(cluster, browser)

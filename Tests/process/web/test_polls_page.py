@@ -10,9 +10,9 @@ import pytest
 
 from encrypted_clients import MARKER, files_with
 from page_steps import shows_results
-from page_users import PHONE, Stage
+from page_users import PHONE
 
-pytestmark = pytest.mark.cluster(config={"encryption.default": True})
+pytestmark = [pytest.mark.cluster(config={"encryption.default": True}), pytest.mark.stage(lean=True)]
 
 QUESTION = f"Where shall we meet on Sunday? {MARKER}"
 KEEP_DOWNLOAD = """(create => {
@@ -21,13 +21,6 @@ KEEP_DOWNLOAD = """(create => {
 })(URL.createObjectURL)"""
 DOWNLOAD = """window.blob && new Promise((done) =>
   Object.assign(new FileReader(), { onload: (e) => done(e.target.result) }).readAsDataURL(blob))"""
-
-
-@pytest.fixture
-async def stage(module_cluster, browser):
-    stage = Stage(module_cluster, browser, lean=True)
-    yield stage
-    await stage.close()
 
 
 async def photograph(page, name):

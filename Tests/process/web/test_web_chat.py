@@ -18,6 +18,8 @@ from page_users import PHONE, Page, Stage, picture
 from test_hooks import post
 from window import CONTROL
 
+pytestmark = pytest.mark.stage(on="shared_cluster", lean=True)
+
 DRAFT = "find('textbox', 'Message')?.value"
 # As from a camera: large, and with a location in its Exif segment.
 PASTE_PHOTO = """(async () => {
@@ -40,13 +42,6 @@ ARRIVAL = """new Promise((done) => {
   new MutationObserver((_, observer) => document.querySelector('.theirs .frame') && (observer.disconnect(), look()))
     .observe(document.body, { subtree: true, childList: true });
 })"""
-
-
-@pytest.fixture
-async def stage(shared_cluster, browser):
-    stage = Stage(shared_cluster, browser, lean=True)
-    yield stage
-    await stage.close()
 
 
 def test_every_text_is_translated():

@@ -3,9 +3,12 @@
 import pytest
 
 from page_steps import choose_person, send_picture
-from page_users import PHONE, Stage
+from page_users import PHONE
 
-pytestmark = pytest.mark.cluster(nodes=1, config={"encryption.default": True})
+pytestmark = [
+    pytest.mark.cluster(nodes=1, config={"encryption.default": True}),
+    pytest.mark.stage(on="cluster", host="localhost", lean=True),
+]
 
 ZOOMED = PHONE | {"width": PHONE["width"] // 2, "height": PHONE["height"] // 2}
 # What is cut off at the side, squeezed, or below the screen where no scrolling reaches it.
@@ -29,14 +32,6 @@ FAULTS = """(async () => {
   }
   return faults;
 })()"""
-
-
-@pytest.fixture
-async def stage(cluster, browser):
-    stage = Stage(cluster, browser, lean=True)
-    stage.origin = stage.origin.replace("127.0.0.1", "localhost")
-    yield stage
-    await stage.close()
 
 
 @pytest.mark.slow
