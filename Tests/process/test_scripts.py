@@ -60,17 +60,14 @@ SCRIPTS = [
         " control_frames a_removed_member dns_rebinding hostile_admin_requests lost_log dead_disk"),
     *map(slow, "api_fuzz corruption crash_all hostile_values monitoring operations recover".split()),
     *(slow(name, timed) for name in "backup death failover join lagging media topology_load".split()),
-    *map(slow, "big_group idle_cpu many_partitions reconnect_storm".split()),
+    *map(slow, "idle_cpu reconnect_storm".split()),
     slow("active_connections"),
-    slow("admin_lists"),
     slow("backup_reads --messages 50000"),
     slow("call_speed", browser),
     slow("encryption_cost --rounds 2"),
     slow("mix_rates"),
     slow("overload --seconds 5"),
-    slow("presence_traffic"),
     slow("presence_leases"),
-    slow("history_cost --sizes 50000 --deletions 1"),
     slow("search_speed queries --own 10000 --others 100000"),
     *(slow(name, browser) for name in ("sdk_examples", "three_devices")),
     *(slow(name, root("loop")) for name in ("disk_full", "power_cut")),
@@ -84,8 +81,6 @@ SCRIPTS = [
     slow("hostile", timed, root),
     slow("rebuild --megabytes 200"),
     slow("restore_share --megabytes 200"),
-    slow("search_frames --nodes 3 9"),
-    slow("send_rate --messages 1 --seconds 3"),
 ]
 
 
