@@ -26,26 +26,88 @@ def write(folder, files):
         (folder / name).write_text(text)
 
 
-def mirror(source, copy):
-    subprocess.run([ROOT / "tools" / "building" / "mirror.py", source, copy, "Sources", "docs/guide.md"], check=True)
-    return {str(path.relative_to(copy)): path.read_text() for path in copy.rglob("*") if path.is_file()}
+FAKE_SWIFT = """#!/bin/bash
+mkdir -p "$SWIFT_SCRATCH"/{x86-linux/release,release}
+touch "$SWIFT_SCRATCH/release/martlet" Package.resolved
+cd "$SWIFT_SCRATCH"
+if [ -f error ]; then cat error; exit 1; fi
+"""
 
 
-def test_the_mirror_follows_content_and_not_dates(tmp_path):
-    one, two, copy = (tmp_path / name for name in ("one", "two", "copy"))
-    kept = {"Sources/A/same": "same", "docs/guide.md": "guide"}
-    write(one, kept | {"Sources/A/changed": "old", "Sources/B/gone": "", "Sources/C": "a file", "docs/other.md": ""})
+def build(clone, cache):
+    """Runs the real tools/build with a `swift` that fails while the scratch folder has a file named `error`."""
+    write(clone, {"bin/swift": FAKE_SWIFT, "tools/install-packages": "#!/bin/sh", "tools/building/frontend": ""})
+    write(clone, {"tools/building/standard-library.hpp": "#include <value.h>"})
+    for name in ("build", "cache"):
+        shutil.copy(ROOT / "tools" / name, clone / "tools")
+    for name in ("bin/swift", "tools/install-packages"):
+        (clone / name).chmod(0o755)
+    if not cache.exists():
+        write(cache, {"system/value.h": "int value();"})
+    environment = {"PATH": f"{clone}/bin:{os.environ['PATH']}", "XDG_CACHE_HOME": str(cache)}
+    environment["CPLUS_INCLUDE_PATH"] = str(cache / "system")
+    done = subprocess.run([clone / "tools/build", "--program"], env=os.environ | environment)
+    (folder,) = cache.glob("martlet/swift-*")
+    return done.returncode, folder
+
+
+def test_the_copy_of_the_sources_follows_content_and_not_dates(tmp_path):
+    one, two, cache = (tmp_path / name for name in ("one", "two", "cache"))
+    kept = {"Sources/A/same": "same", "docs/guide.md": "guide", "Tests/AKit/a": "", "Package.resolved": ""}
+    write(one, kept | {"Sources/A/changed": "old", "Tests/BTests/gone": "", "Sources/C": "a file"})
     files = kept | {"Sources/A/changed": "new", "Sources/C/inside": "a folder"}
-    write(two, files)
+    write(two, files | {"docs/other.md": "", "Tests/process/other.py": ""})
     (two / "Sources/A/link").symlink_to("same")
     os.utime(two / "Sources/A/changed", (0, 0))
-    assert "docs/other.md" not in mirror(one, copy)
+    copy = build(one, cache)[1] / "martlet"
     before = {name: (copy / "Sources/A" / name).stat().st_mtime_ns for name in ("same", "changed")}
 
-    assert mirror(two, copy) == files | {"Sources/A/link": "same"}
-    assert (copy / "Sources/A/link").is_symlink() and not (copy / "Sources/B").exists()
+    assert build(two, cache)[0] == 0
+    copied = {str(path.relative_to(copy)): path.read_text() for path in copy.rglob("*") if path.is_file()}
+    assert copied == files | {"Sources/A/link": "same"}
+    assert (copy / "Sources/A/link").is_symlink() and not (copy / "Tests/BTests").exists()
     assert (copy / "Sources/A/same").stat().st_mtime_ns == before["same"]
     assert (copy / "Sources/A/changed").stat().st_mtime_ns > before["changed"]
+
+
+def test_a_damaged_build_is_deleted_and_one_with_an_error_in_the_code_is_kept(tmp_path):
+    clone, cache = tmp_path / "clone", tmp_path / "cache"
+    scratch = build(clone, cache)[1] / "build"
+    mistakes = "A.swift:1:1: error: cannot find 'x' in scope\n 1 | x(error: \"file is empty\")\n"
+    write(scratch, {"object.o": "", "error": mistakes + "ld.lld: error: undefined symbol: x"})
+    assert build(clone, cache)[0] == 1 and (scratch / "object.o").exists()
+    write(scratch, {"error": "ld.lld: error: object.o: section header table goes past the end of the file"})
+    assert build(clone, cache)[0] == 0 and not (scratch / "object.o").exists()
+
+
+def test_the_header_is_precompiled_again_only_after_a_system_header_has_changed(tmp_path):
+    def dates():
+        status, folder = build(tmp_path / "clone", tmp_path / "cache")
+        assert status == 0
+        return [(folder / name).stat().st_mtime_ns for name in ("standard-library.hpp", "standard-library.hpp.pch")]
+
+    first = dates()
+    assert dates() == first
+    write(tmp_path, {"cache/system/value.h": "long value();"})
+    assert all(new > old for new, old in zip(dates(), first, strict=True))
+
+
+@pytest.mark.slow
+def test_a_python_environment_is_replaced_after_a_killed_upgrade(tmp_path):
+    def install(name):
+        environment = os.environ | {"XDG_CACHE_HOME": str(tmp_path / "cache"), "PIP_NO_INDEX": "1"}
+        return subprocess.run([ROOT / "tools/venv", name, "requirements.txt"], cwd=tmp_path, env=environment).returncode
+
+    write(tmp_path, {"requirements.txt": ""})
+    assert install("one") == 0
+    (pip,) = tmp_path.glob("one/lib/*/site-packages/pip/__main__.py")
+    pip.write_text("raise SystemExit(1)")
+    assert install("two") == 1
+    assert (tmp_path / "one" / "requirements.txt").exists(), "a failed upgrade keeps the environment"
+    pip.write_text("import os; os.kill(os.getpid(), 9)")
+    assert install("two") == 137
+    assert install("one") == 0
+    subprocess.run([tmp_path / "one/bin/python", "-m", "pip", "--version"], check=True)
 
 
 @pytest.fixture
