@@ -67,39 +67,49 @@ struct Driver {
         #expect(driver.state.isPlaced)
     }
 
+    /// The level of a later release.
+    private static let next = FeatureLevel.floor + 1
+
     @Test func newClusterStartsAtTheHighestCommonFeatureLevel() {
         var driver = Driver(state: formedCluster(up: 1, assigned: false), alive: [1, 2, 3])
-        for (number, level) in [(1, 9), (2, 8), (3, 9)] as [(UInt64, UInt32)] {
+        for (number, level) in [(1, Self.next + 1), (2, Self.next), (3, Self.next + 1)] as [(UInt64, UInt32)]
+        {
             _ = driver.state.apply(.addMember(profile(number, featureMax: level)))
         }
         driver.settle()
-        #expect(driver.state.featureLevel == 8)
+        #expect(driver.state.featureLevel == Self.next)
     }
 
     @Test func upgradedClusterKeepsItsFeatureLevelForADay() {
         var driver = Driver(state: formedCluster(up: 3), alive: [1, 2, 3])
-        for number in 1...3 { _ = driver.state.apply(.addMember(profile(UInt64(number), featureMax: 8))) }
+        for number in 1...3 {
+            _ = driver.state.apply(.addMember(profile(UInt64(number), featureMax: Self.next)))
+        }
         driver.now = Tick(Coordinator.settlingMilliseconds - 1)
         driver.settle()
-        #expect(driver.state.featureLevel == 7, "the older release can still come back")
+        #expect(driver.state.featureLevel == FeatureLevel.floor, "the older release can still come back")
         driver.now = Tick(Coordinator.settlingMilliseconds)
         let unheard = Coordinator().nextCommands(state: driver.state, liveness: [:], now: driver.now)
         #expect(unheard.isEmpty, "a new leader has no liveness information")
         driver.alive = [1, 2]
         driver.settle(replaceAfter: 2 * Coordinator.settlingMilliseconds)
-        #expect(driver.state.featureLevel == 7, "the third node may return with an older release")
+        #expect(
+            driver.state.featureLevel == FeatureLevel.floor, "the third node may return with an older release"
+        )
         driver.alive = [1, 2, 3]
         driver.settle()
-        #expect(driver.state.featureLevel == 8)
+        #expect(driver.state.featureLevel == Self.next)
     }
 
     @Test func deadMemberDoesNotHoldBackTheFeatureLevel() {
         var driver = Driver(state: formedCluster(up: 4), alive: [1, 2, 3])
-        for number in 1...3 { _ = driver.state.apply(.addMember(profile(UInt64(number), featureMax: 8))) }
+        for number in 1...3 {
+            _ = driver.state.apply(.addMember(profile(UInt64(number), featureMax: Self.next)))
+        }
         _ = driver.state.apply(.setMemberState(metadataNode(4), .dead))
         driver.now = Tick(Coordinator.settlingMilliseconds)
         driver.settle()
-        #expect(driver.state.featureLevel == 8)
+        #expect(driver.state.featureLevel == Self.next)
     }
 
     @Test func featureLevelRisesToTheMinimumOnceAllMembersSupportIt() {
@@ -108,11 +118,11 @@ struct Driver {
         driver.settle()
         #expect(!driver.state.isReadyForClients && !driver.state.needsAccountKey)
         #expect(
-            driver.state.formationProgress == "waiting for node2, node3 to start with version 0.4.0 or later")
+            driver.state.formationProgress == "waiting for node2, node3 to start with version 0.6.0 or later")
         for number in [2, 3] as [UInt64] {
             _ = driver.state.apply(.addMember(profile(number, featureMax: FeatureLevel.supported)))
         }
-        #expect(driver.state.formationProgress == "upgrading the data of a version before 0.4.0")
+        #expect(driver.state.formationProgress == "upgrading the data of an earlier version")
         driver.settle()
         #expect(driver.state.featureLevel == FeatureLevel.floor)
         #expect(driver.state.isReadyForClients && driver.state.formationProgress == nil)

@@ -18,7 +18,6 @@ final class FuzzClusterAccess: ClusterAccess {
     let clientOrigins: [String] = []
     let otherOrigins: [String] = []
     let accountKey: [UInt8]? = nil
-    let featureLevel = FeatureLevel.supported
     private let loop: any EventLoop
     private let state: NIOLoopBoundBox<State>
     private let sessions = NIOLockedValueBox<UInt64>(0)
@@ -42,8 +41,6 @@ final class FuzzClusterAccess: ClusterAccess {
             try loop.submit { [state] in state.value = State(node: FuzzNode()) }.wait()
         } catch { fatalError("\(error)") }
     }
-
-    func raisesFeatureLevel(_ operation: Operation) -> Bool { false }
 
     func nextSessionNumber() -> UInt64 {
         sessions.withLockedValue {

@@ -69,7 +69,6 @@ final class FuzzNode {
     private static func makeSimulation() -> Simulation {
         var plan = FaultPlan()
         (plan.nodes, plan.hosts, plan.partitions) = (1, 1, partitions)
-        plan.featureMax = FeatureLevel.supported
         plan.workPerTurn = 256
         let simulation = Simulation(
             plan: plan, random: SeededGenerator(seed: 1), seed: 1, milliseconds: 0, isTraced: false)

@@ -85,9 +85,8 @@ import Vocabulary
         }
     }
 
-    @Test func onlyADataOnlyPushRegistrationRaisesTheFeatureLevel() async throws {
+    @Test func everyPushRegistrationClaimsItsToken() async throws {
         try await GatewayRig.run { rig in
-            rig.cluster.state.withLockedValue { $0.featureLevel = Feature.uniquePushTokens.level - 1 }
             let token = try await rig.token()
             for isDataOnly in [false, true] {
                 _ = try await RawClient.connect(rig.port) { client in
@@ -97,10 +96,7 @@ import Vocabulary
                 }
                 let push = PushRegistration(
                     target: .fcm(token: "t", isDataOnly: isDataOnly), content: .full, registeredAt: .zero)
-                let change: AccountChange =
-                    isDataOnly ? .claimPush(Self.phone, push) : .setPush(Self.phone, push)
-                #expect(rig.cluster.operations.last == .account(Self.ann, change))
-                #expect(rig.cluster.hasRaisedFeatureLevel == isDataOnly)
+                #expect(rig.cluster.operations.last == .account(Self.ann, .claimPush(Self.phone, push)))
             }
         }
     }

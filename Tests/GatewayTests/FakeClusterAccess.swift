@@ -12,7 +12,6 @@ final class FakeClusterAccess: ClusterAccess {
     struct State {
         var isReady = true
         var isDraining = false
-        var featureLevel = FeatureLevel.supported
         /// Whether conversations' partitions respond to queries that span many partitions.
         var areConversationsUp = true
         var next: UInt64 = 0
@@ -28,12 +27,9 @@ final class FakeClusterAccess: ClusterAccess {
 
     var isReady: Bool { state.withLockedValue { $0.isReady } }
     var isDraining: Bool { state.withLockedValue { $0.isDraining } }
-    var featureLevel: UInt32 { state.withLockedValue { $0.featureLevel } }
     var clientOrigins: [String] { ["http://127.0.0.1:1", "http://127.0.0.1:2"] }
     var accountKey: [UInt8]? { Array(0..<32) }
     var otherOrigins: [String] { ["http://127.0.0.1:1"] }
-
-    func raisesFeatureLevel(_ operation: Operation) -> Bool { false }
 
     func nextSessionNumber() -> UInt64 {
         state.withLockedValue {
@@ -168,12 +164,6 @@ final class FakeClusterAccess: ClusterAccess {
 
     var operations: [Operation] { state.withLockedValue { $0.operations } }
 
-    /// Whether a real cluster would have raised its feature level for one of the operations.
-    var hasRaisedFeatureLevel: Bool {
-        Feature.allCases.contains { feature in
-            !feature.isEnabled(at: featureLevel) && operations.contains { $0.feature == feature }
-        }
-    }
 }
 
 extension UpdateEvent {

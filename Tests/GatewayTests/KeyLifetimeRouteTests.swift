@@ -5,11 +5,9 @@ import Testing
 import Vocabulary
 
 @Suite struct KeyLifetimeRouteTests {
-    /// The web client makes these requests in the background, so they must not prevent a rollback.
-    @Test func keyLifetimeFieldsReachTheClusterWithoutRaisingTheFeatureLevel() async throws {
+    @Test func keyLifetimeFieldsReachTheCluster() async throws {
         try await GatewayRig.run(signUp: .open) { rig in
             rig.cluster.state.withLockedValue { state in
-                state.featureLevel = FeatureLevel.floor
                 state.stub = { operation in
                     switch operation {
                     case .user(_, .write(.account(.signUp(let signUp)))):
@@ -50,7 +48,7 @@ import Vocabulary
                 default: return false
                 }
             }
-            #expect(withNewFields.count == 4 && !rig.cluster.hasRaisedFeatureLevel)
+            #expect(withNewFields.count == 4)
         }
     }
 }

@@ -7,12 +7,9 @@ import Vocabulary
 @testable import Accounts
 
 @Suite struct LoginRouteTests {
-    /// Raising the feature level prevents a rollback, so only a signed-in user who uses a new feature may
-    /// cause it.
-    @Test func everydayRequestsNeedNoNewFeatureLevel() async throws {
+    @Test func everydayAccountRequestsGetTheirStatuses() async throws {
         try await GatewayRig.run(signUp: .open) { rig in
             rig.cluster.state.withLockedValue { state in
-                state.featureLevel = FeatureLevel.floor
                 state.stub = { operation in
                     switch operation {
                     case .user(_, .read(.account(.credentials))): .account(.credentials(nil))
@@ -42,7 +39,6 @@ import Vocabulary
                     #expect(response.status == status, "\(path)")
                 }
             }
-            #expect(!rig.cluster.hasRaisedFeatureLevel)
         }
     }
 }

@@ -25,12 +25,10 @@ import Vocabulary
     @Test func renamesAndErasuresAreAudited() async throws {
         try await GatewayRig.run { rig throws in
             rig.cluster.state.withLockedValue {
-                $0.featureLevel = FeatureLevel.floor
                 $0.stub = { if case .user(_, .write(.account)) = $0 { .account(.done) } else { nil } }
             }
             #expect(try await status(rig, "PATCH", "/v1/users/me", #"{"name":"The \"Boss\""}"#) == 200)
             #expect(try await status(rig, "DELETE", "/v1/users/me") == 200)
-            #expect(!rig.cluster.hasRaisedFeatureLevel)
             let entries = audited(rig).map { [$0.entry.action, $0.entry.detail] }
             #expect(entries == [["user.rename", "\"ANN\" to \"The \"\"Boss\"\"\""], ["user.erase", ""]])
         }

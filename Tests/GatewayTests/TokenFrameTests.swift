@@ -97,7 +97,6 @@ import Vocabulary
         }
     }
 
-    /// martlet.js relies on this 400 to detect support for `auth=frame`. Earlier releases respond with 401.
     @Test func failedHandshakeGetsAnHTTPError() async throws {
         try await GatewayRig.run { rig in
             let plain = try await RawClient.connect(rig.port) { try await $0.request("GET", Self.path) }

@@ -118,26 +118,6 @@ struct HealingTests {
         #expect(rig[1].isSplit && rig[3].servesClients)
     }
 
-    @Test func olderReleasesGetNoHealthFrames() {
-        var rig = HealthRig(3, featureMax: FeatureLevel.floor)
-        rig.cuts = [[2, 3]]
-        rig.run(seconds: 3)
-        #expect(rig.framesSent == 0)
-        #expect(rig[2].faults == [Fault(.tcp, node(2), peers: [node(3)])])
-    }
-
-    @Test func restartedNodeGetsNoHealthFramesWhileItMayBeDowngraded() {
-        var rig = HealthRig(3)
-        rig.syncs[2] = 200
-        rig.run(seconds: 5)
-        rig.restart(3)
-        rig.recipients = []
-        rig.run(seconds: 2)
-        #expect(rig.recipients == [1, 2])
-        rig.run(seconds: 2)
-        #expect(rig.recipients == [1, 2, 3])
-    }
-
     @Test func unrelatedFaultDoesNotReviveAnExpiredProbation() {
         var rig = HealthRig(3)
         for pause: UInt64 in [5, 1] {

@@ -19,7 +19,6 @@ struct HealthRig {
     var isLeading = true
     var hasCoordinator = true
     private(set) var framesSent = 0
-    var recipients: Set<Int> = []
     private(set) var successors: [NodeID] = []
     private var now = Tick.zero
 
@@ -100,7 +99,6 @@ struct HealthRig {
         for (frame, recipients) in frames {
             for number in recipients.map({ Int($0.raw.low) }) where !cuts.contains([sender, number]) {
                 framesSent += 1
-                self.recipients.insert(number)
                 let responses = nodes[number]?.receive(frame, from: node(sender), now: now)
                 deliver(responses ?? [], from: number)
             }

@@ -26,7 +26,7 @@ struct HealthWireTests {
             #expect(try HealthFrame(decoding: frame.encoded()) == frame)
             samples.append(("frame", frame.encoded()))
         }
-        var state = HealthRig(3, featureMax: Feature.healthVerdicts.level).state
+        var state = HealthRig(3, featureMax: 8).state
         for command in [
             MetadataCommand.preferZone("z1"), .setHealing(false), .preferZone(nil), .setHealing(true),
         ] {
@@ -36,12 +36,12 @@ struct HealthWireTests {
             samples += [("command", command.encoded()), ("state", state.encoded())]
         }
         #expect(
-            GoldenFile("health", of: "feature level", Int(Feature.healthVerdicts.level)).differences(samples)
+            GoldenFile("health", of: "feature level", 8).differences(samples)
                 == [])
     }
 
     @Test func rehearsalFlagAndBucketClaimsAreEncodedAndApplied() throws {
-        var state = HealthRig(3, featureMax: Feature.healthVerdicts.level).state
+        var state = HealthRig(3, featureMax: 8).state
         var samples: [(String, [UInt8])] = []
         for command in [
             MetadataCommand.claimBucket(1, after: nil), .markRehearsal, .claimBucket(2, after: 1),
@@ -52,7 +52,7 @@ struct HealthWireTests {
             samples += [("command", command.encoded()), ("state", state.encoded())]
         }
         #expect(
-            GoldenFile("copies", of: "feature level", Int(Feature.healthVerdicts.level)).differences(samples)
+            GoldenFile("copies", of: "feature level", 8).differences(samples)
                 == [])
         #expect(state.apply(.claimBucket(2, after: 1)) == .unchanged)
         #expect(state.apply(.claimBucket(3, after: 1)) == .refused(.stale))

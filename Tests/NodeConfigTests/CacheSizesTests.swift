@@ -3,10 +3,10 @@ import Testing
 @testable import NodeConfig
 
 @Suite struct CacheSizesTests {
-    @Test(arguments: [(256, 32), (512, 64), (8_192, 64), (65_536, 512), (4 << 20, 16_384)])
+    @Test(arguments: [(240, 40), (512, 80), (4_096, 80), (64_000, 640), (4 << 20, 20_480)])
     func defaultCacheSizesScaleWithMemory(megabytes: Int, cache: Int) {
         let sizes = CacheSizes(memoryBytes: megabytes << 20)
-        #expect(sizes.cacheBytes == cache << 20 && sizes.sendFilterBytes == cache << 18)
+        #expect(sizes.cacheBytes == cache << 20)
     }
 
     @Test(
@@ -35,9 +35,8 @@ import Testing
     @Test func settingsOverrideTheDefaults() throws {
         let flags = [
             "data_dir": "d", "insecure": "true", "limits.cache_bytes": "2097152",
-            "limits.send_filter_bytes": "1048576",
         ]
         let sizes = try NodeConfiguration.load(file: nil, flags: flags).caches
-        #expect(sizes.cacheBytes == 2 << 20 && sizes.sendFilterBytes == 1 << 20)
+        #expect(sizes.cacheBytes == 2 << 20)
     }
 }

@@ -64,10 +64,6 @@ private let validYAML = """
         #expect(configuration.isInsecure == false)
     }
 
-    @Test func obsoleteTurnSpacingKeyIsAccepted() throws {
-        #expect(throws: Never.self) { try load(validYAML + "limits: {turn_spacing_us: 2500}\n") }
-    }
-
     @Test func pathsAreRelativeToTheConfigurationFile() throws {
         let configuration = try load(validYAML)
         #expect(configuration.dataDirectory == directory.path + "/state")
@@ -119,7 +115,6 @@ private let validYAML = """
         ("limits: {move_bytes_per_second: 5}\n", "limits.move_bytes_per_second"),
         ("limits: {upload_bytes_per_second: 5}\n", "limits.upload_bytes_per_second"),
         ("limits: {sync_spacing_us: 30000}\n", "limits.sync_spacing_us"),
-        ("limits: {turn_spacing_us: 10001}\n", "limits.turn_spacing_us"),
         ("listen: {client: 127.0.0.1:8411, peer: 0.0.0.0:8411}\n", "listen.peer"),
         ("auth.jwks_url: http://idp.example/keys\n", "auth.jwks_url"),
         ("auth.jwks_url: keys\n", "auth.jwks_url"),
@@ -232,7 +227,7 @@ private let validYAML = """
         _ = try directory.file("gossip.key", String(repeating: "0", count: 64) + "\n")
         #expect(try configuration.secrets().hs256Secrets == [Array(text.utf8)])
         _ = try directory.file("auth.secret", text + "\r\n")
-        #expect(try configuration.secrets().hs256Secrets == [Array(text.utf8), Array((text + "\r").utf8)])
+        #expect(try configuration.secrets().hs256Secrets == [Array(text.utf8)])
         _ = try directory.file("auth.secret", "short\n")
         #expect(throws: ConfigurationFailure.self) { try configuration.secrets() }
     }

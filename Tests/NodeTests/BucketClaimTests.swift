@@ -15,7 +15,6 @@ struct BucketClaimTests {
         var copies = [Copy(nodes: Array(repeating: BucketClaim(origin: .unrecorded), count: 3))]
         var published: UInt64?
         var isFull = false
-        var canClaim = true
         var writes = 0
         var second = 0
         var drawn: UInt64 = 0
@@ -40,8 +39,7 @@ struct BucketClaimTests {
         private mutating func poll(copy: Int, node: Int) {
             drawn += 1
             let view = BucketClaim.View(
-                published: published, committed: copies[copy].claims, leadsMetadata: node == 0,
-                canClaim: canClaim)
+                published: published, committed: copies[copy].claims, leadsMetadata: node == 0)
             switch copies[copy].nodes[node].poll(view, now: .seconds(second), random: drawn) {
             case .propose(let claim, _)?: copies[copy].claims = Array((view.committed + [claim]).suffix(64))
             case .publish? where isFull: copies[copy].nodes[node].bucketFailed()
@@ -107,18 +105,6 @@ struct BucketClaimTests {
         #expect(world.ownerships(ofCopy: 0) == [isEmptied ? .waiting : .owner])
         world.isFull = false
         world.run(10)
-        #expect(world.ownerships(ofCopy: 0) == [.owner] && !world.copies[1].hasOwned)
-    }
-
-    @Test func duringAnUpgradeNoClaimIsWrittenAndTheOriginalStaysOwnerNotItsClone() {
-        var world = World()
-        world.canClaim = false
-        world.copies.append(world.snapshot())
-        world.run(1_000)
-        #expect(
-            world.ownerships(ofCopy: 0) == [.owner] && world.copies[0].claims.isEmpty && world.writes == 0)
-        world.canClaim = true
-        world.run(1_000)
         #expect(world.ownerships(ofCopy: 0) == [.owner] && !world.copies[1].hasOwned)
     }
 

@@ -17,14 +17,14 @@ struct UpgradeFloorTests {
         )
     }
 
-    @Test(arguments: ["0.1.0", "0.2.0", "0.3.0", "0.3.12"])
+    @Test(arguments: ["0.1.0", "0.4.0", "0.5.0", "0.5.12"])
     func tooOldPeerIsRefusedAndNamedInTheError(version: String) throws {
         let failure = try #require(UpgradeFloor.failure(for: member(2, version: version)))
         #expect(failure.exit == .badConfiguration)
         #expect(failure.description.contains("node2 at 10.0.0.2:8411 runs Martlet \(version)"))
     }
 
-    @Test(arguments: ["0.4.0", SoftwareVersion.text, "0.10.0", "1.0.0", "", "0.3", "0.x.3.0", "0.3.0-test"])
+    @Test(arguments: ["0.6.0", SoftwareVersion.text, "0.10.0", "1.0.0", "", "0.3", "0.x.3.0", "0.3.0-test"])
     func aSupportedOrUnparsableVersionIsAccepted(version: String) {
         #expect(UpgradeFloor.failure(for: member(2, version: version)) == nil)
     }
@@ -35,7 +35,7 @@ struct UpgradeFloorTests {
     }
 
     @Test func versionCheckIgnoresOtherMembersInAPeersResponse() throws {
-        let (old, new) = (member(1, version: "0.3.0"), member(2, version: "0.4.0"))
+        let (old, new) = (member(1, version: "0.5.0"), member(2, version: "0.6.0"))
         let response = ControlResponse.fullSync(
             GossipExchange.fullSync(sender: new.node, members: [new, old]).encoded())
         try UpgradeFloor.check(response, of: new.node)

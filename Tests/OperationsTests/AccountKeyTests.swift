@@ -68,7 +68,7 @@ import Vocabulary
             #expect(try ClusterMetadata(decoding: state.encoded()) == state)
             samples += [("command", command.encoded()), ("state", state.encoded())]
         }
-        let file = GoldenFile("account-keys", of: "feature level", Int(Feature.accountKeyRotation.level))
+        let file = GoldenFile("account-keys", of: "feature level", 9)
         #expect(file.differences(samples) == [])
     }
 }

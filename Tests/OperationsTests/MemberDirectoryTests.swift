@@ -37,18 +37,6 @@ import Vocabulary
             directory.requests(in: state, alive: nodes(1, 2), now: Tick(60_000)).map(\.nodes) == [[node(2)]])
     }
 
-    @Test mutating func memberOnAnOlderReleaseIsNotPolledAndPausesRetention() {
-        _ = state.apply(.addMember(profile(3, featureMax: Feature.memberReports.level - 1)))
-        directory.update(gossip: [record(2), record(3)], state)
-        directory.receiveReport(2, MemberReport(deletion: limits(retention: 30)))
-        #expect(directory.requests(in: state, alive: nodes(1, 2, 3), now: .zero).isEmpty)
-        #expect(retention(own: 30) == 0)
-        let own = MemberReport(deletion: limits(retention: 30))
-        #expect(
-            directory.warnings(own: own, in: state, alive: nodes(1, 2, 3)).map(\.kind) == ["settings_unknown"]
-        )
-    }
-
     @Test mutating func mostCautiousDeletionLimitsOfAnyMemberApply() {
         directory.receiveReport(2, MemberReport(deletion: limits(retention: 90, devices: 20)))
         #expect(retention(own: 30) == 0)

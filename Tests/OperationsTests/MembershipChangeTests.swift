@@ -110,7 +110,7 @@ import Vocabulary
             samples += [("command", command.encoded()), ("state", state.encoded())]
         }
         #expect(
-            GoldenFile("operations", of: "feature level", Int(Feature.replicationChanges.level)).differences(
+            GoldenFile("operations", of: "feature level", 9).differences(
                 samples)
                 == [])
     }

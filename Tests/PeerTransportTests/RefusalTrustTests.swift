@@ -49,27 +49,11 @@ struct RefusalTrustTests {
     }
 
     /// A man in the middle can relay the proofs, and then send a refusal in the peer's name.
-    @Test(arguments: [true, false])
-    func ruleH5_unsignedRefusalAfterAuthenticationCountsOnlyFromAnOlderBuild(isOlder: Bool) async throws {
+    @Test func ruleH5_unsignedRefusalAfterAuthenticationDoesNotCount() async throws {
         try await LinkRig.run { rig in
-            let answerer = try await rig.server { ProvenRefuser(isOlder: isOlder) }
+            let answerer = try await rig.server { ProvenRefuser() }
             let response = await rig.call(answerer, from: rig.transport(1))
-            #expect(response == .failure(isOlder ? .refused(.removed) : .unproven(.removed)))
-        }
-    }
-
-    /// The previous release cannot decode proven refusals.
-    @Test func olderBuildGetsAnUnsignedRefusal() async throws {
-        try await LinkRig.run { rig in
-            let end = try await rig.listener(1)
-            let peer = try await RawPeer.dial(end.address, on: rig.loop)
-            let challenge = [UInt8](PeerHandshake.freshChallenge().prefix(16))
-            peer.write(
-                .hello(
-                    Hello(
-                        cluster: ClusterID(high: 9, low: 9), node: Self.node, bootEpoch: 1, bootNonce: 1,
-                        expected: nil, challenge: challenge)))
-            #expect(await peer.next() == .refused(.wrongCluster))
+            #expect(response == .failure(.unproven(.removed)))
         }
     }
 
@@ -116,8 +100,6 @@ private final class Refuser: ChannelInboundHandler {
 /// Proves that it has the key, and then sends a refusal without a proof.
 private final class ProvenRefuser: ChannelInboundHandler {
     typealias InboundIn = [PeerFrame]
-    private let isOlder: Bool
-    init(isOlder: Bool) { self.isOlder = isOlder }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         for frame in unwrapInboundIn(data) {
@@ -126,7 +108,7 @@ private final class ProvenRefuser: ChannelInboundHandler {
                 continue
             }
             let node = NodeID(high: 0, low: 2)
-            let challenge = [UInt8](PeerHandshake.freshChallenge().prefix(isOlder ? 16 : 17))
+            let challenge = PeerHandshake.freshChallenge()
             let proof = PeerHandshake.proof(
                 role: .accepting, key: LinkRig.key, hello: hello, answering: node, cluster: LinkRig.cluster,
                 responseChallenge: challenge)

@@ -48,8 +48,7 @@ struct FaultPlan {
     /// In these seeds push registrations claim their tokens, and several users take turns on the same phones.
     static let seedsWithSharedPhones: Range<UInt64> = 1_800_000_000_000..<2_000_000_000_000
 
-    var featureMax = FeatureLevel.floor
-    /// Replaces `featureMax` in the founder's record, as if an older version had formed the cluster.
+    /// The feature level in the founder's record, as if an older version had formed the cluster.
     var founderFeatureMax: UInt32?
     /// The number of nodes that form the cluster. More may join on the spare hosts.
     var nodes = 3
@@ -122,11 +121,10 @@ struct FaultPlan {
         chat.provisioning = random
     }
 
-    /// Enables the features of later releases. Uses a separate generator, so that the rest of the plan stays
+    /// Enables the remaining features. Uses a separate generator, so that the rest of the plan stays
     /// the same.
     mutating func useAllFeatures(seed: UInt64) {
         var random = SeededGenerator(seed: seed &* 31)
-        featureMax = FeatureLevel.supported
         hasLivenessPhase = true
         hasColdReads = Self.seedsWithColdReads.contains(seed)
         if Self.seedsWithIndexes.contains(seed) { drawZones(seed: seed) }

@@ -99,14 +99,12 @@ package enum FrequentScenario: String, CaseIterable, Sendable {
         case .standstills: plan.kinds = [.pauses, .stalledDisks]
         case .groupChanges: plan.chat.groupChanges = 30
         case .rejoins:
-            plan.featureMax = FeatureLevel.supported
             plan.kinds = [.crashes, .transfers]
             plan.meanInterval = 3_000
             plan.chat.groupChanges = 35
             plan.chat.usesLinks = true
         case .shortLives: plan.chat.retention = 3_000
         case .eventOutages:
-            plan.featureMax = FeatureLevel.supported
             plan.hosts = 4
             plan.kinds = [.crashes, .powerLosses, .partitions, .pauses, .transfers, .moves, .joins]
             plan.meanInterval = 1_500
@@ -114,14 +112,12 @@ package enum FrequentScenario: String, CaseIterable, Sendable {
             plan.chat.sendsEvents = true
             plan.chat.sendsChanges = true
         case .racingCommits:
-            plan.featureMax = FeatureLevel.supported
             plan.hosts = 4
             plan.kinds = [.crashes, .powerLosses, .partitions, .pauses, .transfers, .moves]
             plan.meanInterval = 1_500
             plan.chat.changesMessages = false
             plan.chat.encrypts = true
         case .lostChanges:
-            plan.featureMax = FeatureLevel.supported
             plan.kinds = [.crashes, .partitions, .oneWayPartitions, .linkBreaks, .pauses, .transfers]
             plan.meanInterval = 3_000
             plan.lossPercent = 5
@@ -130,42 +126,36 @@ package enum FrequentScenario: String, CaseIterable, Sendable {
             plan.chat.disconnects = 20
             plan.chat.losesCloses = true
         case .annotations:
-            plan.featureMax = FeatureLevel.supported
             plan.hosts = 4
             plan.kinds = [.crashes, .powerLosses, .partitions, .linkBreaks, .pauses, .transfers, .moves]
             plan.meanInterval = 1_500
             plan.chat.annotates = true
             plan.chat.erasesAccounts = true
         case .calls:
-            plan.featureMax = FeatureLevel.supported
             plan.hosts = 4
             plan.kinds = [.crashes, .powerLosses, .partitions, .linkBreaks, .pauses, .transfers, .moves]
             plan.meanInterval = 1_500
             plan.chat.makesCalls = true
             plan.chat.privacyChanges = 1
         case .overloads:
-            plan.featureMax = FeatureLevel.supported
             plan.kinds = [.slowCPUs]
             plan.chat.pace = 60
         case .slowDisks:
             plan.kinds = [.slowDisks]
             plan.raft.applyMilliseconds = 0
         case .slowPlans:
-            plan.featureMax = FeatureLevel.supported
             plan.hosts = 5
             plan.partitions = 8
             plan.kinds = [.joins, .moves, .crashes, .partitions]
             plan.replaceAfterMilliseconds = 1_000
             plan.slowPlanPercent = 80
         case .indexTimeouts:
-            plan.featureMax = FeatureLevel.supported
             plan.kinds = [.pauses, .partitions]
             plan.meanInterval = 2_000
             plan.chat.annotates = true
             plan.chat.hasIndexes = true
             plan.chat.holdMilliseconds = 400
         case .coldReads:
-            plan.featureMax = FeatureLevel.supported
             plan.hosts = 4
             plan.kinds = [.crashes, .linkBreaks, .transfers, .moves, .joins]
             plan.meanInterval = 1_500

@@ -18,7 +18,6 @@ package enum LargeMoveScenario: String, CaseIterable, Sendable {
 
     package func run(seed: UInt64) -> (result: SimulationResult, happened: Bool) {
         var plan = FaultPlan()
-        plan.featureMax = FeatureLevel.supported
         plan.hosts = 4
         switch self {
         case .slowCopy, .slowCopyOverLeaders:

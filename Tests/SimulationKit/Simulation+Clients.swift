@@ -54,7 +54,7 @@ extension Simulation {
             node.shard.setTime(tick, wall: wallClock(of: node))
             let moment = node.shard.replicas.moment(in: group)
             // Like a real leader, records that its clock is unproven, so that dates are corrected later.
-            if moment.standing != .proven, Feature.dateReviews.isEnabled(at: moment.featureLevel) {
+            if moment.standing != .proven {
                 let doubt = RedateCommand(
                     at: moment.wall, step: .open(moment.standing.isBehind ? .early : .late))
                 guard

@@ -53,7 +53,7 @@ extension Simulation {
         switch frame {
         case .request(let sent):
             let response = node.clocks.response(
-                to: sent, wall: wallClock(of: node), featureLevel: node.metadata.featureLevel, now: tick)
+                to: sent, wall: wallClock(of: node), now: tick)
             send(.clock(response), from: node, to: sender)
         case .response(let sent, let wall, let agreed, let proven):
             node.clocks.recordResponse(

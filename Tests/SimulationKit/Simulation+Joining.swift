@@ -36,7 +36,7 @@ extension Simulation {
             .join(
                 JoinRequest(
                     node: node.id, name: node.name, zone: plan.zone(of: node.host) ?? "",
-                    featureMax: plan.featureMax),
+                    featureMax: FeatureLevel.supported),
                 asker: node.number), from: node,
             toHost: self.node(other).host)
     }

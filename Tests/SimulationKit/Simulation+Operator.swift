@@ -13,7 +13,7 @@ extension Simulation {
             replicationFactor: UInt32(plan.replicationFactor), expectedNodes: UInt32(plan.nodes),
             founder: MemberProfile(
                 node: founder.id, name: founder.name, zone: plan.zone(of: founder.host),
-                featureMax: plan.founderFeatureMax ?? plan.featureMax))
+                featureMax: plan.founderFeatureMax ?? FeatureLevel.supported))
         founder.disk.append(formation.firstLog, sequence: 0, at: 0)
         _ = founder.disk.beginWrite()
         for item in founder.disk.completeSync()?.items ?? [] { checker.persisted(item) }

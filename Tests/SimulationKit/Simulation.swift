@@ -127,7 +127,6 @@ final class Simulation {
             settings.eventTypes = plan.chat.sendsChanges ? [.standard, .changes] : .standard
         }
         settings.raft = plan.raft
-        settings.raft.readsUseFastestQuorum = plan.featureMax == FeatureLevel.supported
         settings.retainedPerGroup.entries = Int(plan.entriesKept)
         settings.flushMilliseconds = 0...4_000
         settings.markEntries = plan.markEntries

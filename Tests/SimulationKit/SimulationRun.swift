@@ -24,7 +24,6 @@ package enum SimulationRun {
     ) -> SimulationResult {
         var random = SeededGenerator(seed: seed)
         var plan = FaultPlan(&random)
-        plan.featureMax = FeatureLevel.floor + UInt32(seed % 2)
         if FaultPlan.seedsWithAllFeatures.contains(seed) { plan.useAllFeatures(seed: seed) }
         plan.drawProvisioning(seed: seed)
         if let nodes {

@@ -22,7 +22,6 @@ final class ThreeZones {
 
     static func run(seed: UInt64, nodes: Int) -> (result: SimulationResult, happened: Bool) {
         var plan = FaultPlan()
-        plan.featureMax = FeatureLevel.supported
         plan.nodes = max(3, nodes)
         plan.hosts = plan.nodes + 3
         plan.zones = 3

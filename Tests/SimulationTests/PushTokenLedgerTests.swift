@@ -60,7 +60,6 @@ struct PushTokenLedgerTests {
         let seed = FaultPlan.seedsWithSharedPhones.lowerBound
         var plan = FaultPlan()
         plan.clients = 0
-        plan.featureMax = FeatureLevel.supported
         plan.chat.hasIndexes = true
         plan.chat.sharedPhones = SeededGenerator(seed: seed)
         let simulation = Simulation(

@@ -51,6 +51,6 @@ struct UpgradeFloorTests {
         simulation.node(1).shard.handleInput(
             .join(request, respond: { response in responses.withLock { $0.append(response) } }))
         let received = responses.withLock { $0 }
-        #expect(received == [.refused("this node is older than version 0.4.0; upgrade it, then join again")])
+        #expect(received == [.refused("this node is older than version 0.6.0; upgrade it, then join again")])
     }
 }

@@ -1,8 +1,9 @@
 import PeerProtocol
 import Snapshots
-import Storage
 import Testing
 import Vocabulary
+
+@testable import Storage
 
 /// An inbox with a simulated sender, which uses the group's number as the transfer ID.
 private struct Shard {
@@ -26,16 +27,17 @@ private struct Shard {
 
     /// Begins another transfer of the same group.
     mutating func begin(_ group: UInt32, transfer: UInt64) {
-        let offer = offer(group)
-        receive(
-            .begin(
-                transfer: transfer, group: offer.group, from: ReplicaID(1), to: offer.to, term: offer.term,
-                point: offer.point))
+        var offer = offer(group)
+        offer.transfer = transfer
+        // The leader's log starts after the snapshot in progress, so that one does not suffice.
+        receive(.offer(offer, logStart: LogIndex(1)))
     }
 
     mutating func chunk(_ group: UInt32, number: UInt32, bytes: Int = 10) {
         let pair = StatePair(key: [1], value: [UInt8](repeating: 0, count: bytes - 1))
-        receive(.chunk(transfer: UInt64(group), number: number, pairs: [pair]))
+        receive(
+            .packed(
+                transfer: UInt64(group), group: RaftGroupID(group), number: number, rows: PackedRows([pair])))
     }
 
     mutating func query(_ group: UInt32, chunks: UInt32) {

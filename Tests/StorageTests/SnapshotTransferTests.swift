@@ -99,7 +99,7 @@ private struct Transfer {
     }
 
     private mutating func take(_ pairs: [StatePair]?, _ number: UInt32) {
-        switch receiver.take(pairs.map { .rows($0) }, number: number, isPacked: true, now: now) {
+        switch receiver.take(pairs.map { .rows($0) }, number: number, now: now) {
         case .accept:
             arriving[now + oneWay, default: []].append(.progress(transfer: 1, received: receiver.received))
         case .ignore: break
@@ -161,7 +161,7 @@ struct SnapshotTransferTests {
     @Test func damagedRowsFailTheTransfer() {
         var receiver = Transfer(chunks: 1).receiver
         let damaged = PackedRows(plainCount: 100, bytes: [0xFF, 1, 2])
-        let verdict = receiver.take(damaged.pairs.map { .rows($0) }, number: 0, isPacked: true, now: .zero)
+        let verdict = receiver.take(damaged.pairs.map { .rows($0) }, number: 0, now: .zero)
         #expect(verdict == .fail)
     }
 

@@ -294,12 +294,6 @@ struct PeerFrameTests {
                 .control(id: 5, .transfer(PartitionID(3), to: nil)),
                 .control(id: 7, .members([1])), .controlResponse(id: 7, .members([2])),
                 .controlResponse(id: 3, .committed), .controlResponse(id: 4, .refused("no")),
-                .snapshot(
-                    .begin(
-                        transfer: 1, group: RaftGroupID(2), from: ReplicaID(3), to: ReplicaID(4),
-                        term: Term(5),
-                        point: point)),
-                .snapshot(.chunk(transfer: 1, number: 2, pairs: [StatePair(key: [1], value: [])])),
                 .snapshot(.end(transfer: 1, chunks: 3, digest: StateDigest(7))),
                 .snapshot(.finished(transfer: 1, installed: true)),
                 .clock(.request(sent: Tick(300))),

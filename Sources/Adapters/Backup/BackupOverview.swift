@@ -35,10 +35,9 @@ package struct BackupOverview: Codable, Hashable, Sendable {
     package var settings: ClusterSettings
     package var partitions: [Partition]
     package var nodes: [Node]
-    /// `nil` from older releases.
-    package var rehearsal: Bool?
+    package var rehearsal: Bool
     /// Whether another copy of the cluster owns the bucket for uploaded files.
-    package var displaced: Bool?
+    package var displaced: Bool
     /// A time that the cluster has provably reached, in milliseconds since 1970; `nil` if there is none.
     package var provenTime: Int64?
 
@@ -66,7 +65,6 @@ package struct BackupOverview: Codable, Hashable, Sendable {
 /// Identifies the node that responded, because an admin address may lead to a different node than expected.
 package struct BackupIdentity: Codable, Hashable, Sendable {
     package var nodeID: String
-    /// `nil` from older releases.
     package var storage: NodeDisk?
 
     package init(nodeID: String, storage: NodeDisk? = nil) {
@@ -107,11 +105,11 @@ package struct RowsRequest: Codable, Hashable, Sendable {
     package var atLeast: UInt64
     /// Pieces that need not be sent again.
     package var known: [String]
-    /// The checkpoint for an incremental read, or empty for a full one. `nil` turns off change tracking.
-    package var journal: [UInt8]?
-    /// Whether the caller supports `BackupBlock.proof`.
-    package var proof: Bool?
-    package init(atLeast: UInt64, known: [String], journal: [UInt8]? = nil) {
+    /// The checkpoint for an incremental read, or empty for a full one.
+    package var journal: [UInt8]
+    /// Nodes of 0.6.0 send `BackupBlock.proof` only if this is set.
+    private var proof = true
+    package init(atLeast: UInt64, known: [String], journal: [UInt8]) {
         self.journal = journal
         self.atLeast = atLeast
         self.known = known
@@ -125,12 +123,12 @@ package struct RowsRequest: Codable, Hashable, Sendable {
 package struct MediaRequest: Codable, Hashable, Sendable {
     /// Chunks that need not be sent again.
     package var known: [String]
-    /// The partitions whose uploaded files are requested; `nil` for all files on the node's disk.
-    package var partitions: [UInt32]?
-    /// The caller accepts `BackupBlock.unreadable` in place of a failure. Older releases do not.
-    package var partial: Bool? = true
+    /// The partitions whose uploaded files are requested.
+    package var partitions: [UInt32]
+    /// Nodes of 0.6.0 send `BackupBlock.unreadable` in place of a failure only if this is set.
+    private var partial = true
 
-    package init(known: [String], partitions: [UInt32]? = nil) {
+    package init(known: [String], partitions: [UInt32]) {
         self.known = known
         self.partitions = partitions
     }

@@ -109,7 +109,7 @@ package final class GatewayServer: Sendable {
 
     package var provisioner: Provisioner {
         Provisioner(
-            cluster: RestCluster(services: services.shared, loop: group.next(), isAuthenticated: true))
+            cluster: RestCluster(services: services.shared, loop: group.next()))
     }
 
     package var sessionCount: Int { services.metrics.sessions }

@@ -14,7 +14,7 @@ struct ImportCandidate: Sendable {
 
     var user: UserID
     var status: PersonStatus
-    /// `nil` if no import has listed the account since `Feature.importRecords`.
+    /// `nil` if no import has listed the account since feature level 8.
     var record: ImportRecord?
     /// The account's name before its first rename, for matching when there is no `record`.
     var originalName: String?

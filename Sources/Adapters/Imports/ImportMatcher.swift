@@ -134,7 +134,7 @@ struct ImportMatcher: Sendable {
     /// Looks up the row's directory ID in the index, and confirms it against the account's own record.
     private func candidate(withIDOf row: ImportRow, likely: ImportCandidate) async throws -> ImportCandidate?
     {
-        guard let id = row.directoryID, cluster.allows(.importRecords),
+        guard let id = row.directoryID,
             let user = try await cluster.request(.claim(to: marks.alias(id.identity)))?.user
         else { return nil }
         let found =

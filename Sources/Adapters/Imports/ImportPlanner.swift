@@ -71,10 +71,6 @@ struct ImportPlanner: Sendable {
     }
 
     private func addRecords(to people: inout [ImportPlan.Person]) {
-        let raisesLevel =
-            isSync && Feature.importRecords.isEnabled(at: cluster.services.cluster.featureMax)
-            && people.contains { $0.row.directoryID != nil || $0.row.account != nil }
-        guard raisesLevel || cluster.allows(.importRecords) else { return }
         for index in people.indices {
             let person = people[index]
             var record = matcher.marks.record(of: person.row, after: person.record)

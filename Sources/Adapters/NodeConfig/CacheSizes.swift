@@ -2,15 +2,12 @@ import Foundation
 
 /// How much memory a node uses to avoid reads from its disk.
 package struct CacheSizes: Hashable, Sendable {
-    /// The state store's block cache.
+    /// The state store's block cache, which also holds the Bloom filters for client message IDs.
     package var cacheBytes: Int
-    /// Extra space in that cache, for the Bloom filters that serve most lookups of client message IDs.
-    package var sendFilterBytes: Int
 
     /// The defaults are a small share, because the kernel's page cache holds the same blocks compressed.
     package init(memoryBytes: Int) {
-        cacheBytes = min(max(memoryBytes / 128, min(memoryBytes / 8, 64 << 20)), 16 << 30)
-        sendFilterBytes = cacheBytes / 4
+        cacheBytes = min(max(memoryBytes / 100, min(memoryBytes / 6, 80 << 20)), 20 << 30)
     }
 
     /// The machine's memory, or the lowest limit among the process's control group and its parents.
@@ -43,6 +40,5 @@ extension CacheSizes {
     init(from reader: inout ConfigurationReader) {
         self.init(memoryBytes: Self.availableMemory())
         cacheBytes = reader.number("limits.cache_bytes", in: 1 << 20...1 << 40) ?? cacheBytes
-        sendFilterBytes = reader.number("limits.send_filter_bytes", in: 1 << 20...1 << 34) ?? sendFilterBytes
     }
 }

@@ -164,9 +164,6 @@ struct ConfigurationReader {
     }
 
     private mutating func typedPath(_ typed: String, key: String) -> String? {
-        // Releases up to 0.3 expanded `~` without reading HOME. Keep using that path if it exists.
-        let earlier = NSHomeDirectory() + typed.dropFirst()
-        if typed.hasPrefix("~/"), FileManager.default.fileExists(atPath: earlier) { return earlier }
         do { return try TypedPath.onThisHost.resolve(typed) } catch {
             refuse(
                 key, "'\(String(typed.prefix(200)).printable)': \(error)",

@@ -115,8 +115,6 @@ extension NodeConfiguration.Thresholds {
         if let value = reader.number("limits.sync_spacing_us", in: 0...20_000) {
             syncSpacingMicroseconds = UInt64(value)
         }
-        // Ignored; accepted so that existing configurations load.
-        _ = reader.number("limits.turn_spacing_us", in: 0...10_000)
     }
 }
 

@@ -50,19 +50,12 @@ extension NodeConfiguration {
         secrets.gossipKeyFile = files.bytes(cluster.gossipKeyFile, "cluster.gossip_key_file")
             .map { $0.count == 32 ? $0 : TextFile.utf8($0) }
         secrets.adminToken = files.token(adminTokenFile, "admin.token_file", atLeast: 16)
-        secrets.turnSecret = files.readings(calls.turnSecretFile, "calls.turn_secret_file", atLeast: 16).first
-        // Signs with the key as earlier releases parsed it, because existing receivers expect that key.
-        let webhook = files.readings(push.webhook?.secretFile, "push.webhook.secret_file", atLeast: 16)
-        if webhook.count > 1 {
-            secrets.warnings.append(
-                "push.webhook.secret_file has a byte order mark, CRLF or extra white space, which is part of the "
-                    + "signing key; remove it unless your receivers use the same bytes")
-        }
+        secrets.turnSecret = files.secret(calls.turnSecretFile, "calls.turn_secret_file", atLeast: 16)
         secrets.push = PushSecrets(
             apnsKey: files.text(push.apns?.keyFile, "push.apns.key_file"),
             fcmAccount: files.text(push.fcm?.serviceAccountFile, "push.fcm.service_account_file"),
             webPushKey: files.text(push.webPush?.keyFile, "push.webpush.key_file"),
-            webhookSecret: webhook.last,
+            webhookSecret: files.secret(push.webhook?.secretFile, "push.webhook.secret_file", atLeast: 16),
             trustedCertificates: files.text(push.caFile, "push.ca_file"))
         secrets.events = events.flatMap { files.secrets(of: $0) }
         secrets.logo = files.logo(server.logoFile, "server.logo_file")
@@ -96,10 +89,9 @@ private struct SecretFiles {
             separator: "\n")
     }
 
-    /// The secret in a file, followed by the secret as earlier releases parsed it, if that differs.
-    mutating func readings(_ path: String?, _ key: String, atLeast count: Int) -> [[UInt8]] {
-        guard let path, let bytes = bytes(path, key) else { return [] }
-        return readings(of: bytes, path, key, atLeast: count)
+    mutating func secret(_ path: String?, _ key: String, atLeast count: Int) -> [UInt8]? {
+        guard let path, let bytes = bytes(path, key) else { return nil }
+        return secret(in: bytes, path, key, atLeast: count)
     }
 
     mutating func readTokenSecrets(_ path: String?, into secrets: inout NodeSecrets) {
@@ -108,30 +100,29 @@ private struct SecretFiles {
         let list = SecretList(bytes)
         secrets.hs256Secrets =
             list.listed + list.alternatives
-            + readings(of: bytes, path, key, atLeast: NodeConfiguration.hs256SecretBytesMin)
+            + [secret(in: bytes, path, key, atLeast: NodeConfiguration.hs256SecretBytesMin)]
         guard let doubt = list.reasonNotList else { return }
         secrets.warnings.append(
             "\(key): all lines of \(path) count as one secret, because \(doubt). For a list, put each secret "
                 + "on a line of its own, or write it as base64:ENCODED")
     }
 
-    private mutating func readings(of bytes: [UInt8], _ path: String, _ key: String, atLeast count: Int)
-        -> [[UInt8]]
+    private mutating func secret(in bytes: [UInt8], _ path: String, _ key: String, atLeast count: Int)
+        -> [UInt8]
     {
-        let (secret, earlier) = (TextFile.secret(bytes), TextFile.withoutFinalNewline(bytes))
-        // Checks the length as earlier releases parsed it, so that an upgrade rejects no existing secret.
-        if secret.isEmpty || earlier.count < count {
+        let secret = TextFile.secret(bytes)
+        if secret.count < count {
             refuse(
                 path, key,
                 "the secret has \(secret.count) bytes but needs at least \(count); create one with: openssl rand -hex 32"
             )
         }
-        return secret == earlier ? [secret] : [secret, earlier]
+        return secret
     }
 
     /// A secret that is sent in an HTTP header.
     mutating func token(_ path: String?, _ key: String, atLeast count: Int) -> String? {
-        guard let path, let secret = readings(path, key, atLeast: count).first else { return nil }
+        guard let path, let secret = secret(path, key, atLeast: count) else { return nil }
         if secret.contains(where: { $0 < 0x20 && $0 != UInt8(ascii: "\t") }) {
             refuse(path, key, "the token must be one line of text, because it is sent in an HTTP header")
         }

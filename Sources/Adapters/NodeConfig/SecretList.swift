@@ -2,7 +2,7 @@ import Foundation
 
 /// The token secrets in `auth.hs256_secret_file`: one on each line, of which the first signs.
 ///
-/// Earlier releases took the whole file for one secret, which may have several lines or be binary. So the whole file
+/// The whole file can also be one secret, which may have several lines or be binary. So the whole file
 /// always verifies too, and lines count on their own only if each looks like a secret. Otherwise a title or the first
 /// line of a PEM file would become a secret that anybody can guess.
 package struct SecretList: Sendable {

@@ -63,8 +63,7 @@ package enum TextFile {
         return Array(text.trimmingCharacters(in: .whitespacesAndNewlines).utf8)
     }
 
-    /// How releases up to 0.2 read a secret. Existing backends and receivers may use these bytes as their key.
-    static func withoutFinalNewline(_ bytes: [UInt8]) -> [UInt8] {
+    private static func withoutFinalNewline(_ bytes: [UInt8]) -> [UInt8] {
         bytes.last == UInt8(ascii: "\n") ? Array(bytes.dropLast()) : bytes
     }
 

@@ -48,7 +48,6 @@ package struct NodeMetrics: Sendable {
     /// Milliseconds from a commit until its inbox rows are updated.
     package let inboxLag = Gauge()
     /// Never set. It stays because metric names are a public contract.
-    package let catchUpLag = Gauge()
 
     /// Push attempts, labelled with the provider and the result, separated by a space.
     package let pushes = LabelledCounter()
@@ -189,7 +188,6 @@ package struct NodeMetrics: Sendable {
         text.gauge(
             "inbox_lag_milliseconds",
             "Time from the newest message's timestamp to the arrival of its inbox rows.", inboxLag)
-        text.gauge("catch_up_lag_events", "Not measured; always 0.", catchUpLag)
         text.gauge("search_backlog_conversations", "Conversations that wait to be indexed.", searchBacklog)
         text.gauge(
             "search_stale_volumes", "Parts of the search index that still contain deleted text.",

@@ -7,7 +7,6 @@ enum LinkProbe {
     /// More than a jumbo frame, and less than TCP's initial window.
     private static let byteCount = 10_000
 
-    /// Earlier releases refuse this as a malformed member list, which still counts as a response.
     static let request = PeerFrame.control(id: id, .fullSync([UInt8](repeating: 0, count: byteCount)))
     static let response = PeerFrame.controlResponse(id: id, .committed)
 

@@ -203,12 +203,8 @@ final class PeerAcceptingHandler: ChannelInboundHandler {
         // These refusals are normal while an empty node and a member discover each other.
         let isExpected = refusal == .notInCluster || refusal == .wrongCluster && hello.cluster == .forming
         if !isExpected { transport.logRefusal("Rejected a peer connection", peer: who, refusal: refusal) }
-        if PeerHandshake.provesRefusals(hello.challenge) {
-            let proof = PeerHandshake.proof(of: refusal, key: transport.identity.key, hello: hello)
-            context.channel.writePeerFrame(.provenRefusal(refusal, proof: proof))
-        } else {
-            context.channel.writePeerFrame(.refused(refusal))
-        }
+        let proof = PeerHandshake.proof(of: refusal, key: transport.identity.key, hello: hello)
+        context.channel.writePeerFrame(.provenRefusal(refusal, proof: proof))
         close(context)
     }
 

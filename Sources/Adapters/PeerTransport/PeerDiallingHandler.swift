@@ -75,9 +75,6 @@ final class PeerDiallingHandler: ChannelInboundHandler {
         case (_, .provenRefusal(let refusal, let proof)):
             let isProven = PeerHandshake.isValid(proof, of: refusal, keys: identity.keys, hello: hello)
             fail(refusal, isProven: isProven, context)
-        case (.waitingForAcceptance(let response), .refused(let refusal)):
-            // A node of the previous release first proves its identity, and may then refuse without a proof.
-            fail(refusal, isProven: !PeerHandshake.provesRefusals(response.challenge), context)
         case (_, .refused(let refusal)): fail(refusal, isProven: false, context)
         case (.waitingForResponse, .helloResponse(let response)): receive(response, context: context)
         case (.waitingForAcceptance(let response), .accepted):

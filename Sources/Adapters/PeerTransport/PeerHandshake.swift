@@ -80,7 +80,7 @@ enum PeerHandshake {
     private static let randomByteCount = 16
 
     /// Whom a connection is meant for. It is the last byte of the signed challenge, so a man in the middle
-    /// cannot change it. The previous release omits it.
+    /// cannot change it.
     private enum Purpose: UInt8 {
         /// The sender dialled a known node, or is the side that accepted the connection.
         case specificNode = 1
@@ -97,13 +97,9 @@ enum PeerHandshake {
         return writer.bytes
     }
 
-    /// Whether the challenge's sender supports signed refusals.
-    static func provesRefusals(_ challenge: [UInt8]) -> Bool { challenge.count > randomByteCount }
-
     /// Whether the peer dialled without knowing which node is at the address. This reads the challenge,
     /// because `expected` is not signed.
     static func isForAnyNode(_ hello: Hello) -> Bool {
-        guard provesRefusals(hello.challenge) else { return hello.expected == nil }
-        return hello.challenge[randomByteCount] != Purpose.specificNode.rawValue
+        hello.challenge.dropFirst(randomByteCount).first != Purpose.specificNode.rawValue
     }
 }

@@ -27,15 +27,9 @@ struct PeerSession: Sendable {
     /// Whether the connection was dialled without knowing which node is at the address.
     var isForAnyNode: Bool { PeerHandshake.isForAnyNode(hello) }
 
-    /// Frames are signed only if the dialler did not name a node, and both releases support signing.
-    private var isSigned: Bool {
-        isForAnyNode && PeerHandshake.provesRefusals(hello.challenge)
-            && PeerHandshake.provesRefusals(response.challenge)
-    }
-
     /// The frame to write: signed if this connection needs it.
     func outgoing(_ frame: PeerFrame) -> PeerFrame {
-        guard isSigned else { return frame }
+        guard isForAnyNode else { return frame }
         var writer = ByteWriter()
         frame.encode(into: &writer)
         let body = Array(writer.bytes.dropFirst(4))
@@ -44,7 +38,7 @@ struct PeerSession: Sendable {
 
     /// The frame that the other side sent; `nil` if its signature is wrong or missing.
     func incoming(_ frame: PeerFrame) -> PeerFrame? {
-        guard isSigned else { return frame }
+        guard isForAnyNode else { return frame }
         guard case .signed(let body, let proof) = frame else { return nil }
         let message = message(body, by: side.other)
         guard keys.contains(where: { HMACSHA256.isValid(proof, for: message, key: $0) }) else { return nil }

@@ -1,15 +1,8 @@
-import Glibc
 import Storage
 import Synchronization
 
 /// Switches the compaction style, which requires reopening the database.
 extension RocksStateStore {
-    /// Deletes obsolete tables that an older release had renamed for gradual deletion. They would count as state when a style is chosen.
-    static func removeTrash(in path: String) {
-        for name in FileSystem.names(in: path) where name.hasSuffix(".sst.trash") {
-            unlink(path + "/" + name)
-        }
-    }
 
     /// The open database. Hold it only briefly: it cannot be replaced meanwhile.
     var database: RocksDatabase {

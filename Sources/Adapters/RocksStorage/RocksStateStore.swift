@@ -66,7 +66,6 @@ package final class RocksStateStore: StateStore, @unchecked Sendable {
     package init(path: String, settings: Settings = Settings()) throws(StorageFailure) {
         // RocksDB would create the directory, but reading the free space needs it earlier.
         mkdir(path, 0o750)
-        Self.removeTrash(in: path)
         RocksGenerationWriter.removeLeftovers(in: path)
         let merging = MergeStyle.atStart(state: DiskSpace.usedBytes(in: path), free: settings.freeBytes(path))
         opened = Mutex(try RocksDatabase(path: path, merging: merging, settings: settings))

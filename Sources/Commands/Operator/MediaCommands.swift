@@ -30,8 +30,7 @@ struct MoveMedia: AsyncParsableCommand {
         var next_cursor: String?
         var partitions_done, partitions, moved, bytes, unfinished: Int
         var failed: [String]
-        /// Absent before version 0.6.0.
-        var missing: [String]?
+        var missing: [String]
         var uploads: String
     }
 
@@ -77,7 +76,7 @@ struct MoveMedia: AsyncParsableCommand {
             summary.bytes += step.bytes
             summary.unfinished += step.unfinished
             summary.failed += step.failed
-            summary.missing += step.missing ?? []
+            summary.missing += step.missing
             guard let cursor = step.next_cursor else { break }
             step = try await self.step(from: cursor)
         }

@@ -65,7 +65,6 @@ struct Status: AsyncParsableCommand {
         var unavailable: Int
         var members: [Member]
         var moves: [Move]
-        /// Missing in responses of older releases.
         var survives: Survives?
         var replicasWanted: Int?
         var restore: String?

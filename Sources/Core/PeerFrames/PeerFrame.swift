@@ -41,7 +41,7 @@ package indirect enum PeerFrame: Hashable, Sendable {
     case clock(ClockFrame)
     case lease(LeaseFrame)
     case calls([CallItem])
-    /// An encoded `HealthFrame`. Sent if all members support `Feature.healthVerdicts`.
+    /// An encoded `HealthFrame`.
     case health([UInt8])
 }
 
@@ -83,7 +83,7 @@ package enum ControlRequest: Hashable, Sendable {
     case drain(Bool)
     /// A read of several partitions that the node leads.
     case survey(SurveyRequest)
-    /// A `MemberInfoRequest` in JSON. Sent to members that support `Feature.memberReports`.
+    /// A `MemberInfoRequest` in JSON.
     case members([UInt8])
 }
 

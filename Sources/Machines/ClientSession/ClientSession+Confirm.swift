@@ -33,7 +33,7 @@ extension ClientSession {
     /// with that of the next message, or when the session ends.
     mutating func acknowledgeKnownChanges(in conversation: ConversationID, out: inout [SessionDirective]) {
         guard feeds[conversation]?.acknowledgeKnownChanges() == true else { return }
-        noteAck(conversation, isUrgent: !rules.holdsKnownChanges)
+        noteAck(conversation, isUrgent: false)
         if unflushedAcks.count >= rules.waitingAcksMax { flushAcks(out: &out) }
     }
 }

@@ -105,15 +105,11 @@ package final class SessionRules: Sendable {
     /// Token bucket of rate-limit refusals. A client that empties it is disconnected.
     package let refusalBurst = 2_000
     package let refusalRatePerSecond = 100
-    /// Whether acknowledging a device's own `read` can wait for the next message. If false, it is urgent.
-    package let holdsKnownChanges: Bool
 
     /// - Parameter pushGraceMilliseconds: how long push notifications wait for an acknowledgement.
     package init(
-        limits: Limits, pushGraceMilliseconds: UInt64 = .max, calls: CallRelay? = CallRelay(),
-        holdsKnownChanges: Bool = true
+        limits: Limits, pushGraceMilliseconds: UInt64 = .max, calls: CallRelay? = CallRelay()
     ) {
-        self.holdsKnownChanges = holdsKnownChanges
         self.limits = limits
         self.calls = calls
         mayHoldAcks = pushGraceMilliseconds >= 2 * deliveredMilliseconds

@@ -23,10 +23,7 @@ extension HealthStatus {
                     ? "" : " and sends its clients to other nodes")
         }
         let inaction =
-            !state.leaderPolicy.isHealing
-            ? "automatic healing is off"
-            : NodeHealth.isSupported(by: state)
-                ? "no node can be set aside" : "automatic healing begins when all nodes are upgraded"
+            state.leaderPolicy.isHealing ? "no node can be set aside" : "automatic healing is off"
         let action = actions.isEmpty ? inaction : actions.joined(separator: "; ")
 
         switch fault.kind {

@@ -41,7 +41,7 @@ package struct HealthStatus: Sendable {
                 (isCutOff ? [Fault(.cutOff, node)] : []) + Diagnosis([node: own], in: state).faults(in: state)
             unreachable = Set(broken)
         }
-        let leavesClients = isCutOff && state.leaderPolicy.isHealing && NodeHealth.isSupported(by: state)
+        let leavesClients = isCutOff && state.leaderPolicy.isHealing && !Mutant.plants(.noHealing)
         servesClients =
             !leavesClients && setAside[node]?.servesClients != false || Mutant.plants(.clientsKept)
     }

@@ -23,7 +23,6 @@ struct LinkMeter: Sendable {
     /// The rounds after which a link that is down counts as broken. That is longer than a reconnect takes,
     /// and a new process also has to find its peers first.
     private static let brokenRounds = (usual: 6, starting: 15)
-    private static let newRounds = 10
     private static let unstableBreaks = 3
     private static let unstableMilliseconds: UInt64 = 20_000
 
@@ -32,11 +31,9 @@ struct LinkMeter: Sendable {
     var lastHeartbeat = Tick.zero
     private var wasUp = false
     private var roundsDown = 0
-    private var roundsSending = 0
     private var breaks: [Tick] = []
 
     var isBroken: Bool { roundsDown >= (wasUp ? Self.brokenRounds.usual : Self.brokenRounds.starting) }
-    var isNew: Bool { roundsSending < Self.newRounds }
     var isUnstable: Bool { breaks.count >= Self.unstableBreaks }
 
     mutating func update(_ new: LinkStatus, now: Tick) {
@@ -46,7 +43,6 @@ struct LinkMeter: Sendable {
         }
         breaks.removeAll { now.since($0) > Self.unstableMilliseconds }
         state = new
-        if new.isSending { roundsSending += 1 }
         wasUp = wasUp || new.isUp
         roundsDown = new.isUp ? 0 : roundsDown + 1
         if isBroken { roundTrips = DelayGauge() }

@@ -26,7 +26,6 @@ package struct NodeHealth: Sendable {
     package var meters = HealthMeters()
     package private(set) var status: HealthStatus
     private var coordinator: NodeID?
-    private var allowsRollback = true
     private var latest: (verdict: Verdict, at: Tick)?
     private var lastCoordinatorContact: Tick?
     /// The nodes that were recently set aside. Every node keeps them, because it may become the coordinator.
@@ -43,19 +42,8 @@ package struct NodeHealth: Sendable {
         status = HealthStatus(node: node)
     }
 
-    /// Whether every member understands health frames. They are not stored, so the feature level need not have risen.
-    package static func isSupported(by state: ClusterMetadata) -> Bool {
-        Feature.healthVerdicts.isEnabled(at: state.featureMax) && !Mutant.plants(.noHealing)
-    }
-
     private func verdict(within milliseconds: UInt64, now: Tick) -> Verdict? {
         latest.flatMap { now.since($0.at) < milliseconds ? $0.verdict : nil }
-    }
-
-    /// Whether it is safe to send a health frame to the peer. A peer that has just started may run an older
-    /// release, which would close the connection before it has reported its version to group 0.
-    private func supportsHealthFrames(_ peer: NodeID) -> Bool {
-        peer != node && !(allowsRollback && meters.links[peer]?.isNew == true)
     }
 
     private func needsVerdict(now: Tick) -> Bool {
@@ -71,7 +59,6 @@ package struct NodeHealth: Sendable {
         led: () -> [PartitionID]
     ) -> Outgoing {
         self.coordinator = coordinator
-        allowsRollback = !Feature.healthVerdicts.isEnabled(at: state.featureLevel)
         roundsAsCoordinator = coordinator == node ? roundsAsCoordinator + 1 : 0
         reports = reports.filter {
             now.since($0.value.at) < Self.freshMilliseconds && state.acceptsReports(from: $0.key)
@@ -84,7 +71,7 @@ package struct NodeHealth: Sendable {
         let isCurrent = verdict(within: Self.freshMilliseconds, now: now) != nil
         status = HealthStatus(
             report, verdict(within: Self.validMilliseconds, now: now), isCurrent: isCurrent, in: state)
-        guard report.hasComplaint || isCurrent || needsVerdict(now: now), Self.isSupported(by: state) else {
+        guard report.hasComplaint || isCurrent || needsVerdict(now: now), !Mutant.plants(.noHealing) else {
             return []
         }
 
@@ -94,7 +81,7 @@ package struct NodeHealth: Sendable {
             report.links.removeAll { [status] in status.unreachable.contains($0.peer) }
         }
         // Each node tries the peers after itself first, which spreads the relaying.
-        let up = meters.links.filter { $0.value.state.isUp && supportsHealthFrames($0.key) }.keys.sorted()
+        let up = meters.links.filter { $0.value.state.isUp && $0.key != node }.keys.sorted()
         let peers = up.filter { $0 > node } + up.filter { $0 < node }
         let untimed = peers.prefix(Self.pingsMax).filter {
             now.since(meters.links[$0]?.lastHeartbeat ?? .zero) > 1_000
@@ -108,7 +95,7 @@ package struct NodeHealth: Sendable {
                 peers.count <= Self.smallCluster ? peers : [turn, turn + 1].map { peers[$0 % peers.count] })
         }
         return [
-            (.report(report), recipients.filter(supportsHealthFrames).sorted()), (.ping(sent: now), untimed),
+            (.report(report), recipients.subtracting([node]).sorted()), (.ping(sent: now), untimed),
         ]
     }
 
@@ -156,7 +143,7 @@ package struct NodeHealth: Sendable {
     package func triage(_ state: ClusterMetadata, term: Term, now: Tick) -> Triage? {
         let previous = verdict(within: 2 * Self.validMilliseconds, now: now)
         // A new coordinator first waits for the reports.
-        guard roundsAsCoordinator > 2, needsVerdict(now: now), Self.isSupported(by: state) else { return nil }
+        guard roundsAsCoordinator > 2, needsVerdict(now: now), !Mutant.plants(.noHealing) else { return nil }
         return Triage(
             state: state, verdict: Verdict(coordinator: node, term: term, number: now.raw),
             reports: reports.mapValues(\.report).filter {
@@ -175,7 +162,7 @@ package struct NodeHealth: Sendable {
         guard now.since(result.at) < Self.validMilliseconds else { return nil }
         leaderless = result.leaderless
         adopt(result.verdict, now: result.at)
-        let peers = Set(meters.links.keys).union(reports.keys).filter(supportsHealthFrames)
+        let peers = Set(meters.links.keys).union(reports.keys).subtracting([node])
         return [(.verdict(result.verdict), peers.sorted())]
     }
 }

@@ -22,7 +22,7 @@ extension MemberDirectory {
         }
         let unknown = members.filter { member in
             member.node != node && member.state != .joining && report(of: member.node) == nil
-                && !(member.canReport && alive.contains(member.node))
+                && !alive.contains(member.node)
         }
         return Self.differences(among: reports.map { ($0.member.name, $0.report) })
             + (own.deletion.retentionMilliseconds > 0 && !unknown.isEmpty ? [Self.pause(for: unknown)] : [])
@@ -40,9 +40,7 @@ extension MemberDirectory {
             .settingsUnknown, subject: retentionKey,
             summary:
                 "retention is paused, because the settings of \(unknown.map(\.name).spelledOut) are not known",
-            advice: unknown.allSatisfy(\.canReport)
-                ? "Start these nodes, or remove them with 'martlet decommission'."
-                : "Finish the upgrade, or remove these nodes with 'martlet decommission'.")
+            advice: "Start these nodes, or remove them with 'martlet decommission'.")
     }
 
     private static func differences(among reports: [(name: String, report: MemberReport)]) -> [ClusterWarning]

@@ -5,8 +5,7 @@ import Vocabulary
 /// One node's record of the other members' addresses (rule Y1) and settings (rules Y2 and Y3).
 ///
 /// Addresses come from gossip. Reports are fetched from the member itself or, while it is down, from any
-/// other. Neither is in group 0's log: a node needs the addresses to reach that log, and the settings must
-/// also apply while the cluster can still be rolled back.
+/// other. Neither is in group 0's log, because a node needs the addresses to reach that log.
 package struct MemberDirectory: Sendable {
     /// A request to `peer` for its entries of `nodes`.
     package typealias Request = (peer: NodeID, address: String, nodes: [NodeID])
@@ -53,7 +52,7 @@ package struct MemberDirectory: Sendable {
     /// The requests to send in this round. Pass the responses to `received`.
     package mutating func requests(in state: ClusterMetadata, alive: Set<NodeID>, now: Tick) -> [Request] {
         let others = state.membersByNumber.filter { $0.node != node && $0.state != .left }
-        let peers = others.filter { alive.contains($0.node) && $0.canReport }.compactMap { member in
+        let peers = others.filter { alive.contains($0.node) }.compactMap { member in
             entries[member.node].map { (node: member.node, entry: $0) }
         }
         let away = others.filter {
@@ -125,8 +124,4 @@ package struct MemberDirectory: Sendable {
             return confirmed.contains(member) && report(of: member) != nil ? known : known.keepingMessages
         }
     }
-}
-
-extension ClusterMember {
-    var canReport: Bool { Feature.memberReports.isEnabled(at: profile.featureMax) }
 }

@@ -3,18 +3,12 @@ import Model
 import Sealing
 import Vocabulary
 
-/// The user IDs for a sign-up that does not choose one. Every retry derives the same IDs.
-struct DerivedIDs {
-    /// The account gets the first free candidate.
-    let candidates: [UserID]
-    /// The name-based ID that older releases derived. A node on such a release may have handled the first
-    /// attempt.
-    let legacy: UserID
-
-    init(for request: SignUpRequest) {
-        let letters = SearchText.joined(SearchText(request.profile.name ?? "").tokens)
-        candidates = (0..<4).map { UserID.opaque(name: letters, requestID: request.requestID, attempt: $0) }
-        legacy = UserID(letters: letters, requestID: request.requestID, attempt: 0)
+extension SignUpRequest {
+    /// The IDs for a sign-up that does not choose one, of which it gets the first that is free. Every retry derives
+    /// the same IDs.
+    var derivedIDs: [UserID] {
+        let letters = SearchText.joined(SearchText(profile.name ?? "").tokens)
+        return (0..<4).map { UserID.opaque(name: letters, requestID: requestID, attempt: $0) }
     }
 }
 

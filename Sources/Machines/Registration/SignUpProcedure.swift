@@ -54,9 +54,7 @@ package struct SignUpProcedure {
             if let lookalike = Username(user.text) { try usernames.release(lookalike) }
             return (user, try cluster.ask(.earlierSignUp(request.id, of: user)))
         }
-        let ids = DerivedIDs(for: request)
-        if case .own(let grant) = try status(of: ids.legacy) { return (ids.legacy, grant) }
-        for user in ids.candidates {
+        for user in request.derivedIDs {
             switch try status(of: user) {
             case .free: return (user, nil)
             case .own(let grant): return (user, grant)
@@ -110,7 +108,7 @@ package struct SignUpProcedure {
         do throws(Refusal) {
             if try usernames.setFirst(username, for: user, isChecked: !isRepeated) == username { return }
         } catch {
-            // Somebody took the username: its reservation expired, or an older release ignored it.
+            // Somebody took the username: its reservation expired.
             throw error.code == .userExists ? .usernameTakenAfterSignUp : error
         }
         // The account has another username. That is valid only if the user edited the profile since.

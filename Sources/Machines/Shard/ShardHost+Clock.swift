@@ -20,10 +20,7 @@ extension ShardHost {
 
     /// Whether this node knows the time well enough to lead the group.
     func canTimestamp(_ group: RaftGroupID, clocks: PeerClocks, waitingSince: Tick) -> Bool {
-        // After a restart, the metadata may still be too old to show the cluster's feature level.
-        let isOutdated = metadata?.partitions.first?.version == 0
-        let mayShareProof = isOutdated || Feature.sharedProvenTime.isEnabled(at: replicas.featureLevel)
-        if mayShareProof, clocks.awaitsProof(from: members, since: waitingSince, now: now) { return false }
+        if clocks.awaitsProof(from: members, since: waitingSince, now: now) { return false }
         guard let voters = raft.voters(of: group) else { return true }
         return clocks.canTimestamp(for: voters.map(\.node), wall: replicas.wall, now: now)
     }

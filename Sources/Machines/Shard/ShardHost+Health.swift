@@ -38,7 +38,7 @@ extension ShardHost {
         if settings.index == 0 { reportHealth(metadata) }
         health.status = ports.withHealth { $0.status }
         // A node that leads nothing sends no heartbeats, so take its disk state from the health status.
-        if NodeHealth.isSupported(by: metadata) { raft.lowDisks = health.status.lowDisks }
+        raft.lowDisks = health.status.lowDisks
         transferLeadershipsIfSetAside(metadata)
     }
 

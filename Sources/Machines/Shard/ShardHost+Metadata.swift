@@ -68,7 +68,10 @@ extension ShardHost {
     /// Admits a node, which becomes a member when the entry commits. The request is idempotent.
     mutating func admit(_ request: JoinRequest, respond: @escaping @Sendable (ControlResponse) -> Void) {
         guard request.featureMax >= FeatureLevel.floor else {
-            return respond(.refused("this node is older than version 0.4.0; upgrade it, then join again"))
+            return respond(
+                .refused(
+                    "this node is older than version \(FeatureLevel.floorVersion); upgrade it, then join again"
+                ))
         }
         let profile = MemberProfile(
             node: request.node, name: request.name, zone: request.zone.isEmpty ? nil : request.zone,

@@ -73,9 +73,6 @@ package struct SnapshotInbox {
     ) {
         guard !isClosed else { return }
         switch frame {
-        case .begin(let transfer, let group, _, let to, let term, let point):
-            let offer = SnapshotOffer(transfer: transfer, group: group, to: to, term: term, point: point)
-            begin(offer, from: node, need: need(offer), now: now)
         case .offer(let offer, let logStart):
             if case .needed = need(offer), let copy = copy(of: offer.group, notBefore: logStart, now: now) {
                 let response = SnapshotFrame.inProgress(
@@ -86,15 +83,11 @@ package struct SnapshotInbox {
             begin(offer, from: node, need: need(offer), now: now)
         case .table(let transfer, _, let number, let piece):
             take(
-                .table(piece), number: number, isPacked: true, of: Source(node: node, transfer: transfer),
-                now: now)
-        case .chunk(let transfer, let number, let pairs):
-            take(
-                .rows(pairs), number: number, isPacked: false, of: Source(node: node, transfer: transfer),
+                .table(piece), number: number, of: Source(node: node, transfer: transfer),
                 now: now)
         case .packed(let transfer, _, let number, let rows):
             let source = Source(node: node, transfer: transfer)
-            take(unpack(rows).map { .rows($0) }, number: number, isPacked: true, of: source, now: now)
+            take(unpack(rows).map { .rows($0) }, number: number, of: source, now: now)
         case .end(let transfer, let chunks, let digest):
             end(Source(node: node, transfer: transfer), chunks: chunks, digest: digest)
         case .query(let offer, let attempt, let chunks, let hasEnded):
@@ -207,13 +200,13 @@ package struct SnapshotInbox {
     }
 
     private mutating func take(
-        _ content: SnapshotContent?, number: UInt32, isPacked: Bool, of source: Source, now: Tick
+        _ content: SnapshotContent?, number: UInt32, of source: Source, now: Tick
     ) {
         guard let group = groups[source], var receiver = entries[group]?.receiver, !receiver.isComplete else {
             return
         }
         let before = receiver.receivedBytes
-        let verdict = receiver.take(content, number: number, isPacked: isPacked, now: now)
+        let verdict = receiver.take(content, number: number, now: now)
         entries[group]?.receiver = receiver
         if verdict == .fail { fail(group) }
         guard verdict == .accept, let content else { return }

@@ -20,7 +20,7 @@ package struct SnapshotReceiver {
     package var isComplete = false
     /// The digest of all pairs that were received so far.
     private var digest = StateDigest()
-    /// Whether the sender has used a frame of the resumable protocol.
+    /// Whether a chunk or a query has arrived. Until then, there is nothing worth resuming.
     private var isResumable = false
     private(set) var lastContact: Tick
 
@@ -43,12 +43,12 @@ package struct SnapshotReceiver {
     /// Counts a chunk if it is the next one. The caller then stores it.
     ///
     /// - Parameter content: `nil` if the chunk is damaged.
-    package mutating func take(_ content: SnapshotContent?, number: UInt32, isPacked: Bool, now: Tick)
+    package mutating func take(_ content: SnapshotContent?, number: UInt32, now: Tick)
         -> Verdict
     {
-        isResumable = isResumable || isPacked
+        isResumable = true
         lastContact = now
-        guard number == received else { return isResumable ? .ignore : .fail }
+        guard number == received else { return .ignore }
         guard let content else { return .fail }
         content.add(to: &digest)
         receivedBytes += content.byteCount

@@ -21,10 +21,7 @@ extension NodeAdmin: AdministrationSource {
     var clientURL: String? { joined?.clusterAccess.clientOrigins.first }
 
     /// Throws unless the node can send requests to the partitions.
-    ///
-    /// - Parameter feature: every member must support it. Reads need this check, because they do not raise
-    ///   the feature level.
-    func requireCluster(supporting feature: Feature? = nil) throws(Refusal) -> RunningNode {
+    func requireCluster() throws(Refusal) -> RunningNode {
         guard let running = joined, running.state.partitionCount > 0 else {
             throw Refusal(.unavailable, joined?.disk.blockage ?? "this node has not joined a cluster yet")
         }
@@ -33,10 +30,6 @@ extension NodeAdmin: AdministrationSource {
             running.ports.ownLeaderships().allSatisfy({ $0.group == .metadata })
         {
             throw Refusal(.unavailable, problem)
-        }
-        if let feature, !feature.isEnabled(at: running.state.metadata.featureMax) {
-            throw Refusal(
-                .unavailable, "some nodes of this cluster have not been upgraded yet; upgrade them first")
         }
         return running
     }

@@ -11,8 +11,6 @@ extension NodeAdmin: BotSource {
 
     var bots: (any BotSource)? { self }
 
-    var reportsBotHealth: Bool { (try? requireCluster(supporting: .botHealth)) != nil }
-
     var sendsEvents: Bool { (try? running())?.state.isRehearsal != true }
 
     func botRules() throws(Refusal) -> BotRules {

@@ -30,8 +30,7 @@ final class BackupWatch: Sendable {
         self.directory = directory
         self.clock = clock
         var stored = (try? directory.read(BackupStatus.self, named: Self.fileName)) ?? BackupStatus()
-        // Releases up to 0.5.0 wrote only `LAST_BACKUP`.
-        let own = BackupStatus(begun: LastBackup(dataDirectory: directory.path).begun?.milliseconds)
+        let own = BackupStatus(begun: EarlierDirectory.lastBackup(of: directory)?.milliseconds)
         stored.begun = BackupStatus(merging: [stored, own], now: clock.timestamp()).begun
         state = NIOLockedValueBox(State(status: stored, stored: stored))
     }

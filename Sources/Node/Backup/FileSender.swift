@@ -25,12 +25,9 @@ struct FileSender {
     private let pace: BackupThrottle
     /// The chunks that the backup already has.
     private var known: Set<String>
-    private let isTolerant: Bool
     private var failures = 0
 
-    /// - Parameter isTolerant: reports a chunk that cannot be read, and continues.
-    init(running: RunningNode, known: Set<String>, isTolerant: Bool) {
-        self.isTolerant = isTolerant
+    init(running: RunningNode, known: Set<String>) {
         self.running = running
         self.known = known
         pace = BackupThrottle(bytesPerSecond: running.configuration.thresholds.moveBytesPerSecond)
@@ -74,7 +71,6 @@ struct FileSender {
                 case .missing: break
                 case .deleted: deleted.insert(file)
                 case .failed(let refusal):
-                    guard isTolerant else { throw refusal }
                     failures += 1
                     try await sink(.unreadable(refusal.message))
                 case .bytes(let bytes):

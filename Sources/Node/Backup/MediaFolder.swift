@@ -8,30 +8,6 @@ struct MediaFolder: Sendable {
 
     init(dataDirectory: String) { path = dataDirectory + "/media" }
 
-    /// All uploaded files in this directory, each with the chunks that exist here.
-    func files() -> [BackupManifest.Media] {
-        names("").flatMap { partition -> [BackupManifest.Media] in
-            guard let number = UInt32(partition) else { return [] }
-            return names(partition).map { media in
-                BackupManifest.Media(
-                    partition: number, mediaID: media,
-                    hashes: names("\(partition)/\(media)").filter { BackupPiece.isName($0) })
-            }
-        }
-    }
-
-    private func names(_ directory: String) -> [String] {
-        ((try? FileManager.default.contentsOfDirectory(atPath: "\(path)/files/\(directory)")) ?? []).sorted()
-    }
-
-    /// `nil` if the chunk is missing or damaged.
-    func read(_ hash: String, of media: BackupManifest.Media) -> [UInt8]? {
-        let file = "\(path)/files/\(media.partition)/\(media.mediaID)/\(hash)"
-        guard let data = FileManager.default.contents(atPath: file) else { return nil }
-        let bytes = Array(data)
-        return BackupPiece.name(of: bytes) == hash ? bytes : nil
-    }
-
     /// Durable after the next `sync`.
     func write(_ bytes: [UInt8], as hash: String, of media: BackupManifest.Media) throws {
         // Validate the ID, because it becomes part of a file path.

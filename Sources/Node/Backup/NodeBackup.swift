@@ -177,33 +177,8 @@ struct NodeBackup: BackupSource {
 
     func sendMedia(_ request: MediaRequest, to sink: BackupSink) async throws {
         try await reportingErrors(to: sink) {
-            if let partitions = request.partitions {
-                var sender = FileSender(
-                    running: running, known: Set(request.known), isTolerant: request.partial == true)
-                return try await sender.send(partitions, to: sink)
-            }
-            // A request without partitions comes from `martlet backup` 0.3.0 or earlier, which only reads
-            // files on disk.
-            guard running.configuration.media == nil else {
-                throw AdminRefusal.refused(
-                    "files may be in a bucket; run the backup again, with this release of martlet")
-            }
-            try await sendFilesOnDisk(known: Set(request.known), to: sink)
-        }
-    }
-
-    private func sendFilesOnDisk(known: Set<String>, to sink: BackupSink) async throws {
-        let folder = MediaFolder(dataDirectory: running.configuration.dataDirectory)
-        let pace = BackupThrottle(bytesPerSecond: running.configuration.thresholds.moveBytesPerSecond)
-        for media in try await running.readPool.runIfActive({ folder.files() }) {
-            for hash in media.hashes where !known.contains(hash) {
-                let bytes = try await running.readPool.runIfActive { folder.read(hash, of: media) }
-                // The file was deleted meanwhile, or is damaged here. Another replica may have it.
-                guard let bytes else { continue }
-                try await sink(.piece(bytes))
-                try await pace.spend(bytes.count)
-            }
-            try await sink(.file(media))
+            var sender = FileSender(running: running, known: Set(request.known))
+            try await sender.send(request.partitions, to: sink)
         }
     }
 
@@ -212,21 +187,16 @@ struct NodeBackup: BackupSource {
         let known = Set(request.known)
         let least = LogIndex(request.atLeast)
         let store = running.store
-        // Use the journal only once the cluster cannot roll back to a release that would not update it.
-        let journal = Feature.backupJournal.isEnabled(at: running.state.featureLevel) ? request.journal : nil
         for _ in 0..<10 {
             let generation = try await changes(of: group, after: .zero, atLeast: least).changes.generation
             let (source, checkpoint) = try await running.readPool.runIfActive {
-                () -> (RocksSnapshot, [UInt8]?) in
-                guard let journal else { return (store.snapshot(group: group, generation: generation), nil) }
-                let (source, checkpoint) = store.snapshot(
+                store.snapshot(
                     group: group, generation: generation, journaling: ChatMachine.historyTables,
-                    since: journal.isEmpty ? nil : journal)
-                return (source, checkpoint)
+                    since: request.journal.isEmpty ? nil : request.journal)
             }
             if source.applied >= least {
                 return SnapshotRowReader(
-                    source, checkpoint: checkpoint, known: known, sendsProof: request.proof == true)
+                    source, checkpoint: checkpoint, known: known)
             }
         }
         throw AdminRefusal.unavailable("the replica of group \(group) is being replaced")

@@ -24,25 +24,18 @@ final class SnapshotRowReader: @unchecked Sendable {
     private var mark = StateMark(index: .zero, digest: .zero)
     private var cutter = RowChunker()
     /// The tables of message history, whose rows are not mixed with others in a backup's pieces.
-    private let historyTables: [UInt8]
+    private let historyTables = ChatMachine.historyTables
     private var historyCutter = RowChunker()
     private var historyBounds: (first: [UInt8], last: [UInt8])?
     private var changedKeys: ArraySlice<(key: [UInt8], isNew: Bool)> = []
 
     private var census: RowCensus
-    private let sendsProof: Bool
 
-    /// - Parameters:
-    ///   - checkpoint: `nil` if the replica keeps no journal.
-    ///   - sendsProof: false for older releases, which cannot read completeness proofs. Missing rows are then
-    ///     reported as a failure.
-    init(_ source: RocksSnapshot, checkpoint: [UInt8]?, known: Set<String>, sendsProof: Bool = false) {
-        self.sendsProof = sendsProof
+    init(_ source: RocksSnapshot, checkpoint: [UInt8], known: Set<String>) {
         census = RowCensus(hasHistory: !source.isIncremental)
         self.source = source
         self.known = known
-        historyTables = checkpoint == nil ? [] : ChatMachine.historyTables
-        if let checkpoint { step.blocks = [.checkpoint(checkpoint, isIncremental: source.isIncremental)] }
+        step.blocks = [.checkpoint(checkpoint, isIncremental: source.isIncremental)]
     }
 
     func next() -> Step {
@@ -86,12 +79,7 @@ final class SnapshotRowReader: @unchecked Sendable {
         let proof = RowsProof(
             gap: census.gapReport, writtenMessages: census.writtenMessages,
             addedMessages: census.addedMessages)
-        if sendsProof {
-            step.blocks.append(.proof(proof))
-        } else if let gap = proof.gap {
-            step.blocks.append(
-                .failed("its replica of partition \(source.group.partition?.raw ?? 0) is incomplete: \(gap)"))
-        }
+        step.blocks.append(.proof(proof))
     }
 
     private func add(_ pair: StatePair) {

@@ -45,7 +45,7 @@ struct ClockFile: Codable {
             guard let identity = try directory.readIdentity(), identity.cluster != nil else { return .init() }
             guard let file = try directory.read(ClockFile.self, named: name) else {
                 return identity.bootEpoch == 0
-                    ? .init(foundedAt: clock) : .init(lowerBound: lastWrite(to: directory))
+                    ? .init(foundedAt: clock) : .init(lowerBound: EarlierDirectory.lastWrite(to: directory))
             }
             guard file.proof.isPlausible, file.check == check(of: file.proof) else {
                 throw DataDirectoryFailure.unreadableIdentity(
@@ -69,15 +69,4 @@ struct ClockFile: Codable {
         TimeProof(proof).provenTime(at: .zero)?.milliseconds
     }
 
-    /// A lower bound for the proven time in directories of earlier releases, which have no `CLOCK` file. It
-    /// is the log's modification time, since those releases already trusted that clock.
-    private static func lastWrite(to directory: DataDirectory) -> Timestamp? {
-        let names = (try? FileManager.default.contentsOfDirectory(atPath: directory.walPath)) ?? []
-        let seconds = names.compactMap { name -> Int64? in
-            let attributes = try? FileManager.default.attributesOfItem(atPath: directory.walPath + "/" + name)
-            let date = attributes?[.modificationDate] as? Date
-            return date.flatMap { Int64(exactly: $0.timeIntervalSince1970.rounded(.down)) }
-        }
-        return seconds.filter { (0..<1 << 40).contains($0) }.max().map { Timestamp($0 * 1_000) }
-    }
 }

@@ -8,8 +8,7 @@ import Vocabulary
 
 /// Recognizes peers that are too old to run beside this build. See `docs/adr/0033-upgrade-floor.md`.
 enum UpgradeFloor {
-    /// The version that introduced `FeatureLevel.floor`.
-    private static let oldestVersion: [UInt] = [0, 4, 0]
+    private static let oldestVersion = FeatureLevel.floorVersion.split(separator: ".").compactMap { UInt($0) }
 
     /// The error that stops this node if `member` is alive and too old. An unparsable version is accepted.
     static func failure(for member: MemberRecord) -> NodeFailure? {

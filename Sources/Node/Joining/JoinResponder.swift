@@ -159,7 +159,7 @@ final class JoinResponder: Sendable {
             throw JoinFailure(.failed, "it has no tls.peer.ca_key, and cannot issue a certificate")
         }
         // Check for a quorum first. Otherwise the token could be used up after the caller has given up.
-        try await commit(.raiseFeatureLevel(Feature.joinTokens.level), running)
+        try await commit(.raiseFeatureLevel(FeatureLevel.floor), running)
         try Task.checkCancellation()
         let (new, now) = (
             JoinNames.newUse(wanted: claim.name, in: running.state.metadata), admin.clock.tick()

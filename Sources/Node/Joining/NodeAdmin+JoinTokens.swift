@@ -22,8 +22,7 @@ extension NodeAdmin: JoinTokenSource {
             expiresAt: now.advanced(by: JoinToken.lifetimeMilliseconds))
         // The command uses this time only to remove expired tokens.
         let proven = running.ports.erasureHorizon.provenTime ?? .zero
-        do { try await running.actions.commit(.addJoinToken(token, at: proven), needing: .joinTokens) } catch
-        {
+        do { try await running.actions.commit(.addJoinToken(token, at: proven)) } catch {
             guard error.message == "\(MetadataRefusal.tooManyTokens)" else { throw error }
             throw .refused(
                 "there are \(JoinToken.countMax) unused join tokens already; see 'martlet join-token list', and revoke some"

@@ -7,9 +7,8 @@ extension NodeConfiguration {
     package var mayHavePeers: Bool {
         let path = "\(dataDirectory)/\(MemberFile.name)"
         guard let data = FileManager.default.contents(atPath: path) else {
-            // Older releases have no member file, so use their other traces. Seeds alone would miss the first
-            // node.
-            return FileManager.default.fileExists(atPath: "\(dataDirectory)/\(BootStampStore.fileName)")
+            // Seeds alone would miss the first node.
+            return EarlierDirectory.hasMetPeers(dataDirectory: dataDirectory)
                 || cluster.expectNodes ?? 1 > 1 || seeds.contains { $0 != advertise.peer }
         }
         return (try? JSONSerialization.jsonObject(with: data) as? [String: Any])?.isEmpty != true

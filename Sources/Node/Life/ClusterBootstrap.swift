@@ -104,8 +104,7 @@ final class ClusterBootstrap: PeerTransportDelegate {
             guard case .fullSync(let bytes) = reply.response else { return .silent("unexpected response") }
             var reader = ByteReader(bytes)
             let ballot = try FounderElection.Ballot(candidate: reader.read(), supports: reader.read())
-            // Older releases send no settings.
-            for setting in settings where !reader.isAtEnd {
+            for setting in settings {
                 let theirs = try reader.u32()
                 if theirs != setting.value {
                     return .disagrees("\(setting.key) is \(setting.value) here, but \(theirs)")

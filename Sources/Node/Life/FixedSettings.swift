@@ -5,7 +5,7 @@ import Vocabulary
 /// The keys that a node cannot change by restarting.
 enum FixedSettings {
     /// A warning for each key whose value here has no effect.
-    static func warnings(_ configuration: NodeConfiguration, _ metadata: ClusterMetadata, node: NodeID)
+    static func warnings(_ configuration: NodeConfiguration, _ metadata: ClusterMetadata)
         -> [String]
     {
         guard let formation = metadata.formation else { return [] }
@@ -21,13 +21,6 @@ enum FixedSettings {
         {
             warnings.append(
                 "cluster.replication_factor is \(configured.replicationFactor) on this node, which has no effect: the cluster was formed with \(metadata.replicationFactor) and keeps that. Set the key to \(metadata.replicationFactor), or run 'martlet replicas \(configured.replicationFactor)'."
-            )
-        }
-        if let name = metadata.members[node]?.name, name != configuration.node.name,
-            !Feature.memberRenames.isEnabled(at: metadata.featureLevel)
-        {
-            warnings.append(
-                "node.name is '\(configuration.node.name)', but the cluster calls this node '\(name)' until a day after all nodes have been upgraded."
             )
         }
         return warnings

@@ -37,12 +37,11 @@ struct IndexBuilder: Sendable {
         }
     }
 
-    /// The next command to run, if any. This never raises the feature level, which would prevent a rollback.
+    /// The next command to run, if any.
     private var due: IndexCommand? {
         guard state.isFormed, ports.leaders.leader(of: .metadata) == ports.node else { return nil }
         let metadata = state.metadata
-        guard metadata.hasIndexes else { return .build(generation: metadata.indexGeneration) }
-        return Feature.uniquePushTokens.isEnabled(at: metadata.featureLevel) ? .buildPushTokens : nil
+        return metadata.hasIndexes ? .buildPushTokens : .build(generation: metadata.indexGeneration)
     }
 
     private func buildAll(_ command: IndexCommand) async -> Bool {

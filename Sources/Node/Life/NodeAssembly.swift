@@ -227,7 +227,6 @@ final class NodeAssembly: Sendable {
             metadata: [
                 "node.id": "\(node)", "cluster.id": "\(cluster)", "node.boot_epoch": "\(identity.bootEpoch)",
                 "limits.cache_bytes": "\(configuration.caches.cacheBytes)",
-                "limits.send_filter_bytes": "\(configuration.caches.sendFilterBytes)",
             ])
         let running = try await assemble(
             identity, node: node, cluster: cluster, transport: transport, memory: memory, stored: members,
@@ -267,6 +266,7 @@ final class NodeAssembly: Sendable {
         memory: BootStampStore, stored: [NodeID: MemberEntry], isAdmitted: Bool, clockWatch: ClockWatch
     ) async throws -> RunningNode {
         admin.isOpening.withLockedValue { $0 = true }
+        EarlierDirectory.removeTrash(in: directory)
         let storage = try NodeStorage(
             directory, identity: identity, cluster: cluster, node: node,
             spacingMicroseconds: configuration.thresholds.syncSpacingMicroseconds,

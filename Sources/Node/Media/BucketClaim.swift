@@ -35,8 +35,6 @@ struct BucketClaim {
         /// The claims in group 0, oldest first.
         var committed: [UInt64]
         var leadsMetadata = true
-        /// False until the feature level allows claims.
-        var canClaim = true
     }
 
     static let renewalPeriod = Duration.seconds(60)
@@ -84,7 +82,7 @@ struct BucketClaim {
             return nil
         }
         unknownSince = nil
-        if observedClaim == nil || observedClaim?.claim != view.published || !view.canClaim {
+        if observedClaim == nil || observedClaim?.claim != view.published {
             observedClaim = (view.published, now)
         }
         let unchanged = now - (observedClaim?.since ?? now)
@@ -93,7 +91,6 @@ struct BucketClaim {
         let isFirst = origin == .unrecorded && view.committed.isEmpty
         if isFirst || isChallengeMet { origin = .samePlace }
         ownership = origin == .samePlace ? .owner : .waiting
-        guard view.canClaim else { return nil }
 
         let newest = view.committed.last
         let delay = view.leadsMetadata ? .zero : Self.lag

@@ -99,8 +99,7 @@ final class BucketOwner: Sendable {
             }
             let view = BucketClaim.View(
                 published: object?.number, committed: claims,
-                leadsMetadata: ports.leaders.leader(of: .metadata) == ports.node,
-                canClaim: Feature.bucketClaims.isEnabled(at: state.featureLevel))
+                leadsMetadata: ports.leaders.leader(of: .metadata) == ports.node)
             let directive = machine.withLockedValue {
                 $0.poll(view, now: .now - start, random: .random(in: 1 ... .max))
             }
@@ -177,10 +176,6 @@ final class BucketOwner: Sendable {
                 "the bucket's owner may have been running in the last five minutes, and taking over would delete the "
                     + "files that only it knows. Stop it and wait five minutes, or pass --force if it has stopped for good"
             )
-        }
-        guard await FeatureSwitch(state: state, ports: ports).enable(.bucketClaims) else {
-            throw AdminRefusal.refused(
-                "some nodes run an older release or are down: upgrade and start them first")
         }
         let claim = UInt64.random(in: 1 ... .max)
         try await retry {

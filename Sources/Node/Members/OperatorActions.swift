@@ -55,11 +55,8 @@ final class OperatorActions: Sendable {
         for lost in expelled {
             if let known = state.metadata.members[lost], known.state != .left { propose(.expel(lost)) }
         }
-        var wanted = profile
-        if !Feature.memberRenames.isEnabled(at: state.featureLevel) { wanted.name = member.profile.name }
-        if member.profile != wanted && member.state != .left { propose(.addMember(wanted)) }
-        // A 0.4.0 or 0.5.0 coordinator takes a day to raise the feature level, and this node cannot serve
-        // until then.
+        if member.profile != profile && member.state != .left { propose(.addMember(profile)) }
+        // A coordinator of the previous release may wait a day before it raises the level to this build's floor.
         if state.knowsItsCluster, !state.acceptsOperations, state.metadata.featureMax >= FeatureLevel.floor {
             propose(.raiseFeatureLevel(FeatureLevel.floor))
         }
@@ -95,19 +92,6 @@ final class OperatorActions: Sendable {
         throw .unavailable(reason)
     }
 
-    /// Commits a command that needs a feature. From then on, the cluster cannot go back to a release without it.
-    func commit(_ command: MetadataCommand, needing feature: Feature) async throws(AdminRefusal) {
-        try require(feature)
-        if !feature.isEnabled(at: state.featureLevel) { try await commit(.raiseFeatureLevel(feature.level)) }
-        try await commit(command)
-    }
-
-    private func require(_ feature: Feature) throws(AdminRefusal) {
-        guard feature.isEnabled(at: state.metadata.featureMax) else {
-            throw .unavailable("some nodes of this cluster have not been upgraded yet; upgrade them first")
-        }
-    }
-
     /// Returns a message for the operator, if there is one.
     @discardableResult
     func execute(_ operation: AdminOperation) async throws(AdminRefusal) -> String? {
@@ -119,7 +103,7 @@ final class OperatorActions: Sendable {
             startDraining()
         case .undrain: try await undrain()
         case .preferZone(let zone): try await prefer(zone)
-        case .setHealing(let isHealing): try await commit(.setHealing(isHealing), needing: .leaderPolicy)
+        case .setHealing(let isHealing): try await commit(.setHealing(isHealing))
         case .leave: return try await leave(node)
         case .decommission(let id): return try await leave(try member(id))
         case .recommission(let id): return try await recommission(try member(id))
@@ -148,7 +132,7 @@ final class OperatorActions: Sendable {
                 ? "set node.zone on the nodes first" : "the zones are \(zones.joined(separator: ", "))"
             throw .notFound("no node with replicas is in the zone '\(zone.prefix(64))'; \(advice)")
         }
-        try await commit(.preferZone(zone), needing: .leaderPolicy)
+        try await commit(.preferZone(zone))
     }
 
     // MARK: Draining
@@ -251,14 +235,13 @@ final class OperatorActions: Sendable {
             throw .invalid(
                 "the replication factor must be between \(range.lowerBound) and \(range.upperBound)")
         }
-        try require(.replicationChanges)
         let metadata = state.metadata
         let disks =
             factor > metadata.replicationFactor
             ? await members.disks(of: metadata.storingMembers.map(\.node)) : [:]
         let change = membershipChange(for: metadata)
         if let reason = change.refusal(ofReplicationFactor: factor, disks: disks) { throw .refused(reason) }
-        try await commit(.setReplicationFactor(UInt32(factor)), needing: .replicationChanges)
+        try await commit(.setReplicationFactor(UInt32(factor)))
         return change.outcome(ofReplicationFactor: factor)
     }
 

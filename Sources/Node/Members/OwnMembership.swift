@@ -21,7 +21,7 @@ struct OwnMembership {
             if !hasCompared, running.state.knowsItsCluster {
                 hasCompared = true
                 let warnings = FixedSettings.warnings(
-                    running.configuration, running.state.metadata, node: running.node)
+                    running.configuration, running.state.metadata)
                 for warning in warnings { logger.warning("\(warning)") }
             }
             running.actions.reconcileState()

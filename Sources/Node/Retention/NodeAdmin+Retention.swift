@@ -58,15 +58,12 @@ extension NodeAdmin: RetentionSource {
             ])
     }
 
-    /// Counts each partition on one replica, preferably its leader. Members on old releases are skipped.
+    /// Counts each partition on one replica, preferably its leader.
     private func countOnce(_ query: RetentionCountRequest, _ running: RunningNode) async
         -> RetentionCountRequest.Figures
     {
         let metadata = running.state.metadata
-        let able = running.members.alive.filter {
-            Feature.memberReports.isEnabled(at: metadata.members[$0]?.profile.featureMax ?? 0)
-                || $0 == running.node
-        }
+        let able = running.members.alive
         let counters = query.partitions.map { number in
             let partition = PartitionID(number)
             let leader = running.ports.leaders.leader(of: RaftGroupID(partition))

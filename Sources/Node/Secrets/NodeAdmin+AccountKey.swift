@@ -12,12 +12,12 @@ extension NodeAdmin: AccountKeySource {
     var graceMillisecondsRange: ClosedRange<Int64> { AccountKeys.graceMillisecondsRange }
 
     func accountKeyView() async throws -> AccountKeyView {
-        let running = try requireCluster(supporting: .accountKeyRotation)
+        let running = try requireCluster()
         return view(of: try await accountKeys(of: running), running)
     }
 
     func rotateAccountKey(graceMilliseconds: Int64?) async throws -> AccountKeyView {
-        let running = try requireCluster(supporting: .accountKeyRotation)
+        let running = try requireCluster()
         guard !running.state.metadata.isRestoring else {
             throw AdminRefusal.unavailable(
                 "a backup is still being loaded; try again when the restore is complete")
@@ -34,7 +34,7 @@ extension NodeAdmin: AccountKeySource {
             replaces: try await accountKeys(of: running).generation, at: start,
             graceEnd: graceMilliseconds.map { start.advanced(by: UInt64($0)) })
         do {
-            try await running.actions.commit(.rotateAccountKey(rotation), needing: .accountKeyRotation)
+            try await running.actions.commit(.rotateAccountKey(rotation))
         } catch {
             throw Self.reworded(error)
         }

@@ -82,10 +82,6 @@ final class ClusterCompactions: Sendable {
             }
             return false
         }
-        guard member.node == running.node || Feature.memberReports.isEnabled(at: member.profile.featureMax)
-        else {
-            return giveUp("it runs an earlier release, which cannot compact; upgrade it")
-        }
         var (lastResponse, pause) = (ContinuousClock.now, Duration.milliseconds(10))
         while true {
             if let status = await request.send(to: member.node, from: running) {

@@ -2,6 +2,7 @@ import NodeConfig
 import PeerFrames
 import PeerProtocol
 import PeerTransport
+import Vocabulary
 
 /// Why a node cannot start.
 package enum NodeFailure: ExitCodeError {
@@ -58,7 +59,7 @@ package enum NodeFailure: ExitCodeError {
             "the data directory was written by a newer release; start that release or a later one: \(reason)"
         case .olderPeer(let name, let address, let version):
             """
-            the node \(name) at \(address) runs Martlet \(version), but this release can only run beside 0.4.0 or later.
+            the node \(name) at \(address) runs Martlet \(version), but this release can only run beside \(FeatureLevel.floorVersion) or later.
             Stop all nodes, install this release on each, and then start them. The data is kept.
             """
         case .notDamaged(let directory):

@@ -51,11 +51,7 @@ package final class NodeClusterAccess: ClusterAccess {
     package var otherOrigins: [String] { origins.others }
     package var accountKey: [UInt8]? { state.accountKey }
     package var accountKeys: AccountKeys? { state.metadata.accountKeys }
-    package var featureLevel: UInt32 { state.featureLevel }
-    package var featureMax: UInt32 { state.metadata.featureMax }
     package func nextSessionNumber() -> UInt64 { ports.sessions.nextNumber() }
-
-    package func raisesFeatureLevel(_ operation: Operation) -> Bool { missingFeature(for: operation) != nil }
 
     /// Refuses all further operations, because other nodes will soon ignore this one. Returns when all
     /// earlier operations have completed.
@@ -89,12 +85,6 @@ package final class NodeClusterAccess: ClusterAccess {
         completion: @escaping @Sendable (OperationResponse) -> Void
     ) {
         if let refusal { return loop.execute { completion(.refused(refusal)) } }
-        if let feature = missingFeature(for: operation) {
-            return enable(feature, on: loop) { refusal in
-                guard let refusal else { return self.perform(operation, on: loop, completion: completion) }
-                completion(.refused(refusal))
-            }
-        }
         if case .batch(_, .write(.subscribePresence(let subscription))) = operation {
             return ports.postToHost(
                 of: subscription.session.number,
@@ -122,12 +112,6 @@ package final class NodeClusterAccess: ClusterAccess {
         async -> Survey
     {
         if let refusal { return Survey(refusal: refusal) }
-        if let read = query.batchRead, let feature = missingFeature(for: .batch(nil, .read(read))) {
-            let refusal = await withCheckedContinuation { continuation in
-                enable(feature, on: loop) { continuation.resume(returning: $0) }
-            }
-            if let refusal { return Survey(refusal: refusal) }
-        }
         let timeout = TimeAmount.milliseconds(Int64(clamping: timeoutMilliseconds))
         guard state.metadata.hasIndexes,
             var indexed = IndexedSurvey(query, partitionCount: state.partitionCount)
@@ -139,23 +123,6 @@ package final class NodeClusterAccess: ClusterAccess {
                 await surveyor.survey(next.query, among: Set(next.partitions), timeout: timeout))
         }
         return indexed.result
-    }
-
-    /// The feature that the operation needs, unless the cluster has enabled it already.
-    private func missingFeature(for operation: Operation) -> Feature? {
-        operation.feature.flatMap { $0.isEnabled(at: state.featureLevel) ? nil : $0 }
-    }
-
-    private func enable(
-        _ feature: Feature, on loop: any EventLoop, then: @escaping @Sendable (Refusal?) -> Void
-    ) {
-        Task {
-            let isEnabled = await FeatureSwitch(state: state, ports: ports).enable(feature)
-            let refusal = Refusal(
-                .unavailable, "Some nodes of this cluster have not been upgraded yet.",
-                retryAfterMilliseconds: 10_000)
-            loop.execute { then(isEnabled ? nil : refusal) }
-        }
     }
 
     private var refusal: Refusal? {

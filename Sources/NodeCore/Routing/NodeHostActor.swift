@@ -138,7 +138,6 @@ package actor NodeHostActor {
 extension NodePorts: HostView {
     package func leader(of group: RaftGroupID) -> NodeID? { leaders.leader(of: group) }
     package var partitionCount: Int { state.partitionCount }
-    package var featureLevel: UInt32 { state.featureLevel }
     package func withUsers<Result>(_ body: (inout UserCache) -> Result) -> Result {
         users.withLockedValue(body)
     }

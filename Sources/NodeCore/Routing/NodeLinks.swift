@@ -83,13 +83,13 @@ package final class NodeLinks: PeerTransportDelegate {
     /// all shards, and those that do not know its transfer ignore it.
     private func snapshotShards(_ frame: SnapshotFrame, count: Int) -> [Int] {
         switch frame {
-        case .begin(_, let group, _, _, _, _), .packed(_, let group, _, _), .table(_, let group, _, _):
+        case .packed(_, let group, _, _), .table(_, let group, _, _):
             [Int(group.raw) % count]
         case .query(let offer, _, _, _), .offer(let offer, _): [Int(offer.group.raw) % count]
         case .progress(let transfer, _), .finished(let transfer, _), .rewind(let transfer, _, _),
             .inProgress(let transfer, _, _):
             [Int(transfer >> 48) % count]
-        case .chunk, .end: Array(0..<count)
+        case .end: Array(0..<count)
         }
     }
 

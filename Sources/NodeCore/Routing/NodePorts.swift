@@ -156,7 +156,7 @@ package final class NodePorts: Sendable {
         switch frame {
         case .request(let sent):
             let response = clocks.known.response(
-                to: sent, wall: clock.timestamp(), featureLevel: state.featureLevel, now: clock.tick())
+                to: sent, wall: clock.timestamp(), now: clock.tick())
             transport.send(.clock(response), to: peer)
         case .response(let sent, let wall, let agreed, let proven):
             clocks.recordResponse(

@@ -51,7 +51,7 @@ package struct NodeStorage {
             settings.queues = ChatMachine.queues
             settings.erasures = ErasureRules(
                 routine: ChatMachine.routineTables, copies: ChatMachine.quotingTable)
-            settings.blockCacheBytes = caches.cacheBytes + caches.sendFilterBytes
+            settings.blockCacheBytes = caches.cacheBytes
             store = try RocksStateStore(path: directory.storePath, settings: settings)
         } catch {
             guard error.isCorruption || error.isMissingFile else { throw error }

@@ -268,8 +268,6 @@ import Vocabulary
         let event = SessionPush.Event.passwordChanged(PasswordChange(at: Timestamp(6), device: phone))
         #expect(try SessionPush.Event(decoding: event.encoded()) == event)
         samples.append(("event", event.encoded()))
-        #expect(Operation.login(ann, .endSessions).feature == .endSessions)
-        #expect(Operation.login(UserID(unchecked: "auth0|5be0"), .endSessions).feature == .endSessions)
         let ending = Command.account(
             AccountCommand(user: ann, change: .login(.endSessions), at: Timestamp(6)))
         #expect(try Command.decode(Command.encode([ending])) == [ending])

@@ -61,8 +61,6 @@ import Vocabulary
     private struct Server {
         let cluster = TestCluster()
 
-        init(level: UInt32 = FeatureLevel.supported) { cluster.now.featureLevel = level }
-
         func invite(_ number: UInt64) -> InviteCode {
             let code = InviteCode(
                 group: .group(high: 7, low: number),
@@ -209,14 +207,4 @@ import Vocabulary
         }
     }
 
-    @Test(arguments: FeatureLevel.floor...FeatureLevel.supported)
-    func signUpUsesOnlyEnabledFeatures(level: UInt32) {
-        let server = Server(level: level)
-        let run = server.signUp("a", as: "kim", id: "Lee", invite: server.invite(1))
-        #expect(status(run.advance()) == 201)
-        #expect(server.usernames == ["kim"])
-        for feature in Feature.allCases where !feature.isEnabled(at: level) {
-            #expect(!run.operations.contains { $0.feature == feature })
-        }
-    }
 }

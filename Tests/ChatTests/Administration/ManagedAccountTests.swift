@@ -126,14 +126,13 @@ import Vocabulary
         (record.email, record.directoryID, record.directoryIDKind) = ([2], [3], "sid")
         record.droppedGroups = [sales]
         let change = AdminChange.provision(.setImportRecord(ann, record))
-        #expect(Operation.admin(.write(change, nil)).feature == .importRecords)
         #expect(try AdminChange(decoding: change.encoded()) == change)
         #expect(cluster.administer(change) == nil)
         let query = ProvisionQuery.importRecord(ann)
         let result = try #require(cluster.call(.provision(query)))
         #expect(
             try OperationResponse(decoding: result.encoded()) == .admin(.provision(.importRecord(record))))
-        let file = GoldenFile("import-records", of: "feature level", Int(Feature.importRecords.level))
+        let file = GoldenFile("import-records", of: "feature level", 8)
         #expect(
             file.differences([
                 ("change", change.encoded()), ("query", query.encoded()), ("result", result.encoded()),

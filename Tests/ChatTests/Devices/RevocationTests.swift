@@ -77,21 +77,14 @@ import Vocabulary
         #expect(file.differences([("change", change.encoded()), ("user", record.encoded())]) == [])
     }
 
-    @Test func theRevocationCommandDependsOnTheFeatureLevel() {
+    @Test func revokingADeviceProposesItsRemoval() {
         let cluster = TestCluster()
         _ = cluster.call(.user(ann, .write(.ensure)))
-        for (level, change) in [
-            (FeatureLevel.floor, AccountChange.revokeTokens(phone)),
-            (Feature.deviceRemovals.level, .removeDevice(phone)),
-        ] {
-            cluster.now.featureLevel = level
-            _ = cluster.call(
-                .account(ann, .revokeDevice(phone)))
-            guard case .account(let command)? = cluster.proposed.last else {
-                Issue.record("nothing is proposed")
-                return
-            }
-            #expect(command.change == change)
+        _ = cluster.call(.account(ann, .revokeDevice(phone)))
+        guard case .account(let command)? = cluster.proposed.last else {
+            Issue.record("nothing is proposed")
+            return
         }
+        #expect(command.change == .removeDevice(phone))
     }
 }

@@ -9,8 +9,7 @@ import Vocabulary
 struct KeyMessageTests {
     private let cluster = TestCluster.withGroup(of: [bob], partitions: 4)
 
-    private func start(at level: UInt32 = FeatureLevel.supported) {
-        cluster.now.featureLevel = level
+    private func start() {
         let commit = NewCommit(
             conversation: club, actor: ann, peer: nil, generation: 1, epoch: 0, message: [1], welcome: nil,
             groupInfo: nil, proofs: "")
@@ -53,12 +52,11 @@ struct KeyMessageTests {
         }
     }
 
-    @Test(arguments: [Feature.compactEncryptedSends.level - 1, Feature.compactEncryptedSends.level])
-    func shortMLSMessagesAreStoredOnlyOnceWithCompactEncryptedSends(level: UInt32) throws {
-        start(at: level)
+    @Test func shortMLSMessagesAreStoredOnlyOnce() throws {
+        start()
         send(5)
         send(6, bodyBytes: 3_000)
-        #expect(try stored() == [Feature.compactEncryptedSends.isEnabled(at: level) ? [] : [5], [6]])
+        #expect(try stored() == [[], [6]])
         #expect(read == [[5], [6]])
     }
 

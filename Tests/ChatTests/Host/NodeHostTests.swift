@@ -12,7 +12,6 @@ struct NodeHostTests {
         var users = UserCache()
         var leases = LeaseHolder()
         let partitionCount = 4
-        var featureLevel = FeatureLevel.floor
         func leader(of group: RaftGroupID) -> NodeID? { leader }
         func isReachable(_ node: NodeID) -> Bool { true }
         func withUsers<Result>(_ body: (inout UserCache) -> Result) -> Result { body(&users) }
@@ -78,26 +77,6 @@ struct NodeHostTests {
         try respond(asked.first?.number, .refused(.accountErased))
         let end = take()
         #expect(end.sent.isEmpty && end.completed == [client: .refused(.inviterErased)])
-    }
-
-    @Test(arguments: [Feature.delayedBookkeeping.level - 1, Feature.delayedBookkeeping.level])
-    mutating func receiptsAreDelayedOnlyIfTheFeatureIsEnabled(level: UInt32) {
-        var request = ReceiptRequest(user: ann, status: .read, target: .upTo(club, Seq(1)), mayWait: true)
-        #expect(Operation.receipt(request).feature == nil)
-        view.featureLevel = level
-        _ = perform(.receipt(request))
-        request.mayWait = Feature.delayedBookkeeping.isEnabled(at: level)
-        #expect(take().sent.map(\.operation) == [.receipt(request)])
-    }
-
-    @Test mutating func confirmVersionIsSentOnlyIfTheFeatureIsEnabled() {
-        let operation = Operation.user(ann, .write(.confirmVersion(session.key, InboxVersion(3))))
-        view.featureLevel = FeatureLevel.floor
-        _ = perform(operation)
-        #expect(take().sent.isEmpty && operation.feature == nil)
-        view.featureLevel = Feature.confirmedVersions.level
-        _ = perform(operation)
-        #expect(take().sent.map(\.operation) == [operation])
     }
 
     @Test mutating func recipientIsLookedUpOnceAndSendsKeepTheirOrder() throws {

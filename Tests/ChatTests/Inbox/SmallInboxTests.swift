@@ -101,14 +101,12 @@ struct SmallInboxTests {
         }
     }
 
-    @Test(arguments: [Feature.smallInboxes.level - 1, Feature.smallInboxes.level])
-    func indexesAreDroppedOnlyIfTheFeatureIsEnabled(level: UInt32) {
+    @Test func aLeaderDropsTheIndexesOfASmallInbox() {
         let cluster = TestCluster(partitions: 1)
-        cluster.now.featureLevel = level
         for text in ["1", "2"] {
             _ = cluster.send(ann, to: .user(bob), text)
             cluster.advance(6_000)
         }
-        #expect(indexRows(cluster.store(of: bob)).isEmpty == Feature.smallInboxes.isEnabled(at: level))
+        #expect(indexRows(cluster.store(of: bob)).isEmpty)
     }
 }

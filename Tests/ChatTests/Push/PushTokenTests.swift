@@ -213,15 +213,6 @@ struct PushTokenTests {
         #expect(rows(with: "ann") == 0)
     }
 
-    @Test func belowFeatureLevelTokenMovesOnlyBetweenOneUsersDevices() {
-        cluster.now.featureLevel = Feature.uniquePushTokens.level - 1
-        for (user, device) in [(ann, phone), (bob, phone), (ann, laptop)] {
-            #expect(cluster.call(.account(user, .setPush(device, push()))) == Self.done)
-        }
-        #expect(notified == ["ann laptop", "bob phone"] && indexRows.isEmpty)
-        for case .account(let command) in cluster.proposed { #expect(command.change.feature == nil) }
-    }
-
     @Test(arguments: [true, false]) func tokenRegisteredByAnEarlierReleaseCanMoveToAnotherUser(
         isBuiltFirst: Bool
     ) throws {
@@ -273,7 +264,6 @@ struct PushTokenTests {
     @Test func theBytesNeverChange() throws {
         try storeOld(ann)
         let partition = PartitionID(UInt32(cluster.index(of: ann)))
-        #expect(Operation.index(partition, .buildPushTokens).feature == .uniquePushTokens)
         _ = cluster.call(.index(partition, .buildPushTokens))
         _ = cluster.call(claim(bob, phone, .fcm(token: "shared-secret", isDataOnly: true)))
         var samples = cluster.proposed.map { (name: "command", bytes: Command.encode([$0])) }
@@ -282,7 +272,7 @@ struct PushTokenTests {
             samples += rows.map { (name: "row of partition \(place)", bytes: $0.encoded()) }
         }
         #expect(
-            GoldenFile("push-tokens", of: "feature level", Int(Feature.uniquePushTokens.level)).differences(
+            GoldenFile("push-tokens", of: "feature level", 9).differences(
                 samples)
                 == [])
     }

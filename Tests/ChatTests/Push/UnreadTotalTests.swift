@@ -86,11 +86,6 @@ struct UnreadTotalTests {
         #expect(directives.contains(.propose(.countUnread(ann, at: Timestamp(2_000)))))
     }
 
-    @Test func unreadTotalIsNotStoredUntilTheFeatureIsEnabled() {
-        let now = Moment(tick: .zero, wall: .zero, featureLevel: FeatureLevel.floor)
-        #expect(rig.machine().countUnread(of: ann, now: now).isEmpty)
-    }
-
     @Test func theEncodingsNeverChange() throws {
         let store = try rig.store()
         try store.apply(rig.row(head: 2), rig.row(head: 5, with: peer(0)), mute(0, until: 1_500))
@@ -99,7 +94,7 @@ struct UnreadTotalTests {
             ("user", try #require(store.value(of: Tables.user(ann)))),
         ]
         #expect(
-            GoldenFile("unread-totals", of: "feature level", Int(Feature.unreadTotals.level)).differences(
+            GoldenFile("unread-totals", of: "feature level", 8).differences(
                 samples)
                 == [])
     }

@@ -96,7 +96,7 @@ struct CommitRetentionTests {
         #expect(positions() == [5] && state?.gone == 4)
     }
 
-    @Test func aLeaderAtAnOldFeatureLevelRemovesNoKeptCommit() throws {
+    @Test func aStoredCommandWithoutKeepsCommitsRemovesNoKeptCommit() throws {
         try fill()
         try forget(before: 2_500)
         try forget(before: 4_500, keepsCommits: false)

@@ -107,7 +107,7 @@ struct ConnectionCostTests {
         operation.write(into: &writer)
         var reader = ByteReader(writer.bytes)
         #expect(try Operation(for: PartitionID(0), from: &reader) == operation)
-        let file = GoldenFile("confirmed-versions", of: "feature level", Int(Feature.confirmedVersions.level))
+        let file = GoldenFile("confirmed-versions", of: "feature level", 8)
         #expect(file.differences([("operation", writer.bytes)]) == [])
     }
 }

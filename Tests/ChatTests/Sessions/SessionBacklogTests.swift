@@ -11,7 +11,6 @@ struct SessionBacklogTests {
         var users = UserCache()
         var leases = LeaseHolder()
         let partitionCount = 2
-        let featureLevel = FeatureLevel.supported
         func leader(of group: RaftGroupID) -> NodeID? { NodeID(high: 0, low: UInt64(group.raw)) }
         func isReachable(_ node: NodeID) -> Bool { true }
         func withUsers<Result>(_ body: (inout UserCache) -> Result) -> Result { body(&users) }

@@ -22,7 +22,6 @@ final class LeasingNode: HostView {
     init(_ cluster: TestCluster) { self.cluster = cluster }
 
     var partitionCount: Int { cluster.partitions.count }
-    var featureLevel: UInt32 { cluster.now.featureLevel }
     func leader(of group: RaftGroupID) -> NodeID? { cluster.node }
     func isReachable(_ node: NodeID) -> Bool { true }
     func withUsers<Result>(_ body: (inout UserCache) -> Result) -> Result { body(&users) }

@@ -48,9 +48,7 @@ final class ChatShell {
         losesCloses = plan.chat.losesCloses
         partitionCount = plan.partitions
         bootEpoch = UInt64(host.boots)
-        rules = SessionRules(
-            limits: plan.chat.limits,
-            holdsKnownChanges: Feature.delayedBookkeeping.isEnabled(at: plan.featureMax))
+        rules = SessionRules(limits: plan.chat.limits)
         clients = NodeHost(limits: plan.chat.limits, index: 0, bootEpoch: bootEpoch)
     }
 
@@ -138,7 +136,6 @@ extension ChatShell: HostView {
     func leader(of group: RaftGroupID) -> NodeID? { host.leaders.leader(of: group) }
     func isReachable(_ peer: NodeID) -> Bool { peer == node || reachable.contains(peer) }
     var servesClients: Bool { host.health.status.servesClients }
-    var featureLevel: UInt32 { now.featureLevel }
     func withUsers<Result>(_ body: (inout UserCache) -> Result) -> Result { body(&users) }
     func withLeases<Result>(_ body: (inout LeaseHolder) -> Result) -> Result { body(&leases) }
 }

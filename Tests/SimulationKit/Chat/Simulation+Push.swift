@@ -12,9 +12,8 @@ extension Simulation {
         let viewer = chat.devices[number].viewer
         let registration = PushRegistration(
             target: .fcm(token: "\(viewer.user)/\(viewer.device)"), content: .full, registeredAt: .zero)
-        let level = chat.connections[id].map { node($0.node).metadata.featureLevel } ?? FeatureLevel.floor
         let change: AccountChange =
-            chat.sharedPhones != nil && Feature.uniquePushTokens.isEnabled(at: level)
+            chat.sharedPhones != nil
             ? .claimPush(viewer.device, registration) : .setPush(viewer.device, registration)
         call(.account(viewer.user, change), .registerPush, floor: .zero, number, on: id)
         return true

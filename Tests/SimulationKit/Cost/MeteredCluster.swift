@@ -22,7 +22,6 @@ final class MeteredCluster {
 
     init(nodes: Int, partitions: Int, seed: UInt64) {
         var plan = FaultPlan()
-        plan.featureMax = FeatureLevel.supported
         plan.nodes = nodes
         plan.hosts = nodes
         plan.partitions = partitions

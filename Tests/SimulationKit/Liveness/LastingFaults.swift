@@ -6,7 +6,6 @@ enum LastingFaults {
     static func run(seed: UInt64, nodes: Int?, isTraced: Bool = false) -> SimulationResult {
         var random = SeededGenerator(seed: seed)
         var plan = FaultPlan()
-        plan.featureMax = FeatureLevel.supported
         plan.hasLivenessPhase = true
         plan.awaitsProbation = seed.isMultiple(of: 8)
         plan.nodes = nodes ?? [3, 3, 4, 5, 5, 7, 7].randomElement(using: &random) ?? 3

@@ -92,7 +92,7 @@ extension Simulation {
             state, metadataVoters: checker.configuration(of: .metadata)?.voters.map(\.node) ?? [],
             down: Set(nodes.filter { !$0.isUp }.map(\.id)))
         let disks = state.members.mapValues { _ in MembershipChange.Disk(used: 0, spare: 0) }
-        guard lost == nil, Feature.replicationChanges.isEnabled(at: state.featureLevel),
+        guard lost == nil, state.hasReachedFloor,
             let leader = leaderOfMetadata,
             change.refusal(ofReplicationFactor: factor, disks: disks) == nil
         else { return }

@@ -18,7 +18,7 @@ extension RestCluster {
     }
 
     package func importRecord(of user: UserID) async throws(Refusal) -> ImportRecord? {
-        allows(.importRecords) ? try await request(.importRecord(of: user)) : nil
+        try await request(.importRecord(of: user))
     }
 
     /// The imported account of this identity (such as an e-mail address), or else the ID that it would get.

@@ -26,12 +26,7 @@ extension AccountRoutes {
         router.put("/v1/users/me/devices/:id/push") { request, context in
             let device = try context.device("id")
             let registration = try context.object().pushRegistration()
-            // Using `claimPush` raises the cluster's feature level, which a routine registration at app
-            // launch should not do. So until that level is reached, only `data_only` registrations use it.
-            let wish: AccountChange =
-                registration.isDataOnly || context.cluster.allows(.uniquePushTokens)
-                ? .claimPush(device, registration) : .setPush(device, registration)
-            return try await change(device, wish, request, context)
+            return try await change(device, .claimPush(device, registration), request, context)
         }
         router.delete("/v1/users/me/devices/:id/push") { request, context in
             let device = try context.device("id")

@@ -35,9 +35,7 @@ extension AccountRoutes {
         guard context.caller.isServer || user == context.caller.user else {
             throw Refusal(.forbidden, "only a backend may create users")
         }
-        // Earlier releases ignored the body, so old clients may send anything, such as `null`.
-        let isObject = context.body.readableBytesView.contains(UInt8(ascii: "{"))
-        let body = isObject ? try context.object() : nil
+        let body = context.body.readableBytes > 0 ? try context.object() : nil
         let hasName = try body?.optionalText("name", bytesMax: .max)?.isEmpty == false
         let name = hasName ? try body?.personName() : nil
         // A user who signed up exists already, and must not become a user of the backend.

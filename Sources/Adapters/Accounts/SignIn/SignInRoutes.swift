@@ -86,7 +86,7 @@ package struct SignInRoutes: Sendable {
         let typed = try body.typedLogin()
         let password = try body.text("password", bytesMax: BodyObject.passwordBytesMax)
         var device = try request.device(body, services: services)
-        if try body.optionalBool("temporary") == true, cluster.allows(.temporaryDevices) {
+        if try body.optionalBool("temporary") == true {
             // A temporary device does not count towards the user's device limit; see `TemporaryDevices`.
             device.devicesMax = 0
         }

@@ -163,14 +163,14 @@ struct SignOnRoutes: Sendable {
         guard caller.isAccount else {
             throw Refusal(.forbidden, "only people who signed up here can link an identity provider")
         }
-        try await RestCluster(services: services, loop: request.loop, isAuthenticated: true).admit(caller)
+        try await RestCluster(services: services, loop: request.loop).admit(caller)
         return caller
     }
 
     /// Call this only after the provider has confirmed the person: it may raise the feature level.
     private func signOnAccounts(_ request: RestRequest) throws(Refusal) -> SignOnAccounts {
         SignOnAccounts(
-            cluster: RestCluster(services: services, loop: request.loop, isAuthenticated: true),
+            cluster: RestCluster(services: services, loop: request.loop),
             box: provider.tokenBox(keys: try accounts.keys()),
             ageMaxMilliseconds: provider.settings.sessionMillisecondsMax, logger: provider.logger)
     }

@@ -26,7 +26,6 @@ extension RestCluster {
     }
 
     private func result(of operation: Operation) async -> OperationResponse {
-        do { try checkFeatureLevel(for: operation) } catch { return .refused(error) }
         return await withCheckedContinuation { continuation in
             services.cluster.perform(operation, on: loop) { continuation.resume(returning: $0) }
         }

@@ -61,9 +61,8 @@ struct BotRoutes: Sendable {
         return items.compactMap { if case .bot(let bot) = $0 { bot } else { nil } }
     }
 
-    /// The health of the bots that have problems; `nil` during an upgrade.
-    private func health() async throws(Refusal) -> [UserID: BotHealth]? {
-        guard source.reportsBotHealth else { return nil }
+    /// The health of the bots that have problems.
+    private func health() async throws(Refusal) -> [UserID: BotHealth] {
         var total: [UserID: BotHealth] = [:]
         for case .botHealth(let part) in try await source.all(.botHealth, text: "", max: .max) ?? [] {
             total[part.bot, default: BotHealth(bot: part.bot)].add(part)

@@ -2,10 +2,8 @@ import Model
 import Vocabulary
 
 package protocol BotSource: AdministrationSource {
-    /// Throws `unavailable` while some member runs a release without bots.
+    /// Throws `unavailable` until the cluster has an account key.
     func botRules() throws(Refusal) -> BotRules
-    /// Whether every member understands `ListKind.botHealth`.
-    var reportsBotHealth: Bool { get }
     /// Whether events are delivered to bots. False in a restore rehearsal.
     var sendsEvents: Bool { get }
 }

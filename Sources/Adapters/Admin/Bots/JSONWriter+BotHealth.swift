@@ -3,16 +3,16 @@ import Model
 import Vocabulary
 
 extension JSONWriter {
-    /// - Parameter health: the health of all bots with problems; `nil` if that is unknown.
-    mutating func fields(of bot: BotSummary, health: [UserID: BotHealth]?, sendsEvents: Bool) {
+    /// - Parameter health: the health of all bots with problems.
+    mutating func fields(of bot: BotSummary, health: [UserID: BotHealth], sendsEvents: Bool) {
         fields(of: bot)
-        var own = health?[bot.user] ?? BotHealth(bot: bot.user)
+        var own = health[bot.user] ?? BotHealth(bot: bot.user)
         if !sendsEvents || bot.endpoint.url == nil || bot.credentials == nil || bot.isSuspended {
             // Delivery is off, so past failures are hidden. The next retry drops the pending events.
             (own.failure, own.failingConversations) = (nil, 0)
             field("delivery", "off")
         } else {
-            field("delivery", health == nil ? "unknown" : own.failure == nil ? "ok" : "failing")
+            field("delivery", own.failure == nil ? "ok" : "failing")
         }
         fields(of: own)
     }

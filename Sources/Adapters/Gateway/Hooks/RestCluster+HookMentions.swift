@@ -43,8 +43,7 @@ extension RestCluster {
                 members += page.members.map(\.user)
                 if !page.hasMore { return members }
             } catch {
-                // Older releases refuse to list members for a webhook. A deleted webhook fails later, at the
-                // send.
+                // A deleted webhook fails later, at the send.
                 if [.notMember, .notFound].contains(error.code) { return members }
                 throw error
             }

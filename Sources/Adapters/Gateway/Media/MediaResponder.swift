@@ -58,7 +58,7 @@ struct MediaResponder: Sendable {
             return response
         }
         if let refusal = exchange.head.encodingRefusal { return refusal }
-        let cluster = RestCluster(services: services.shared, loop: exchange.loop, isAuthenticated: true)
+        let cluster = RestCluster(services: services.shared, loop: exchange.loop)
         let caller = exchange.caller
         if !caller.isAccount { try await cluster.ensure(caller.user) }
         try await cluster.admit(caller)

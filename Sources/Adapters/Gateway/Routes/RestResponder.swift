@@ -174,7 +174,7 @@ final class RestResponder: Sendable {
     }
 
     private func route(_ request: RestRequest, caller: Caller) async throws(Refusal) -> GatewayResponse {
-        let cluster = RestCluster(services: services.shared, loop: request.loop, isAuthenticated: true)
+        let cluster = RestCluster(services: services.shared, loop: request.loop)
         if !caller.isAccount { try await cluster.ensure(caller.user) }
         try await cluster.admit(caller)
         let context = RestContext(

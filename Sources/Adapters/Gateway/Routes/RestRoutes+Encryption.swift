@@ -19,11 +19,6 @@ extension RestRoutes {
             let user = try await context.chargedUser(request, more: writes.count / 4)
             let max =
                 EncryptionLimits.archiveRecordsMax + (isBulk ? 0 : EncryptionLimits.archiveRecordsReserved)
-            // Falls back to the older operation, so that a background request never raises the feature level.
-            guard context.cluster.allows(.archiveWrites) else {
-                try await context.cluster.perform(.encryption(.write(.archive(user, writes.map(\.record)))))
-                return Response(status: .noContent)
-            }
             let kept = try await context.cluster.request(.writeArchive(writes, of: user, recordsMax: max))
             guard isBulk else { return Response(status: .noContent) }
             return Response.json(.ok, RestResponse.archiveRecords(kept))

@@ -42,15 +42,6 @@ package protocol ClusterAccess: AnyObject, Sendable {
     /// The keys that sign tokens, links and hook URLs.
     var accountKeys: AccountKeys? { get }
 
-    /// The feature level that the cluster has committed. Reading it does not raise it.
-    var featureLevel: UInt32 { get }
-
-    /// The highest feature level that every node supports.
-    var featureMax: UInt32 { get }
-
-    /// Whether `perform` would have to raise the feature level for this operation.
-    func raisesFeatureLevel(_ operation: Operation) -> Bool
-
     /// A session number that is unique on this node: the boot epoch, followed by a counter.
     func nextSessionNumber() -> UInt64
 
@@ -82,7 +73,6 @@ package protocol ClusterAccess: AnyObject, Sendable {
 }
 
 extension ClusterAccess {
-    package var featureMax: UInt32 { featureLevel }
 
     package var clusterName: String? { nil }
 

@@ -7,18 +7,13 @@ import Vocabulary
 package struct RestCluster: Sendable {
     package let services: SharedServices
     package let loop: any EventLoop
-    /// Whether the caller's token was verified. Only then may a request raise the feature level, which
-    /// prevents a downgrade.
-    let isAuthenticated: Bool
 
-    package init(services: SharedServices, loop: any EventLoop, isAuthenticated: Bool = false) {
+    package init(services: SharedServices, loop: any EventLoop) {
         self.services = services
         self.loop = loop
-        self.isAuthenticated = isAuthenticated
     }
 
     package func request<Response>(_ request: ClusterRequest<Response>) async throws(Refusal) -> Response {
-        try checkFeatureLevel(for: request.operation)
         guard case .conversation(_, .read(.history(let query))) = request.operation else {
             return try await services.cluster.request(request, on: loop)
         }
@@ -42,8 +37,7 @@ package struct RestCluster: Sendable {
     )
         async throws(Refusal) -> Partial<Value>
     {
-        if let read = survey.query.batchRead { try checkFeatureLevel(for: .batch(nil, .read(read))) }
-        return try await survey.response(
+        try await survey.response(
             from: services.cluster.survey(
                 survey.query, timeoutMilliseconds: timeoutMilliseconds, on: loop))
     }
@@ -51,18 +45,6 @@ package struct RestCluster: Sendable {
     /// Like `survey`, but waits as long as a request does, and fails unless every partition responds.
     package func completeSurvey<Value>(_ survey: ClusterSurvey<Value>) async throws(Refusal) -> Value {
         try await self.survey(survey, timeoutMilliseconds: services.limits.sendHoldMilliseconds).complete()
-    }
-
-    /// Whether the feature is enabled at the committed feature level. This check does not raise the level.
-    package func allows(_ feature: Feature) -> Bool { feature.isEnabled(at: services.cluster.featureLevel) }
-
-    /// Throws if an unauthenticated request would raise the feature level, which prevents a downgrade.
-    package func checkFeatureLevel(for operation: Operation) throws(Refusal) {
-        guard isAuthenticated || !services.cluster.raisesFeatureLevel(operation) else {
-            throw Refusal(
-                .unavailable, "This is not available until the cluster's upgrade is complete.",
-                retryAfterMilliseconds: 10_000)
-        }
     }
 
     /// The key for deriving IDs. Anything that grants access must use `accountKeys` instead.

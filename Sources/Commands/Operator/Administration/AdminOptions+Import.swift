@@ -24,7 +24,7 @@ extension AdminOptions {
             throw CommandFailure(
                 .unavailable, "the import was interrupted; run it again to complete it: \(error)")
         }
-        // Earlier releases send only the result.
+        // An import that is refused at once has no progress lines.
         if let status = reader.status {
             response.status = status
             response.body.moveReaderIndex(forwardBy: reader.byteCount)

@@ -155,8 +155,6 @@ private struct Bot: ListedItem {
     var problems: [String] {
         let (chats, events) = (failing_conversations ?? 0, skipped_events ?? 0)
         let lines: [String?] = [
-            delivery == "unknown"
-                ? "failed deliveries are not shown until every node has been upgraded" : nil,
             failure.map { "deliveries fail in \(chats) chat\(chats == 1 ? "" : "s"), since \($0.text)" },
             last_skip.map { "skipped \(events) rejected event\(events == 1 ? "" : "s"), last at \($0.text)" },
             last_loop.map { "a loop was stopped at \($0.text)" },

@@ -51,8 +51,8 @@ struct Erasure {
             owned = try options.decode(
                 Owned.self, from: try await options.send(.GET, path + "/owned-groups"))
         } catch {
-            // Old or degraded clusters cannot list a user's groups. That must not stop a scripted erasure.
-            if heir != nil || asks && !Self.isNotFound(error) { throw error }
+            // A degraded cluster cannot list a user's groups. That must not stop a scripted erasure.
+            if heir != nil || asks { throw error }
         }
         for group in owned.groups { Self.note("\(user) owns '\(group.name)' (\(group.group_id))") }
         if owned.has_more_groups { Self.note("The user has too many conversations to find every group.") }
@@ -83,8 +83,8 @@ struct Erasure {
                 Imports.self, from: try await options.send(.GET, path + "/imports")
             ).groups
         } catch {
-            // An older node lacks this route and would ignore `keep_imports`, so that flag makes a 404 fatal.
-            if keepImports || asks && !Self.isNotFound(error) { throw error }
+            // As with the groups, a script goes on without the list.
+            if asks { throw error }
         }
         for group in groups {
             Self.note("\(user) imported the history of '\(group.name)' (\(group.group_id))")
@@ -138,10 +138,6 @@ struct Erasure {
         struct Person: Decodable { var suspended: Bool }
         let text = try await options.send(.GET, "/users/\(user.percentEncoded)")
         return try options.decode(Person.self, from: text).suspended
-    }
-
-    private static func isNotFound(_ error: any Error) -> Bool {
-        (error as? CommandFailure)?.description.hasSuffix("(not_found)") == true
     }
 
     static func note(_ text: String) { StandardStream.error.write(text.printable + "\n") }

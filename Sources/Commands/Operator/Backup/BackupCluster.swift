@@ -15,8 +15,9 @@ struct BackupCluster: Sendable {
         overview = try await first.overview()
         guard overview.settings.featureLevel >= FeatureLevel.floor else {
             throw BackupFailure.failed(
-                "this program cannot back up the cluster, which runs a release before 0.4.0 or has not finished its "
-                    + "upgrade from one. Run 'martlet backup' of the release that the nodes run")
+                "this program cannot back up the cluster, which runs a release before \(FeatureLevel.floorVersion) "
+                    + "or has not finished its upgrade from one. Run 'martlet backup' of the release that the nodes run"
+            )
         }
         nodes = await Self.open(overview.nodes, beside: first, token: token)
     }
@@ -47,7 +48,7 @@ struct BackupCluster: Sendable {
     func claim(_ folder: BackupFolder, takesOver: Bool) async throws -> UUID {
         let recorded = try await folder.owner()
         // Another cluster owns the bucket for uploads, so this one is probably a clone.
-        if recorded != nil, overview.displaced == true, !takesOver {
+        if recorded != nil, overview.displaced, !takesOver {
             throw BackupFailure.failed(
                 "this cluster may be a clone, because another copy owns the bucket for files. If it is production, "
                     + "run 'martlet media take-over' first; otherwise use a new directory or prefix")
@@ -56,7 +57,7 @@ struct BackupCluster: Sendable {
         let runs = try await record(BackupClaim(backup: owner.claim.backup, run: 0))
         if let objection = owner.objection(to: overview.clusterID, runs: runs) {
             let refusal = BackupFailure.failed("\(folder.path) \(objection)")
-            if overview.rehearsal == true {
+            if overview.rehearsal {
                 throw refusal.advising("A rehearsal cannot take it over; use a different directory or prefix")
             }
             guard takesOver else {

@@ -10,7 +10,6 @@ import NodeConfig
 struct BackupNode: Sendable {
     let endpoint: Endpoint
     let id: String
-    /// `nil` if the node runs an older release.
     let storage: NodeDisk?
     private let token: String?
 
@@ -45,7 +44,7 @@ struct BackupNode: Sendable {
         return try Self.decode(BackupOverview.self, response, endpoint)
     }
 
-    /// Notifies the node that the backup has finished. Older releases do not support this.
+    /// Notifies the node that the backup has finished.
     func notify(_ finished: FinishedBackup) async throws { try await notify("/backup/finished", finished) }
 
     func notify(_ failed: FailedBackup) async throws { try await notify("/backup/failed", failed) }
@@ -55,18 +54,18 @@ struct BackupNode: Sendable {
         defer { connection.close() }
         let body = String(decoding: try JSONEncoder().encode(news), as: UTF8.self)
         let response = try await connection.call(.POST, path, token: token, json: body)
-        guard response.status == 200 || response.status == 404 else {
+        guard response.status == 200 else {
             throw AdminOptions.failure(response, from: endpoint)
         }
     }
 
-    /// Returns the node's last recorded run; `nil` on an older release, or if it cannot write to its disk.
+    /// Returns the node's last recorded run; `nil` if it cannot write to its disk.
     func record(_ claim: BackupClaim) async throws -> UInt32? {
         let connection = try await RESTConnection.connect(to: endpoint, timeout: AdminOptions.timeout)
         defer { connection.close() }
         let body = String(decoding: try JSONEncoder().encode(claim), as: UTF8.self)
         let response = try await connection.call(.POST, "/backup/claim", token: token, json: body)
-        if [404, 503].contains(response.status) { return nil }
+        if response.status == 503 { return nil }
         return try Self.decode(BackupClaim.self, response, endpoint).run
     }
 

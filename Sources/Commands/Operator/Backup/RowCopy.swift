@@ -86,9 +86,8 @@ struct RowCopy: Sendable {
         var end: StateMark?
         var proof: RowsProof?
         var unsettled = 0
-        var request = RowsRequest(
+        let request = RowsRequest(
             atLeast: partition.index, known: known, journal: Array(earlier?.checkpoint ?? Data()))
-        request.proof = true
         try await node.read("/backup/partitions/\(partition.partition)", request) { block in
             switch block {
             case .checkpoint(let checkpoint, let isIncremental):
@@ -122,12 +121,12 @@ struct RowCopy: Sendable {
             case .changes, .outdated, .failed, .file, .unreadable: break
             }
         }
-        guard let end else { throw node.truncation }
-        if let gap = proof?.gap { try await tolerate(gap, of: node) }
-        // Rereads all rows unless `proof` shows that they continue the last run's. Old nodes send none.
-        if let proof, let base, !proof.continues(base) { throw NeedsWholeRead() }
-        let isComplete = proof != nil && proof?.gap == nil
-        if isComplete { history?.writtenMessages = proof?.writtenMessages }
+        guard let end, let proof else { throw node.truncation }
+        if let gap = proof.gap { try await tolerate(gap, of: node) }
+        // Rereads all rows unless `proof` shows that they continue the last run's.
+        if let base, !proof.continues(base) { throw NeedsWholeRead() }
+        let isComplete = proof.gap == nil
+        if isComplete { history?.writtenMessages = proof.writtenMessages }
         let kept = try await keep(base?.pieces ?? [], without: replaced)
         history?.pieces.insert(contentsOf: kept, at: 0)
         var copy = try await settle(kept.map(\.hash) + hashes, at: end, from: node)

@@ -31,14 +31,13 @@ package enum AccountChange: Hashable, Sendable {
     /// Like `revokeDevice`, but also for a device that never connected, and remembered for as long as a token can be
     /// valid. Since version 0.2.0, leaders propose this instead of `revokeDevice`.
     case revokeTokens(DeviceID)
-    /// Like `revokeTokens`, and makes the device delete its keys when it is next online. From
-    /// `Feature.deviceRemovals` on, leaders propose this when a user or an operator removes a device. A
+    /// Like `revokeTokens`, and makes the device delete its keys when it is next online. Leaders
+    /// propose this when a user or an operator removes a device. A
     /// restore does not use it, because a restore also revokes sessions that merely ended.
     case removeDevice(DeviceID)
     /// Stores a device's push registration. The leader sets its `registeredAt`.
     case setPush(DeviceID, PushRegistration)
-    /// Like `setPush`, but takes the token from every other device in the cluster. From `Feature.uniquePushTokens` on,
-    /// gateways send this instead of `setPush`.
+    /// Like `setPush`, but takes the token from every other device in the cluster. Gateways send only this.
     case claimPush(DeviceID, PushRegistration)
     /// Removes a push registration. With a time: only if it was registered at that time or before.
     case removePush(DeviceID, registeredUpTo: Timestamp?)
@@ -90,19 +89,4 @@ package enum AccountResponse: Hashable, Sendable {
     case login(LoginResponse)
     /// `nil` if the user has no password or does not exist.
     case credentials(PasswordHash?)
-}
-
-extension AccountChange {
-    /// The feature that every node must have before this may be sent; `nil` if every supported release has it.
-    package var feature: Feature? {
-        switch self {
-        case .login(.endSessions): .endSessions
-        case .claimPush: .uniquePushTokens
-        case .removeDevice: .deviceRemovals
-        case .renameDevice, .revokeDevice, .revokeTokens, .setPush, .removePush, .uploadKeys, .takeKeys,
-            .settings, .erase, .eraseKeepingImports, .forgotten, .setProfile, .signUp, .claim, .signIn,
-            .approveLink, .completeLink, .refresh, .setPassword, .login, .reserveSpelling:
-            nil
-        }
-    }
 }

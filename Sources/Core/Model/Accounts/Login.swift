@@ -37,8 +37,7 @@ package enum LoginChange: Hashable, Sendable {
     case lapse(lease: UInt64)
     case recovery(RecoveryChange)
     case sessions(ProviderSessionChange)
-    /// Ends all sessions and cancels the reset or welcome link. Devices keep their encryption keys. Needs
-    /// `Feature.endSessions`.
+    /// Ends all sessions and cancels the reset or welcome link. Devices keep their encryption keys.
     case endSessions
 }
 

@@ -5,7 +5,7 @@ import Vocabulary
 package enum ListKind: UInt8, Hashable, Sendable, BinaryCodable {
     case users = 1, groups, invites, reports, audit
     case bots = 40
-    /// One item for each bot and partition with problems. Every node must support `Feature.botHealth`.
+    /// One item for each bot and partition with problems.
     case botHealth = 41
 }
 

@@ -9,7 +9,6 @@ package enum ProvisionQuery: Hashable, Sendable {
     /// The groups that every new person joins. The first partition keeps this list.
     case autoJoinGroups
     case listing(UserID)
-    /// Every node must support `Feature.importRecords`.
     case importRecord(UserID)
 }
 
@@ -30,7 +29,6 @@ package enum ProvisionChange: Hashable, Sendable {
     /// Clears the mark from `createNewcomer` after the person has joined the auto-join groups.
     case joined(UserID)
     case setListing(UserID, ImportListing)
-    /// Needs `Feature.importRecords`.
     case setImportRecord(UserID, ImportRecord)
 
     package static let autoJoinGroupsMax = 32

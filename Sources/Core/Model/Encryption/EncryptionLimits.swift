@@ -20,7 +20,7 @@ package enum EncryptionLimits {
     package static let batchMax = 200
     package static let archiveIDBytesMax = 64
     package static let archiveRecordBytesMax = 2_048
-    /// The limit of records in a user's key archive until `Feature.archiveWrites` is enabled.
+    /// The limit of records in a user's key archive for stored `archive` entries, which carry none.
     package static let earlierArchiveRecordsMax = 500_000
     package static let archiveRecordsMax = 2_000_000
     /// Extra archive records beyond `archiveRecordsMax`, for the account's own data and not message keys.

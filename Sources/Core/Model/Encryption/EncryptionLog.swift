@@ -143,7 +143,7 @@ package struct EncryptionPage: Hashable, Sendable {
     package var members: [UserID]
     package var entries: [EncryptionEntry]
     package var hasMore: Bool
-    /// Retention has removed the key messages up to this position. Set from `Feature.keptCommits` on, and encoded by
+    /// Retention has removed the key messages up to this position. It is encoded by
     /// `EncryptionResponse`.
     package var keysGone: UInt64?
 

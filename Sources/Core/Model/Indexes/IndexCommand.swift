@@ -43,7 +43,7 @@ package enum IndexCommand: Hashable, Sendable {
     /// Removes the changes before this position from the queue.
     case delivered(before: IndexPosition)
     /// Backfills another batch of push tokens. The response is `incomplete` until all are queued, and then
-    /// `ok`. Needs `Feature.uniquePushTokens`.
+    /// `ok`.
     case buildPushTokens
 }
 

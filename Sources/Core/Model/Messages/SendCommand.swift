@@ -13,7 +13,7 @@ package struct SendCommand: Hashable, Sendable {
     /// sends without files. Set since version 0.3.0.
     package var checkedThrough: Seq?
     /// Stores the MLS message only in the envelope, without a copy in the encryption log. Set for encrypted
-    /// messages from `Feature.compactEncryptedSends` on.
+    /// messages since feature level 9.
     package var storesCompactly = false
 
     package init(conversation: ConversationID, request: SendRequest, digest: UInt64, at: Timestamp) {

@@ -7,7 +7,7 @@ package struct PushRegistration: Hashable, Sendable {
     package enum Target: Hashable, Sendable {
         /// `topic` is the app's bundle id; `nil` uses the configured one.
         case apns(token: String, topic: String?, isSandbox: Bool)
-        /// `isDataOnly` asks for data messages, which the app displays itself. It needs `Feature.uniquePushTokens`.
+        /// `isDataOnly` asks for data messages, which the app displays itself.
         case fcm(token: String, isDataOnly: Bool = false)
         /// `p256dh` is an uncompressed P-256 point (65 bytes), `auth` the 16 secret bytes of RFC 8291.
         case webpush(endpoint: String, p256dh: [UInt8], auth: [UInt8])

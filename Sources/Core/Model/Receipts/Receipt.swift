@@ -10,7 +10,7 @@ package struct ReceiptRequest: Hashable, Sendable {
     package var user: UserID
     package var status: ReceiptStatus
     package var target: Target
-    /// No client is waiting, so the leader may delay this to batch it. Sent from `Feature.delayedBookkeeping` on.
+    /// No client is waiting, so the leader may delay this to batch it.
     package var mayWait: Bool
 
     package init(user: UserID, status: ReceiptStatus, target: Target, mayWait: Bool = false) {

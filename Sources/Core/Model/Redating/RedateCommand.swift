@@ -11,7 +11,6 @@ package struct RedateCommand: Hashable, Sendable {
         case early
     }
 
-    /// Needs `Feature.dateReviews`.
     package enum Step: Hashable, Sendable {
         /// Marks the dates from `at` on as possibly wrong.
         case open(Doubt)

@@ -57,7 +57,7 @@ package enum RestoreStep: Hashable, Sendable {
     /// The partition begins its ordinary work.
     case finish
     /// After the loss of a quorum, the partition goes through the stages again, with the rows that it has. This happens
-    /// once for each recovery. From `Feature.recoverySteps` on.
+    /// once for each recovery.
     case beginRecovery(id: UInt64)
 
     package var stage: RestoreStage {

@@ -8,8 +8,8 @@ package struct RetentionCommand: Hashable, Sendable {
     package var conversations: [ConversationID]
     /// How many messages of each conversation are removed at most.
     package var step: Int
-    /// Keeps the MLS commits that members need to read later messages. Set from `Feature.keptCommits` on, and encoded in the
-    /// command's tag.
+    /// Keeps the MLS commits that members need to read later messages. Only entries from before feature
+    /// level 9 lack it. It is encoded in the command's tag.
     package var keepsCommits = false
 
     package init(before: Timestamp, conversations: [ConversationID], step: Int) {

@@ -19,8 +19,8 @@ package indirect enum Command: Hashable, Sendable {
     // On the user's partition.
     case ensureUsers([UserID], at: Timestamp)
     case registerDevice(RegisterDevice)
-    /// Updates inbox rows. `dropsIndexes`, set from `Feature.smallInboxes` on, removes the indexes of small
-    /// inboxes.
+    /// Updates inbox rows. `dropsIndexes` removes the indexes of small inboxes; only entries from before
+    /// feature level 9 lack it.
     case inboxBatch([InboxUpdate], dropsIndexes: Bool = false)
     case deviceAcks(DeviceAckBatch)
     case lastSeen([LastSeenMark])
@@ -42,6 +42,6 @@ package indirect enum Command: Hashable, Sendable {
     case call(CallCommand)
     case index(IndexCommand)
     case restore(RestoreStep)
-    /// Starts or continues a user's total of unread messages. Proposed from `Feature.unreadTotals` on.
+    /// Starts or continues a user's total of unread messages.
     case countUnread(UserID, at: Timestamp)
 }

@@ -17,14 +17,6 @@ package enum SurveyQuery: Hashable, Sendable {
     case candidates(PeopleQuery)
     case positions(AnnotationQuery)
 
-    /// The equivalent batch read, for querying each partition separately; `nil` if there is none.
-    package var batchRead: BatchRequest.Read? {
-        switch self {
-        case .read(let read): read
-        case .people(let query): .people(.find(query))
-        case .conversations, .details, .messages, .annotated, .candidates, .positions: nil
-        }
-    }
 }
 
 /// One node's results from some of its partitions.

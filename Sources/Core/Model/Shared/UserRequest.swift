@@ -22,7 +22,7 @@ package enum UserRequest: Hashable, Sendable {
         case closeSession(SessionKey)
         /// Advances the devices' positions. The leader responds at once, and commits them later in a batch.
         case deviceAcks([DeviceAck])
-        /// Confirms that the device has the inbox rows up to this version. Sent from `Feature.confirmedVersions` on.
+        /// Confirms that the device has the inbox rows up to this version.
         case confirmVersion(SessionKey, InboxVersion)
         case account(AccountChange)
         /// Like `AccountChange.takeKeys`, for a person who wants to write to the user. People who are blocked or have

@@ -5,8 +5,7 @@ import Vocabulary
 package enum ClockFrame: Hashable, Sendable {
     /// `sent` is the requester's monotonic clock.
     case request(sent: Tick)
-    /// The responder's wall clock and, if it knows them, the members' agreed time and its proven time. The
-    /// latter is sent from `Feature.sharedProvenTime` on.
+    /// The responder's wall clock and, if it knows them, the members' agreed time and its proven time.
     case response(sent: Tick, wall: Timestamp, agreed: Timestamp?, proven: Timestamp? = nil)
 }
 

@@ -107,8 +107,7 @@ extension AccountCommand {
     ) {
         var change = requested
         switch change {
-        case .revokeDevice(let device) where now.allows(.deviceRemovals): change = .removeDevice(device)
-        case .revokeDevice(let device): change = .revokeTokens(device)
+        case .revokeDevice(let device): change = .removeDevice(device)
         case .setPush(let device, var registration):
             registration.registeredAt = now.wall
             change = .setPush(device, registration)

@@ -41,14 +41,14 @@ package struct UserRecord: Hashable, Sendable {
     private var othersRevokedUntil: Timestamp?
     /// A device has registered for push at some time, so the user has a push outbox.
     package var hasPush = false
-    /// The badge count for push notifications. Only users with push have it, from `Feature.unreadTotals` on.
+    /// The badge count for push notifications. Only users with push have it.
     var unread: UnreadTotal?
     var inboxIndexes = InboxIndexes.unreviewed
 
     package struct Revocation: Hashable, Sendable {
         package var device: DeviceID
         package var at: Timestamp
-        /// The user or an operator chose to remove the device. Recorded from `Feature.deviceRemovals` on.
+        /// The user or an operator chose to remove the device. Recorded since feature level 9.
         var isRemoval = false
     }
 

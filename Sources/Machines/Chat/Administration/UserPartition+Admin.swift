@@ -15,7 +15,7 @@ extension UserPartition {
         case .write(var change, let audit):
             // An operator's revocation also removes the device and its keys. A revocation that a restore
             // replays does not, because it may stand for a session that merely ended.
-            if case .account(let user, .revokeTokens(let device)) = change, now.allows(.deviceRemovals),
+            if case .account(let user, .revokeTokens(let device)) = change,
                 audit?.source != Withdrawal.auditSource
             {
                 change = .account(user, .removeDevice(device))

@@ -64,7 +64,7 @@ package struct ConversationMachine: ActiveConversation {
         if request.media.isEmpty, !Mutant.plants(.dedupByClock) {
             command.checkedThrough = reader.view.head(of: conversation)
         }
-        command.storesCompactly = request.type == .encrypted && now.allows(.compactEncryptedSends)
+        command.storesCompactly = request.type == .encrypted
         if Mutant.plants(.seqAtPropose) {
             let head = reader.conversation(conversation)?.head ?? .zero
             command.request.clientTimestamp = Timestamp(Int64(head.raw) + Int64(sends.count))

@@ -49,7 +49,7 @@ package struct ConversationRecord: Hashable, Sendable {
     /// Set permanently once the conversation is end-to-end encrypted.
     package var encryption: EncryptionState?
     /// Retention has removed the key messages of the encryption log up to this position, but kept the
-    /// commits. Set from `Feature.keptCommits` on.
+    /// commits.
     var keysGone: UInt64?
     /// The bot accounts among a group's members.
     var bots: [UserID] = []

@@ -3,7 +3,7 @@ import Vocabulary
 
 /// Devices that scripts use. They have their own limit, so they never evict a person's devices.
 package enum TemporaryDevices {
-    /// A registration with this `devicesMax` creates a temporary device. Needs `Feature.temporaryDevices`.
+    /// A registration with this `devicesMax` creates a temporary device.
     package static let marker = 0
     /// A connection requests a temporary device by using an ID with this prefix.
     static let prefix = "martlet-script-"

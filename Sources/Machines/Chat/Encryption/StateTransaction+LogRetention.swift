@@ -18,8 +18,7 @@ extension StateTransaction {
         of id: ConversationID, _ record: inout ConversationRecord, keepsCommits: Bool
     ) {
         guard let gone = record.encryption?.gone else { return }
-        // A leader that has not learned the feature level yet must not remove commits that its predecessor
-        // kept.
+        // A stored entry without `keepsCommits` must not remove commits that an earlier entry kept.
         let keepsCommits = keepsCommits || record.keysGone != nil
         let range = Tables.encryption(.encryptionLog, id, after: record.keysGone ?? gone)
         var last: EncryptionEntry?

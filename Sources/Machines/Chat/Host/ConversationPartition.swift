@@ -308,7 +308,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
             return
         }
         progress.written(now: now.tick)
-        if now.allows(.delayedBookkeeping) { nextProgress = now.tick + Self.progressMilliseconds }
+        nextProgress = now.tick + Self.progressMilliseconds
         commands.append(.fanoutProgress(fanout.takeProgress()))
     }
 

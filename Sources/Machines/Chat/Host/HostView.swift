@@ -16,7 +16,6 @@ extension RouteView {
 /// The state that is passed to `NodeHost` for one call.
 package protocol HostView: RouteView {
     var partitionCount: Int { get }
-    var featureLevel: UInt32 { get }
     func withUsers<Result>(_ body: (inout UserCache) -> Result) -> Result
     func withLeases<Result>(_ body: (inout LeaseHolder) -> Result) -> Result
 }

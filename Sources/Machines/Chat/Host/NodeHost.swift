@@ -115,10 +115,6 @@ package struct NodeHost: Sendable {
                 view.existence(of: peer), then: .calleeLookup(request: request, operationID: operationID),
                 now: now,
                 view: view)
-        case .conversation(_, .write(.receipt(var request)))
-        where !Feature.delayedBookkeeping.isEnabled(at: view.featureLevel):
-            request.mayWait = false
-            route(operationID, operation: .receipt(request), now: now, view: view)
         case .batch(_, .write(.subscribePresence(let subscription))):
             subscribe(subscription, operationID: operationID, now: now, view: view)
         case .batch(nil, let request): scatterBatch(request, operationID: operationID, now: now, view: view)
@@ -130,9 +126,6 @@ package struct NodeHost: Sendable {
                 view.existence(of: peer),
                 then: .blockLookup(user: user, peer: peer, operationID: operationID),
                 now: now, view: view)
-        case .user(_, .write(.confirmVersion))
-        where !Feature.confirmedVersions.isEnabled(at: view.featureLevel):
-            out.append(.complete(operationID, .ok))
         case .user(let user, .write(.ensure)):
             if view.withUsers({ $0.ofBackends.contains(user, now: now) }) {
                 return out.append(.complete(operationID, .ok))

@@ -314,7 +314,7 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
         var commands = [command]
         if case .registerDevice(var registration) = command {
             let isTemporary =
-                registration.device.text.hasPrefix(TemporaryDevices.prefix) && now.allows(.temporaryDevices)
+                registration.device.text.hasPrefix(TemporaryDevices.prefix)
             registration.devicesMax = isTemporary ? TemporaryDevices.marker : limits.devicesMax
             commands = [.registerDevice(registration)]
         }

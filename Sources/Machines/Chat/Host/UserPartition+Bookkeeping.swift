@@ -20,9 +20,9 @@ extension UserPartition {
         if let command = push.marks.takeCommand() { commands.append(command) }
         let early = InboxMerger.holdMilliseconds / (isForced ? 1 : 2)
         if let updates = inbox.takeBatch(now: now.tick, early: early) {
-            commands.append(.inboxBatch(updates, dropsIndexes: now.allows(.smallInboxes)))
-            // From this feature level on, inbox batches are aligned with receipts, on the `SharedBeat`.
-            if now.allows(.delayedBookkeeping) { inbox.joinBeat(now: now.tick) }
+            commands.append(.inboxBatch(updates, dropsIndexes: true))
+            // Inbox batches are aligned with receipts, on the `SharedBeat`.
+            inbox.joinBeat(now: now.tick)
         }
         if isForced || positionsWrite.mayJoin(now: now.tick), let command = acks.takePositions(now: now.wall)
         {

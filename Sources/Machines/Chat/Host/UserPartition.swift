@@ -121,7 +121,6 @@ package struct UserPartition<Home: MachineHome>: Sendable {
         case .account(let change):
             return reader.cancelResetLink(before: change, of: user, now: now)
                 + propose(token: token, change: change, of: user, now: now)
-                + reader.removeOwnDuplicates(after: change, of: user, now: now)
         case .fetchKeys(let id, let person):
             return fetchKeys(token: token, id: id, of: user, by: person, now: now, reader: reader)
         case .privacy(let change): return privacy.propose(token, change, of: user, now: now)

@@ -7,7 +7,7 @@ import Vocabulary
 /// inbox whole when a device connects or requests the list.
 enum InboxIndexes: Hashable, Sendable {
     /// Indexed, and not yet checked for being small. All inboxes were like this before
-    /// `Feature.smallInboxes`.
+    /// feature level 9.
     case unreviewed
     /// Not indexed. The inbox has at most this many rows.
     case absent(rows: UInt64)

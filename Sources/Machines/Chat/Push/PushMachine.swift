@@ -220,7 +220,7 @@ package struct PushMachine: Sendable {
 
     /// Proposes to count the user's unread messages, so that later badges need only one row.
     func countUnread(of user: UserID, now: Moment) -> [ChatDirective] {
-        rules.isEnabled && now.allows(.unreadTotals) ? [.propose(.countUnread(user, at: now.wall))] : []
+        rules.isEnabled ? [.propose(.countUnread(user, at: now.wall))] : []
     }
 
     /// Whether a device with a push registration has acknowledged `seq`. It will then probably acknowledge

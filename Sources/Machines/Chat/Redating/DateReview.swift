@@ -31,7 +31,7 @@ struct DateReview: Sendable {
 
     /// Returns a proposal to record that the clock is unproven, if needed before an entry dated `now`.
     mutating func record<View: StateView>(now: Moment, reader: ChatReader<View>) -> [ChatDirective] {
-        guard now.standing != .proven, now.allows(.dateReviews), !Mutant.plants(.earlyDatesKept) else {
+        guard now.standing != .proven, !Mutant.plants(.earlyDatesKept) else {
             return []
         }
         let doubt: RedateCommand.Doubt = now.standing.isBehind ? .early : .late

@@ -18,7 +18,7 @@ struct AgingMachine: Sendable {
         if review.hasEarlyDates(reader) { return corrections.compactMap { $0 } }
         let erasures = [
             expiry.poll(now.horizon, reader: reader),
-            retention.poll(now.horizon, keepsCommits: now.allows(.keptCommits), reader: reader),
+            retention.poll(now.horizon, reader: reader),
         ]
         return (erasures + corrections).compactMap { $0 }
     }

@@ -32,7 +32,7 @@ package struct RetentionMachine: Sendable {
 
     /// Returns the next batch. Call this periodically.
     package mutating func poll<View: StateView>(
-        _ horizon: ErasureHorizon, keepsCommits: Bool = true, reader: ChatReader<View>
+        _ horizon: ErasureHorizon, reader: ChatReader<View>
     ) -> Command? {
         guard !isProposed, let due = scanAt, horizon.hasPassed(due), let now = horizon.provenTime else {
             return nil
@@ -40,7 +40,7 @@ package struct RetentionMachine: Sendable {
         func propose(_ conversations: [ConversationID], before: Timestamp) -> Command {
             isProposed = true
             var command = RetentionCommand(before: before, conversations: conversations, step: Self.step)
-            command.keepsCommits = keepsCommits
+            command.keepsCommits = true
             return .retention(command)
         }
         let periods = reader.view.groupRetentions()

@@ -46,7 +46,7 @@ package struct Moment: Hashable, Sendable {
     /// Whether `wall` is reliable enough for uses beyond dating messages.
     package var trust: ClockTrust
     package var standing: ClockStanding
-    /// The cluster's feature level, which every replica supports.
+    /// The cluster's feature level, which every replica supports. A new kind of entry must wait for its level.
     package var featureLevel: UInt32
 
     package init(
@@ -59,8 +59,6 @@ package struct Moment: Hashable, Sendable {
         self.standing = standing
         self.featureLevel = featureLevel
     }
-
-    func allows(_ feature: Feature) -> Bool { feature.isEnabled(at: featureLevel) }
 
     /// The proven time by which data may be erased for its age (rule Y7).
     var horizon: ErasureHorizon { (trust == .disputed ? .unknown : standing).horizon(at: wall) }

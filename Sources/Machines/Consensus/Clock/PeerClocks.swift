@@ -60,9 +60,8 @@ package struct PeerClocks: Sendable {
     }
 
     /// This node's response to a peer's clock request.
-    package func response(to sent: Tick, wall: Timestamp, featureLevel: UInt32, now: Tick) -> ClockFrame {
-        let proven = Feature.sharedProvenTime.isEnabled(at: featureLevel) ? proof.provenTime(at: now) : nil
-        return .response(sent: sent, wall: wall, agreed: settledTime(at: now), proven: proven)
+    package func response(to sent: Tick, wall: Timestamp, now: Tick) -> ClockFrame {
+        .response(sent: sent, wall: wall, agreed: settledTime(at: now), proven: proof.provenTime(at: now))
     }
 
     /// Records a peer's response to this process's clock request.

@@ -33,7 +33,7 @@ extension ClusterMetadata {
     /// Fewer than three voters survive no failure. So a leaving member votes until its last replica has gone, and its
     /// removal can still be cancelled if another node fails meanwhile (rule Y6).
     private func stillNeeded(_ current: [NodeID], besides voters: [NodeID]) -> [NodeID] {
-        guard voters.count < 3, Feature.cancellableRemovals.isEnabled(at: featureMax) else { return [] }
+        guard voters.count < 3 else { return [] }
         let leaving = current.filter { members[$0]?.state == .leaving && holdsReplicas($0) }.sorted()
         return voters.count + leaving.count < 3 ? [] : Array(leaving.prefix(3 - voters.count))
     }

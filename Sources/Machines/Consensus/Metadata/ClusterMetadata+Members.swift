@@ -20,7 +20,8 @@ extension ClusterMetadata {
             return nil
         }
         guard member.state != .left else { return .transition(from: .left, to: .joining) }
-        if Feature.memberRenames.isEnabled(at: featureLevel) { member.profile.name = profile.name }
+        // Below level 9 this entry kept the name, and stored logs must replay as they were applied.
+        if featureLevel >= 9 { member.profile.name = profile.name }
         member.profile.zone = profile.zone
         member.profile.weight = profile.weight
         member.profile.featureMax = profile.featureMax

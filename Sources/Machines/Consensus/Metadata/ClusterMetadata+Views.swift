@@ -131,9 +131,10 @@ extension ClusterMetadata {
         guard let formation, !isReadyForClients else { return nil }
         let outdated = present.filter { $0.profile.featureMax < FeatureLevel.floor }.map(\.name).sorted()
         if !hasReachedFloor, !outdated.isEmpty {
-            return "waiting for \(outdated.joined(separator: ", ")) to start with version 0.4.0 or later"
+            return
+                "waiting for \(outdated.joined(separator: ", ")) to start with version \(FeatureLevel.floorVersion) or later"
         }
-        if isPlaced { return "upgrading the data of a version before 0.4.0" }
+        if isPlaced { return "upgrading the data of an earlier version" }
         let nodes = "\(members.count) of \(formation.expectedNodes) nodes"
         if partitions.contains(where: { $0.version == 0 }) {
             return "partitions are not assigned yet: \(nodes)"

@@ -7,8 +7,8 @@ import Vocabulary
 package enum MetadataCommand: Hashable, Sendable {
     /// The first entry of a cluster's log (rule M6).
     case form(ClusterFormation)
-    /// Adds a member in the state `joining`. For an existing member, updates its zone, weight, feature level
-    /// and, from `Feature.memberRenames` on, its name.
+    /// Adds a member in the state `joining`. For an existing member, updates its name, zone, weight and
+    /// feature level.
     case addMember(MemberProfile)
     case setMemberState(NodeID, MemberState)
     /// Gives every partition its first voters; refused unless the epoch is still `epoch`.
@@ -33,22 +33,20 @@ package enum MetadataCommand: Hashable, Sendable {
     case setRestoring(Bool)
     /// All partitions have built this generation of the cluster-wide indexes.
     case indexesBuilt(generation: UInt64)
-    /// `preferZone` and `setHealing` change the `LeaderPolicy`. Both need `Feature.leaderPolicy`.
+    /// `preferZone` and `setHealing` change the `LeaderPolicy`.
     case preferZone(String?)
     case setHealing(Bool)
     /// Marks the cluster as a test copy, permanently. Only a restore writes this.
     case markRehearsal
-    /// Adds to `bucketClaims`; refused unless the newest claim is still `after`. Needs
-    /// `Feature.bucketClaims`.
+    /// Adds to `bucketClaims`; refused unless the newest claim is still `after`.
     case claimBucket(UInt64, after: UInt64?)
-    /// Makes the coordinator resize every replica set. Needs `Feature.replicationChanges`.
+    /// Makes the coordinator resize every replica set.
     case setReplicationFactor(UInt32)
-    /// Adds a token, and drops expired ones. All join token commands need `Feature.joinTokens`.
+    /// Adds a token, and drops expired ones.
     case addJoinToken(JoinToken, at: Timestamp)
     /// Refused if the token is unknown, has expired, or was used by another attempt.
     case useJoinToken(id: String, attempt: UInt64, at: Timestamp)
     case revokeJoinToken(id: String)
-    /// Rotating, retiring and restoring account keys all need `Feature.accountKeyRotation`.
     case rotateAccountKey(AccountKeyRotation)
     /// Stops a former key from verifying tokens.
     case retireAccountKey(generation: UInt32)

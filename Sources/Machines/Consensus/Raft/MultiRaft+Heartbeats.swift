@@ -98,7 +98,7 @@ extension MultiRaft {
     /// acknowledgement, or with the periodic heartbeat. Until the next tick, only a quorum is contacted.
     mutating func startReadRounds() {
         readsNeedRound = false
-        let asksAll = exchange(&areReadsLate, with: false) || !settings.readsUseFastestQuorum
+        let asksAll = exchange(&areReadsLate, with: false)
         for group in readGroups {
             guard let slot = slot(of: group), !groups[slot].reads.isEmpty else {
                 readGroups.remove(group)

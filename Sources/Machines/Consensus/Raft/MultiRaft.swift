@@ -156,7 +156,7 @@ package struct MultiRaft: Sendable {
         let isBeatDue = lastHeartbeat.map { now.since($0) >= settings.heartbeatMilliseconds } ?? true
         if isBeatDue || !isSteady || !suspects.isEmpty { tickAwakeGroups(now: now) }
         if isBeatDue { sendHeartbeats(now: now) }
-        if settings.readsUseFastestQuorum, !readGroups.isEmpty {
+        if !readGroups.isEmpty {
             (readsNeedRound, areReadsLate) = (true, true)
         }
     }

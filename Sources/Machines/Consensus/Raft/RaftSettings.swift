@@ -40,9 +40,6 @@ package struct RaftSettings: Hashable, Sendable {
     /// never batches, because every node reads it. Zero disables batching.
     package var applyMilliseconds: UInt64 = 1_500
     package var applyEntriesMax = 64
-    /// Whether a read first contacts only the fastest quorum, and the other voters at the next tick. If
-    /// false, it contacts all at once, as releases up to 0.5.0 did.
-    package var readsUseFastestQuorum = true
 
     package init() {}
 
