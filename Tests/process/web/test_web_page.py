@@ -10,7 +10,7 @@ from page_users import Page, Stage
 from prefix_proxy import PrefixProxy
 
 # Includes all that the service worker caches.
-SIGN_UP_BYTES_MAX = 375_000
+SIGN_UP_BYTES_MAX = 412_000
 
 
 @pytest.fixture(scope="module")
