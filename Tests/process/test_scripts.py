@@ -58,8 +58,8 @@ SCRIPTS = [
         "hostile_short",
         "hostile --seconds 1 --no-timing bodies_without_a_token pipelined_history_frames a_laptops_token"
         " control_frames a_removed_member dns_rebinding hostile_admin_requests lost_log dead_disk"),
-    *map(slow, "api_fuzz corruption crash_all hostile_values monitoring operations recover".split()),
-    *(slow(name, timed) for name in "backup death failover join lagging media topology_load".split()),
+    *map(slow, "api_fuzz corruption crash_all hostile_values monitoring recover".split()),
+    *(slow(name, timed) for name in "backup death failover lagging media topology_load".split()),
     *map(slow, "idle_cpu reconnect_storm".split()),
     slow("active_connections"),
     slow("backup_reads --messages 50000"),
@@ -69,9 +69,8 @@ SCRIPTS = [
     slow("overload --seconds 5"),
     slow("presence_leases"),
     slow("search_speed queries --own 10000 --others 100000"),
-    *(slow(name, browser) for name in ("sdk_examples", "three_devices")),
-    *(slow(name, root("loop")) for name in ("disk_full", "power_cut")),
-    *(slow(name, timed, root("netns")) for name in ("split", "stutter")),
+    slow("sdk_examples", browser),
+    slow("power_cut", root("loop")),
     *(slow(f"{name} --debian {n}", timed, root("netns", "cgroup")) for name in ("guides", "package") for n in (12, 13)),
     # These build the released packages, if the step `releases` has not.
     slow("upgrade", timed, seconds=3 * 3600),

@@ -7,10 +7,11 @@ import pytest
 
 from api_steps import answered, create_group, eventually, frame_with, frames_with, killed, new_users, user_leader
 from checks import poll
-from client import Sender
+from client import Sender, fresh_id, send_frame, verify
+from cluster import ROOT
 from test_devices import DEVICES, upload_keys
 
-pytestmark = pytest.mark.cluster(nodes=3, partitions=4)
+pytestmark = pytest.mark.cluster(nodes=3, partitions=4, config={"limits.drain_ms": 300})
 
 
 async def test_a_device_is_listed_on_its_node_and_replaced_from_another(module_cluster):
@@ -127,6 +128,16 @@ async def test_a_device_that_was_away_gets_the_changes_of_both_leaders(module_cl
             await frame_with(bobs, type="update", seq=3, content="live again")
             assert len(frames_with(bobs, type="message", seq=4)) == 1
 
+    async def all_nodes_agree():
+        views = [
+            (await bob.ok("GET", "/conversations", node=node), await bob.history(conversation, node))
+            for node in cluster.numbers
+        ]
+        assert views[0] == views[1] == views[2], views
+        return True
+
+    await poll("every node serves the same list and the same history", 60, all_nodes_agree)
+
 
 async def test_no_one_time_key_is_lost_or_handed_out_twice_when_the_leader_dies(module_cluster):
     cluster = module_cluster
@@ -201,6 +212,32 @@ async def test_a_node_without_a_quorum_serves_only_stale_reads(module_cluster):
 
     for node in cluster.numbers:
         assert await stale_read(node) == ["hello"]
-    async with killed(cluster, 2, 3):
-        await eventually("an ordinary read fails", lambda: bob.refused("GET", path), (503, "unavailable"))
+
+    async def leaders():
+        return {each.get("leader") for each in (await cluster.admin(1, "/cluster/partitions"))["partitions"]}
+
+    async with ann.connect(1) as anns, killed(cluster, 2, 3):
+        # A leader that has not stepped down yet would propose a send, and its outcome would be unknown.
+        await eventually("no partition has a leader", leaders, {None})
+        read, post, send = await asyncio.gather(
+            bob.refused("GET", path),
+            ann.refused("POST", "/messages", send_frame(bob.id, "over REST", fresh_id())),
+            anns.send(bob.id, "over the socket", seconds=60),
+        )
+        assert read == post == (send["status"], send["code"]) == (503, "unavailable")
         assert await stale_read(1) == ["hello"]
+
+
+async def test_a_rolling_restart_replaces_every_process_and_loses_no_message(module_cluster):
+    cluster = module_cluster
+    ann, bob = await new_users(cluster, "ann", "bob")
+    pids = {cluster.pid(node) for node in cluster.numbers}
+    sender = Sender(cluster, ann.id, bob.id, 1, pause=0.1)
+    sending = asyncio.create_task(sender.run())
+    try:
+        said = await cluster.tool("--pause", "0", program=ROOT / "tools" / "rolling-restart")
+    finally:
+        sender.stop()
+        await sending
+    assert "all 3 nodes were restarted" in said and pids.isdisjoint(map(cluster.pid, cluster.numbers))
+    assert await verify(cluster, [sender]) and not sender.errors

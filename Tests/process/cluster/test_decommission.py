@@ -69,11 +69,25 @@ async def test_nothing_is_moving_only_at_the_end(servers):
     assert any(move["stage"] == "queued" for view in during for move in view["moves"])
     assert "0 unavailable, 0 moving" in await servers.succeed(1, "status")
 
+    async def leaders_are_even():
+        leaders = await servers.members(1, "leaders")
+        assert all(abs(count - partitions / 2) <= 1 for count in leaders.values()), leaders
+        return True
+
+    await poll("the new node leads its share", 60, leaders_are_even)
+
 
 async def test_a_decommission_beside_a_dead_node_is_refused(servers):
     await servers.form(3)
+    assert "is alive; decommission it instead" in await servers.refusal(1, "replace", "node3")
     await servers.kill(3)
     await servers.sees(1, "gossip", {3: "dead"})
+    await servers.logs(1, "member is not responding")
+
+    async def has_counted_the_death():
+        return any([(await metric(servers, number, "gossip_events_total"))["deaths"] for number in (1, 2)])
+
+    await poll("a node counts the death", 60, has_counted_the_death)
     assert "only 1 of 2 remaining members are alive" in await servers.refusal(1, "decommission", "node2")
     await servers.succeed(1, "replace", "node3")
     await servers.sees(1, "state", {3: "dead"})

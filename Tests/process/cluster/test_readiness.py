@@ -46,6 +46,9 @@ async def test_a_link_that_drops_large_frames_is_not_up(servers):
 async def test_low_disks_everywhere_are_an_outage(servers):
     await servers.form(2)
     await servers.delivers(1)
+    frame = send_frame("bob", "stored while there was room", fresh_id())
+    stored = await servers.rest(1, "POST", "/v1/messages", frame, user="ann")
+    assert stored.status == 201, stored
     await servers.kill(1, 2)
     for number in (1, 2):
         servers.configure(number, {"limits.disk_low_bytes": 1 << 50})
@@ -61,6 +64,9 @@ async def test_low_disks_everywhere_are_an_outage(servers):
         await outage(servers, number, "2 of 2 partitions refuse sends, because their leader's disk is nearly full")
     answer = await servers.rest(1, "POST", "/v1/messages", send_frame("bob", "refused", fresh_id()), user="ann")
     assert (answer.status, answer.code) == (507, "storage_full"), answer
+    retry = await servers.rest(1, "POST", "/v1/messages", frame, user="ann")
+    assert (retry.status, retry.json.get("seq")) == (200, stored.json["seq"]), retry
+    assert (await servers.history(2, stored.json["conversation_id"], "ann"))[-1]["content"] == frame["content"]
     status = await servers.run(1, "status", "--check")
     assert status.returncode == 69 and "OUTAGE: " in status.stdout and "nearly full" in status.stderr, status
     assert await metric(servers, 1, "outage") == {"": 1}

@@ -7,6 +7,7 @@ import hashlib
 import http.client
 import os
 
+from api_steps import eventually
 from checks import poll
 from client import Sender, verify
 from media import Files
@@ -53,6 +54,22 @@ async def writing(servers):
         await asyncio.gather(*tasks)
 
 
+async def transfer_leadership(servers):
+    """`martlet transfer` works through a node that has no replica, but cannot make that node the leader."""
+    node_ids = await servers.members(1, "node_id")
+    partition = await servers.admin(1, "/cluster/partitions/0")
+    outsider = next(number for number in NODES if node_ids[number] not in partition["voters"])
+    heir = next(node for node in partition["voters"] if node != partition["leader"])
+
+    async def leader():
+        return (await servers.admin(outsider, "/cluster/partitions/0")).get("leader")
+
+    await eventually("the outsider knows the leader", leader, partition["leader"])
+    assert "not a live voter" in await servers.refusal(outsider, "transfer", 0, "--to", node_ids[outsider])
+    await servers.succeed(outsider, "transfer", 0, "--to", heir)
+    await eventually("the chosen node leads", leader, heir)
+
+
 async def test_from_three_replicas_to_five_to_one_without_a_loss(servers):
     servers.common["cluster.partitions"] = 1
     await servers.form(5)
@@ -64,6 +81,9 @@ async def test_from_three_replicas_to_five_to_one_without_a_loss(servers):
         return all(chunks(servers, number, media) for number in NODES for media, *_ in files)
 
     async with writing(servers) as (senders, progress):
+        await transfer_leadership(servers)
+        await progress()
+
         said = await servers.succeed(2, "replicas", 5)
         assert "5 replicas instead of 3, and the cluster survives the failure of 2 nodes" in said
         await has_replicas(servers, 5)

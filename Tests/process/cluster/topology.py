@@ -89,26 +89,6 @@ async def join(operator):
     await operator.progress()
 
 
-async def transfer(operator):
-    cluster = operator.cluster
-    page = await cluster.admin(1, "/cluster/partitions?limit=1")
-    partition = page["partitions"][0]
-    target = next(n for n in partition["voters"] if n != partition["leader"])
-    # Asked of a node that does not lead it.
-    members = {m["node_id"]: m["number"] for m in (await cluster.admin(1, "/cluster"))["members"]}
-    asked = next(n for i, n in members.items() if i != partition["leader"])
-    result = martlet("transfer", "0", "--to", target, "--admin", f"http://127.0.0.1:{cluster.admin_port(asked)}")
-    equal(result.returncode, 0, f"martlet transfer is accepted by any node {result.stderr}")
-    async def moved():
-        return (await cluster.admin(asked, "/cluster/partitions/0"))["leader"] == target
-    await poll("the partition is led by the target", 10, moved)
-    say("ok   and the target leads")
-    stranger = next((i for i in members if i not in partition["voters"]), None)
-    if stranger:
-        answer = await operator.post(asked, f"/cluster/partitions/0/transfer?to={stranger}")
-        equal((answer.status, answer.code), (409, "refused"), "a transfer to a node without a replica is refused")
-
-
 async def decommission(operator):
     cluster = operator.cluster
     say("node 1 is decommissioned, by order of node 2")

@@ -1,13 +1,14 @@
 """A disk that fills up stops backups first, then uploads, and texts last. What makes room always works."""
 
 import json
+import operator
 import os
 import shutil
 import subprocess
 
 import pytest
 
-from api_steps import create_group, send, sign_up
+from api_steps import create_group, eventually, send, sign_up
 from checks import poll
 from client import fresh_id, send_frame
 from cluster import BINARY
@@ -219,8 +220,23 @@ async def test_a_node_without_its_reserve_says_how_much_to_free(servers, disk):
     await servers.succeed(1, *erase)
 
 
-async def test_a_replica_takes_no_files_until_it_has_room(servers, disk):
+async def is_unready(servers, number, reason):
+    answer = await servers.readiness(number)
+    assert answer.status == 503 and reason in answer.text, answer
+    return True
+
+
+async def test_a_replica_stops_taking_files_then_leading_then_logging_until_it_has_room(servers, disk):
+    servers.common["cluster.partitions"] = 4
     await form(servers, disk, nodes=3)
+
+    async def leads():
+        return (await servers.members(1, "leaders"))[3]
+
+    async def progress(number, field):
+        return [partition[field] for partition in (await servers.admin(number, "/cluster/partitions"))["partitions"]]
+
+    await poll("node 3 leads a partition", 60, leads)
     disk.leave(90 * MIB)
     await servers.warns(1, "node3 stores no more uploaded files")
     await share(servers, MIB, servers.token("ann"))
@@ -230,8 +246,28 @@ async def test_a_replica_takes_no_files_until_it_has_room(servers, disk):
 
     await poll("node 3 finds that it lacks the file", 60, lambda: lacks(1), every=0.5)
     assert not [path for path in (disk.path / "data" / "media").rglob("*") if path.stat().st_size == MIB]
+
+    disk.leave(50 * MIB)
+    await poll("node 3 says why it is not ready", 60, lambda: is_unready(servers, 3, "nearly full"))
+    await eventually("node 3 leads nothing", leads, 0)
+    await servers.delivers(1)
+
+    disk.leave(10 * MIB)
+    await poll("node 3 says that its disk is full", 60, lambda: is_unready(servers, 3, "the disk is full"))
+    await servers.delivers(1)
+    persisted = await progress(3, "persisted")
+    for _ in range(10):
+        await servers.delivers(1)
+    assert await progress(3, "persisted") == persisted
+    committed = await progress(1, "commit")
+
+    async def has_caught_up():
+        return all(map(operator.ge, await progress(3, "applied"), committed))
+
     (disk.path / "filler").unlink()
-    await poll("node 3 fetches it", 60, lambda: lacks(0), every=0.5)
+    await servers.ready(3)
+    await poll("node 3 catches up", 60, has_caught_up)
+    await poll("node 3 fetches the file", 60, lambda: lacks(0), every=0.5)
     await servers.warns(1)
 
 

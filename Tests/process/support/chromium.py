@@ -87,15 +87,11 @@ class Browser:
             raise Failed(f"{method}: {answer['error']}")
         return answer["result"]
 
-    async def page(self, script, listener=None):
-        """A new page that has run a script; what it gives to `tell(text)`, JSON, reaches the listener."""
+    async def page(self, script):
+        """A new page that has run a script."""
         target = (await self.call("Target.createTarget", url="about:blank"))["targetId"]
         session = (await self.call("Target.attachToTarget", targetId=target, flatten=True))["sessionId"]
         page = Page(self, session)
-        if listener:
-            self.listeners[session] = listener
-            await self.call("Runtime.enable", session)
-            await self.call("Runtime.addBinding", session, name="tell")
         await page.run(script)
         return page
 

@@ -84,8 +84,8 @@ class Cluster:
 
     # Commands
 
-    async def tool(self, *arguments, seconds=120, may_fail=False):
-        """Runs tools/cluster; its output is shown only when it fails."""
+    async def tool(self, *arguments, seconds=120, may_fail=False, program=TOOL):
+        """Runs tools/cluster, or a `program` that calls it; its output is shown only when it fails."""
         # No node may fetch a link that a test types, unless the test asks for it.
         defaults = {"MARTLET_ENCRYPTION_DEFAULT": "off", "MARTLET_PREVIEWS_ENABLED": "false"}
         environment = {"MARTLET_BINARY": BINARY} | os.environ | defaults | self.environment | {
@@ -93,17 +93,17 @@ class Cluster:
         # A file and not a pipe: a node that kept the pipe open would hold the call up.
         with tempfile.TemporaryFile() as output:
             process = await asyncio.create_subprocess_exec(
-                *UNPRIVILEGED, str(TOOL), *arguments,
+                *UNPRIVILEGED, str(program), *arguments,
                 env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
             try:
                 status = await asyncio.wait_for(process.wait(), seconds)
             except asyncio.TimeoutError:
                 process.kill()
-                raise Failed(f"tools/cluster {' '.join(arguments)}: not within {seconds} s") from None
+                raise Failed(f"tools/{program.name} {' '.join(arguments)}: not within {seconds} s") from None
             output.seek(0)
             text = output.read().decode("utf-8", "replace")
         if status != 0 and not may_fail:
-            raise Failed(f"tools/cluster {' '.join(arguments)} exited with {status}\n{text[-3000:]}")
+            raise Failed(f"tools/{program.name} {' '.join(arguments)} exited with {status}\n{text[-3000:]}")
         return text
 
     async def up(self):
