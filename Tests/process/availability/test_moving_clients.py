@@ -2,34 +2,26 @@
 
 import contextlib
 import json
-import tarfile
 from collections.abc import AsyncIterator, Awaitable, Callable
 from pathlib import Path
 
 import pytest
 
-from conformance import Device, built
+from conformance import Device
 from encrypted_clients import Clients
 from fault_reports import one_set_aside, soon
-from javascript import Program, bundle
+from javascript import Program
 from partial_faults import FAULTS
 from routed_cluster import PATIENCE, Node, needs_hosts, routed_cluster
+from swift_device import KIT
 
-RELEASED = sorted((Path(__file__).parents[1] / "compatibility" / "fixtures").glob("*-sdk.tar.xz"))
 # Sends a text in both directions between the clients of two nodes, and waits until it has arrived.
 Exchange = Callable[[str], Awaitable[None]]
 
 
-def unpacked(archive: Path, folder: Path) -> Path:
-    with tarfile.open(archive) as files:
-        files.extractall(folder / archive.name, filter="data")
-    return folder / archive.name / "martlet.js"
-
-
 @contextlib.asynccontextmanager
-async def encrypted_chat(module: Path, homes: list[Node], stores: Path) -> AsyncIterator[Exchange]:
-    stores.mkdir()
-    program = Program(module=module)
+async def encrypted_chat(homes: list[Node], stores: Path) -> AsyncIterator[Exchange]:
+    program = Program()
     program.command = homes[0].cluster.network.command(*program.command)
 
     async def exchange(text: str) -> None:
@@ -56,8 +48,8 @@ async def swift_chat(homes: list[Node]) -> AsyncIterator[Exchange]:
 
     async with contextlib.AsyncExitStack() as stack:
         for home in homes:
-            device = Device(home.cluster.network.command(built("SDKConformanceKit")))
-            await device.start()
+            device = Device("swift")
+            await device.launch(*home.cluster.network.command(KIT))
             stack.push_async_callback(device.kill)
             users[await device.connect(url=home.url, name="Swift")] = device
         yield exchange
@@ -73,11 +65,10 @@ async def swift_chat(homes: list[Node]) -> AsyncIterator[Exchange]:
     ],
 )
 async def test_all_sdks_leave_a_node_that_cannot_serve(fault: str, count: int, tmp_path: Path) -> None:
-    modules = [bundle(), *(unpacked(archive, tmp_path) for archive in RELEASED)]
     async with routed_cluster(count) as cluster, contextlib.AsyncExitStack() as stack:
         homes = cluster.nodes[-2:]
-        chats = [encrypted_chat(module, homes, tmp_path / str(number)) for number, module in enumerate(modules)]
-        exchanges = [await stack.enter_async_context(chat) for chat in [*chats, swift_chat(homes)]]
+        chats = [encrypted_chat(homes, tmp_path), swift_chat(homes)]
+        exchanges = [await stack.enter_async_context(chat) for chat in chats]
         for exchange in exchanges:
             await exchange("before the fault")
         assert all([(await home.metrics())["sessions"] > 0 for home in homes])

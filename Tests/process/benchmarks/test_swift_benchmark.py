@@ -45,9 +45,8 @@ READ = """(async (options, count) => {
 def optimized_sdk(monkeypatch, tmp_path):
     """The development build does not optimize the SDK, but an app's release build does."""
     if "MARTLET_KITS" not in os.environ:
-        for kit in ["SwiftDeviceKit", "SDKConformanceKit"]:
-            copy = ["bash", "-c", f'cp "$SWIFT_SCRATCH/release/{kit}" "$0"', tmp_path]
-            subprocess.run([ROOT / "tools/build", "--package", "--product", kit, "--", *copy], check=True)
+        copy = ["bash", "-c", 'cp "$SWIFT_SCRATCH/release/SwiftDeviceKit" "$0"', tmp_path]
+        subprocess.run([ROOT / "tools/build", "--package", "--product", "SwiftDeviceKit", "--", *copy], check=True)
         monkeypatch.setattr("swift_device.KIT", str(tmp_path / "SwiftDeviceKit"))
 
 
@@ -125,7 +124,7 @@ async def send_all(js, texts):
 async def open_push(cluster, js, folder, group):
     """What a new process takes to open Ann's next message. Anonymous memory is closest to what iOS limits."""
     message = await js.run("ann.send(g, 'Pushed').then(({ message_id }) => message_id)", PATIENCE)
-    extension = Device([str(pathlib.Path(os.environ.get("MARTLET_KITS", folder), "SDKConformanceKit"))])
+    extension = Device("swift")
     began = time.monotonic()
     await extension.start()
 

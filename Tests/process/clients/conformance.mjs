@@ -1,4 +1,4 @@
-// Lets conformance.py drive martlet.js with the commands of Tests/SDKConformanceKit.
+// Lets conformance.py drive martlet.js. support/driver_process.py describes the lines.
 // Usage: conformance.mjs MODULE
 import { readFile, writeFile } from "node:fs/promises";
 import { basename } from "node:path";
@@ -6,7 +6,8 @@ import process from "node:process";
 import readline from "node:readline";
 
 const { connect, directConversation } = await import(process.argv[2]);
-const emit = (line) => void process.stdout.write(JSON.stringify(line) + "\n");
+const print = (line) => void process.stdout.write(JSON.stringify(line) + "\n");
+const emit = (update) => print({ update });
 const tokenRequests = [];
 let chat;
 
@@ -46,7 +47,7 @@ async function all(fetchPage) {
 async function getToken() {
   const token = await new Promise((resolve) => {
     tokenRequests.push(resolve);
-    emit({ event: "token" });
+    emit({ type: "token" });
   });
   if (!token) throw new Error("the backend is down");
   return token;
@@ -149,8 +150,8 @@ for await (const line of readline.createInterface({ input: process.stdin })) {
   const command = JSON.parse(line);
   // Not awaited: a later command may be what lets this one finish.
   (async () => await commands[command.op]({ to: command.group ?? command.user, ...command }))().then(
-    (value) => emit({ command: command.id, value }),
-    (error) => emit({ command: command.id, error: error.code ?? "unexpected", message: error.message }),
+    (value) => print({ id: command.id, value }),
+    (error) => print({ id: command.id, error: { code: error.code ?? "unexpected", message: error.message ?? null } }),
   );
 }
 process.exit(0);

@@ -1,22 +1,22 @@
 """The drivers through which both SDKs run the same scenarios.
 
 A scenario is a test in a test_conformance_*.py file that takes the fixture `sdk`, and so runs once for each SDK. A
-command is a case in Tests/SDKConformanceKit/Command.swift and a function of the same name in conformance.mjs.
+command is a function in conformance.mjs, and conformance_swift.py translates it for Tests/SwiftDeviceKit.
 """
 
 import asyncio
-import contextlib
-import itertools
 import json
 import pathlib
-import subprocess
 import tempfile
 import time
 
 import pytest
 
-from checks import Failed, poll
+import swift_device
+from checks import poll
 from cluster import BINARY
+from conformance_swift import SwiftCommands, event_of
+from driver_process import DriverProcess, Refused
 from javascript import bundle, node
 
 PATIENCE = 90
@@ -27,67 +27,27 @@ def built(name):
     return str(pathlib.Path(BINARY).resolve().parent / name)
 
 
-def driver_command(sdk):
-    if sdk == "swift":
-        return [built("SDKConformanceKit")]
-    return node("--no-warnings", pathlib.Path(__file__).with_name("conformance.mjs"), bundle())
+class Device(DriverProcess):
+    """One process of the SDK "swift" or "js". `await device.send(user="bob", text="Hi")` runs the command `send`."""
 
-
-class Rejected(Failed):
-    def __init__(self, code, message):
-        super().__init__(f"{code}: {message}")
-        self.code, self.message = code, message
-
-
-class Device:
-    """One process of an SDK's driver. `await device.send(user="bob", text="Hi")` runs the command `send`."""
-
-    def __init__(self, command, tokens=None):
-        self.command, self.tokens = command, tokens
-        self.events, self.responses = [], {}
-        self.numbers = itertools.count(1)
+    def __init__(self, sdk, tokens=None):
+        super().__init__(PATIENCE, tokens)
+        self.is_swift = sdk == "swift"
 
     async def start(self):
-        self.process = await asyncio.create_subprocess_exec(
-            *self.command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, limit=2**24
-        )
-        self.reading = asyncio.create_task(self.read_output())
-
-    async def kill(self):
-        with contextlib.suppress(ProcessLookupError):
-            self.process.kill()
-        await self.process.wait()
-        await self.reading
-
-    def write(self, op, **arguments):
-        number = next(self.numbers)
-        self.process.stdin.write(json.dumps({"id": number, "op": op, **arguments}).encode() + b"\n")
-        return number
-
-    async def read_output(self):
-        async for text in self.process.stdout:
-            line = json.loads(text)
-            if line.get("event") == "token":
-                self.write("token", token=self.tokens())
-            elif "event" in line:
-                self.events.append(line)
-            elif response := self.responses.pop(line["command"], None):
-                response.set_result(line)
-        for response in self.responses.values():
-            response.set_result({"error": "the driver has exited"})
+        if self.is_swift:
+            await self.launch(swift_device.KIT)
+        else:
+            await self.launch(*node("--no-warnings", pathlib.Path(__file__).with_name("conformance.mjs"), bundle()))
 
     def __getattr__(self, op):
-        async def call(**arguments):
-            response = self.responses[self.write(op, **arguments)] = asyncio.get_running_loop().create_future()
-            line = await asyncio.wait_for(asyncio.shield(response), PATIENCE)
-            if "error" in line:
-                raise Rejected(line["error"], line.get("message"))
-            return line.get("value")
-
-        return call
+        if self.is_swift:
+            return lambda **fields: SwiftCommands(self.call).run(op, fields)
+        return lambda **fields: self.call(op, **fields)
 
     def seen(self, event, **fields):
-        return [line for line in self.events if ({"event": event} | fields).items() <= line.items()]
+        events = filter(None, map(event_of, self.updates)) if self.is_swift else self.updates
+        return [line for line in events if ({"event": event} | fields).items() <= line.items()]
 
     async def sees(self, event, **fields):
         async def probe():
@@ -100,7 +60,7 @@ async def rejection(call):
     """The error code with which a command fails."""
     try:
         return f"no rejection: {await call}"
-    except Rejected as error:
+    except Refused as error:
         return error.code
 
 
@@ -114,7 +74,7 @@ class SDK:
 
     async def device(self, tokens=None):
         """A process that has not connected. `tokens` is its backend, and returns None while that is down."""
-        device = Device(driver_command(self.name), tokens)
+        device = Device(self.name, tokens)
         await device.start()
         self.devices.append(device)
         return device

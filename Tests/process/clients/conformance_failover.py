@@ -12,8 +12,8 @@ from conformance import PATIENCE, Device, rejection
 class Scenario:
     """Ann and Bob have built-in accounts, and Cat gets tokens from a backend. All three know only node 1."""
 
-    def __init__(self, cluster, name, command, folder):
-        self.cluster, self.sdk, self.command, self.folder = cluster, name, command, folder
+    def __init__(self, cluster, name, folder):
+        self.cluster, self.sdk, self.folder = cluster, name, folder
         self.url = f"http://127.0.0.1:{cluster.client_port(1)}"
         self.devices = []
         # The lifetime of Cat's next token in seconds; None while the backend is down.
@@ -22,7 +22,7 @@ class Scenario:
         self.texts = []
 
     async def device(self, tokens=None):
-        device = Device(self.command, tokens)
+        device = Device(self.sdk, tokens)
         await device.start()
         self.devices.append(device)
         return device
@@ -178,9 +178,9 @@ class Scenario:
         assert (await again.sees("state", state="online"))["port"] != self.cluster.client_port(1)
 
 
-async def run(cluster, commands, folder):
-    """Runs the scenario for each SDK in `commands` at the same time, so that they share the death of node 1."""
-    scenarios = [Scenario(cluster, name, command, folder) for name, command in commands.items()]
+async def run(cluster, folder):
+    """Runs the scenario for both SDKs at the same time, so that they share the death of node 1."""
+    scenarios = [Scenario(cluster, name, folder) for name in ("swift", "js")]
 
     async def step(*methods):
         async def each(scenario):

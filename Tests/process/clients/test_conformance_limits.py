@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from conformance import Rejected
+from driver_process import Refused
 
 OK, INVALID, TOO_LONG = "accepted", "invalid_request", "message_too_long"
 
@@ -109,7 +109,7 @@ async def test_the_same_inputs_are_refused(sdk, encryption):
         expected = results if isinstance(results, str) else results[not encryption]
         try:
             found, _ = OK, await run(*call)
-        except Rejected as error:
+        except Refused as error:
             found = error.code
         if found != expected:
             differences[name] = f"{found}, not {expected}"

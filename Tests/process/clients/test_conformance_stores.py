@@ -11,7 +11,8 @@ import pytest
 
 from checks import poll
 from cluster import ROOT
-from conformance import Rejected, rejection
+from conformance import rejection
+from driver_process import Refused
 
 swift_only = pytest.mark.parametrize("sdk", ["swift"], indirect=True)
 
@@ -36,9 +37,9 @@ async def test_connects_at_the_first_launch_make_one_account(sdk):
         *(device.connect(url=sdk.url, name="Ann", store=path, encryption="required") for device, path in attempts),
         return_exceptions=True,
     )
-    users = {result for result in results if not isinstance(result, Rejected)}
+    users = {result for result in results if not isinstance(result, Refused)}
     assert len(users) == 1
-    assert {result.code for result in results if isinstance(result, Rejected)} == {"storage_failed"}
+    assert {result.code for result in results if isinstance(result, Refused)} == {"storage_failed"}
     await asyncio.gather(first.kill(), second.kill())
     ann, bob = await sdk.user(store=store), await sdk.user("Bob")
     assert {ann.id} == users and await ann.devices() == 1

@@ -16,9 +16,10 @@ from api_steps import eventually, sign_up
 from checks import poll
 from client import Client
 from cluster import BINARY, ROOT
-from conformance import Device, Rejected, built, rejection
+from conformance import Device, built, rejection
+from driver_process import Refused
 from mock_provider import MockProvider, Person, request
-from outside_package import SDK_TARGETS
+from outside_package import SDK_TARGETS, build_outside
 from terminal_chat import Terminal
 
 
@@ -39,7 +40,7 @@ async def running(*command, **options):
 
 @contextlib.asynccontextmanager
 async def driver(tokens=None):
-    device = Device([built("SDKConformanceKit")], tokens)
+    device = Device("swift", tokens)
     await device.start()
     try:
         yield device
@@ -77,6 +78,19 @@ def test_our_chat_programs_use_no_package_api_of_the_sdk():
     people = [commands / name for name in ("Dev/DevPeople.swift", "Demo/DemoUser.swift", "Demo/DemoStory.swift")]
     for path in [*(ROOT / "Sources/Clients/TerminalChat").glob("*.swift"), *people]:
         assert not internals.search(path.read_text()), path
+
+
+def test_the_driver_uses_no_package_api_of_the_sdk_except_the_clock():
+    """The compiler cannot check this, because the driver needs the clock and the JSON type of EncryptionRules."""
+    sdk = "".join(path.read_text() for path in sdk_sources())
+    # The members of a package type are of no use without the type.
+    sdk = re.sub(r"(?ms)^(package [^\n]*\{)$.*?^\}", r"\1", sdk)
+    modifiers = r"(?:(?:static|final|mutating|nonisolated|private\(set\)) )*"
+    declaration = modifiers + r"(?:func|var|let|struct|class|enum|actor|protocol|typealias) (\w+)"
+    package, public = (set(re.findall(f"{access} {declaration}", sdk)) for access in ("package", "public"))
+    driver = "".join(path.read_text() for path in (ROOT / "Tests/SwiftDeviceKit").glob("*.swift"))
+    used = set(re.findall(r"(?:(?<=\.)|\b(?=[A-Z]))\w+", re.sub("//.*", "", driver)))
+    assert used & package - public == {"clock"}
 
 
 async def test_the_echo_bot_replies_once_across_a_kill_and_reports_its_end(shared_cluster, unique, tmp_path):
@@ -159,7 +173,7 @@ async def test_a_damaged_session_is_replaced_with_a_password_or_a_reset_link(sha
         for file in tmp_path.glob("*.json"):
             file.write_bytes(file.read_bytes()[:20])
         async with driver() as device:
-            with pytest.raises(Rejected, match=re.escape(str(path))):
+            with pytest.raises(Refused, match=re.escape(str(path))):
                 await device.connect(**options)
             assert await device.connect(**method, **options) == ann
         assert json.loads(path.read_text())["session"]["user_id"] == ann
@@ -221,18 +235,37 @@ async def test_the_terminal_chat_finds_people_and_explains_encryption(shared_clu
     assert await script(*requests) == ["encryption_required"] * 2
 
 
+def webhook_config(folder):
+    (folder / "push").write_text("ab" * 32)
+    (folder / "push").chmod(0o600)
+    return {"push.webhook.secret_file": folder / "push", "push.webhook.hosts": "127.0.0.1"}
+
+
+async def assert_tour_passes(program, cluster):
+    async with running(program, address(cluster)) as tour:
+        failures, _ = await asyncio.wait_for(tour.communicate(), 90)
+    assert failures.decode() == "[]\n"
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(3600)
+async def test_a_package_outside_the_checkout(start_cluster, tmp_path):
+    """Builds the tour as an app would, from a git URL of the latest commit."""
+    program = await asyncio.to_thread(build_outside, ROOT / "Tests" / "SDKTourKit", tmp_path)
+    config = webhook_config(tmp_path) | {"advertise.client_url": "https://chat.example"}
+    await assert_tour_passes(program, await start_cluster(partitions=4, config=config))
+
+
 async def test_the_remaining_calls_and_single_sign_on(start_cluster, tmp_path):
-    (tmp_path / "push").write_text("ab" * 32)
-    (tmp_path / "push").chmod(0o600)
     provider = MockProvider(tmp_path)
-    config = {"push.webhook.secret_file": tmp_path / "push", "push.webhook.hosts": "127.0.0.1"}
+    config = webhook_config(tmp_path)
     app = config["accounts.oidc.app_redirect_uris"] = "org.example.chat:/signed-in"
     try:
         cluster = await start_cluster(
             partitions=4, config=provider.config | config | {"advertise.client_url": provider.issuer}
         )
+        await assert_tour_passes(built("SDKTourKit"), cluster)
         async with driver() as device:
-            assert await device.tour(url=address(cluster)) == []
             url, person = address(cluster), Person()
 
             async def callback(person):

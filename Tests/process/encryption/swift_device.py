@@ -1,24 +1,15 @@
 """Clients of the Swift SDK, each in a process of Tests/SwiftDeviceKit."""
 
-import asyncio
 import functools
-import itertools
-import json
 import os
 import pathlib
-import subprocess
 
-from checks import Failed, poll
+from checks import poll
 from cluster import BINARY
+from driver_process import DriverProcess, Refused
 
 KIT = str(pathlib.Path(os.environ.get("MARTLET_KITS") or pathlib.Path(BINARY).resolve().parent) / "SwiftDeviceKit")
 PATIENCE = 45
-
-
-class Refused(Failed):
-    def __init__(self, op, code, message):
-        super().__init__(f"{op} failed with {code}: {message}")
-        self.code = code
 
 
 def shown(message):
@@ -30,19 +21,17 @@ def shown(message):
     return message["content"] if message["message_type"] == "text" else message["message_type"]
 
 
-class SwiftDevice:
+class SwiftDevice(DriverProcess):
     """`await device.send(user_id=bob, content="Hi")` runs the command `send` of the kit's Command.swift.
 
     `store` is a directory, or None. `updates` has those since the last `start`.
     """
 
     def __init__(self, urls, store=None, encryption="required"):
+        super().__init__(PATIENCE)
         self.store = store
-        self.process = self.user_id = self.device_id = None
-        self.updates = []
+        self.user_id = self.device_id = None
         self._options = {"urls": urls, "store": store and str(store), "encryption": encryption}
-        self._numbers = itertools.count(1)
-        self._responses = {}
 
     async def __aenter__(self):
         return self
@@ -58,45 +47,11 @@ class SwiftDevice:
     async def start(self, **options):
         """Kills any earlier process, and connects. Without `options`, it resumes the stored session."""
         await self.kill()
-        self.updates = []
-        pipe = subprocess.PIPE
-        self.process = await asyncio.create_subprocess_exec(KIT, stdin=pipe, stdout=pipe, limit=2**26)
-        self._reading = asyncio.create_task(self._read())
+        await self.launch(KIT)
         identity = await self.connect(**self._options | options)
         self.user_id, self.device_id = identity["user_id"], identity["device_id"]
         await self.listen()
         return self
-
-    async def kill(self):
-        if self.process:
-            if self.process.returncode is None:
-                self.process.kill()
-            await self.process.wait()
-            await self._reading
-
-    async def _read(self):
-        async for line in self.process.stdout:
-            record = json.loads(line)
-            if "update" in record:
-                self.updates.append(record["update"])
-            elif record["id"] in self._responses:
-                self._responses[record["id"]].put_nowait(record)
-        for response in self._responses.values():
-            response.put_nowait({"error": {"code": "ended", "message": "the program has ended"}})
-
-    async def call(self, op, **fields):
-        number = next(self._numbers)
-        response = self._responses[number] = asyncio.Queue()
-        self.process.stdin.write(json.dumps({"id": number, "op": op, **fields}).encode() + b"\n")
-        try:
-            record = await asyncio.wait_for(response.get(), PATIENCE)
-        except TimeoutError:
-            raise Failed(f"no response to {op} within {PATIENCE} s") from None
-        finally:
-            del self._responses[number]
-        if "error" in record:
-            raise Refused(op, **record["error"])
-        return record.get("value")
 
     async def refusal(self, op, **fields):
         """The code with which a command fails, or "accepted"."""

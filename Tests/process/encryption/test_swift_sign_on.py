@@ -26,7 +26,7 @@ async def test_single_sign_on_with_encryption(start_cluster, provider, tmp_path)
     person = Person()
 
     async def sign_on(device):
-        """Only the conformance kit has the flow. It leaves the session in the device's store."""
+        """A process without encryption signs in, and leaves the session in the device's store."""
         await device.kill()
         async with driver() as kit:
             response = provider.authorize(await kit.startSignOn(url=url), person)
