@@ -1,24 +1,10 @@
 """A proxy that responds with pages of its own, as load balancers, gateways and captive portals do."""
 
-import asyncio
-import json
 import re
-import struct
 
 import pytest
 
-from overload_proxy import pass_events
-from prefix_proxy import PrefixProxy, copy
-
-
-def page(status, content_type, body, *headers):
-    head = [f"HTTP/1.1 {status} Proxy", f"content-type: {content_type}", f"content-length: {len(body)}", *headers]
-    return "\r\n".join([*head, "connection: close", "", body]).encode()
-
-
-def error_page(status, code, message="no"):
-    return page(status, "application/json", json.dumps({"error": {"code": code, "message": message}}))
-
+from http_proxy import HTTPProxy, error_page, page, without_nodes
 
 PAGES = {
     "401 like ours": error_page(401, "unauthenticated", "this device is signed out"),
@@ -37,17 +23,15 @@ PAGES = {
 }
 
 
-class PageProxy(PrefixProxy):
+class PageProxy(HTTPProxy):
     def __init__(self, port):
-        super().__init__({"": port})
+        super().__init__(port)
         # While it is set, every request gets this page.
         self.page = None
         self.refused_upgrades = 0
         # If it is set, `page` ends at the first upgrade after that many refused ones.
         self.upgrades_to_refuse = None
-        # Hides the header that earlier releases do not send.
-        self.hides_header = False
-        self._scripts, self._sockets = {}, set()
+        self._scripts = {}
 
     async def serve(self, pattern, pages, during):
         """Awaits `during`, while the next requests whose "METHOD path" matches get these pages, one each."""
@@ -58,38 +42,21 @@ class PageProxy(PrefixProxy):
 
     def cut(self, code=None, reason=""):
         """Ends the WebSockets, with or without a close frame."""
-        for client in self._sockets:
-            if code:
-                client.write(struct.pack("!BBH", 0x88, 2 + len(reason), code) + reason.encode())
-            client.close()
+        for socket in self.sockets:
+            socket.close(code, reason)
 
-    async def _forward(self, method, path, rest, port, reader, writer):
-        is_upgrade = "upgrade: websocket" in rest.lower()
-        if is_upgrade and self.refused_upgrades == self.upgrades_to_refuse:
+    async def respond(self, request):
+        if request.is_upgrade and self.refused_upgrades == self.upgrades_to_refuse:
             self.page = self.upgrades_to_refuse = None
-        scripts = (pages for pattern, pages in self._scripts.items() if re.match(pattern, f"{method} {path}"))
+        line = f"{request.method} {request.target}"
+        scripts = (pages for pattern, pages in self._scripts.items() if re.match(pattern, line))
         if response := self.page or next((pages.pop(0) for pages in scripts if pages), None):
-            length = re.search(r"content-length: (\d+)", rest, re.IGNORECASE)
-            await reader.readexactly(int(length[1]) if length else 0)
-            self.refused_upgrades += is_upgrade
-            writer.write(response)
-            return
-        node_reader, node_writer = await asyncio.open_connection("127.0.0.1", port)
-        if not is_upgrade:
-            rest = re.sub(r"(?i)connection: .*\r\n", "", rest)[:-2] + "connection: close\r\n\r\n"
-        node_writer.write(f"{method} {path} {rest}".encode())
-        sending = asyncio.create_task(copy(reader, node_writer))
-        try:
-            head = await node_reader.readuntil(b"\r\n\r\n")
-            writer.write(re.sub(rb"martlet-cluster: .*\r\n", b"", head) if self.hides_header else head)
-            if b" 101 " not in head[:16]:
-                return await copy(node_reader, writer)
-            self._sockets.add(writer)
-            await pass_events(node_reader, writer, [])
-        finally:
-            self._sockets.discard(writer)
-            sending.cancel()
-            node_writer.close()
+            self.refused_upgrades += request.is_upgrade
+            return response
+        return await super().respond(request)
+
+    def to_client(self, socket, text):
+        return without_nodes(text)
 
 
 @pytest.fixture

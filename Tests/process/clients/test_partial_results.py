@@ -1,6 +1,6 @@
 """No client sends plaintext on a guess, or shows a partial result as complete.
 
-A proxy gives the responses of a cluster in an outage, including those of version 0.4.0, which omit `encrypted`.
+A proxy gives the responses of a cluster in an outage, and also omits `encrypted` from the rows of conversations.
 """
 
 import asyncio
@@ -17,8 +17,8 @@ from client import Client
 from cluster import BINARY
 from conformance import rejection
 from encrypted_clients import HELPERS
+from http_proxy import forward, json_page
 from javascript import Program
-from mock_provider import request
 from overload_proxy import OverloadProxy
 from page_users import Page, Stage
 from terminal_chat import Terminal
@@ -71,17 +71,15 @@ class OutageProxy(OverloadProxy):
         await poll("the client asks again", 60, probe)
         assert not self.has_seen_content
 
-    async def _forward(self, method, path, rest, port, reader, writer):
-        route = path.split("?")[0]
-        change = next((each for pattern, each in self.changes.items() if re.fullmatch(pattern, route)), None)
-        if method != "GET" or not change:
-            return await super()._forward(method, path, rest, port, reader, writer)
-        self.requests["GET " + route].append(0)
-        headers = dict(re.findall(r"(?im)^(authorization): (.*)\r", rest))
-        answer = await request(port, method, path, headers=headers)
-        body, status = json.dumps(change(answer.json)), 503 if change is unavailable else answer.status
-        head = f"HTTP/1.1 {status} Changed\r\ncontent-type: application/json\r\ncontent-length: {len(body)}"
-        writer.write(f"{head}\r\nconnection: close\r\n\r\n{body}".encode())
+    async def respond(self, request):
+        change = next((each for pattern, each in self.changes.items() if re.fullmatch(pattern, request.path)), None)
+        if request.method != "GET" or not change:
+            return await super().respond(request)
+        self.requests["GET " + request.path].append(0)
+        del request.headers["accept-encoding"]
+        answer = await forward(request, self.port)
+        status = 503 if change is unavailable else answer.status
+        return json_page(status, change(json.loads(answer.body)), "martlet-cluster: ours")
 
 
 @pytest.fixture

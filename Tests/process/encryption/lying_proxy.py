@@ -4,29 +4,22 @@ import asyncio
 import contextlib
 import json
 import re
-
-import aiohttp
-from aiohttp import web
+import urllib.parse
 
 from checks import poll
-
-CONNECTION_HEADERS = ("host", "connection", "upgrade", "content-length", "transfer-encoding", "sec-websocket-")
-
-
-def forwarded(headers):
-    dropped = (*CONNECTION_HEADERS, "accept-encoding", "content-encoding")
-    return {name: value for name, value in headers.items() if not name.lower().startswith(dropped)}
+from http_proxy import HTTPProxy, Response, encode_json
 
 
 def as_node(response):
-    """The liar is the cluster itself, and so has its header. Any other body than JSON is a proxy's page."""
-    if response.content_type == "application/json":
+    """The liar is the cluster itself, and so has its header. Only HTML is a proxy's page."""
+    if response.headers.get_content_type() != "text/html":
         response.headers["Martlet-Cluster"] = "the liar"
     return response
 
 
-class LyingProxy:
+class LyingProxy(HTTPProxy):
     def __init__(self, node_url):
+        super().__init__(urllib.parse.urlsplit(node_url).port)
         self.node_url = node_url
         # The client's requests and frames, as (path, body).
         self.requests = []
@@ -36,18 +29,6 @@ class LyingProxy:
         self._lies = {}
         self._ignored = {}
         self._held = None
-
-    async def __aenter__(self):
-        self._session = aiohttp.ClientSession()
-        self._runner = web.ServerRunner(web.Server(self._serve), shutdown_timeout=0.1)
-        await self._runner.setup()
-        await web.TCPSite(self._runner, "127.0.0.1", 0).start()
-        self.url = f"http://127.0.0.1:{self._runner.addresses[0][1]}"
-        return self
-
-    async def __aexit__(self, *_):
-        await self._runner.cleanup()
-        await self._session.close()
 
     @contextlib.contextmanager
     def lying(self, pattern, alter, must_be_told=True):
@@ -87,10 +68,10 @@ class LyingProxy:
     def has_seen(self, text):
         return any(text.encode() in body for _, body in self.requests)
 
-    async def inject(self, *frames):
+    def inject(self, *frames):
         """Sends frames on the latest connection."""
         for frame in frames:
-            await self._socket.send_json(frame)
+            self.sockets[-1].send(frame)
 
     async def frame(self, of_type, sent):
         """Waits for the node's frame about a message."""
@@ -101,50 +82,34 @@ class LyingProxy:
 
         return await poll(f"the frame {wanted}", 30, find, every=0.02)
 
-    async def _serve(self, request):
-        url, headers = self.node_url + request.raw_path, forwarded(request.headers)
-        if request.path == "/v1/ws":
-            return await self._relay(request, url, headers)
-        data = await request.read()
-        self.requests.append((request.path, data))
+    async def respond(self, request):
+        if request.is_upgrade:
+            return await super().respond(request)
+        self.requests.append((request.path, request.body))
         for pattern, respond in self._ignored.items():
             if re.search(pattern, f"{request.method} {request.path}"):
                 return as_node(respond())
-        async with self._session.request(
-            request.method, url, headers=headers, data=data or None, allow_redirects=False
-        ) as response:
-            body = await response.read()
-        if self._held and re.search(self._held[0], request.path) and self._held[1] in data:
+        del request.headers["accept-encoding"]
+        response = await super().respond(request)
+        if self._held and re.search(self._held[0], request.path) and self._held[1] in request.body:
             (*_, arrival, release), self._held = self._held, None
             arrival.set_result(None)
-            await release
+            await asyncio.shield(release)
         for pattern, (alter, told) in self._lies.items():
             if re.search(pattern, request.path):
-                lie = alter(json.loads(body) if body and response.content_type == "application/json" else body)
+                is_json = response.body and response.headers.get_content_type() == "application/json"
+                lie = alter(json.loads(response.body) if is_json else response.body)
                 told.append(lie)
-                if isinstance(lie, web.Response):
+                if isinstance(lie, Response):
                     return as_node(lie)
-                body = lie if isinstance(lie, bytes) else json.dumps(lie).encode()
-        return web.Response(status=response.status, headers=forwarded(response.headers), body=body)
+                response.body = lie if isinstance(lie, bytes) else json.dumps(lie).encode()
+        return response
 
-    async def _relay(self, request, url, headers):
-        client = self._socket = web.WebSocketResponse(compress=False)
-        async with self._session.ws_connect(url, headers=headers) as node:
-            await client.prepare(request)
-            receiving = asyncio.create_task(self._pass_frames(node, client))
-            try:
-                async for message in client:
-                    if message.type == aiohttp.WSMsgType.TEXT:
-                        self.requests.append((request.path, message.data.encode()))
-                        await node.send_str(message.data)
-            finally:
-                receiving.cancel()
-        return client
+    def to_node(self, socket, text):
+        self.requests.append(("/v1/ws", text))
+        return text
 
-    async def _pass_frames(self, node, client):
-        with contextlib.suppress(ConnectionError):
-            async for message in node:
-                self.frames.append(message.json())
-                if frame := self.alter_frame(message.json()):
-                    await client.send_json(frame)
-            await client.close()
+    def to_client(self, socket, text):
+        self.frames.append(json.loads(text))
+        frame = self.alter_frame(json.loads(text))
+        return encode_json(frame) if frame else None

@@ -6,10 +6,10 @@ import json
 import urllib.parse
 
 import pytest
-from aiohttp import web
 
 from checks import poll
 from encrypted_clients import urls
+from http_proxy import error_page, json_page
 from lying_proxy import LyingProxy
 from swift_device import SwiftDevice
 
@@ -20,7 +20,7 @@ PASSWORD = "correct horse battery"
 
 
 def refusal(code, status):
-    return lambda *_: web.json_response({"error": {"code": code, "message": "no"}}, status=status)
+    return lambda *_: error_page(status, code)
 
 
 def to(device):
@@ -65,7 +65,7 @@ async def swift(proxy, tmp_path):
 
 @pytest.fixture
 async def sam(swift, proxy):
-    return await swift(proxy.url, name="Sam", password=PASSWORD)
+    return await swift(proxy.origin, name="Sam", password=PASSWORD)
 
 
 @pytest.fixture
@@ -171,10 +171,10 @@ async def test_an_interrupted_sign_out_fails_and_is_finished_after_a_restart(pro
     ann, old_code = await swift(name="Ann"), await sam.recovery_code()
     await sam.send(**to(ann), content="early")
     faults = {
-        "ignored": proxy.ignoring(PUBLISH, lambda: web.json_response({})),
+        "ignored": proxy.ignoring(PUBLISH, lambda: json_page(200, {})),
         "refused": proxy.ignoring(PUBLISH, refusal("forbidden", 403)),
         "response lost": proxy.lying("/account-key$", refusal("forbidden", 403)),
-        "commit lost": proxy.ignoring("POST .*/commits$", lambda: web.json_response({})),
+        "commit lost": proxy.ignoring("POST .*/commits$", lambda: json_page(200, {})),
         "farewell lost": proxy.ignoring("POST .*/archive/delete$", refusal("forbidden", 403)),
     }
     with faults[fault]:
@@ -216,7 +216,7 @@ async def test_a_device_that_was_added_before_unlocking_is_announced(swift, sam)
 
 
 async def test_a_client_without_encryption_sends_no_link_key(proxy, swift, js):
-    plain, link = await swift(proxy.url, name="Bob", encryption="off"), await shown_link(js, "web")
+    plain, link = await swift(proxy.origin, name="Bob", encryption="off"), await shown_link(js, "web")
     assert await plain.refusal("approve_link", code=urllib.parse.quote(link["qr_code"])) == "invalid"
     await plain.approve_link(code=link["qr_code"])
     assert [path for path, _ in proxy.requests if path.endswith("/approve")] == [f"/v1/links/{link['code']}/approve"]
@@ -225,8 +225,8 @@ async def test_a_client_without_encryption_sends_no_link_key(proxy, swift, js):
 async def test_a_pending_secret_does_not_stay_with_a_signed_out_heir(proxy, sam, stolen, js):
     heir = await linked(js, sam, "heir")
     await acknowledge(sam, heir)
-    with proxy.ignoring("DELETE .*/devices/", lambda: web.json_response({})):
-        with proxy.ignoring(PUBLISH, lambda: web.json_response({})):
+    with proxy.ignoring("DELETE .*/devices/", lambda: json_page(200, {})):
+        with proxy.ignoring(PUBLISH, lambda: json_page(200, {})):
             for device_id in (stolen.device_id, heir):
                 assert await sam.refusal("revoke_device", device_id=device_id) == "secret_not_replaced"
         assert await sam.revoke_device(device_id=heir)

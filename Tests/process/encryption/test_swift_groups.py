@@ -5,10 +5,10 @@ import contextlib
 import json
 
 import pytest
-from aiohttp import web
 
 from checks import poll
 from encrypted_clients import MARKER, Clients, urls
+from http_proxy import error_page, json_page
 from javascript import Program
 from lying_proxy import LyingProxy
 from swift_device import SwiftDevice
@@ -19,11 +19,11 @@ LOG, COMMITS = "/encryption$", "POST .*/commits$"
 
 
 def forbidden():
-    return web.json_response({"error": {"code": "forbidden", "message": "no"}}, status=403)
+    return error_page(403, "forbidden")
 
 
 def done():
-    return web.json_response({"group_id": "other", "name": "Group", "seq": 9, "position": 9})
+    return json_page(200, {"group_id": "other", "name": "Group", "seq": 9, "position": 9})
 
 
 class People(Clients):
@@ -61,7 +61,7 @@ async def proxy(module_cluster):
 
 @pytest.fixture
 async def sam(proxy, tmp_path):
-    async with SwiftDevice([proxy.url], tmp_path / "sam") as device:
+    async with SwiftDevice([proxy.origin], tmp_path / "sam") as device:
         yield await device.start(name="Sam")
 
 

@@ -9,10 +9,10 @@ import json
 import uuid
 
 import pytest
-from aiohttp import web
 
 from checks import poll
 from encrypted_clients import MARKER, Clients, urls
+from http_proxy import error_page, json_page, page
 from javascript import Program
 from lying_proxy import LyingProxy
 from swift_device import Refused, SwiftDevice
@@ -20,11 +20,12 @@ from swift_device import Refused, SwiftDevice
 pytestmark = pytest.mark.cluster(partitions=2, config={"encryption.default": True})
 
 LOG, DIRECTORY, ARCHIVE = "/encryption$", "/encryption/devices$", "/archive/lookup$"
+BYTES = "application/octet-stream"
 FAILURES = [
-    lambda _: web.json_response({"error": {"code": "not_found", "message": "none"}}, status=404),
-    lambda _: web.Response(status=404, text="<html>Not found</html>", content_type="text/html"),
-    lambda _: web.Response(text="<html>Sign in</html>", content_type="text/html"),
-    lambda _: web.Response(status=204),
+    lambda _: error_page(404, "not_found", "none"),
+    lambda _: page(404, "text/html", "<html>Not found</html>"),
+    lambda _: page(200, "text/html", "<html>Sign in</html>"),
+    lambda _: page(204, "text/plain", ""),
     lambda _: b"",
     lambda _: {},
 ]
@@ -69,7 +70,7 @@ async def swift(proxy, tmp_path):
     numbers = itertools.count()
     async with contextlib.AsyncExitStack() as devices:
 
-        async def start(url=proxy.url, encryption="required", **options):
+        async def start(url=proxy.origin, encryption="required", **options):
             device = SwiftDevice([url], tmp_path / f"swift{next(numbers)}", encryption)
             return await (await devices.enter_async_context(device)).start(**options)
 
@@ -138,7 +139,7 @@ async def test_failed_lookups_give_no_new_secret(proxy, swift, module_cluster, u
 async def test_injected_frames_are_not_shown(proxy, sam, ann):
     frame = await proxy.frame("message", await tell(ann, sam, "first"))
     forged = frame | {"message_type": "text", "content": "forged", "protection": {"verified": {}}}
-    await proxy.inject(
+    proxy.inject(
         forged,
         forged | {"type": "decrypted"},
         {"type": "encryption", "kind": "locked", "userIDs": []},
@@ -166,7 +167,7 @@ async def test_replayed_and_reattributed_ciphertext_is_unreadable(proxy, sam, an
     as_own = {"sender_id": sam.user_id, "recipient_id": ann.user_id}
     for steps, copy in enumerate([frame, frame | as_own], start=1):
         forged = moved(copy, steps)
-        await proxy.inject(forged)
+        proxy.inject(forged)
         assert "unreadable" in await sam.update("message", message_id=forged["message_id"])
     assert contents(sam) == ["once"]
     with proxy.lying("/messages$", lambda page: page | {"messages": [moved(frame, 5), frame | as_own]}):
@@ -180,7 +181,7 @@ async def test_edits_stay_with_their_message(proxy, sam, ann, bob):
     await sam.update("change", content="edited")
     edit = await proxy.frame("update", first)
     elsewhere = {"conversation_id": plain["conversation_id"]}
-    await proxy.inject(
+    proxy.inject(
         edit | {"content": "forged"},
         edit | {"content": "forged"} | elsewhere,
         edit | elsewhere,
@@ -251,7 +252,7 @@ async def test_an_altered_file(proxy, sam, ann, secret_file, tmp_path):
     [media_id] = (await sam.update("message", message_type="file"))["media"]
     target = tmp_path / "download"
     for alter in [lambda data: data[::-1], lambda data: data[:-1], lambda data: data + b"x", lambda _: b""]:
-        with proxy.lying(f"/media/{media_id}$", lambda data, alter=alter: web.Response(body=alter(data))):
+        with proxy.lying(f"/media/{media_id}$", lambda data, alter=alter: page(200, BYTES, alter(data))):
             assert await sam.refusal("download", media_id=media_id) == "file_altered"
             assert await sam.refusal("download", media_id=media_id, path=str(target)) == "file_altered"
         assert not target.exists()
@@ -355,7 +356,7 @@ async def test_a_recovery_code_never_leads_to_a_new_secret(proxy, swift, sam, tm
             assert await laptop.status() == "locked"
         for options in ({"recovery_code": code}, {}):
             async with Program() as program:
-                js = await Clients(program, [proxy.url], tmp_path).start()
+                js = await Clients(program, [proxy.origin], tmp_path).start()
                 await js.open("web", **options)
                 assert await js.run("web.encryption.status()") == "locked"
     assert len({body["account_key"] for body in proxy.bodies("/account-key")}) == 1
@@ -399,7 +400,7 @@ async def test_a_stolen_key_is_retired_although_the_list_of_chats_never_ends(pro
 
     def endless():
         pages.append(len(proxy.bodies("/account-key")) > published)
-        return web.json_response({"conversations": [], "next_cursor": "more" if pages[-1] else None})
+        return json_page(200, {"conversations": [], "next_cursor": "more" if pages[-1] else None})
 
     async def is_listing():
         return any(pages)
@@ -408,7 +409,7 @@ async def test_a_stolen_key_is_retired_although_the_list_of_chats_never_ends(pro
         frame = await proxy.frame("message", await stolen.send(**to(ann), content="forged"))
         signing_out = asyncio.create_task(sam.refusal("revoke_device", device_id=stolen.device_id))
         await poll("the list is read under the new secret", 30, is_listing, every=0.02)
-        await proxy.inject(frame)
+        proxy.inject(frame)
         assert (await sam.update("message", content="forged")).get("unverified") == "retired_key"
         assert await signing_out == "rekeying_pending"
 
@@ -459,7 +460,7 @@ async def test_a_locked_device_of_either_sdk_makes_no_secret(proxy, swift, modul
             await laptop.start(provided_token=token)
             assert await laptop.status() == "locked"
             async with Program() as program:
-                js = await Clients(program, [proxy.url], tmp_path).start()
+                js = await Clients(program, [proxy.origin], tmp_path).start()
                 await js.open("web", token=token, encryption="required")
                 assert await js.run("web.encryption.status()") == "locked"
     assert proxy.bodies("/account-key") == []
@@ -479,7 +480,7 @@ async def test_shared_keys_that_a_full_archive_refuses_are_uploaded_later(proxy,
         return [body for body in proxy.bodies("/notes/delete") if body["ids"]]
 
     def full():
-        return web.json_response({"error": {"code": "storage_full", "message": "full"}}, status=507)
+        return error_page(507, "storage_full", "full")
 
     def restored(frame):
         return frame | {"cluster_id": str(uuid.UUID(int=1))} if "cluster_id" in frame else frame
@@ -496,7 +497,7 @@ async def test_shared_keys_that_a_full_archive_refuses_are_uploaded_later(proxy,
             await tom.start(encryption="required")
             await poll("the first upload is refused", 30, uploads)
         proxy.requests.clear()
-        await proxy.inject({"type": "devices_changed"})
+        proxy.inject({"type": "devices_changed"})
         await poll("the upload is repeated", 30, uploads)
 
 

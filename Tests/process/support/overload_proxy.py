@@ -4,17 +4,15 @@ import asyncio
 import collections
 import dataclasses
 import json
-import struct
 import time
 
 from checks import poll
-from prefix_proxy import PrefixProxy
+from http_proxy import HTTPProxy, Request, Response, WebSocket, json_page, without_nodes
 
 OVERLOADED = {"code": "overloaded", "message": "too busy", "retry_after_ms": 500}
 UNKNOWN = {"code": "unknown", "message": "no response", "retry_after_ms": 500}
 QUEUE_SECONDS = 0.3
 RULE_SECONDS = 10
-TEXT = 0x81
 
 
 @dataclasses.dataclass
@@ -25,11 +23,11 @@ class Refused:
     retried_at: float = 0
 
 
-class OverloadProxy(PrefixProxy):
+class OverloadProxy(HTTPProxy):
     """While `is_overloaded`, it refuses everything. Some sends get `unknown` instead, and are stored."""
 
     def __init__(self, port: int) -> None:
-        super().__init__({"": port})
+        super().__init__(port)
         self.is_overloaded = False
         # When each send, by its ID, and each request, by its method and path, arrived.
         self.sends: dict[str, list[float]] = collections.defaultdict(list)
@@ -37,6 +35,9 @@ class OverloadProxy(PrefixProxy):
         self.refused_receipts = 0
         # How often the rule ended because the oldest send was not retried in time.
         self.lapses = 0
+        self._lanes: dict[tuple[WebSocket, str], Refused] = collections.defaultdict(Refused)
+        # One `sent` frame is dropped for each of these IDs.
+        self._hidden: list[tuple[WebSocket, str]] = []
 
     async def recover_after(self, seconds: float) -> None:
         """Ends the overload once a client has kept retrying one send or request for this long."""
@@ -52,49 +53,33 @@ class OverloadProxy(PrefixProxy):
         self.sends.clear()
         self.requests.clear()
 
-    async def _forward(
-        self, method: str, path: str, rest: str, port: int, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
-    ) -> None:
-        self.requests[f"{method} {path.split('?')[0]}"].append(time.monotonic())
-        if self.is_overloaded and path.startswith("/v1/") and path != "/v1/server":
-            await refuse_request(method, rest, reader, writer)
-        elif "upgrade: websocket" not in rest.lower():
-            await super()._forward(method, path, rest, port, reader, writer)
-        else:
-            node_reader, node_writer = await asyncio.open_connection("127.0.0.1", port)
-            node_writer.write(f"{method} {path} {rest}".encode())
-            writer.write(await node_reader.readuntil(b"\r\n\r\n"))
-            hidden: list[str] = []
-            events = asyncio.create_task(pass_events(node_reader, writer, hidden))
-            try:
-                await self._pass_requests(reader, node_writer, writer, hidden)
-            finally:
-                events.cancel()
-                node_writer.close()
+    async def respond(self, request: Request) -> Response:
+        self.requests[f"{request.method} {request.path}"].append(time.monotonic())
+        if self.is_overloaded and request.path.startswith("/v1/") and request.target != "/v1/server":
+            return json_page(503, {"error": OVERLOADED})
+        return await super().respond(request)
 
-    async def _pass_requests(
-        self, reader: asyncio.StreamReader, node: asyncio.StreamWriter, client: asyncio.StreamWriter, hidden: list[str]
-    ) -> None:
-        lanes: dict[str, Refused] = collections.defaultdict(Refused)
-
-        def refuse(frame: dict, error: dict) -> None:
+    def to_node(self, socket: WebSocket, text: bytes) -> bytes | None:
+        frame, error = json.loads(text), None
+        if frame.get("type") == "status" and "ref" in frame and self.is_overloaded:
+            self.refused_receipts += 1
+            error = OVERLOADED
+        elif frame.get("type") == "send":
+            error = self._judge(frame, self._lanes[socket, frame["recipient_id"]])
+        if error:
             names = {name: frame[name] for name in ("ref", "client_message_id") if name in frame}
-            text = text_frame({"type": "error", "status": 504 if error is UNKNOWN else 503, **names, **error})
-            asyncio.get_running_loop().call_later(QUEUE_SECONDS, client.write, text)
+            refusal = {"type": "error", "status": 504 if error is UNKNOWN else 503, **names, **error}
+            asyncio.get_running_loop().call_later(QUEUE_SECONDS, socket.send, refusal)
+        if error is UNKNOWN:
+            self._hidden.append((socket, frame["client_message_id"]))
+        return None if error is OVERLOADED else text
 
-        while True:
-            raw, frame = await read_frame(reader)
-            if frame.get("type") == "status" and "ref" in frame and self.is_overloaded:
-                self.refused_receipts += 1
-                refuse(frame, OVERLOADED)
-                continue
-            error = self._judge(frame, lanes[frame["recipient_id"]]) if frame.get("type") == "send" else None
-            if error:
-                refuse(frame, error)
-            if error is UNKNOWN:
-                hidden.append(frame["client_message_id"])
-            if error is not OVERLOADED:
-                node.write(raw)
+    def to_client(self, socket: WebSocket, text: bytes) -> bytes | None:
+        frame = json.loads(text)
+        if frame.get("type") == "sent" and (socket, frame["client_message_id"]) in self._hidden:
+            self._hidden.remove((socket, frame["client_message_id"]))
+            return None
+        return without_nodes(text)
 
     def _judge(self, frame: dict, refused: Refused) -> dict | None:
         """The error for a send, if there is one."""
@@ -112,39 +97,3 @@ class OverloadProxy(PrefixProxy):
             return UNKNOWN if len(self.sends[name]) == 2 else OVERLOADED
         refused.ids.pop(0)
         return None
-
-
-async def refuse_request(method: str, rest: str, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-    headers = dict(line.lower().split(": ", 1) for line in rest.strip().split("\r\n")[1:])
-    await reader.readexactly(int(headers.get("content-length", 0)))
-    body = json.dumps({"error": OVERLOADED})
-    head = f"HTTP/1.1 503 Busy\r\ncontent-type: application/json\r\ncontent-length: {len(body)}\r\nconnection: close"
-    writer.write(f"{head}\r\n\r\n{'' if method == 'HEAD' else body}".encode())
-
-
-async def pass_events(reader: asyncio.StreamReader, client: asyncio.StreamWriter, hidden: list[str]) -> None:
-    """Drops one `sent` for each ID in `hidden`, and the addresses by which a client could avoid the proxy."""
-    try:
-        while True:
-            raw, frame = await read_frame(reader)
-            if frame.get("type") == "sent" and frame["client_message_id"] in hidden:
-                hidden.remove(frame["client_message_id"])
-            else:
-                client.write(text_frame(frame | {"nodes": []}) if frame.get("type") == "welcome" else raw)
-    except (OSError, asyncio.IncompleteReadError):
-        client.close()
-
-
-async def read_frame(reader: asyncio.StreamReader) -> tuple[bytes, dict]:
-    """A WebSocket frame as it came, and its JSON if it is a whole text."""
-    head = await reader.readexactly(2)
-    extended = await reader.readexactly({126: 2, 127: 8}.get(head[1] & 127, 0))
-    mask = await reader.readexactly(4 if head[1] & 128 else 0)
-    payload = await reader.readexactly(int.from_bytes(extended, "big") if extended else head[1] & 127)
-    text = bytes(byte ^ mask[at % 4] for at, byte in enumerate(payload)) if mask else payload
-    return head + extended + mask + payload, json.loads(text) if head[0] == TEXT else {}
-
-
-def text_frame(frame: dict) -> bytes:
-    text = json.dumps(frame, separators=(",", ":")).encode()
-    return (bytes([TEXT, len(text)]) if len(text) < 126 else struct.pack("!BBH", TEXT, 126, len(text))) + text
