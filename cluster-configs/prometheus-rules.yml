@@ -96,7 +96,6 @@ groups:
           summary: "Shared settings have differed between nodes for an hour. martlet status names the keys and the nodes."
           runbook: docs/runbooks.md#settings-differ
 
-      # Expected during a rolling upgrade from 0.5.0.
       - alert: MartletRetentionPaused
         expr: max(martlet_warnings{kind="settings_unknown"}) > 0
         for: 1h

@@ -150,7 +150,7 @@ async def test_a_large_directory(admin: Commands) -> None:
 
 
 @pytest.mark.packages("xz-utils")
-async def test_accounts_from_before_the_feature_level(start_cluster: Any, tmp_path: Any) -> None:
+async def test_accounts_in_the_data_of_an_earlier_release(start_cluster: Any, tmp_path: Any) -> None:
     subprocess.run(["tar", "-xf", RELEASED, "-C", tmp_path, "--no-same-owner"], check=True)
     admin = Commands(await start_cluster(partitions=PARTITIONS, directory=tmp_path))
     (jon,) = await sync(admin, "Jon Smit,jsmit@example.org")
@@ -160,6 +160,5 @@ async def test_accounts_from_before_the_feature_level(start_cluster: Any, tmp_pa
     assert "another name" in await refusal(admin, "Jana Smit,jsmit@example.org")
     await sync(admin)
     assert "another name" in await refusal(admin, "Jana Smit,jsmit@example.org")
-    assert (await admin.cluster.admin(1, "/cluster"))["feature_level"] == 7
     for row in (f"Jon Smit,jsmit@example.org,,{JON}", f"Jon Roe,jroe@example.org,,{JON}"):
         assert (await sync(admin, row))[0]["user_id"] == jon["user_id"]

@@ -1,16 +1,12 @@
 """A shorter retention period says beforehand how much it deletes."""
 
 import json
-import os
-
-import pytest
 
 from administration import Operator
 from api_steps import eventually, new_users
 from checks import poll
 from cluster import BINARY
 from configured_cluster import completed
-from released_build import released_program
 from shifted_clocks import DAY, ShiftedClocks
 
 ROUTE = "/cluster/retention-forecast"
@@ -117,22 +113,3 @@ async def test_each_partition_is_counted_once_or_reported(servers):
     file = servers.file("proposal.yaml", servers.config(3).read_text() + f"limits.retention_ms: {WEEK_MS}\n")
     warning = (await completed(BINARY, "check-config", file)).stderr
     assert "an unknown number of messages (4 partitions could not be counted)" in warning
-
-
-@pytest.mark.slow
-@pytest.mark.timeout(3 * 3600)
-async def test_members_of_the_released_program_are_not_asked(servers):
-    old = os.environ.get("MARTLET_OLD_BINARY") or str(released_program())
-    servers.programs = dict.fromkeys((1, 2, 3), old)
-    await servers.form(3)
-    ann, _ = await direct_chats(servers, 6, 2)
-    group = (await ann.ok("POST", "/groups", {"name": "Choir", "member_ids": []}))["group_id"]
-    command = (BINARY, "group", "retention", group, "7d", "--config", servers.config(1))
-    changed = await completed(*command, "--dry-run")
-    assert changed.returncode > 0 and not changed.stdout
-    changed = await completed(*command)
-    assert changed.stdout == "retention: 7d\n" and "an unknown number of messages" in changed.stderr
-    servers.programs[3] = BINARY
-    await servers.restart(3)
-    await servers.settled()
-    await eventually("the upgraded node counts", lambda: figures(servers, 3, "retention_ms=1"), (12, 6, 0))

@@ -27,7 +27,7 @@ from cluster import ROOT, Cluster
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(900)]
 
 RATES = ["send_rate_per_second", "send_burst", "frame_rate_per_second", "frame_burst"]
-CONFIG = {"shards": 1, "limits.cache_bytes": 1 << 20, "limits.send_filter_bytes": 1 << 20, "limits.drain_ms": 2_000}
+CONFIG = {"shards": 1, "limits.cache_bytes": 2 << 20, "limits.drain_ms": 2_000}
 # The history is five times the size of the cache. Its messages are long, like encrypted ones.
 CHATS, MESSAGES, CHARACTERS = 10, 1_000, 1_000
 PAGE, PAGES_PER_SECOND = 50, 15

@@ -1,9 +1,9 @@
 """A rolling upgrade under load, while browsers run the released page in encrypted chats and in a call.
 
-The released Swift SDK writes too, if it can encrypt. One node is rolled back on the way. The files are in a bucket.
+The released Swift SDK writes too. One node is rolled back on the way. The files are in a bucket.
 A backup that the release has made is restored at the end.
 
-The first run builds the released packages, unless MARTLET_OLD_BINARY names a released program.
+The first run builds the released package, unless MARTLET_OLD_BINARY names a released program.
 """
 
 import asyncio
@@ -22,7 +22,7 @@ from fault_reports import set_aside
 from javascript import bundle
 from page_steps import LOCK, create_group, send_picture, shows_messages, shows_picture, sign_up, start_chat
 from page_users import Page
-from released_build import EARLIER_RELEASE, RELEASE, released_program
+from released_build import released_program
 from released_terminal import ReleasedTerminal
 from stored_files import assert_served, config_of, prepare_restore, share
 from test_call_page import browser, permit  # noqa: F401
@@ -59,11 +59,10 @@ async def stack():
         yield stack
 
 
-@pytest.mark.parametrize("release", [RELEASE, EARLIER_RELEASE])
 async def test_nothing_is_lost_and_pages_keep_their_drafts(
-    release, start_cluster, browser, bucket, stack, tmp_path  # noqa: F811
+    start_cluster, browser, bucket, stack, tmp_path  # noqa: F811
 ):
-    old = os.environ.get("MARTLET_OLD_BINARY") or str(released_program(release))
+    old = os.environ.get("MARTLET_OLD_BINARY") or str(released_program())
     config = {"encryption.default": True, "limits.drain_ms": 2000} | bucket.config
     cluster = await start_cluster(nodes=3, config=config, environment={"MARTLET_BINARY": old})
     origins = [f"http://127.0.0.1:{cluster.client_port(number)}" for number in cluster.numbers]
@@ -94,10 +93,8 @@ async def test_nothing_is_lost_and_pages_keep_their_drafts(
     for page in (ann, bob):
         await page.press("Escape")
         await page.has(".call-bar [role=timer]")
-    terminals = []
-    if release != EARLIER_RELEASE:
-        terminals = [await stack.enter_async_context(ReleasedTerminal.running(old, cluster, tmp_path / "store"))]
-    await create_group(ann, "Club", "Bob", "Cat", *(terminal.NAME for terminal in terminals))
+    terminal = await stack.enter_async_context(ReleasedTerminal.running(old, cluster, tmp_path / "store"))
+    await create_group(ann, "Club", "Bob", "Cat", terminal.NAME)
     texts = []
 
     async def talk(when):
@@ -108,13 +105,11 @@ async def test_nothing_is_lost_and_pages_keep_their_drafts(
                 await asyncio.gather(bob.chat("Club"), cat.chat("Club"))
             for reader in pages:
                 await shows_messages(reader, *texts)
-            for terminal in terminals:
-                await terminal.reads(texts[-1])
-        for terminal in terminals:
-            texts.append(f"{when} from Swift {MARKER}")
-            terminal.say(texts[-1])
-            for reader in pages:
-                await shows_messages(reader, *texts)
+            await terminal.reads(texts[-1])
+        texts.append(f"{when} from Swift {MARKER}")
+        terminal.say(texts[-1])
+        for reader in pages:
+            await shows_messages(reader, *texts)
 
     await talk("Before")
     backed_up = len(texts)

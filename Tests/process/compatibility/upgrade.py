@@ -6,9 +6,9 @@ First what needs no other build: peers that speak other versions of the peer pro
 formats, are refused. Then the older build. If `martlet version` of both says that they have a peer protocol in common
 and that this build reads the older one's data, the nodes are replaced by this build one after the other, under load, then
 by the older one, and by this one again; while both run, a client on a node of one talks to a client on a node of the
-other. A build before 0.4.0 is replaced with all nodes stopped instead. Without a common protocol, a node of either is refused
+other. A build before 0.6.0 is replaced with all nodes stopped instead. Without a common protocol, a node of either is refused
 by the other's cluster, which goes on, and this build refuses the older one's data without touching it. The older
-build is by default 0.5.0 and then 0.4.0, which the first run builds.
+build is by default 0.6.0 and then 0.5.0, which the first run builds.
 """
 
 import argparse
@@ -33,7 +33,7 @@ OLD_PROGRAMS = [options.old] if options.old else [str(released_program(each)) fo
 os.environ["MARTLET_LIMITS_DRAIN_MS"] = "2000"
 
 # Kinds of peer frames, and the reason of a refusal.
-HELLO, HELLO_ANSWER, REFUSED, VERSION = 1, 2, 5, 4
+HELLO, HELLO_ANSWER, REFUSED, VERSION = 1, 2, 7, 4
 
 
 class Build:
@@ -82,7 +82,7 @@ async def answer_to_hello(cluster, protocol):
     """What node 1 answers, and the next byte on the connection, to a peer that speaks these versions."""
     view = await cluster.admin(1, "/cluster")
     hello = bytes([HELLO, *protocol]) + uuid.UUID(view["cluster_id"]).bytes + uuid.uuid4().bytes
-    hello += bytes([1]) + os.urandom(8) + bytes([0]) + bytes([16]) + os.urandom(16)
+    hello += bytes([1]) + os.urandom(8) + bytes([0]) + bytes([17]) + os.urandom(16) + bytes([2])
     reader, writer = await asyncio.open_connection("127.0.0.1", cluster.base_port + 11)
     try:
         writer.write(len(hello).to_bytes(4, "little") + hello)
@@ -98,7 +98,7 @@ async def other_protocols(cluster, build):
     oldest, current = build.protocol
     for protocol in ((oldest - 1, oldest - 1), (current + 1, current + 1)):
         answer, after = await answer_to_hello(cluster, protocol)
-        equal((answer, after), (bytes([REFUSED, VERSION]), b""),
+        equal((answer[:2], after), (bytes([REFUSED, VERSION]), b""),
               f"a peer that speaks {protocol[0]} to {protocol[1]} is refused for its version, and the socket closes")
         told = f"which speaks {protocol[0]} to {protocol[1]}"
         check(told in log_of(cluster, 1), "the log says what it speaks", log_of(cluster, 1)[-600:])

@@ -227,7 +227,7 @@ async def test_a_released_backup_is_the_first_generation(start_cluster, tmp_path
     assert (await times(folder))[0] == released and holds(folder, "deleted before the backup")
     await restore(cluster, folder, "--at", released)
     assert {"rows", "changes"} <= set(await texts(cluster, 5, group))
-    assert (await cluster.admin(5, "/cluster"))["feature_level"] >= 7
+    assert (await cluster.admin(5, "/cluster"))["feature_level"] >= 9
     await back_up(cluster, folder)
     assert not holds(folder, "deleted before the backup")
 

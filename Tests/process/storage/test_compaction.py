@@ -11,7 +11,7 @@ import pytest
 from api_steps import create_group, eventually, new_users, sign_up
 from checks import poll
 from client import fresh_id, send_frame
-from released_build import released_program
+from released_build import EARLIER_RELEASE, released_program
 from test_disk_budget import MIB, disk, form  # noqa: F401
 from zstandard_blocks import zstandard_blocks
 
@@ -116,9 +116,9 @@ async def test_every_replica_loses_what_was_erased_and_a_missing_one_is_named(se
 
 @pytest.mark.slow
 @pytest.mark.timeout(3 * 3600)
-async def test_a_quiet_server_loses_what_the_last_release_erased(servers):
+async def test_a_quiet_server_loses_what_an_earlier_release_erased(servers):
     servers.common["accounts.sign_up"] = "open"
-    servers.programs[1] = os.environ.get("MARTLET_OLD_BINARY") or str(released_program())
+    servers.programs[1] = os.environ.get("MARTLET_OLD_BINARY") or str(released_program(EARLIER_RELEASE))
     await servers.form(1)
     (bob,) = await new_users(servers, "bob")
     kept, name, said = word(), word(), word()
@@ -131,7 +131,7 @@ async def test_a_quiet_server_loses_what_the_last_release_erased(servers):
     await stop(servers)
     assert holding(servers, 1, said) == holding(servers, 1, name) == {"state", "wal"}
 
-    released = servers.programs.pop(1)
+    del servers.programs[1]
     await servers.start(1)
 
     async def has_record():
@@ -140,10 +140,6 @@ async def test_a_quiet_server_loses_what_the_last_release_erased(servers):
     await poll("the node has stored its schedule", 60, has_record)
     await off_for_a_day(servers, 1)
     await leave(servers, 1, said, name)
-
-    await stop(servers)
-    servers.programs[1] = released
-    await servers.start(1)
     assert await texts(bob, kept_chat) == [kept]
 
 

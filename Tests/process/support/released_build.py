@@ -7,9 +7,10 @@ import tempfile
 
 from tool_cache import ROOT, cached
 
-RELEASE = "49e3da27"
-# 0.4.0. It has a lower feature level and an older page, and does not compress tables with Zstandard.
-EARLIER_RELEASE = "d93cadf7"
+# 0.6.0, from which a cluster upgrades node by node.
+RELEASE = "7d5a82d3"
+# 0.5.0, from which it upgrades with all nodes stopped.
+EARLIER_RELEASE = "49e3da27"
 
 
 def _build(release: str, folder: pathlib.Path) -> None:
