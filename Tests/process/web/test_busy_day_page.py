@@ -20,9 +20,9 @@ from page_users import PHONE, Page
 from test_bad_line_page import choose, delete, write
 from test_history_page import STORED
 
-pytestmark = [pytest.mark.slow, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(900), pytest.mark.stage(on="cluster_behind_line")]
 
-line, stage = test_bad_line_page.line, test_bad_line_page.stage
+line, cluster_behind_line = test_bad_line_page.line, test_bad_line_page.cluster_behind_line
 
 OTHERS = 29
 WAIT_SECONDS = 90
