@@ -10,7 +10,7 @@ import threading
 
 import pytest
 from checks import poll
-from cluster import BINARY
+from cluster import BINARY, free_ports
 from providers import Providers
 
 RAW_ERROR = re.compile(r"NIO|errno|IOError|ChannelError|BoringSSL|DecodingError|Error Domain")
@@ -74,7 +74,8 @@ def node_file(directory, ports, more=""):
 @pytest.fixture
 def sockets():
     """A bound socket for each of a node's ports. Close those that the node may have."""
-    bound = {key: socket.create_server(("127.0.0.1", 0)) for key in ("client", "peer", "admin")}
+    ports = zip(("client", "peer", "admin"), free_ports(3), strict=True)
+    bound = {key: socket.create_server(("127.0.0.1", port)) for key, port in ports}
     yield bound
     for one in bound.values():
         one.close()

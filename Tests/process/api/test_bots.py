@@ -5,7 +5,6 @@ import http.server
 import json
 import os
 import re
-import socket
 import subprocess
 import sys
 import threading
@@ -19,7 +18,7 @@ from administration import Operator, sign_up
 from api_steps import create_group, send
 from checks import poll
 from client import Client
-from cluster import martlet
+from cluster import free_ports, martlet
 from javascript import node
 from page_steps import LOCK, choose_person
 from page_steps import sign_up as sign_up_in_page
@@ -89,8 +88,7 @@ def receiver():
 
 async def test_the_manuals_helpdesk_answers_a_person(module_cluster, browser):
     cluster = module_cluster
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        port = probe.getsockname()[1]
+    [port] = free_ports(1)
     made = await bot(cluster, "create", "Helpdesk", "--url", f"http://127.0.0.1:{port}/")
     secrets = {"TOKEN": made.stdout.strip(), "SECRET": re.search(r"whsec_\S+", made.stderr)[0]}
     server = {"SERVER": f"http://127.0.0.1:{cluster.client_port(1)}"}

@@ -5,7 +5,6 @@ import http.cookiejar
 import json
 import pathlib
 import shutil
-import socket
 import sqlite3
 import subprocess
 import urllib.request
@@ -13,6 +12,7 @@ import urllib.request
 from cryptography.hazmat.primitives import serialization
 
 from checks import poll
+from cluster import free_ports
 from signing_keys import SigningKey
 
 SHARE = pathlib.Path("/usr/share/glewlwyd")
@@ -52,9 +52,7 @@ class Glewlwyd:
     """Its address is known before it starts, so that a node can be configured while it is down."""
 
     def __init__(self, directory):
-        with socket.socket() as probe:
-            probe.bind(("127.0.0.1", 0))
-            self.port = probe.getsockname()[1]
+        [self.port] = free_ports(1)
         self.directory = directory
         self.origin = f"http://127.0.0.1:{self.port}"
         self.issuer = self.origin + "/api/oidc"

@@ -6,9 +6,9 @@ from urllib.parse import urlsplit
 import pytest
 import yaml
 
-from buckets import free_ports
 from checks import poll
 from client import fresh_id, send_frame
+from cluster import free_ports
 from forward_proxy import ForwardProxy
 from mock_provider import MockProvider
 from providers import Providers

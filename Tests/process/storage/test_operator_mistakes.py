@@ -14,9 +14,9 @@ import pytest
 
 import privileges
 from backup import run, succeed
-from buckets import Bucket, free_ports
+from buckets import Bucket
 from checks import poll
-from cluster import BINARY, Cluster
+from cluster import BINARY, Cluster, free_ports
 from conftest import variables
 from stored_files import assert_served, config_of, eventually, prepare_restore, share
 

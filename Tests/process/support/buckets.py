@@ -7,13 +7,13 @@ import pathlib
 import re
 import secrets
 import shutil
-import socket
 import subprocess
 import sys
 
 import pytest
 
 from checks import poll
+from cluster import free_ports
 from tool_cache import cached
 
 SERVERS = pytest.mark.parametrize("server", ["moto", pytest.param("seaweedfs", marks=pytest.mark.slow)], indirect=True)
@@ -21,11 +21,6 @@ KEYS = {"first": "first/secret+key", "second": "second/secret+key"}
 OWNER_OF_FILES = re.compile(r"[0-9a-f-]{32,36}/owner")
 FULL = b"<Error><Code>QuotaExceeded</Code><Message>The quota is exceeded.</Message></Error>"
 FULL_RESPONSE = b"HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-length: %d\r\n\r\n%s" % (len(FULL), FULL)
-
-
-def free_ports(count):
-    with contextlib.ExitStack() as stack:
-        return [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count)]
 
 
 class Server:

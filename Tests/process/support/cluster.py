@@ -253,20 +253,34 @@ class Cluster:
             cursor = answer.json["next_cursor"]
 
 
-# A test may ask for several bases before it listens on any.
-RECENT_BASES = collections.deque(maxlen=20)
+# A port is free until a node listens on it, and again while the node is down. So a process claims its latest bases, each
+# with an abstract socket, which no other process can bind and which the kernel releases at exit.
+CLAIMS, CLAIMS_MAX = collections.deque(), 20
 
 
 def free_base_port():
-    """A base whose ports for nine nodes are all free now. Each pytest worker has its own bases."""
-    worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
-    workers = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
-    for _ in range(200):
-        base = random.randrange(10_000 + 100 * (worker % workers), 30_000, 100 * workers)
-        if base not in RECENT_BASES and all(is_free(base + 10 * n + k) for n in range(1, 10) for k in range(3)):
-            RECENT_BASES.append(base)
-            return base
+    """A base whose ports for nine nodes are all free. They are below those that the kernel assigns by itself."""
+    bases = range(10_000, 32_700, 100)
+    for base in random.sample(bases, len(bases)):
+        claim = socket.socket(socket.AF_UNIX)
+        with contextlib.suppress(OSError):
+            claim.bind(f"\0martlet-test-ports-{base}")
+            if all(map(is_free, ports_of(base))):
+                CLAIMS.append(claim)
+                if len(CLAIMS) > CLAIMS_MAX:
+                    CLAIMS.popleft().close()
+                return base
+        claim.close()
     raise Failed("no free ports were found")
+
+
+def ports_of(base):
+    return [base + 10 * n + k for n in range(1, 10) for k in range(3)]
+
+
+def free_ports(count):
+    """Ports for another program to listen on. The kernel may give a closed socket's port to any new socket."""
+    return ports_of(free_base_port())[:count]
 
 
 def is_free(port):

@@ -12,10 +12,10 @@ import http.client
 import json
 import os
 import signal
-import socket
 import subprocess
 
 from checks import Failed, poll
+from cluster import free_ports
 from firefox import KEYS
 from page_users import Page
 from window import SCRIPT
@@ -74,11 +74,6 @@ def process_group(command, **options):
                 os.killpg(process.pid, signal.SIGTERM)
 
 
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return listener.getsockname()[1]
-
-
 @contextlib.asynccontextmanager
 async def webkit(home):
     """Yields the page. `home` is an empty folder. MiniBrowser has no headless mode, so it gets its own X server."""
@@ -94,7 +89,7 @@ async def webkit(home):
             "DISPLAY": f":{display}",
             "NO_AT_BRIDGE": "1",
         }
-        page = WebKitPage(free_port())
+        page = WebKitPage(*free_ports(1))
         with process_group(["WebKitWebDriver", "--host=127.0.0.1", f"--port={page.port}"], env=environment):
             await poll("WebKitWebDriver listens", 30, lambda: page.call("GET", "/status"))
             session = await page.call("POST", "/session", capabilities={})
