@@ -171,14 +171,10 @@ extension API {
     func archive(keys records: [ArchiveRecord]) async throws -> [ArchiveRecord] {
         var kept: [ArchiveRecord] = []
         for batch in records.batches(of: ArchiveRecord.batchSize) {
-            let response = try await send(
-                .POST, "/v1/users/me/archive", ["bulk": true, "records": .array(batch.map(\.json))])
-            if let listed = response["records"].list(
-                limit: ArchiveRecord.batchSize, of: ArchiveRecord.init(json:))
-            {
-                kept += listed
-            } else {
-                kept += try await archived(batch.map(\.id))
+            kept += try await json(
+                .POST, "/v1/users/me/archive", body: ["bulk": true, "records": .array(batch.map(\.json))]
+            ) {
+                $0["records"].list(limit: ArchiveRecord.batchSize, of: ArchiveRecord.init(json:))
             }
         }
         return kept
