@@ -128,7 +128,11 @@ def test_the_kubernetes_gateway_leads_only_to_the_client_port_over_tls():
 async def test_pods_form_one_cluster_and_never_a_second(nodes):
     nodes.start(3, *pod(3))
     await nodes.says(3, "1 of 3 found; no response from 127.0.0.1")
-    assert "waiting for nodes" in nodes.log(3)
+
+    async def logs_the_wait():
+        return "waiting for nodes" in nodes.log(3)
+
+    await poll("node 3 logs that it waits", 60, logs_the_wait)
     assert (await nodes.get(3, "/healthz")).status == 200
     nodes.start(1, *pod(1))
     await nodes.says(3, "2 of 3 found")

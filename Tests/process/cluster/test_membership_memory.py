@@ -24,7 +24,7 @@ async def test_members_meet_without_their_seed(servers):
     (servers.data(3) / "MEMBERS").write_text("{ damaged")
     await servers.start(2, 3)
     await servers.delivers(3)
-    assert "ignoring the stored addresses" in servers.log(3)
+    await servers.logs(3, "ignoring the stored addresses")
 
 
 async def test_a_member_that_was_down_meets_one_that_joined_meanwhile(servers):

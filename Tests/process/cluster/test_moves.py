@@ -3,7 +3,6 @@
 import collections
 import contextlib
 import os
-import pathlib
 import signal
 
 import pytest
@@ -75,6 +74,6 @@ async def test_each_partition_is_copied_once(start_cluster, partition_bytes, mov
     assert copies
     for partition, count in copies.items():
         assert count == 1 or len(terms[partition]) > 1 or partition in aborted, (copies, terms)
-    assert "partition copied" in (pathlib.Path(cluster.directory) / "node4" / "output.txt").read_text()
+    await cluster.logs(4, "partition copied")
     assert await total(cluster, OLD_NODES, "snapshot_wire_bytes_total") > 0
     assert await metric(cluster, 1, "moves_stuck") == {"": 0}

@@ -4,6 +4,7 @@ import pytest
 
 import glewlwyd
 from account_steps import shows
+from checks import poll
 from mock_provider import MockProvider, Person
 from people_commands import Commands, code_of
 from test_single_sign_on import Site, log, sign_in_at_glewlwyd
@@ -47,7 +48,12 @@ async def test_links_and_verified_addresses_attach_the_identity(start_cluster, t
             refusal = await site.attempt(Person(**claims))
             assert (refusal.status, refusal.json["error"]["reason"]) == (403, "email_unverified")
             assert bob["user_id"] not in refusal.text
-        assert any("has not verified it" in each and bob["user_id"] in each for each in log(site.cluster).splitlines())
+
+        async def names_bob():
+            lines = log(site.cluster).splitlines()
+            return any("has not verified it" in line and bob["user_id"] in line for line in lines)
+
+        await poll("the log names Bob", 60, names_bob)
         person = Person(email="cy@example.work", email_verified=False)
         assert (await site.attempt(person)).code == "forbidden"
         assert (await by_link(person, cy)).json["user_id"] == (await site.sign_in(person))["user_id"] == cy["user_id"]

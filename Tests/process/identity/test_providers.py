@@ -73,7 +73,7 @@ async def test_dex_signs_out_for_a_revoked_token_but_not_for_a_replaced_one(star
     person, leaver = Person(), Person()
     sessions = [await site.sign_in(each) for each in (person, person, leaver, leaver)]
     leaver.grants[-1].is_revoked = True
-    await site.signed_out(sessions[3])
+    await site.signed_out(*sessions[2:])
     await renewed(person, 1)
     assert await statuses(site, *sessions) == [200, 200, 401, 401]
     assert await state(site, sessions[3]) == "lapsed"
@@ -86,7 +86,7 @@ async def test_zitadel_sends_roles_as_keys(start):
     people = demoted, revoked, unchecked = Person(), Person(), Person(groups=["admin", "chat"])
     sessions = [await site.sign_in(each) for each in people]
     demoted.claims["groups"], revoked.grants[0].is_revoked, unchecked.userinfo_status = [], True, 503
-    await asyncio.gather(*map(site.signed_out, sessions[:2]))
+    await site.signed_out(*sessions[:2])
     assert await statuses(site, sessions[2]) == [200]
 
 
@@ -94,8 +94,8 @@ async def test_keycloak_sends_paths_and_the_log_shows_them(keycloak):
     await keycloak.sign_in(Person(groups=["other", "chat"]))
     for groups in (["guests/chat", "chat/alumni"], []):
         assert (await keycloak.attempt(Person(groups=groups))).code == "forbidden"
-    text = log(keycloak.cluster)
-    assert "/guests/chat" in text and "/chat/alumni" in text and "there is no claim 'groups'" in text
+    text = await keycloak.cluster.logged("there is no claim 'groups'")
+    assert "/guests/chat" in text and "/chat/alumni" in text
 
 
 async def test_keycloak_without_offline_access_is_explained(keycloak):
@@ -103,8 +103,9 @@ async def test_keycloak_without_offline_access_is_explained(keycloak):
     session = await keycloak.sign_in(person)
     keycloak.provider.end_session(person.grants[0])
     await keycloak.signed_out(session)
-    assert "Session not active" in log(keycloak.cluster)
-    assert log(keycloak.cluster).count("add offline_access to accounts.oidc.scopes") == 1
+    await keycloak.cluster.logged("Session not active")
+    line = "add offline_access to accounts.oidc.scopes"
+    assert (await keycloak.cluster.logged(line)).count(line) == 1
     assert "offline_access" in note("Keycloak") and "outage of 30 minutes" in note("Keycloak")
 
 
@@ -121,8 +122,8 @@ async def test_retry_after_is_honoured_and_the_log_hides_a_token_that_an_error_r
     assert time.monotonic() - limited_at > 3, "people get as long again before the next renewal"
     person.refusal = (401, {"error": "invalid_token", "error_description": f"Invalid refresh token: {token}"})
     await site.signed_out(session)
-    text = log(site.cluster)
-    assert token not in text and "Cannot read (hidden)" in text and "Invalid refresh token: (hidden)" in text
+    text = await site.cluster.logged("Invalid refresh token: (hidden)")
+    assert token not in text and "Cannot read (hidden)" in text
 
 
 async def test_the_end_of_one_browsers_session_signs_out_only_its_device(keycloak):
@@ -135,12 +136,12 @@ async def test_the_end_of_one_browsers_session_signs_out_only_its_device(keycloa
     async with Client(site.cluster, "laptop", 1, laptop["device_id"], token=laptop["token"]) as client:
         site.provider.end_session(person.grants[2])
         assert await client.closed(60) == 4003
+    await site.signed_out(laptop)
     assert await statuses(site, phone, same_browser, tablet, laptop) == [200, 200, 200, 401]
     assert await state(site, phone) != "lapsed" and (await use_passkey()).status == 201
 
     person.is_disabled = True
-    await site.signed_out(phone)
-    assert await statuses(site, same_browser, tablet) == [401, 401]
+    await site.signed_out(phone, same_browser, tablet)
     assert (await use_passkey()).code == "forbidden"
     assert site.provider.reused_tokens == 0
 
@@ -150,9 +151,9 @@ async def test_leaving_the_group_ends_every_way_in_at_the_next_renewal(keycloak)
     sessions = [await site.sign_in(each) for each in (moved, moved, groupless, stays)]
     use_passkey = await add_passkey(site.cluster, sessions[0])
     moved.claims["groups"], groupless.claims["groups"] = ["alumni"], []
-    await asyncio.gather(*map(site.signed_out, sessions[:3]))
+    await site.signed_out(*sessions[:3])
     assert await statuses(site, sessions[3]) == [200] and (await use_passkey()).code == "forbidden"
-    assert "has left accounts.oidc.required_group" in log(site.cluster)
+    await site.cluster.logged("has left accounts.oidc.required_group")
     moved.claims["groups"] = ["chat"]
     assert (await site.sign_in(moved))["user_id"] == sessions[0]["user_id"]
 
@@ -162,7 +163,7 @@ async def test_userinfo_outweighs_an_id_token_that_repeats_the_sign_in(start):
     session = await site.sign_in(person)
     person.userinfo = {"groups": ["alumni"]}
     await site.signed_out(session)
-    assert "at the userinfo endpoint" in log(site.cluster)
+    await site.cluster.logged("at the userinfo endpoint")
 
 
 async def test_authelia_keeps_renewing_so_a_leaver_must_be_suspended(start):
@@ -178,7 +179,8 @@ async def test_authelia_keeps_renewing_so_a_leaver_must_be_suspended(start):
 async def test_authentik_needs_a_signing_key(start):
     site, person = await start(providers.Authentik), Person()
     assert (await site.attempt(person)).code == "wrong_credentials"
-    assert "select a signing key" in log(site.cluster) and "HS256" in note("Authentik")
+    await site.cluster.logged("select a signing key")
+    assert "HS256" in note("Authentik")
     assert "prompt" not in person.grants[0].request
 
 
@@ -224,8 +226,9 @@ async def test_renewals_without_groups_sign_nobody_out(start):
     listed.userinfo_status = 401
     await asyncio.gather(renewed(silent, 2), renewed(listed, 2))
     assert await statuses(site, *sessions) == [200, 200]
-    assert log(site.cluster).count("did not show a person's groups") == 1
-    assert "the userinfo endpoint failed" in log(site.cluster)
+    line = "did not show a person's groups"
+    assert (await site.cluster.logged(line)).count(line) == 1
+    await site.cluster.logged("the userinfo endpoint failed")
     listed.userinfo, listed.userinfo_status = {"sub": None, "error": "busy"}, None
     await renewed(listed, 2)
     assert await statuses(site, *sessions) == [200, 200]

@@ -1,6 +1,8 @@
 """OpenID Connect: in Chromium against Glewlwyd, and against a mock provider for everything that can go wrong."""
 
 import asyncio
+import contextlib
+import itertools
 import json
 import pathlib
 import time
@@ -58,14 +60,21 @@ class Site:
         assert answer.status == 201, answer
         return answer.json
 
-    async def me(self, session):
-        return await self.cluster.rest(1, "GET", "/v1/users/me", token=session["token"])
+    async def me(self, session, node=1):
+        return await self.cluster.rest(node, "GET", "/v1/users/me", token=session["token"])
 
-    async def signed_out(self, session):
+    async def signed_out(self, *sessions):
+        """Waits for every running node, because each reuses its last check of a token for half a second."""
+
         async def probe():
-            return (await self.me(session)).status == 401
+            statuses = set()
+            for session, node in itertools.product(sessions, self.cluster.numbers):
+                with contextlib.suppress(ConnectionRefusedError):
+                    statuses.add((await self.me(session, node)).status)
+            assert statuses == {401}, statuses
+            return True
 
-        await poll("the device is signed out", 60, probe)
+        await poll("the devices are signed out", 60, probe)
 
 
 async def renewed(person, times):
@@ -165,7 +174,7 @@ async def test_an_invalid_id_token_is_refused_and_the_log_says_why(site):
         (Person(sign=lambda **claims: jwt.encode(claims, CLIENT_SECRET * 3, "HS256")), "must be signed with"),
     ]:
         assert (await site.attempt(person)).code == "wrong_credentials", cause
-        assert cause in log(site.cluster)
+        await site.cluster.logged(cause)
     assert CLIENT_SECRET not in log(site.cluster)
 
 
@@ -239,7 +248,7 @@ async def test_only_a_rejected_token_signs_out_and_it_ends_every_way_in(site, un
     await admin.ok("POST", path + "/reset", body={"force": True})
     await asyncio.gather(*(renewed(each, 2) for each in stayers))
     assert [(await site.me(each)).status for each in sessions] == [200] * 4
-    assert "compare accounts.oidc with the client's settings" in log(site.cluster)
+    await site.cluster.logged("compare accounts.oidc with the client's settings")
 
     for person in (leaver, *stayers):
         person.refusal = None
@@ -287,7 +296,7 @@ async def test_another_node_finishes_and_renews_and_sessions_end(start_cluster, 
     assert finished.status == 201, finished
     session = await site.sign_in(unrenewable)
     await renewed(person, 3)
-    assert "issued no refresh token" in log(site.cluster)
+    await site.cluster.logged("issued no refresh token")
     await site.signed_out(finished.json)
     await site.signed_out(session)
     assert provider.reused_tokens == 0
@@ -380,7 +389,7 @@ async def test_glewlwyd_in_chromium(start_cluster, browser, tmp_path):
     ann = await Window.open(browser, f"{origin}/{link[link.index('?') :]}")
     await ann.click("Sign in with Glewlwyd")
     await shows(ann, "available right now")
-    assert f"cannot reach 127.0.0.1:{provider.port}" in log(cluster)
+    await cluster.logged(f"cannot reach 127.0.0.1:{provider.port}")
     try:
         await provider.start([origin + "/v1/oidc/callback"])
         provider.add_user("ann", "Ann Müller")
@@ -392,7 +401,8 @@ async def test_glewlwyd_in_chromium(start_cluster, browser, tmp_path):
             await shows_glewlwyd(ann)
             await ann.run(f"document.body.replaceChildren(), location.assign('{expired}')")
         await shows(ann, "took too long")
-        assert log(cluster).count("authentication_expired") == 2
+        line = "authentication_expired"
+        assert (await cluster.logged(line, 2)).count(line) == 2
         await ann.click("Sign in with Glewlwyd")
         await shows_glewlwyd(ann)
         assert "prompt" not in await ann.run("location.href")
@@ -425,6 +435,7 @@ async def test_glewlwyd_in_chromium(start_cluster, browser, tmp_path):
 
         provider.delete_user("ann")
         await ann.until("the leaver is signed out", "!!find('button', 'Sign in with Glewlwyd')", 60)
-        assert log(cluster).count("has ended a user's session") == 2
+        line = "has ended a user's session"
+        assert (await cluster.logged(line, 2)).count(line) == 2
     finally:
         provider.stop()

@@ -88,7 +88,7 @@ async def test_a_token_for_another_application_is_refused(node):
     for audience in ("other-app", ["other-app", "account"]):
         await refused(node, RSA.token(iss=ISSUER, aud=audience, scope="server"), "auth.audience")
     assert (await ask(node, node.token("ann", iss=ISSUER, aud="other-app"))).status == 200
-    assert "auth.audience is not set" in log(node)
+    await node.logged("auth.audience is not set")
 
 
 @pytest.mark.filterwarnings("ignore:The RSA key is 1024 bits")
@@ -97,7 +97,8 @@ async def test_unusable_keys_are_skipped_and_the_others_work(node):
         assert (await ask(node, key.token(iss=ISSUER))).status == 200, key.kid
     for key in (ENCRYPTION, WEAK):
         await refused(node, key.token(iss=ISSUER), "'kid'")
-    assert log(node).count("is skipped") == 8
+    line = "is skipped"
+    assert (await node.logged(line, 8)).count(line) == 8
 
 
 async def test_a_refusal_names_the_check(node):

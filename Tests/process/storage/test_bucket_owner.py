@@ -53,7 +53,7 @@ async def test_a_clone_deletes_nothing_until_it_takes_over(bucket, start_cluster
         await delete(1, erased)
         await eventually("production still deletes", lambda: not bucket.keys(erased[0]))
         await assert_served(cluster, [deleted, moved, later])
-        assert "deletions from the bucket are stopped" in clone.output
+        await eventually("the clone says why", lambda: "deletions from the bucket are stopped" in clone.output)
 
         assert (await cluster.http(cluster.admin_port(2), "POST", "/media/take-over?force=true")).status == 401
         refused = await run("media", "take-over", "--config", file)

@@ -149,7 +149,7 @@ async def test_a_restore_resumes_after_kills(start_cluster, tmp_path, partitions
         return "is stalled" in (await cluster.http(cluster.admin_port(1), "GET", "/readyz")).text
 
     await poll("the first node cannot continue", 60, is_stalled)
-    assert "cannot open" in pathlib.Path(cluster.directory, "node1", "output.txt").read_text()
+    await cluster.logs(1, "cannot open")
     with contextlib.suppress(ConnectionRefusedError):
         assert (await cluster.rest(2, "GET", "/v1/conversations", user="bob")).status == 503
     await cluster.kill(1)

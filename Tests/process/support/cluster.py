@@ -108,7 +108,11 @@ class Cluster:
 
     async def up(self):
         say(f"starting {self.count} nodes in {self.directory}, ports from {self.base_port + 10}")
+        is_new = not pathlib.Path(self.directory, "formed").exists()
         await self.tool("up", str(self.count), seconds=1800)
+        # New nodes are ready while node 1 is still group 0's only voter, and before they have all heard of each other.
+        if is_new and self.count > 1:
+            await self.settled()
 
     async def start(self, *numbers):
         await asyncio.gather(*(self.tool("start", str(n)) for n in numbers))
@@ -223,6 +227,41 @@ class Cluster:
                     raise Failed(repr(answer))
                 return True
             await poll(f"node {number} is ready", seconds, probe)
+
+    async def view(self, number):
+        return await self.admin(number, "/cluster")
+
+    async def settled(self):
+        """Waits until the members are those that run, nothing is left to move, and group 0 has all its voters."""
+
+        async def probe():
+            for number in self.numbers:
+                view = await self.view(number)
+                members = [member for member in view["members"] if member["state"] != "left"]
+                states = {member["number"]: (member["state"], member["gossip"]) for member in members}
+                assert states == dict.fromkeys(self.numbers, ("up", "alive")), states
+                assert not (view["moves"] or view["under_replicated"] or view["unavailable"]), view
+                assert "unreachable" not in [fault["kind"] for fault in view["faults"]], view
+                assert view["survives"]["nodes"] == (view["replicas_wanted"] - 1) // 2, view
+            return True
+
+        await poll("the cluster has settled", 60, probe)
+
+    def log(self, number):
+        return pathlib.Path(self.directory, f"node{number}", "output.txt").read_text(errors="replace")
+
+    async def logs(self, number, text):
+        """Waits for a text in a node's log. A node writes its log in the background, so a response can come first."""
+        async def probe():
+            return text in self.log(number)
+        await poll(f"node {number} logs {text!r}", 60, probe)
+
+    async def logged(self, text, times=1):
+        """Like `logs`, for all nodes together and for at least this many occurrences. Returns their logs."""
+        async def probe():
+            log = "".join(map(self.log, self.numbers))
+            return log.count(text) >= times and log
+        return await poll(f"the nodes log {text!r} {times} times", 60, probe)
 
     async def leader(self, conversation, ask=None):
         """The number of the node that leads a conversation's partition, and the partition."""

@@ -137,9 +137,6 @@ class ConfiguredCluster(Cluster):
 
     # What the nodes say
 
-    async def view(self, number):
-        return await self.admin(number, "/cluster")
-
     async def members(self, number, field):
         return {member["number"]: member[field] for member in (await self.view(number))["members"]}
 
@@ -166,28 +163,6 @@ class ConfiguredCluster(Cluster):
             return [found]
 
         return (await poll(f"node {number} warns of {summaries}", PATIENCE, probe, every=0.2))[0]
-
-    async def logs(self, number, text):
-        async def probe():
-            return text in self.log(number)
-
-        await poll(f"node {number} logs {text!r}", PATIENCE, probe, every=0.2)
-
-    async def settled(self):
-        """Waits until the members are those that run, nothing is left to move, and group 0 has all its voters."""
-
-        async def probe():
-            for number in self.numbers:
-                view = await self.view(number)
-                members = [member for member in view["members"] if member["state"] != "left"]
-                states = {member["number"]: (member["state"], member["gossip"]) for member in members}
-                assert states == dict.fromkeys(self.numbers, ("up", "alive")), states
-                assert not (view["moves"] or view["under_replicated"] or view["unavailable"]), view
-                assert "unreachable" not in [fault["kind"] for fault in view["faults"]], view
-                assert view["survives"]["nodes"] == (view["replicas_wanted"] - 1) // 2, view
-            return True
-
-        await poll("the cluster has settled", PATIENCE, probe, every=0.2)
 
     async def delivers(self, number):
         """Waits until a message that is sent on this node is stored."""
