@@ -10,7 +10,7 @@ from websockets.asyncio.client import connect
 from websockets.exceptions import InvalidStatus
 
 from administration import Operator, sign_up
-from api_steps import create_group, send
+from api_steps import create_group, found_people, send
 from checks import poll
 from cluster import ExtraNode, martlet, node_file
 
@@ -174,8 +174,7 @@ async def test_the_operator_searches_as_users_do(node, admin, unique):
         for field in ("users", "groups"):
             found = await admin.all(f"/{field}?query={urllib.parse.quote(f'{word} {query}')}", field, limit=1)
             assert [each["name"] for each in found] == [name]
-        page = await node.rest(1, "GET", f"/v1/users?query={urllib.parse.quote(query)}", token=person["token"])
-        assert name in [user["name"] for user in page.json["users"]]
+        await found_people(node, query, [name], token=person["token"])
 
 
 async def test_an_invite_takes_its_limits_from_the_body(node):

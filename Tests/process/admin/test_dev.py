@@ -8,7 +8,7 @@ import subprocess
 
 import pytest
 
-from api_steps import eventually, sign_up
+from api_steps import eventually, found_people, sign_up
 from checks import poll
 from client import fresh_id, send_frame
 from cluster import BINARY, Cluster, is_free
@@ -79,8 +79,8 @@ async def test_a_newcomer_can_chat_and_ctrl_c_leaves_nothing(dev):
     assert "<html" in (await dev.rest(1, "GET", "/")).text
     token = await greet_robin(dev)
     for name in ("Mira", "Jonas", "Robin"):
-        found = await dev.rest(1, "GET", f"/v1/users?query={name.lower()}", token=token)
-        assert [user["name"] for user in found.json["users"]] == [name]
+        found = await found_people(dev, name.lower(), [name], token=token)
+        assert [user["name"] for user in found] == [name]
 
     assert await exit_code(dev.launch()) == 1
     assert f"port {dev.client_port(1)} is taken" in dev.log.read_text()

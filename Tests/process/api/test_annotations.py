@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from administration import Operator
-from api_steps import create_group
+from api_steps import create_group, eventually
 from checks import poll
 from client import Client, fresh_id, send_frame
 from cluster import Answer, Cluster, ExtraNode, martlet, node_file
@@ -111,6 +111,7 @@ async def test_the_list_merges_the_conversations_of_all_nodes(module_cluster, un
     for message in messages:
         assert (await annotate(cluster, ann, message, STAR, value="1")).status == 200
     assert (await annotate(cluster, ann, messages.pop(), STAR)).json["value"] is None
+    await eventually("the index has the stars", lambda: starred(cluster, ann), messages[::-1])
     for limit in [1, 4, 50]:
         assert await starred(cluster, ann, f"&limit={limit}") == messages[::-1]
     assert await starred(cluster, ann, f"&conversation_id={groups[0]}") == [messages[5], messages[0]]

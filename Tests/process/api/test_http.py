@@ -10,6 +10,7 @@ from urllib.parse import quote
 import pytest
 from websockets.asyncio.client import connect
 
+from api_steps import found_people
 from cluster import martlet
 from curl import curl
 
@@ -114,9 +115,10 @@ async def test_file_names_and_types(ann):
         assert (await ann("/v1/media/uploads", "-XPOST", headers=TUS | metadata)).status == status
 
 
-async def test_plus_is_a_space_in_a_search(ann, unique):
+async def test_plus_is_a_space_in_a_search(shared_cluster, ann, unique):
     name = unique("Ottla") + " Brenning"
     assert (await ann("/v1/users/me", "-XPATCH", data={"name": name})).status == 200
+    await found_people(shared_cluster, name, [name], token=ann.token)
     found = await ann("/v1/users?query=" + name.replace(" ", "+"))
     assert [person["name"] for person in found.json["users"]] == [name]
 

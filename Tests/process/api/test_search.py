@@ -7,7 +7,7 @@ import urllib.parse
 import pytest
 
 from administration import Operator
-from api_steps import create_group
+from api_steps import create_group, eventually
 from checks import poll
 from client import Client, fresh_id, send_frame
 from cluster import Cluster
@@ -318,6 +318,11 @@ async def test_a_lost_node_makes_results_partial_and_a_damaged_index_is_rebuilt(
         (other,) = await users(cluster, f"{ann}x{number}")
         if (await cluster.admin(1, f"/cluster/locate?user_id={other}"))["leader"] != leader:
             break
+
+    async def indexed_people():
+        return len((await search(cluster, ann, node=kept, path="/v1/users", query=ann)).json["users"])
+
+    await eventually("the index has all of them", indexed_people, number + 2)
     assert "partial" not in (await cluster.rest(kept, "GET", "/v1/conversations", user=ann)).json
     await cluster.kill(lost)
     listed = (await cluster.rest(kept, "GET", "/v1/conversations", user=ann)).json

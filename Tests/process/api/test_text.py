@@ -7,7 +7,7 @@ from urllib.parse import quote
 
 import pytest
 
-from api_steps import sign_up
+from api_steps import found_people, sign_up
 from client import Client, send_frame
 from curl import curl
 
@@ -45,11 +45,12 @@ async def search(node, text):
 )
 async def test_a_name_is_found(node, query, name):
     await node.rest(1, "PATCH", "/v1/users/me", {"name": name}, user=uuid.uuid4().hex)
-    assert name in await search(node, query)
+    await found_people(node, query, [name], user=uuid.uuid4().hex)
 
 
 async def test_every_word_of_a_query_must_match(node):
     await node.rest(1, "PATCH", "/v1/users/me", {"name": "Ines Vandermolen"}, user=uuid.uuid4().hex)
+    await found_people(node, "vandermolen", ["Ines Vandermolen"], user=uuid.uuid4().hex)
     assert await search(node, "vandermolen otto") == []
 
 
@@ -60,7 +61,8 @@ async def test_an_id_that_urls_cannot_express_is_refused(node):
 async def test_exact_matches_come_first(node):
     for name in [f"Al{number} Kimball" for number in range(24)] + ["Zoe Kim", "Kim"]:
         await sign_up(node, name)
-    assert (await search(node, "kim"))[:2] == ["Kim", "Zoe Kim"]
+    found = await found_people(node, "kim", ["Kim", "Zoe Kim"], user=uuid.uuid4().hex)
+    assert [person["name"] for person in found[:2]] == ["Kim", "Zoe Kim"]
 
 
 async def test_a_password_matches_in_any_normalization_form(node):

@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from api_steps import eventually
 from encrypted_clients import MARKER, files_with
 
 both = pytest.mark.parametrize("is_encrypted", [False, True])
@@ -73,7 +74,7 @@ async def test_stars_are_private_follow_the_account_and_go_with_their_message(js
     await js.run("Promise.all([bob.star(m), bob.star(p.message_id)])")
     await js.until("tablet.followed.starred")
     starred = "{}.starred().then((list) => list.map((each) => each.poll?.question ?? each.text))"
-    assert await js.run(starred.format("tablet")) == ["keep", "Where?"]
+    await eventually("the index has the stars", lambda: js.run(starred.format("tablet")), ["keep", "Where?"])
     assert await js.run(starred.format("ann")) == []
     assert await js.run("fetched(ann, m).then((message) => message.annotations ?? [])") == []
 

@@ -2,6 +2,7 @@
 
 import pytest
 
+from api_steps import eventually
 from encrypted_clients import Clients, urls
 from javascript import Program
 
@@ -31,7 +32,8 @@ async def test_the_newest_come_first_and_all_arrive_once_in_a_few_writes(cluster
         await js.open("bob", token=cluster.token("bob"))
         store = tmp_path / "bob.keys-bob"
         assert await js.run("texts(bob, 'ann')") == texts[-100:]
-        assert await js.run("bob.conversations().then(([row]) => row.last_message_preview)") == texts[-1]
+        preview = "bob.conversations().then(([row]) => row.last_message_preview)"
+        await eventually("the list shows the last message", lambda: js.run(preview), texts[-1])
         assert store.read_text().count('["key ') < 10, "skipping ahead stores no key"
         await js.run("void (bob.close(), globalThis.WebSocket = RealSocket, intercept())")
 

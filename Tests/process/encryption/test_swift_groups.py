@@ -176,7 +176,8 @@ async def test_a_group_without_its_first_commit_gets_no_plaintext(js, sam, proxy
     with proxy.ignoring(COMMITS, forbidden):
         assert await sam.refusal("create_encrypted_group", members=[js.ann]) == "change_pending"
         await sam.start(encryption="on")
-        group = {"group_id": (await sam.conversations())[0]["conversation_id"]}
+        rows = await poll("the group is listed", 30, sam.conversations)
+        group = {"group_id": rows[0]["conversation_id"]}
         assert await sam.refusal("send", **group, content=MARKER) == "forbidden"
     await sam.send(**group, content=MARKER)
     await js.sees("ann", group, [MARKER])

@@ -6,7 +6,7 @@ import secrets
 import pytest
 
 from account_steps import open_account_settings, operator, shows
-from api_steps import new_account
+from api_steps import found_people, new_account
 from client import Client
 from window import Window
 
@@ -32,8 +32,8 @@ async def test_a_username_signs_in_is_found_and_is_freed(node):
     assert (await rename(node, ben, "Ben.Müller")).json["username"] == "Ben.Müller"
     for typed in ("@BEN.MULLER ", ben["user_id"]):
         assert (await sign_in(node, typed)).json["user_id"] == ben["user_id"]
-    found = await node.rest(1, "GET", "/v1/users?query=%40ben.mu", token=other["token"])
-    assert [(each["user_id"], each["username"]) for each in found.json["users"]] == [(ben["user_id"], "Ben.Müller")]
+    found = await found_people(node, "@ben.mu", ["Ann"], token=other["token"])
+    assert [(each["user_id"], each["username"]) for each in found] == [(ben["user_id"], "Ben.Müller")]
     for username, status in (("ben.muller", 409), ("a b", 400), (7, 400)):
         refused = await rename(node, other, username, name="Changed")
         assert (refused.status, refused.json["error"]["field"]) == (status, "username")

@@ -158,7 +158,8 @@ async def test_a_name_is_found_listed_and_watched_until_a_block(cluster):
         answer = await cluster.rest(2, "GET", f"/v1/users?query={query}", token=token)
         return [user["user_id"] for user in answer.json["users"]]
 
-    assert [await found(query) for query in ("olaf", "ARN")] == [[olafur["user_id"]]] * 2
+    for query in ("olaf", "ARN"):
+        await eventually(f"{query} finds him", lambda query=query: found(query), [olafur["user_id"]])
     await call("POST", "/messages", send_frame(pia.id, "hello", fresh_id()))
     await eventually("the conversation has his name", lambda: pia.listed("title", node=3), [("Ólafur Arnalds",)])
     async with pia.connect(2) as client:
@@ -166,7 +167,8 @@ async def test_a_name_is_found_listed_and_watched_until_a_block(cluster):
         await frame_with(client, type="presence")
         await call("PATCH", "/users/me", {"name": "Oli", "about": "Piano"})
         await frame_with(client, type="profile", user_id=olafur["user_id"], version=2)
-    assert [await found("oli"), await found(pia.id, olafur["token"])] == [[olafur["user_id"]], [pia.id]]
+    await eventually("his new name is found", lambda: found("oli"), [olafur["user_id"]])
+    assert await found(pia.id, olafur["token"]) == [pia.id]
     await call("PUT", f"/users/me/blocks/{pia.id}")
     assert [await found("oli"), await found(pia.id, olafur["token"])] == [[], []]
 

@@ -3,6 +3,7 @@
 import pytest
 
 from administration import Operator, sign_up
+from api_steps import eventually
 from checks import poll
 from client import Client, fresh_id, send_frame
 from cluster import martlet
@@ -43,7 +44,8 @@ async def test_two_people_of_one_name_are_told_apart(site, browser):
         answer = await cluster.rest(2, "GET", "/v1/users?query=" + query, token=first["token"])
         return sorted(user["user_id"] for user in answer.json["users"])
 
-    assert await directory("sam") == both and await directory("spark") == []
+    await eventually("both are found", lambda: directory("sam"), both)
+    assert await directory("spark") == []
 
     # Single sign-on secures an administrator's account for as long as the provider confirms it.
     await operator.ok("POST", "/users/{}/admin", second["user_id"])

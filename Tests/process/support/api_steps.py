@@ -2,6 +2,7 @@
 
 import contextlib
 import secrets
+from urllib.parse import quote
 
 from checks import poll
 from client import Client, fresh_id, send_frame
@@ -44,6 +45,17 @@ async def eventually(what, read, expected):
         return True
 
     await poll(what, 90, probe)
+
+
+async def found_people(cluster, query, names, node=1, **caller):
+    """Waits until a search finds these names, and returns all hits. A write waits for the index only half a second."""
+
+    async def probe():
+        answer = await cluster.rest(node, "GET", "/v1/users?query=" + quote(query), **caller)
+        assert answer.status == 200 and set(names) <= {user["name"] for user in answer.json["users"]}, answer
+        return answer.json["users"]
+
+    return await poll(f"{query!r} finds {names}", 90, probe)
 
 
 async def frame_with(client, since=0, **fields):
