@@ -3,7 +3,7 @@
 import pytest
 
 from call_support import devices_script, plays
-from page_steps import LOCK, choose_person
+from page_steps import LOCK, choose_person, sign_up
 from test_call_media import chromium as browser  # noqa: F401
 
 pytestmark = [pytest.mark.cluster(config={"encryption.default": True}), pytest.mark.stage(lean=True)]
@@ -42,8 +42,7 @@ async def close_dialogs(page):
 async def test_only_those_who_verified_her_are_asked(stage):
     lost, bob, cat = family = [await phone(stage, number) for number in range(3)]
     for page, name in zip(family, ("Ann", "Bob", "Cat"), strict=True):
-        await page.fill("Your name", name)
-        await page.click("Start chatting")
+        await sign_up(page, name)
         page.name, page.user_id = name, await page.until("there is a session", "localStorage['martlet user']")
     await lost.click("New chat")
     await lost.click("New group")

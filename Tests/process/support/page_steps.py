@@ -2,15 +2,20 @@
 
 import json
 
+from firefox import FirefoxPage
 from page_users import picture
+from webkit import WebKitPage
 
 LOCK = 'header [aria-label="End-to-end encrypted"]'
 
 
 async def sign_up(page, name):
+    """In Chromium, this also waits until others can encrypt for the new device."""
     await page.fill("Your name", name)
     await page.click("Start chatting")
     await page.has(".side .search")
+    if not isinstance(page, FirefoxPage | WebKitPage):
+        await await_keys(page)
 
 
 async def new_person(stage, name, path="/", **options):

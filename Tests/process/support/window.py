@@ -101,6 +101,12 @@ class Window:
         await self.call("Page.navigate", url=url)
         await self.until("the page has loaded", "document.readyState === 'complete' && location.href !== 'about:blank'")
 
+    async def reload(self):
+        """Chromium responds to Page.reload while the old document can still run scripts."""
+        await self.run("void (window.isReloading = true)")
+        await self.call("Page.reload")
+        await self.until("the new page has loaded", "!window.isReloading && document.readyState === 'complete'")
+
     async def run(self, script):
         """The value of a script, when its promise is kept."""
         result = await self.call("Runtime.evaluate", expression=script, awaitPromise=True, returnByValue=True)

@@ -6,7 +6,7 @@ import pytest
 
 from bad_line import BadLine
 from checks import poll
-from page_steps import await_keys, create_group, shows_picture, shows_results, sign_up, start_chat
+from page_steps import create_group, shows_picture, shows_results, sign_up, start_chat
 from page_users import PHONE, Page, Stage, picture
 
 pytestmark = pytest.mark.stage(on="cluster_behind_line")
@@ -61,7 +61,6 @@ async def pair(stage, line):
     stage.pages.append(ann)
     await sign_up(ann, "Ann")
     await sign_up(bob, "Bob")
-    await await_keys(ann)
     await start_chat(bob, "Ann")
     await bob.say("Hello")
     await ann.chat("Bob")

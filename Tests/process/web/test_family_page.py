@@ -3,7 +3,7 @@
 import pytest
 
 import test_phone_page
-from page_steps import await_keys, create_group, sign_up, start_chat
+from page_steps import create_group, sign_up, start_chat
 from page_users import PHONE, Page
 from test_call_page import permit
 from test_phone_page import touch
@@ -17,7 +17,6 @@ browser = test_phone_page.browser
 async def phone(stage, name):
     page = await stage.open("/", **PHONE)
     await sign_up(page, name)
-    await await_keys(page)
     return page
 
 

@@ -7,7 +7,7 @@ import pytest
 
 from administration import Operator
 from javascript import ROOT
-from page_steps import await_keys, sign_up, start_chat
+from page_steps import sign_up, start_chat
 from page_users import Stage, picture
 
 pytestmark = [
@@ -46,7 +46,6 @@ async def pair(request, stage, module_cluster, browser):
     sender, recipient = await encrypted.open("/"), await encrypted.open("/")
     await sign_up(sender, "Ann")
     await sign_up(recipient, "Bob")
-    await await_keys(recipient)
     await start_chat(sender, "Bob")
     await sender.say("Hi")
     await recipient.chat("Ann")

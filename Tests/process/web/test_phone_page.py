@@ -9,7 +9,6 @@ import pytest
 from call_support import CHROMIUM_OPTIONS
 from chromium import Browser
 from page_steps import (
-    await_keys,
     create_group,
     send_picture,
     shows_messages,
@@ -101,7 +100,6 @@ async def open_chat(page, other):
 
 async def new_pair(stage):
     ann, bob = await phone(stage, "Ann"), await phone(stage, "Bob")
-    await await_keys(bob)
     await open_chat(ann, bob)
     await ann.shows("end-to-end encrypted", ".notice")
     await ann.fill("Message", "Hello")
@@ -263,7 +261,7 @@ async def test_a_call_rings_and_pauses_a_recording(pair):
     await bob.has(".speaking .voice")
     await bob.has(".call-screen [role=timer]")
     await bob.click("Hang up")
-    await bob.call("Page.reload")
+    await bob.reload()
     await bob.until("the draft can be heard", "document.querySelector('.speaking audio')?.duration > 0.5")
     await photograph(bob, "voice-draft")
     await bob.click("Resume recording")
@@ -338,7 +336,7 @@ async def test_a_refusal_an_announcement_and_an_early_tap(pair):
     assert (await ann.run("articles().at(-1).innerText")).startswith("Bring tea")
     await bob.tap("dialog button", "Unblock")
     await bob.click("Close")
-    await ann.call("Page.reload")
+    await ann.reload()
     await ann.has(".composer textarea")
 
 

@@ -12,7 +12,7 @@ import pytest
 
 from administration import Operator
 from firefox import firefox
-from page_steps import await_keys, shows_picture, sign_up, start_chat
+from page_steps import shows_picture, sign_up, start_chat
 from page_users import PHONE, Stage
 
 pytestmark = [pytest.mark.cluster(config={"encryption.default": True}), pytest.mark.packages("ffmpeg")]
@@ -83,7 +83,6 @@ async def pair(stage):
     ann, bob = await stage.open("/", **PHONE), await stage.open("/", dark=True, **PHONE)
     await sign_up(ann, "Ann")
     await sign_up(bob, "Bob")
-    await await_keys(bob)
     await start_chat(ann, "Bob")
     await ann.fill("Message", "Hi")
     await ann.click("Send")
@@ -207,8 +206,7 @@ async def test_a_sent_video_outlasts_its_file_and_a_reload(pair, clip, tmp_path)
 
     source = "window.Real = VideoEncoder; delete window.VideoEncoder"
     script = await ann.call("Page.addScriptToEvaluateOnNewDocument", source=source)
-    await ann.call("Page.reload")
-    await ann.until("the page is new", "!window.VideoEncoder && document.readyState === 'complete'")
+    await ann.reload()
     await ann.call("Page.removeScriptToEvaluateOnNewDocument", **script)
     await ann.shows("keeps its full size", ".failed")
     await ann.photograph_sizes("not-shrunk")

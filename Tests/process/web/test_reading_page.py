@@ -202,9 +202,8 @@ async def test_a_covered_chat_and_a_catch_up_stay_at_the_first_unread_message(cl
 async def test_neither_late_history_nor_a_reply_moves_the_reader(club):
     page = club.page
     await page.click("Back")
-    await page.run("void (window.isOld = true)")
-    await page.call("Page.reload")
-    await page.until("the page is new", "!window.isOld && chats().length > 0")
+    await page.reload()
+    await page.until("the list is there", "chats().length > 0")
     await club.burst("Early")
     await page.until("all have arrived", "localStorage['martlet view'].includes('\"text\":\"Early 39')")
     await page.run(HOLD_REQUESTS % "messages[?]")
@@ -292,9 +291,8 @@ async def test_pushes_correct_the_notifications_of_a_closed_page(providers, club
 async def test_more_than_a_page_arrives_while_a_chat_opens(club, jumps):
     page = club.page
     await page.click("Back")
-    await page.run("void (window.isOld = true)")
-    await page.call("Page.reload")
-    await page.until("the page is new", "!window.isOld && chats().length > 0")
+    await page.reload()
+    await page.until("the list is there", "chats().length > 0")
     await club.burst("Early")
     await page.until("all have arrived", "localStorage['martlet view'].includes('\"text\":\"Early 39')")
     await page.run(HOLD_REQUESTS % "messages[?]")

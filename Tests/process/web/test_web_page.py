@@ -70,7 +70,7 @@ async def test_the_page_under_a_path_prefix(node, browser):
         # The only request outside the prefix is martlet.js looking for the API when it is given no URL.
         assert set(proxy.unrouted) <= {"/v1/server", "/favicon.ico"}
         await bob.close()
-    await ann.call("Page.reload")
+    await ann.reload()
     await ann.until("it opens from the cache without the proxy", "!!window.chats && chats().includes('Łódź')")
     await ann.close()
 
