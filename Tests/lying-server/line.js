@@ -90,7 +90,7 @@ export class Line {
 
   /** The liar is the cluster itself, and so has its header, except when it serves a proxy's page. */
   #asNode(response) {
-    if (this.#cluster) response.headers.set(CLUSTER_HEADER, this.#cluster);
+    response.headers.set(CLUSTER_HEADER, this.#cluster ?? "the liar");
     return response;
   }
 

@@ -253,12 +253,23 @@ test("without a copy, a lost file is named as the cause", async (pass) => {
   assertFailed(other, "file_unreadable");
 });
 
-test("an earlier release finds no original, and what it leaves behind is deleted", async (pass) => {
+test("a message in preparation that 0.6.0 stored is sent", async (pass) => {
   const { world, tab } = await sendingVideo();
   await pass(100);
   tab.close();
-  const { key, item } = [...world.records].find(([key]) => key.startsWith("out "))[1];
-  assert.deepEqual([item.status, item.files], ["failed", [null]]);
+  const [key, record] = [...world.records].find(([key]) => key.startsWith("out "));
+  world.records.set(key, { key, item: { ...record.item, status: "failed", files: [null] } });
+  await world.open();
+  await pass(LONG_MS);
+  assert.deepEqual(arrived(world), [KINDS.video[2]]);
+  assertNothingKept(world);
+});
+
+test("an original without a message is deleted", async (pass) => {
+  const { world, tab } = await sendingVideo();
+  await pass(100);
+  tab.close();
+  const key = [...world.records.keys()].find((key) => key.startsWith("out "));
   world.records.delete(key);
   await world.open();
   await pass(100);

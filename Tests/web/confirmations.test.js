@@ -23,7 +23,7 @@ function scenario(name, body, welcome = { accepts_confirm: true }) {
       Promise.resolve({
         ok: true,
         status: 200,
-        headers: new Headers({ "content-type": "application/json" }),
+        headers: new Headers({ "content-type": "application/json", "martlet-cluster": "ours" }),
         text: () => "{}",
       });
     globalThis.WebSocket = function () {
@@ -68,7 +68,7 @@ scenario("a cursor is confirmed after the receipts, then every five seconds, and
   assert.deepEqual(rig.written().slice(4), ["a", "c", "d"]);
 });
 
-scenario("an older node gets no confirmation", async ({ receive, written }) => {
+scenario("a connection that does not accept confirmations gets none", async ({ receive, written }) => {
   await receive(cursor("a"));
   assert.deepEqual(written(), []);
 }, {});

@@ -23,7 +23,8 @@ function fakeCluster(behaviours) {
       const { host, pathname } = new URL(address), outcome = behaviours[host](pathname);
       if (outcome === "silent") return signal.addEventListener("abort", () => reject(signal.reason));
       const ok = outcome === "ok", text = () => JSON.stringify(ok ? host : { error: refusal(outcome) });
-      resolve({ ok, status: ok ? 200 : 503, headers: new Headers({ "content-type": "application/json" }), text });
+      const headers = new Headers({ "content-type": "application/json", "martlet-cluster": "ours" });
+      resolve({ ok, status: ok ? 200 : 503, headers, text });
     });
   globalThis.WebSocket = class {
     constructor(/** @type {string} */ address) {

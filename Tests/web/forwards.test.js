@@ -37,21 +37,19 @@ function tab(isOpen, records = new Map()) {
   return { outbox, forward, records, frames, shared };
 }
 
-test("a tab that ignores copy_of keeps a forward as failed, and others send it with its file", async (pass) => {
-  const { forward, records, shared } = tab(false), earlier = tab(true), leader = tab(true), next = tab(true, records);
-  forward("bob", "photo");
-  const [{ item, key }] = shared;
-  assert.deepEqual(records.get(key), { item, key });
-  earlier.outbox.receive({ ...item, copy_of: undefined }, key);
-  await pass(10);
-  assert.deepEqual([earlier.frames, earlier.records.get(key)?.item.status], [[], "failed"]);
-
-  leader.outbox.receive({ ...earlier.shared[0].item, copy_of: item.copy_of }, key);
-  leader.outbox.retry(item.client_message_id);
-  await next.outbox.restore();
-  next.outbox.flush();
-  await pass(10);
-  for (const { frames } of [leader, next]) assert.deepEqual(frames.map(({ media }) => media), [["copy"]]);
+test("the leader and the next start send a forward with its file, also from a record of 0.6.0", async (pass) => {
+  for (const placeholder of [{}, { files: [null] }]) {
+    const { forward, records, shared } = tab(false), leader = tab(true), next = tab(true, records);
+    forward("bob", "photo");
+    const [{ item, key }] = shared;
+    assert.deepEqual(records.get(key), { item, key });
+    records.set(key, { key, item: { ...item, ...placeholder } });
+    leader.outbox.receive({ ...item, ...placeholder }, key);
+    await next.outbox.restore();
+    next.outbox.flush();
+    await pass(10);
+    for (const { frames } of [leader, next]) assert.deepEqual(frames.map(({ media }) => media), [["copy"]]);
+  }
 });
 
 test("files that keep failing block no other chat", async (pass) => {

@@ -6,7 +6,7 @@ import cases from "./provenance-cases.json" with { type: "json" };
 Deno.test("responses are attributed", () => {
   for (const row of cases) {
     const { code, message = "no", isFirstRun } = row;
-    const evidence = { path: "/v1/users/me", error: code && { code, message }, ...row };
+    const evidence = { error: code && { code, message }, ...row };
     assert.equal(provenance({ ...evidence, knownCluster: !isFirstRun && "known" }), row.is, JSON.stringify(row));
   }
 });

@@ -4,61 +4,41 @@ import { Nodes } from "../../Sources/Web/sdk/connection/nodes.js";
 import { test } from "./virtual-time.js";
 
 const TOKEN = "the-token";
-/** @param {number} status @param {string} code */
-const refusal = (status, code) => () => Response.json({ error: { code } }, { status });
-/** @param {number} status */
+const asNode = { "martlet-cluster": "ours" };
+const refusal = (status, code, headers) => () => Response.json({ error: { code } }, { status, headers });
 const proxyPage = (status) => () => new Response("<h1>No</h1>", { status });
-const success = () => Response.json({ sign_up: "open" });
+const success = () => Response.json({}, { headers: asNode });
 
-/**
- * How a node responds to a plain request for the WebSocket's path, to one with the token and to one for its description,
- * and which handshakes it accepts.
- */
+/** How an address responds to a request with the token, and whether it accepts the WebSocket's handshake. */
 const KINDS = {
-  current: {
-    plain: refusal(400, "invalid_request"),
-    check: success,
-    about: success,
-    accepts: /auth=frame|access_token/,
-  },
-  old: { plain: refusal(401, "unauthenticated"), check: success, about: success, accepts: /access_token/ },
-  oldAndRejecting: { plain: refusal(401, "unauthenticated"), check: refusal(401, "unauthenticated"), about: success },
+  working: { check: success, accepts: true },
+  rejecting: { check: refusal(401, "unauthenticated", asNode) },
   unreachable: {},
-  downBehindProxy: { plain: proxyPage(502), check: proxyPage(502) },
-  draining: { plain: refusal(503, "draining"), check: success },
-  proxyWithoutWebSockets: { plain: refusal(400, "invalid_request"), check: success },
-  proxyWithOurErrors: { plain: refusal(401, "unauthenticated"), check: refusal(401, "unauthenticated") },
-  proxyWithPassword: { plain: proxyPage(401), check: proxyPage(401) },
+  downBehindProxy: { check: proxyPage(502) },
+  draining: { check: refusal(503, "draining", asNode) },
+  proxyWithoutWebSockets: { check: success },
+  proxyWithOurErrors: { check: refusal(401, "unauthenticated") },
+  proxyWithPassword: { check: proxyPage(401) },
 };
 
-/** A client of one address, which gives its requests to these nodes in turn. @param {string[]} kinds */
-function rig(kinds) {
-  const seen = { kinds, urls: [], sockets: [], signedOut: undefined };
-  let turn = 0;
-  const next = () => KINDS[seen.kinds[turn++ % seen.kinds.length]];
+/** A client of one address, which behaves as `seen.kind` says. */
+function rig(kind) {
+  const seen = { kind, urls: [], sockets: [], signedOut: undefined };
   globalThis.fetch = (url) => {
     seen.urls.push(url);
-    const kind = next(),
-      respond = url.endsWith("/v1/server") ? kind.about : kind[url.includes("/v1/ws") ? "plain" : "check"];
+    const respond = KINDS[seen.kind].check;
     return respond ? Promise.resolve(respond()) : Promise.reject(new TypeError("Failed to fetch"));
   };
   globalThis.WebSocket = class {
     constructor(/** @type {string} */ url) {
       seen.urls.push(url);
       seen.sockets.push(this);
-      const isAccepted = next().accepts?.test(url);
-      setTimeout(() => {
-        if (!isAccepted) return this.onerror();
-        this.onopen();
-        if (url.includes("access_token=" + TOKEN)) this.#welcome();
-      }, 10);
-    }
-    #welcome() {
-      this.onmessage({ data: '{"type":"welcome"}' });
+      const { accepts } = KINDS[seen.kind];
+      setTimeout(() => accepts ? this.onopen() : this.onerror(), 10);
     }
     send(/** @type {string} */ text) {
       assert.deepEqual(JSON.parse(text), { type: "authenticate", token: TOKEN });
-      this.#welcome();
+      this.onmessage({ data: '{"type":"welcome"}' });
     }
     close() {}
   };
@@ -78,36 +58,18 @@ function rig(kinds) {
 test("no outage puts the token into a URL", async (pass) => {
   const proxies = ["downBehindProxy", "proxyWithoutWebSockets", "proxyWithPassword", "proxyWithOurErrors"];
   for (const kind of ["unreachable", "draining", ...proxies]) {
-    const { connection, seen, leaks } = rig([kind]);
+    const { connection, seen, leaks } = rig(kind);
     await pass(20_000);
     assert.ok(seen.sockets.length > 3, kind);
-    seen.kinds = ["current"];
+    seen.kind = "working";
     await pass(60_000);
     assert.deepEqual([connection.isOpen, leaks()], [true, 0], kind);
     connection.stop();
   }
 });
 
-test("a node of an earlier release gets the token in the URL at once, and only until it is upgraded", async (pass) => {
-  const { connection, seen, leaks } = rig(["old"]);
-  await pass(20);
-  assert.deepEqual([connection.isOpen, leaks()], [true, 1]);
-  seen.kinds = ["downBehindProxy"];
-  seen.sockets.at(-1).onclose({ code: 1006, reason: "" });
-  await pass(5_000);
-  seen.kinds = ["current"];
-  await pass(60_000);
-  assert.deepEqual([connection.isOpen, leaks()], [true, 1]);
-});
-
-test("a token that such a node rejects signs the client out", async (pass) => {
-  const { seen, leaks } = rig(["oldAndRejecting"]);
+test("a token that the node rejects signs the client out", async (pass) => {
+  const { seen, leaks } = rig("rejecting");
   await pass(20);
   assert.deepEqual([seen.signedOut, leaks()], ["unauthenticated", 0]);
-});
-
-test("a round robin cannot keep the client on the one old node", async (pass) => {
-  const { connection } = rig(["old", "current", "current"]);
-  await pass(60_000);
-  assert.ok(connection.isOpen);
 });

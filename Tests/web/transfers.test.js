@@ -10,6 +10,7 @@ import { Pieces } from "../../Sources/Web/sdk/basics/pieces.js";
 import { Uploader } from "../../Sources/Web/sdk/sending/upload.js";
 import { test } from "./virtual-time.js";
 
+const AS_NODE = { "martlet-cluster": "ours" };
 const FILE = Uint8Array.from({ length: 400_000 }, (_, at) => at % 113), BYTES_PER_SECOND = 16_000;
 const locate = () => Promise.resolve({ url: "http://node/file" });
 
@@ -33,7 +34,7 @@ function serve({ fault = () => {}, ignoresRange, type = "image/svg+xml" } = {}) 
     }, { highWaterMark: 0 });
     const size = range ? { "content-range": `bytes ${range.join("-")}/400000` } : { "content-length": FILE.length };
     return Promise.resolve(
-      new Response(body, { status: range ? 206 : 200, headers: { "content-type": type, ...size } }),
+      new Response(body, { status: range ? 206 : 200, headers: { ...AS_NODE, "content-type": type, ...size } }),
     );
   };
   return served;
@@ -84,7 +85,7 @@ test("a part stops at its end if the range is ignored", async (pass) => {
 test("an upload that the server keeps losing fails", async (pass) => {
   globalThis.fetch = async (_, { method }) => {
     await sleep(1_000);
-    return new Response(null, { status: method === "POST" ? 201 : 404, headers: { "upload-offset": 1 } });
+    return new Response(null, { status: method === "POST" ? 201 : 404, headers: { ...AS_NODE, "upload-offset": 1 } });
   };
   const result = new Uploader(new Nodes("http://node"), {}, new Map()).upload(FILE.slice(0, 2));
   await Promise.all([assert.rejects(result, { code: "unavailable" }), pass(60_000)]);
@@ -105,7 +106,7 @@ test("an upload finds the size that gets through a proxy which discards broken r
     stored.set(body, Number(headers["upload-offset"] ?? 0));
     offset += body.length;
     const state = { location: "a", "upload-offset": offset, ...offset === FILE.length && { "media-id": "a" } };
-    return new Response(null, { headers: state });
+    return new Response(null, { headers: { ...AS_NODE, ...state } });
   };
   await Promise.all([new Uploader(new Nodes("http://node"), {}, new Map()).upload(FILE), pass(30_000)]);
   assert.ok(stored.every((byte, at) => byte === FILE[at]));

@@ -171,10 +171,10 @@ const PUSHES = {
   "a test": [[], { type: "test" }, ["New message"]],
   "an unknown type": [[], { type: "future" }, ["New message"]],
   "no object": [[], null, ["New message"]],
-  "an older node's clear": [[MESSAGE], CLEAR, []],
-  "an older node's edit": [[MESSAGE], { ...CLEAR, seq: 0, changed_seq: 5, change: "edited" }, ["New message"]],
-  "an older node's deletion": [[MESSAGE], { ...CLEAR, seq: 0, changed_seq: 5, change: "deleted" }, [DELETED]],
-  "an older node's end of a ring": [[], { ...CALL, call_id: "old", state: "stopped" }, []],
+  "a forged clear": [[MESSAGE], CLEAR, []],
+  "a forged edit": [[MESSAGE], { ...CLEAR, seq: 0, changed_seq: 5, change: "edited" }, ["New message"]],
+  "a forged deletion": [[MESSAGE], { ...CLEAR, seq: 0, changed_seq: 5, change: "deleted" }, [DELETED]],
+  "the end of a ring": [[], { ...CALL, call_id: "old", state: "stopped" }, []],
 };
 
 /** Delivers a push, and judges it as the browser does. */

@@ -32,7 +32,6 @@ E2EE_PARTS = [
     "messages/",
     "sharing/",
     "engine.js",
-    "legacy/",
     "martlet-mls.js",
     "push-reader.js",
     "types.d.ts",

@@ -47,12 +47,6 @@ const loadShare = onDemand(() => import("./features/share/screens.js"));
 
 const query = new URLSearchParams(location.search);
 
-// The service worker adds this to reload a page of an earlier release.
-if (query.has("updated")) {
-  query.delete("updated");
-  history.replaceState(null, "", location.pathname + (query.size ? "?" + query : "") + location.hash);
-}
-
 const inviteCode = () => inviteCodeIn(query.get("invite"));
 const noStorage = () => t("This browser's storage isn't responding. Reload the page.");
 
@@ -120,7 +114,7 @@ class App extends Component {
     // A session that has only ended leaves drafts and settings for its user.
     const before = this.place.storage.getItem("martlet user");
     if ((before ?? chat.user_id) !== chat.user_id) this.forget();
-    // A page of an earlier release signs out without clearing this.
+    // Earlier releases left this store behind when they signed out.
     if (!before && !query.has("new")) clearDeviceStore();
     this.place.storage.setItem("martlet user", chat.user_id);
     const notifier = this.notifier = new Notifier(chat, this.place.storage);

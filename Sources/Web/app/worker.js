@@ -1,7 +1,7 @@
 // Caches the page's files, so that it opens without a server, shows notifications, serves encrypted videos and takes
 // what other apps share.
 
-import { checkPush, hasSession } from "../sdk/receiving/push.js";
+import { checkPush } from "../sdk/receiving/push.js";
 import { HIDES_TEXT, translatedReaction } from "./lib/notification-text.js";
 import { dropOldShares, keepShare } from "./lib/shares.js";
 import { answerStream, STREAM_PATH } from "./lib/streams.js";
@@ -23,8 +23,6 @@ const LATER = [...ON_DEMAND_FILES.map((name) => BASE + name), ENCRYPTION];
 const RARE = RARE_FILES.map((name) => BASE + name);
 const ICON = BASE + "icon-192.png";
 const RETRY_MS = 5_000;
-/** An empty cache, which exists from the installation until pages of an earlier release have been reloaded. */
-const EARLIER_PAGES = "martlet earlier pages" + SUFFIX;
 /** A tab opened with `?new` belongs to another user. */
 const isChatPage = ({ url }) => [BASE, BASE + "index.html"].includes(new URL(url).pathname) && !new URL(url).searchParams.has("new");
 const STORE = "martlet chat" + SUFFIX;
@@ -63,23 +61,6 @@ async function keep(paths) {
   }
 }
 
-/** Pages of releases before 0.3 do not look for a new version, and cannot use its files. */
-async function noteEarlierRelease() {
-  const page = await (await caches.match(BASE, { cacheName: CACHE }))?.text();
-  if (page && !page.includes("page-version")) await caches.open(EARLIER_PAGES);
-}
-
-async function reloadEarlierPages() {
-  // A page that was opened with a backend's token would lose it.
-  if (!await caches.delete(EARLIER_PAGES) || !await hasSession(STORE)) return;
-  for (const page of (await self.clients.matchAll({ type: "window" })).filter(isChatPage)) {
-    // This is the address at which the page was opened, so it can hold a used invite or link. Only a chat is kept.
-    const { hash } = new URL(page.url);
-    // Without a new query, the browser would only jump to the fragment. The navigation waits for this worker's activation.
-    page.navigate?.(`${BASE}?updated${hash.includes("=") ? "" : hash}`).catch(() => {});
-  }
-}
-
 async function translated(english) {
   const cache = await caches.open(CACHE), path = (await cachedPaths(cache)).find(isCatalogue);
   return path && (await (await cache.match(path)).json())[english] || english;
@@ -92,9 +73,9 @@ self.addEventListener("install", (event) => {
     condition: { or: FILES.map((path) => ({ urlPattern: pattern(path) })) },
     source: { cacheName: CACHE },
   })?.catch(() => {});
-  event.waitUntil(noteEarlierRelease().then(renew).then(() => self.skipWaiting()));
+  event.waitUntil(renew().then(() => self.skipWaiting()));
 });
-self.addEventListener("activate", (event) => event.waitUntil(self.clients.claim().then(reloadEarlierPages)));
+self.addEventListener("activate", (event) => event.waitUntil(self.clients.claim()));
 
 // A page sends a notification, its language, or "renew" once it is idle, so that the next page is of the server's version.
 self.addEventListener("message", (event) => {
@@ -140,7 +121,7 @@ const t = (english) => translated(english).catch(() => english);
 
 async function showPush(payload) {
   const { type, title, conversation_id, message_id, seq, changed_seq, change, read } = payload;
-  // The text of an edit or a deletion never comes from the server. Only nodes of earlier releases send `clear`.
+  // The text of an edit or a deletion never comes from the server. Only pages send `clear`, so a push could only forge one.
   const checked = change === "deleted" ? { type: "deleted", title, conversation_id, seq: changed_seq ?? seq }
     : type === "clear" ? { type, conversation_id, seq, changed_seq, change }
     : opened(payload);

@@ -73,13 +73,13 @@ export async function devices_share_a_block(world) {
   assert.equal(await archived(world, code, direct), 3);
 }
 
-/** Until an upgrade is complete, the server replaces no record. */
+/** The server replaces no record. */
 export async function archive_without_replacing(world) {
   const [ann, bob] = await world.users("ann", "bob"), direct = await world.directChat(ann, bob);
   ann.line.liar.request = async ({ site, path, body }) => {
     if (site !== UPLOAD) return;
-    await ann.line.call("POST", path, { records: JSON.parse(body).records.map(({ id, data }) => ({ id, data })) });
-    return new Response(null, { status: 204 });
+    const records = JSON.parse(body).records.map(({ id, data }) => ({ id, data }));
+    return Response.json(await ann.line.call("POST", path, { records, bulk: true }));
   };
   await ann.chat.encryption.recoveryCode();
   await chat(world, ann, bob, direct, 2);

@@ -5,7 +5,7 @@ import { DIRECTORY, haveSameSecret, linked, reads, refusal, secretOf } from "../
 
 const DAY = 86_400_000;
 
-/** Reloads the device while the server claims that its upgrade is not complete. */
+/** Reloads the device while the server claims that it has no encryption. */
 async function openWithoutEngine(device) {
   device.line.liar.alter = (site, statement) => void (site === "GET /v1/server" && delete statement.encryption);
   await device.open();

@@ -122,7 +122,8 @@ async def test_the_server_cannot_downgrade_a_call(cast):
     await ann.run("""((real) => void (globalThis.fetch = async (url, options) => {
       const response = await real(url, options);
       if (!/\\/conversations\\/[^/]+(\\/encryption)?(\\?|$)/.test(url) || !response.ok) return response;
-      return Response.json({ ...await response.json(), encrypted: false, generation: 0, epoch: 0, entries: [] });
+      const lie = { ...await response.json(), encrypted: false, generation: 0, epoch: 0, entries: [] };
+      return Response.json(lie, { headers: { 'martlet-cluster': 'ours' } });
     }))(fetch)""")
     assert await ann.refusal(f"dial({json.dumps(bob.id)})") == "encryption_rollback"
     await ann.until(RELEASED)

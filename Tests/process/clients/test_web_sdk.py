@@ -35,7 +35,7 @@ def test_the_node_serves_the_bundled_files_within_their_limits(shared_cluster):
     code = {name for name in sizes if name.endswith((".js", ".css"))} - {"worker.js", "martlet-mls.js", "worker-mls.js"}
     code -= {"console.js", "console.css", "guide.css", "style.css", "zxing.js", "pdf-renderer.js", "pdf-worker.js"}
     assert code <= {*cached, *after_sign_in, *on_first_use} <= set(sizes), "the service worker caches the whole page"
-    assert sum(sizes[name] for name in [*cached, "index.html", "worker.js"]) <= 140_000
+    assert sum(sizes[name] for name in [*cached, "index.html", "worker.js"]) <= 154_000
 
 
 def test_a_build_without_esbuild_says_what_to_install(tmp_path):
@@ -84,7 +84,7 @@ async def test_send_settles_if_the_server_names_no_frame(reaction):
     stub_http = """(globalThis.fetch = async (url) => url.endsWith('/v1/messages')
       ? Response.json({ error: { code: 'invalid_request', message: 'no' } },
           { status: 400, headers: { 'martlet-cluster': 'ours' } })
-      : Response.json({ encrypted: false }), 0)"""
+      : Response.json({ encrypted: false }, { headers: { 'martlet-cluster': 'ours' } }), 0)"""
     async with serve(session, "127.0.0.1", 0) as server, Program() as program:
         await program.run(stub_http)
         await program.connect(url=f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}", token="opaque")

@@ -29,7 +29,7 @@ HELPERS = """(Object.assign(globalThis, {
       const response = await realFetch(url, options);
       if (!pattern?.test(url) || !response.ok) return response;
       const body = await response.json();
-      return Response.json(await change(body) ?? body);
+      return Response.json(await change(body) ?? body, { headers: { 'martlet-cluster': 'ours' } });
     };
   },
 }), 0)"""

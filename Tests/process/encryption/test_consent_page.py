@@ -15,7 +15,8 @@ DENY_DEFAULT = """((real) => window.fetch = async (url, options) => {
   const response = await real(url, options);
   if (!String(url).endsWith('/v1/server')) return response;
   const about = await response.json();
-  return Response.json({ ...about, encryption: { ...about.encryption, default: false } });
+  about.encryption.default = false;
+  return Response.json(about, { headers: { 'martlet-cluster': 'ours' } });
 })(fetch)"""
 KEEP_COPIED = "void (navigator.clipboard.writeText = async (text) => window.copied = text)"
 

@@ -164,7 +164,9 @@ async def test_a_code_that_was_never_registered_works_with_the_username(node, js
     # As a client that knows no such route.
     await js.run(
         """void (globalThis.fetch = (url, options) =>
-          url.endsWith('/recovery-lookup') ? new Response(null, { status: 204 }) : realFetch(url, options))"""
+          url.endsWith('/recovery-lookup')
+            ? new Response(null, { status: 204, headers: { 'martlet-cluster': 'ours' } })
+            : realFetch(url, options))"""
     )
     [ann] = await js.sign_up("ann")
     await js.run("ann.account.profile({ username: 'Zoë' })")

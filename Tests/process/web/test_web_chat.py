@@ -535,7 +535,7 @@ async def test_selecting_forwarding_and_settings(stage):
       if (window.respond) return Response.json({ error: { code: 'novel', message: 'RAW TEXT' } }, head);
       const held = new Promise((resolve) => window.respond = resolve), body = await (await real(url, options)).json();
       window.isHeld = true;
-      return held.then(() => Response.json(body));
+      return held.then(() => Response.json(body, { headers: head.headers }));
     })(fetch); 0""")
     await page.switch("Quiet hours")
     await page.until("the response is held", "!!window.isHeld")

@@ -62,7 +62,7 @@ export function conversationsAPI(parts) {
     },
 
     async encrypt(place) {
-      const engine = await encryption.engine(true);
+      const engine = await encryption.engine();
       await engine.activation.encrypt(await places.resolve(place), (await encryption.policy()).needsConsent);
     },
 

@@ -103,7 +103,7 @@ const creating =
   (groups, { self, encryption, places }) =>
   async (name, member_ids = [], { encrypted, request_id = randomID(), ...more } = {}) => {
     const target = { id: createdGroup(/** @type {Json} */ (more).sender_id ?? self.user_id, request_id) };
-    const engine = encrypted ? await encryption.engine(true) : encrypted ?? await engineForNew(encryption);
+    const engine = encrypted ? await encryption.engine() : encrypted ?? await engineForNew(encryption);
     const { needsConsent } = await encryption.policy();
     const bots = member_ids.filter(isBotAccount);
     const isDefault = async () =>

@@ -14,7 +14,7 @@ export function filesAPI(parts) {
     async upload(file, { to, require_encryption, ...options } = {}) {
       const engine = to
         ? await encryption.engineForUpload(await places.resolve(to), require_encryption)
-        : require_encryption && await encryption.engine(true);
+        : require_encryption && await encryption.engine();
       if (engine) return engine.files.upload(file, options);
       const uploaded = await uploader.upload(file, options);
       await (await encryption.engineIfUsed())?.files.requireNew([uploaded.media_id]);

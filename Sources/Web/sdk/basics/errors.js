@@ -1,4 +1,4 @@
-export const BRAND = Symbol.for("MartletError");
+const BRAND = Symbol.for("MartletError");
 
 /** An error from the server, with all of its fields, or from the client itself. */
 export class MartletError extends Error {

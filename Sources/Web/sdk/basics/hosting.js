@@ -46,7 +46,7 @@ export async function importBundle(isExpected) {
   }
 }
 
-/** A released application may host only martlet.js, on a server that answers for the other file with 403 or a page. @param {URL} url */
+/** An application may host only martlet.js, on a server that answers for the other file with 403 or a page. @param {URL} url */
 async function mayBeHosted(url) {
   if (!isBrowser) return false;
   const response = await fetch(url).catch(() => {});

@@ -1,7 +1,6 @@
 // The entry point of /martlet-calls.js, which martlet.js loads at the first call. It follows the calls of all of a
 // client's conversations. docs/encryption-protocol.md describes how they are secured.
 
-import { adoptErrorClass } from "../e2ee/legacy/errors.js";
 import { isTransient } from "../basics/errors.js";
 import { isDirectID, isPeerOf } from "../basics/ids.js";
 import { Call } from "./call.js";
@@ -34,7 +33,6 @@ export class Calls {
 
   /** @param {Host} host */
   constructor(host) {
-    adoptErrorClass(host.MartletError);
     this.#host = host;
     this.#requests = new Requests((frame) => {
       this.#keepTicking();

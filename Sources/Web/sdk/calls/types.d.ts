@@ -1,7 +1,6 @@
 // Types that the modules of calls share. The public types are in ../martlet-types.d.ts.
 
 import type { Emitter } from "../basics/emitter.js";
-import type { MartletError } from "../basics/errors.js";
 import type { Transport } from "../connection/transport.js";
 import type { Json, Parts } from "../types.d.ts";
 
@@ -9,8 +8,6 @@ import type { Json, Parts } from "../types.d.ts";
 export interface Host extends Parts {
   transport: Transport;
   emitter: Emitter;
-  /** Only from a released martlet.js. */
-  MartletError?: typeof MartletError;
   /** Set by martlet-calls.js, which then gets every frame. */
   onFrame?: (frame: Json) => void;
 }

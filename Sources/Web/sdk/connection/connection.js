@@ -8,7 +8,6 @@
 import { backoff, now, sleep } from "../basics/clock.js";
 import { query } from "../basics/encoding.js";
 import { failure, isOtherCluster, MartletError } from "../basics/errors.js";
-import { describe } from "./nodes.js";
 import { Pacer } from "./pacer.js";
 import { isNodesClose } from "./provenance.js";
 
@@ -139,17 +138,15 @@ export class Connection {
 
   /** @param {() => boolean} isStopped */
   async #run(isStopped) {
-    let failures = 0, rejections = 0, refusals = 0, oldNode = "";
+    let failures = 0, rejections = 0, refusals = 0;
     while (!isStopped()) {
-      const node = this.#nodes.current, isTokenInURL = node === oldNode;
-      // That holds for one attempt: the node may be upgraded, or the address a load balancer's.
-      oldNode = "";
-      let token, outcome = { code: 0, reason: "", wasOpen: false, wasAccepted: false };
+      const node = this.#nodes.current;
+      let token, outcome = { code: 0, reason: "", wasOpen: false };
       try {
         token = await this.#credentials.token();
         const device = await this.#credentials.device(token);
         if (isStopped()) return;
-        outcome = await this.#connect(node, token, device, isTokenInURL, Math.min(4_000 * (1 + failures), 20_000));
+        outcome = await this.#connect(node, token, device, Math.min(4_000 * (1 + failures), 20_000));
       } catch (error) {
         // No token is available now; back off and try again.
         if (isOtherCluster(error) && !isStopped()) this.#events.onOtherCluster(/** @type {MartletError} */ (error));
@@ -173,10 +170,7 @@ export class Connection {
         return this.#events.onSignedOut(new MartletError({ code: "signed_out", message, removed }));
       }
       if (token && (outcome.code === CLOSE_CODE.tokenExpired || !outcome.wasOpen)) {
-        const [{ isValid, isOverloaded = false, error, stranger }, isOld] = await Promise.all([
-          checkToken(this.#nodes, node, token),
-          !isTokenInURL && !outcome.wasAccepted && needsTokenInURL(node),
-        ]);
+        const { isValid, isOverloaded = false, error, stranger } = await checkToken(this.#nodes, node, token);
         if (isStopped()) return;
         this.isOverloaded = isOverloaded;
         if (error) {
@@ -189,9 +183,6 @@ export class Connection {
           // The cluster may have replaced its keys, and a new token would then be accepted.
           await this.#credentials.token(token).catch(() => {});
           if (isStopped()) return;
-        } else if (isOld) {
-          oldNode = node;
-          continue;
         }
         // The cursor may be the cause, but more often the node is shutting down.
         if (isValid && ++refusals >= CURSOR_REJECTIONS_MAX) this.cursor = undefined;
@@ -208,19 +199,16 @@ export class Connection {
   }
 
   /**
-   * Opens a socket, and resolves when it has closed.
+   * Opens a socket, and resolves when it has closed. The token goes into the first frame, which proxies do not log.
    * @param {string} node
    * @param {string} token
    * @param {string | undefined} device
-   * @param {boolean} isTokenInURL Otherwise it goes into the first frame, which proxies do not log.
    * @param {number} timeout How long to wait for `welcome`, in milliseconds.
-   * @returns {Promise<{ code: number, reason: string, wasOpen: boolean, wasAccepted: boolean }>} `wasAccepted` tells
-   * whether the handshake succeeded, and `wasOpen` whether `welcome` came.
+   * @returns {Promise<{ code: number, reason: string, wasOpen: boolean }>} `wasOpen` tells whether `welcome` came.
    */
-  #connect(node, token, device, isTokenInURL, timeout) {
+  #connect(node, token, device, timeout) {
     const restore = this.cursor ? undefined : this.#restores.parameter;
-    const auth = isTokenInURL ? { access_token: token } : { auth: "frame" };
-    const parameters = query({ device, cursor: this.cursor, restore, device_events: 1, ...auth });
+    const parameters = query({ device, cursor: this.cursor, restore, device_events: 1, auth: "frame" });
     const socket = new WebSocket(node.replace(/^http/, "ws") + "/v1/ws" + parameters);
     this.#target = { node, token };
     this.#isDraining = false;
@@ -238,13 +226,13 @@ export class Connection {
         // Does not wait for the closing handshake, which a dead node never completes.
         socket.close();
         if (this.#socket === socket) this.#socket = undefined;
-        resolve({ code, reason, wasOpen, wasAccepted });
+        resolve({ code, reason, wasOpen });
       };
       const timer = setTimeout(() => close(), timeout);
       this.#closeSocket = close;
       socket.onopen = () => {
         wasAccepted = true;
-        if (!isTokenInURL) socket.send(JSON.stringify({ type: "authenticate", token }));
+        socket.send(JSON.stringify({ type: "authenticate", token }));
       };
       // Node 22 reports a failed handshake without `close`.
       socket.onerror = () => wasAccepted || close();
@@ -274,27 +262,6 @@ export class Connection {
         if (wasOpen && !isKnown) this.#events.onFrame(frame);
       };
     });
-  }
-}
-
-/**
- * Whether a running node of an earlier release responds here. Such a node asks for a token, where a current one misses
- * the WebSocket handshake.
- * @param {string} node
- */
-async function needsTokenInURL(node) {
-  const ask = async () => {
-    const response = await fetch(node + "/v1/ws?auth=frame", { signal: AbortSignal.timeout(3_000) });
-    return (await response.json()).error.code;
-  };
-  try {
-    const code = await ask();
-    // With a fixed number of requests, a round robin could give an old node every socket and none of these.
-    const isOld = (code === "invalid_request" && Math.random() < 0.5 ? await ask() : code) === "unauthenticated";
-    // A proxy's refusal must not get the token into its log.
-    return isOld && await describe(node) !== "none";
-  } catch {
-    return false;
   }
 }
 

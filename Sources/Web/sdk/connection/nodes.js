@@ -75,7 +75,6 @@ export class Nodes {
   knownCluster = () => undefined;
 
   #pacer = new Pacer();
-  #expectsHeader = false;
 
   /** @param {string | string[]} urls */
   constructor(urls) {
@@ -152,11 +151,7 @@ export class Nodes {
     const { response: { ok, status, headers }, content } = await fetchOnce(method, node, path, token, options);
     const cluster = headers.get(CLUSTER_HEADER) ?? undefined;
     const error = ok ? undefined : errorIn(method === "HEAD" ? errorOfHead(status) : content?.error);
-    const known = { knownCluster: this.knownCluster(), expectsHeader: this.#expectsHeader };
-    const evidence = { path, status, type: headers.get("content-type") ?? "", cluster, error, ...known };
-    let origin = provenance(evidence);
-    if (origin === "unproven") origin = provenance({ ...evidence, description: await describe(node) });
-    this.#expectsHeader ||= !!cluster;
+    const origin = provenance({ status, cluster, error, knownCluster: this.knownCluster() });
     const message = `HTTP status ${status} at ${node}`;
     if (origin === "other_cluster") {
       const text = `another cluster responds at ${node} (${error?.message}); if it has replaced this one, sign out`;
@@ -165,7 +160,7 @@ export class Nodes {
     // Repeating a request that is too large for the proxy would block the outbox for good.
     if (origin === "proxy" && status === 413) return { error: failure("refused", message, { status }) };
     if (origin === "proxy" || ok && options.isValid && !options.isValid(content)) {
-      throw new ForeignResponse(": " + message);
+      throw new ForeignResponse(`: ${message}${ok && !cluster ? ", without the header Martlet-Cluster" : ""}`);
     }
     if (ok) return { result: options.isTus ? headers : content };
     return { error: new MartletError({ code: "unavailable", message, ...error, status, cluster_id: cluster }) };
@@ -255,19 +250,6 @@ const errorOfHead = (status) => ({
   code: status === 401 ? "unauthenticated" : status < 429 ? "not_found" : "unavailable",
   message: "HTTP status " + status,
 });
-
-/** Whether a node describes itself at this address, and how. @param {string} node */
-export async function describe(node) {
-  const ask = async () => {
-    const signal = AbortSignal.timeout(TIMEOUT_MS.probe);
-    const { response, content } = await fetchOnce("GET", node, "/v1/server", undefined, { signal });
-    if (!response.ok || !content.sign_up) return "none";
-    return response.headers.has(CLUSTER_HEADER) ? "with_header" : "without_header";
-  };
-  // During an upgrade, a round robin could give an earlier release every request, and a current one every lookup.
-  const found = ask().then((first) => first === "with_header" && Math.random() < 0.5 ? ask() : first);
-  return await found.catch(() => /** @type {const} */ ("none"));
-}
 
 /** @param {Response} response */
 const isJSON = (response) => !!response.headers.get("content-type")?.startsWith("application/json");

@@ -17,36 +17,18 @@ const CLOSE_REASONS = {
 
 /**
  * @typedef {object} Evidence
- * @property {string} path
  * @property {number} status
- * @property {string} [type] The content type.
- * @property {string} [cluster] The header `Martlet-Cluster`, which earlier releases do not send.
+ * @property {string} [cluster] The header `Martlet-Cluster`.
  * @property {{ code: string, message: string }} [error] If the body has the form of Martlet's errors.
  * @property {string} [knownCluster] The cluster that last welcomed this client.
- * @property {boolean} [expectsHeader] Whether an earlier response had the header.
- * @property {"none" | "without_header" | "with_header"} [description] What `GET /v1/server` gave at the same address.
  */
 
-/** Only a stored file is plain text, and nothing in the API is HTML. @param {string} path @param {string} type */
-const isPage = (path, type) =>
-  path.startsWith("/v1/") &&
-  (/^\/v1\/media\/(?!uploads)/.test(path) ? /^text\/html/ : /^text\/(html|plain)/).test(type);
-
-/**
- * With "unproven", ask again with the `description`.
- * @param {Evidence} evidence
- * @returns {"cluster" | "other_cluster" | "proxy" | "unproven"}
- */
-export function provenance({ path, status, type = "", cluster, error, knownCluster, expectsHeader, description }) {
+/** @param {Evidence} evidence @returns {"cluster" | "other_cluster" | "proxy"} */
+export function provenance({ status, cluster, error, knownCluster }) {
   // A proxy can replace the body and keep the headers.
-  if (!cluster || status >= 400 && !error) {
-    const isSuccess = status >= 200 && status < 300;
-    if (isSuccess ? isPage(path, type) : !error || status < 400 || /[^a-z_]/.test(error.code)) return "proxy";
-    if (error ? !isTransient(error.code) : expectsHeader) {
-      if (!description) return "unproven";
-      if (description === "none" || error && description === "with_header") return "proxy";
-    }
-  }
+  if (status >= 400 && !error) return "proxy";
+  // A transient error is retried, so its source does not matter.
+  if (!cluster && !(status >= 400 && error && isTransient(error.code))) return "proxy";
   const isStranger = error?.code === "unauthenticated" && !VERIFIED.test(error.message);
   return isStranger && knownCluster && cluster !== knownCluster ? "other_cluster" : "cluster";
 }

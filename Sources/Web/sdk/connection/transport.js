@@ -94,7 +94,7 @@ export class Transport {
       }),
       onState: this.#events.onState,
       onFrame: (raw) => {
-        // The leader may be of an earlier release, which checks nothing.
+        // The leader may be of another release, with other checks.
         const frame = this.#events.check(raw);
         if (frame) this.#receive(frame);
       },

@@ -4,6 +4,5 @@
 export * from "../../mls/mls.js";
 export { Engine as EncryptionEngine } from "./engine.js";
 export { createLinkKeys } from "./identity/linking.js";
-export { signInWithStoredSecret } from "./identity/sign-in.js";
+export { signIn, signInWithStoredSecret } from "./identity/sign-in.js";
 export { searchStore } from "./search/stored-search.js";
-export * from "./legacy/engines.js";

@@ -233,9 +233,9 @@ export interface Head extends EpochNumber, Intents {
   renewedAfter?: number;
   /** The generation of the last rollback that had a notice. */
   rollbackIn?: number;
-  // For tabs of earlier releases, which share this record.
-  isInStep?: boolean;
+  /** The users in the roster who may not decide, because no member has admitted them. */
   distrusted: string[];
+  /** The keys of this user's unsigned links, in stores from before links were signed. Otherwise it is empty. */
   invites: string[];
 }
 

@@ -42,6 +42,3 @@ export async function checkPush(payload, store) {
   // In doubt, a chat is encrypted.
   return await has(store, KEY_PREFIX + id).catch(() => true) ? { ...judgePush(payload), encrypted: true } : payload;
 }
-
-/** Whether a page stays signed in when it reloads. @param {string} store */
-export const hasSession = (store) => has(store, "session").catch(() => false);

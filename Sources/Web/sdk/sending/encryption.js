@@ -25,8 +25,7 @@ const REOPEN_AFTER_MS_MAX = 600_000, CONSENT_RECHECK_MS = 60_000;
 export const KEY_MARK = "#key=";
 
 /** For `catch`: only a client without MLS may leave a decision to the server. @param {Json} error */
-export const unlessWithoutMLS = (error) =>
-  ["encryption_unsupported", "encryption_not_ready"].includes(error.code) ? undefined : Promise.reject(error);
+export const unlessWithoutMLS = (error) => error.code === "encryption_unsupported" ? undefined : Promise.reject(error);
 
 /** @type {Awaited<ReturnType<typeof importBundle>> | undefined} */
 let bundle;
@@ -95,7 +94,7 @@ export class Encryption {
     if (this.#parts.encrypted.wasDefault) this.#engine?.activation.recordDefault().catch(this.log.failed("recording"));
   }
 
-  async #open(isForced = false) {
+  async #open() {
     const { self, options, request, encrypted, nodes, host } = this.#parts, choice = options.encryption;
     try {
       if (this.isClosed) throw failure("closed", "the client was closed");
@@ -113,15 +112,6 @@ export class Encryption {
       if (about.status === "rejected" && !about.reason.status) throw about.reason;
       // A proxy may have sent an error or a page of its own, so retry instead of treating encryption as unsupported.
       if (!isKnown || loaded.status === "rejected") throw failure("unavailable", "the server's response was invalid");
-      // Publishing keys would end the window in which an upgrade can be rolled back.
-      if (!encryption && !isForced && encrypted.isEmpty && !encrypted.hasKeys) {
-        throw failure("encryption_not_ready", "the cluster's upgrade is not complete");
-      }
-      if (!loaded.value.EncryptionEngine) {
-        throw failure("encryption_unsupported", "martlet-mls.js is older than martlet.js; update it", {
-          is_broken: true,
-        });
-      }
       const engine = await loaded.value.EncryptionEngine.open({
         ...host,
         emit: (/** @type {Json} */ event) => {
@@ -157,22 +147,21 @@ export class Encryption {
   }
 
   get #mayOpen() {
-    return !this.#engine && !this.isClosed &&
-      (canRetry(this.#problem) || this.#problem.code === "encryption_not_ready");
+    return !this.#engine && !this.isClosed && canRetry(this.#problem);
   }
 
   get #engineState() {
     const { code, is_broken } = this.#problem ?? {};
-    const isMissing = code === "encryption_unsupported" && !is_broken || code === "encryption_not_ready";
+    const isMissing = code === "encryption_unsupported" && !is_broken;
     return this.#engine ? "open" : isMissing ? "missing" : "failing";
   }
 
   /** The engine, or an error that says why there is none. */
-  async engine(isForced = false) {
+  async engine() {
     await this.#opening;
     // An engine that opens late has missed the connection.
     if (this.#mayOpen) {
-      await (this.#opening ??= this.#open(isForced).then(() => void (this.#engine && this.connected(this.#device))));
+      await (this.#opening ??= this.#open().then(() => void (this.#engine && this.connected(this.#device))));
     }
     if (!this.#engine) throw this.#problem;
     return this.#engine;
@@ -253,10 +242,7 @@ export class Encryption {
   /** Learns without the engine whether a conversation is encrypted. Throws if the server cannot tell. @param {string} id */
   async #readState(id) {
     const view = await this.#parts.request("GET", `/v1/conversations/${segment(id)}/encryption`)
-      // Only a server that is too old for encryption responds with `not_found`.
-      .catch((error) =>
-        ["not_found", "not_member"].includes(error.code) ? { encrypted: false } : Promise.reject(error)
-      );
+      .catch((error) => error.code === "not_member" ? { encrypted: false } : Promise.reject(error));
     if (typeof view?.encrypted !== "boolean") throw failure("unavailable", "the server's response was invalid");
     if (view.encrypted) this.#parts.encrypted.remember(id);
     return view;
@@ -411,9 +397,9 @@ export class Encryption {
     this.#engine?.observe(frame);
   }
 
-  /** Resolves to whether the engine has stored all changes that it was given. That of an earlier release cannot tell. */
+  /** Resolves to whether the engine has stored all changes that it was given. */
   async stored() {
-    return !this.#engine || !!await this.#engine.reading.stored?.();
+    return !this.#engine || await this.#engine.reading.stored();
   }
 
   /** The last seq that may be acknowledged. @param {string} id @returns {number} */

@@ -1,5 +1,4 @@
-// The files of messages in preparation. They are stored apart from the message, so they are written only once, and a
-// client that knows no preparation cannot upload them.
+// The files of messages in preparation. They are stored apart from the message, so they are written only once.
 
 /** @import { OutboxRecords, Store } from "../types.d.ts" */
 
@@ -68,7 +67,7 @@ export class Originals {
   }
 
   /**
-   * Reads the outbox's records, and deletes the originals that a crash or an earlier release has left behind. A message
+   * Reads the outbox's records, and deletes the originals that a crash has left behind. A message
    * is written before its originals, so it is read after them.
    * @returns {Promise<OutboxRecords["messages"]>}
    */

@@ -1,4 +1,4 @@
-// The form in which the outbox stores a message and sends it to other tabs, which can be of an earlier release.
+// The form in which the outbox stores a message and sends it to other tabs.
 
 /** @import { Outgoing } from "../martlet-types.d.ts" */
 /** @import { Json, OutboxRecords } from "../types.d.ts" */
@@ -17,27 +17,17 @@ export const canStore = (item) => isBrowser || !item.preparation && (!item.files
 /** @param {Outgoing} item */
 export const isUnsent = ({ status }) => status === "waiting" || status === "failed";
 
-/**
- * Earlier releases ignore `copy_of` and `preparation`, and would send the message without its files. They cannot upload
- * the placeholder, so they keep the message as failed. One in preparation is failed from the start, so that they do not
- * write to its record.
- * @param {Outgoing} item
- * @param {string} key
- * @returns {OutboxRecords["messages"][number]}
- */
-export const record = (item, key) => ({
-  key,
-  item: {
-    ...item,
-    sender: undefined,
-    unsaved: undefined,
-    saving: undefined,
-    ...item.copy_of && !item.files && !item.media && { files: [null] },
-    ...item.preparation && isUnsent(item) && { files: [null], status: "failed" },
-  },
-});
+/** @param {Outgoing} item @param {string} key @returns {OutboxRecords["messages"][number]} */
+export const record = (item, key) => (
+  { key, item: { ...item, sender: undefined, unsaved: undefined, saving: undefined } }
+);
 
-/** Undoes `record`. The placeholder's error has no code. @param {Json} item @returns {Outgoing} */
+/**
+ * Records up to 0.6.0 have a placeholder for files that are still to be copied or prepared. They also store a message in
+ * preparation as failed, with no error code.
+ * @param {Json} item
+ * @returns {Outgoing}
+ */
 export const fromRecord = (item) => ({
   ...item,
   ...(item.copy_of ?? item.preparation) && !item.files?.[0] && { files: undefined },

@@ -16,9 +16,9 @@ const WAS_DEFAULT = "default encryption";
 export class EncryptedConversations {
   /** Whether this device or its account has ever seen the server encrypt by default. */
   wasDefault = false;
-  /** Whether this device has ever published keys. The server cannot claim to have no encryption then. */
-  hasKeys = false;
 
+  /** Whether this device has ever published keys. */
+  #hasKeys = false;
   #store;
   /** `since` is the seq from which there is no plaintext. @type {Map<string, { id: string, since: number, at?: number }>} */
   #known = new Map();
@@ -31,11 +31,11 @@ export class EncryptedConversations {
   async load() {
     for (const entry of await this.#store.all(KEY_PREFIX)) this.#known.set(entry.id, entry);
     this.wasDefault ||= !!await this.#store.get(WAS_DEFAULT);
-    this.hasKeys ||= !!await this.#store.get(HAS_KEYS);
+    this.#hasKeys ||= !!await this.#store.get(HAS_KEYS);
   }
 
   rememberKeys() {
-    if (!this.hasKeys) this.#store.set(HAS_KEYS, this.hasKeys = true);
+    if (!this.#hasKeys) this.#store.set(HAS_KEYS, this.#hasKeys = true);
   }
 
   /** Returns whether that is news. */

@@ -23,7 +23,7 @@ export function canonicalPath(fs, path) {
  * @param {Json} fs
  * @param {string} file
  * @param {boolean} [expires] Also takes a lock that its owner has not touched for ten seconds, because a process ID can be
- * reused. Earlier releases never touch the lock of their keys.
+ * reused. The lock of the keys cannot use this, because 0.6.0 never touches it.
  * @returns {Promise<() => void>}
  */
 export async function lockFile(fs, file, expires) {

@@ -8,7 +8,7 @@
 import { plural, t } from "../../lib/i18n.js";
 import { toast } from "../../ui/overlays.js";
 import { measurer } from "./attachments.js";
-import { importIn, JOURNAL_PREFIX, SEQ_MAX } from "./carriers.js";
+import { JOURNAL_PREFIX, SEQ_MAX } from "./carriers.js";
 import { carriersOf, encodeHistory, FILE_NAME } from "./stored.js";
 
 /**
@@ -121,8 +121,7 @@ async function commit(session, journal) {
     const group = { group_id };
     if (isEncrypted) await patiently(() => chat.encrypt(group), signal);
     const queued = chat.outgoing().map((item) => item.client_message_id);
-    const start = () => patiently(() => chat.history(group, { order: "asc", limit: SEQ_MAX }), signal);
-    const stored = await start();
+    const stored = await patiently(() => chat.history(group, { order: "asc", limit: SEQ_MAX }), signal);
     await Promise.all(carriers.map(({ content, options }) => {
       const { client_message_id } = options;
       if (chat.outgoing().some((item) => item.client_message_id === client_message_id)) {
@@ -132,8 +131,6 @@ async function commit(session, journal) {
         stored.some((each) => each.client_message_id === client_message_id);
       return isSent || chat.send(group, content, { ...options, require_encryption: isEncrypted || undefined });
     }));
-    // During an upgrade, a node of the earlier release drops `extras`.
-    if (!isEncrypted && !importIn(await start()).length) throw { code: "unavailable" };
   } catch (error) {
     if (!signal.aborted && ["online", "connecting"].includes(chat.state)) await undo(session, journal, group_id);
     throw error;

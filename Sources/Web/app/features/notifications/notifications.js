@@ -203,8 +203,7 @@ export class Notifier {
     const { isWanted } = this;
     await this.#lastShown;
     for (const each of this.#own.values()) if (isWithdrawn(each.data, withdrawal)) each.close();
-    // The worker of an earlier release takes this for a receipt that covers no message.
-    if (isWanted) (await worker)?.active?.postMessage({ type: "clear", seq: 0, ...withdrawal });
+    if (isWanted) (await worker)?.active?.postMessage({ type: "clear", ...withdrawal });
   }
 
   #updateSubscription() {

@@ -177,7 +177,7 @@ function Password({ onSignIn }) {
   /** @param {Event} event */
   const submit = (event) => {
     event.preventDefault();
-    // Nodes of the previous release know only `user_id`, which also takes a username.
+    // `user_id` also takes a username.
     const signIn = (/** @type {string} */ password) => onSignIn({ user_id: username.trim(), password });
     // Earlier pages silently cut a new password at this length.
     const cut = password.slice(0, 256).replace(/[\ud800-\udbff]$/, "");

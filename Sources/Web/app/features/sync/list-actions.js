@@ -40,7 +40,7 @@ export async function refresh(session, conversation_id) {
     row = await session.chat.conversation(known ?? { conversation_id });
   } while (isEdited(conversation_id) && ++attempts < ATTEMPTS_MAX);
   const talk = applyRow(session, row);
-  // Retention, or a page of an earlier release, leaves no mark.
+  // Retention leaves no mark, and neither do views that earlier releases saved.
   if (known?.isUnchecked && LIST_FIELDS.some((name) => known[name] !== talk[name])) markRow(session, conversation_id);
   return talk;
 }

@@ -21,7 +21,7 @@ const TRIED = "martlet update";
 const isPlaying = (/** @type {any} */ media) => !media.paused;
 const isBusy = () => !!document.querySelector(BUSY) || [...document.querySelectorAll("audio, video")].some(isPlaying);
 
-/** Rejects while the page's own node is down. An older node, or a proxy's own page, gives undefined. */
+/** Rejects while the page's own node is down. A proxy's own page gives undefined. */
 async function fetchVersion() {
   const response = await fetch(new URL("version.txt", BASE), { cache: "no-store" });
   if (response.status >= 500) throw new Error("the node is unavailable");

@@ -1,6 +1,5 @@
 // The encrypted conversations of one device: their sessions, and keeping the device in their groups.
 
-import { roster as leavesOf } from "../../../mls/group.js";
 import { checkPage, checkRow } from "../../receiving/claims.js";
 import { query } from "../../basics/encoding.js";
 import { directConversation, isPeerOf } from "../../basics/ids.js";
@@ -11,7 +10,6 @@ import { chosenSetting } from "../core/intents.js";
 import { SMALL_GROUP, synchronize } from "./commits.js";
 import { readLog } from "./log-reader.js";
 import { isRenewalDue } from "./plan.js";
-import { invitesOf } from "./roster.js";
 import { Session } from "./session.js";
 
 /** @import { Json, Parts, Target } from "../types.d.ts" */
@@ -202,18 +200,6 @@ export class Conversations {
     if (clock.random() * Number(session.roster?.devices.size) > SMALL_GROUP) return;
     session.renewalTriedAt = clock.now();
     session.transact(() => synchronize(session, true)).catch(log.failed("renewing", { conversation: session.id }));
-  }
-
-  /** A generation that an earlier release has started lacks the links, so somebody who has just used one would wait. @param {Target} target */
-  republishInvites(target) {
-    return this.transact(target, async (session) => {
-      const own = () => session.state?.links.filter(({ by }) => by === this.#parts.host.user_id) ?? [];
-      if (!own().length && !session.head.opening?.length) return;
-      const group = await synchronize(session, false) && session.group;
-      const published = group ? invitesOf(leavesOf(group)) : [];
-      const isMissing = [...own(), ...session.head.opening ?? []].some(({ key }) => !published.includes(key));
-      if (isMissing) await synchronize(session, true);
-    });
   }
 
   /** Joins the group, and commits what this user has chosen meanwhile. @param {Target} target */

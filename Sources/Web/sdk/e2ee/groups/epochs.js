@@ -137,7 +137,6 @@ function enter(session, { after_seq }, { generation, group, roster, state, isJoi
     ...isJoining && { joinedSeq: after_seq, joinedIn: entered },
     firstIn: head.firstIn ?? entered,
     peer: head.peer ?? (isDirect ? users.find((user) => isPeerOf(id, self, user)) : undefined),
-    isInStep: true,
     isBroken: false,
     distrusted: users.filter((user) => !isDirect && !mayDecide(state, self, user)),
   });

@@ -107,7 +107,7 @@ async function wantedDevices(session, roster, admitted, lookups) {
   return new Map([...devices, ...inGroup, proof].map((each) => [each.signature_key, each]));
 }
 
-/** The leaves whose removal members have proposed. It is committed by value, because earlier releases drop proposals. @param {Group} group */
+/** The leaves whose removal members have proposed. It is committed by value, so receivers need not have the proposals. @param {Group} group */
 const proposedRemovals = (group) =>
   group.messageState.proposals.flatMap(({ proposal }) => proposal.type === "remove" ? [proposal.leafIndex] : [])
     .filter((leafIndex) => leafIndex !== describeGroup(group).leafIndex);

@@ -14,7 +14,7 @@ import { founded, reduce, withPeer } from "../core/group-state.js";
 import { admissionOf, chosenSetting, remaining } from "../core/intents.js";
 import { shown, withNotice } from "../core/notices.js";
 import { PINS_VERSION } from "../identity/trust.js";
-import { keysOfRoster, stateWithRoster, storedState, upgradedHead, upgradedState } from "../legacy/records.js";
+import { keysOfRoster, stateWithRoster, upgradedHead, upgradedState } from "../legacy/records.js";
 import { ReaderKeys } from "./reader-keys.js";
 
 /** @import { Source } from "../base/vault.js" */
@@ -219,7 +219,7 @@ export class Session {
       state === stored.state && pending === stored.pending && inUse === stored.inUse;
     if (!isSame) {
       stored = { ...this.#epoch, tag: encode(random(12)) };
-      changes.set("admissions " + this.id, storedState(state));
+      changes.set("admissions " + this.id, state);
       changes.set("epoch " + this.id, { epochState: group && saveEpochState(group), roster, pending, inUse });
     }
     const messageState = group && saveMessageState(group);

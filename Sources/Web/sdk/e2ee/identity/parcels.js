@@ -10,7 +10,7 @@ import { lookUpRecords } from "../base/responses.js";
 const KEPT_MAX = 20, BACKUP_BYTES_MAX = 16_384;
 const BACKUP = object({ earlier: text, parcels: list(object({ id: text, data: text })) });
 
-/** Without parcels, a backup is just the sealed list, as earlier releases expect. @param {string} earlier @param {Parcel[]} parcels */
+/** Without parcels, a backup is just the sealed list. @param {string} earlier @param {Parcel[]} parcels */
 export function packBackup(earlier, parcels) {
   // Any session can leave parcels here, which must not keep a new secret from being published.
   for (const kept = parcels.slice(-KEPT_MAX); kept.length; kept.shift()) {

@@ -13,7 +13,7 @@ import { NO_SECRETS } from "../core/secrets.js";
 export const SECRET_BYTES = 32;
 
 /**
- * Earlier releases read and write some of these fields, so their names stay.
+ * Existing stores have these fields, so their names stay.
  * @typedef {Partial<Omit<Secrets, "present" | "next" | "offered">> & Omit<NextSecret, "secret"> & {
  *   secret?: Bytes, nextSecret?: Bytes, offered?: { secret: Bytes, revoked: string[] }[]
  * }} StoredSecrets

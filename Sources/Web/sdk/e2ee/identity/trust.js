@@ -4,7 +4,7 @@
 import { random } from "../../../mls/crypto.js";
 import { encode } from "../base/encoding.js";
 import { namedBy, nextPin, pinUnder, retiredKeys, verificationOf, withStatement } from "../core/pins.js";
-import { storedPin, upgradedPin } from "../legacy/records.js";
+import { upgradedPin } from "../legacy/records.js";
 import { CLOCK_SKEW_MAX_MS } from "./account-records.js";
 import { accountsOf, lookUp } from "./directory.js";
 
@@ -177,7 +177,7 @@ export class Trust {
       );
       /** @type {[string, unknown][]} */
       const changes = after.flatMap((pin, at) =>
-        pin && pin !== before[at] ? [["pin " + users[at], storedPin(pin)]] : []
+        pin && pin !== before[at] ? [["pin " + users[at], { ...pin, retired: undefined, outdated: undefined }]] : []
       );
       if (changed.length) changes.push([PINS_VERSION, encode(random(12))]);
       if (changes.length) await vault.write(changes, true);

@@ -1,5 +1,4 @@
-// Reads the records that the releases b561689 and caa1f614 stored. One of their tabs may share the store, so what is
-// written keeps the fields that they need.
+// Reads the records that the releases b561689 and caa1f614 stored.
 
 import { compareEpochs } from "../core/epochs.js";
 import { founded, reduce } from "../core/group-state.js";
@@ -45,14 +44,6 @@ export function upgradedPin(stored) {
   return { key: accepted, offered: key, isVerified: true, former: earlier, decidedAt };
 }
 
-/** @param {Pin} pin */
-export const storedPin = (pin) => ({
-  ...pin,
-  retired: undefined,
-  outdated: undefined,
-  needsApproval: pin.offered ? true : undefined,
-});
-
 /** @param {Json} stored @param {string} self @returns {GroupState | undefined} */
 export function upgradedState(stored, self) {
   if (!stored) return undefined;
@@ -66,9 +57,6 @@ export function upgradedState(stored, self) {
   }
   return state;
 }
-
-/** @param {GroupState | undefined} state */
-export const storedState = (state) => state && { ...state, deferred: [] };
 
 /** b561689 keeps only the roster. @type {(self: string, head: Head, roster: Roster | undefined, state: GroupState | undefined) => GroupState | undefined} */
 export function stateWithRoster(self, { generation, epoch, afterSeq: seq, distrusted }, roster, state) {

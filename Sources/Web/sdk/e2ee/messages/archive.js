@@ -4,10 +4,9 @@
 
 import { utf8 } from "../../../mls/bytes.js";
 import { expandWithLabel } from "../../../mls/labeled.js";
-import { conform } from "../../basics/schema.js";
 import { openRecord, sealRecord } from "../base/ciphers.js";
 import { batches, encode } from "../base/encoding.js";
-import { lookUpRecords, RECORDS } from "../base/responses.js";
+import { expect, lookUpRecords, RECORDS } from "../base/responses.js";
 import { countsIn, nameOf } from "../core/body-names.js";
 import { blockID, blockOf, openBlock, sealBlock } from "./key-blocks.js";
 
@@ -72,9 +71,8 @@ export class Archive {
     /** @type {Parcel[]} */
     const kept = [];
     for (const batch of batches(records, BATCH_MAX)) {
-      const response = await this.#host.request("POST", "/v1/users/me/archive", { records: batch, bulk: true });
-      // Until a cluster's upgrade is complete, it neither names nor replaces them.
-      kept.push(...conform(RECORDS, response)?.records ?? await this.#lookUp(batch.map(({ id }) => id)));
+      const response = this.#host.request("POST", "/v1/users/me/archive", { records: batch, bulk: true });
+      kept.push(...(await expect(RECORDS, response)).records);
     }
     return kept.filter((each) => records.some(({ id, data }) => id === each.id && data !== each.data));
   }

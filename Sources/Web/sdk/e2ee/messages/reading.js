@@ -146,8 +146,6 @@ export class Reading {
     if (event === "encrypted" || hasJoined) {
       this.#conversations.maintain(this.#conversations.target({ conversation_id: session.id, peer_id: frame.actor }))
         .catch(this.#failed("joining", session.id));
-    } else if (event === "joined") {
-      this.#conversations.republishInvites({ id: session.id }).catch(this.#failed("publishing links", session.id));
     }
   }
 
