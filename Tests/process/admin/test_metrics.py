@@ -6,6 +6,7 @@ from collections.abc import Awaitable, Callable
 
 import pytest
 
+from api_steps import eventually
 from checks import poll
 from client import Client
 from cluster import Cluster
@@ -39,7 +40,7 @@ async def test_messages_are_counted_where_they_are_committed_and_written(module_
         await ann.sent("bob", "missed")
         async with Client(cluster, "bob", 3) as bob:
             await bob.message("missed")
-    assert await delivered() == [0, 1, 1], "the sender's device gets no copy, and a catch-up counts"
+    await eventually("the sender's device gets no copy, and a catch-up counts", delivered, [0, 1, 1])
     assert await sent() == [2 if number == leader else 0 for number in cluster.numbers]
 
 
@@ -73,4 +74,4 @@ async def test_a_repaired_chunk_is_counted_once(module_cluster: Cluster) -> None
     shutil.rmtree(media)
     await cluster.start(3)
     await poll("node 3 has the file again", 60, is_held)
-    assert await total(cluster, [3], "media_repaired_chunks_total") == 1
+    await eventually("the repair is counted", lambda: total(cluster, [3], "media_repaired_chunks_total"), 1)
