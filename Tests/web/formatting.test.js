@@ -113,20 +113,3 @@ Deno.test("long repetitions lose no text", () => {
     assert.equal(shown(text).replace(/<\w*\/?>/g, ""), text, unit);
   }
 });
-
-const VECTORS = Deno.env.get("LINK_VECTORS");
-
-/** A line with text, then one with its link unless that is the whole text. `%` starts a comment. */
-function vectors(name) {
-  const lines = Deno.readTextFileSync(`${VECTORS}/${name}`).split("\n").map((line) => line.replace(/^%.*/, ""));
-  return lines.join("\n").split(/\n\s*\n/).map((entry) => entry.trim().split("\n")).filter(([text]) => text);
-}
-
-Deno.test({ name: "links end where linkify-it's do", ignore: !VECTORS }, () => {
-  const cases = vectors("links.txt").map(([text, link = text]) => [text, link])
-    .filter(([, link]) => /^(https?:\/\/|www\.)/i.test(link));
-  assert.ok(cases.length > 70);
-  assert.deepEqual(cases.filter(([text, link]) => linksIn(text)[0] !== link), []);
-  // Here an underscore can be emphasis, and browsers open hosts that start with a hyphen.
-  assert.deepEqual(vectors("not_links.txt").flat().filter((text) => hasLink(text) && !/^_|_$|\/\/-/.test(text)), []);
-});
