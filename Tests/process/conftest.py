@@ -21,7 +21,7 @@ from chromium import Browser
 from cluster import BINARY, ROOT, Cluster
 from configured_cluster import ConfiguredCluster
 
-pytest_plugins = ["buckets", "client_fixtures", "conformance", "workers", "resuming"]
+pytest_plugins = ["buckets", "client_fixtures", "conformance", "workers"]
 
 # Chromium cannot open a page on a system without any font.
 BROWSER_PACKAGES = ("chromium", "chromium-headless-shell", "fonts-dejavu-core")
@@ -54,6 +54,9 @@ def pytest_collection_modifyitems(config, items):
             item.add_marker(pytest.mark.browser)
         if area_of(item) == "benchmarks":
             item.add_marker(pytest.mark.benchmark)
+        markers = {marker.name for marker in item.iter_markers()}
+        if "guarantee" in markers and (conflicts := markers & {"browser", "packages", "slow", "skip", "xfail"}):
+            raise pytest.UsageError(f"{item.nodeid} tests a guarantee, so it cannot have the marker {min(conflicts)}")
 
 
 @pytest.hookimpl(tryfirst=True)

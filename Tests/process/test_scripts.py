@@ -13,8 +13,9 @@ from cluster import ROOT
 HERE = pathlib.Path(__file__).parent
 MODULES = sorted(HERE.glob("*/*.py"))
 browser, root, timed = pytest.mark.browser, pytest.mark.root, pytest.mark.timed
+guarantee = pytest.mark.guarantee
 # These run with `main`, but produce files and check nothing.
-GENERATORS = {"pictures"} | {f"released_{kind}" for kind in ["backup", "bucket", "data", "gap", "group", "page"]}
+GENERATORS = {"pictures"} | {f"released_{kind}" for kind in "backup bucket data gap group page stores".split()}
 
 
 def path_of(command):
@@ -38,7 +39,7 @@ def slow(command, *marks, seconds=3600):
 
 
 SCRIPTS = [
-    default("three_nodes", "three_nodes"),
+    default("three_nodes", "three_nodes", guarantee("G4", "G8")),
     default("push", "push"),
     default("media_basics", "media --only basics"),
     default("key_example", "key_example"),
@@ -46,12 +47,12 @@ SCRIPTS = [
     default("chaos_short", "../chaos/chaos --minutes 0.6 --nodes 3 --mix kill", root("netns")),
     # Short forms of the tests behind the guarantees. They check that nothing is lost and that service resumes; the
     # full forms also check how fast, which needs an idle machine.
-    default("crash_all_short", "crash_all --clients 20 --rounds 2 --messages 300"),
-    default("power_cut_short", "power_cut --clients 12 --rounds 2 --messages 200", root("loop")),
+    default("crash_all_short", "crash_all --clients 20 --rounds 2 --messages 300", guarantee("G2", "G3")),
+    default("power_cut_short", "power_cut --clients 12 --rounds 2 --messages 200", root("loop"), guarantee("G1", "G2")),
     default("failover_short", "failover --clients 18 --rounds 2 --max-gap 20 --max-others 20"),
     default("corruption_short", "corruption --clients 8 --messages 300 --clean-stop"),
     default("backup_short", "backup --seconds 2"),
-    default("media_short", "media --megabytes 8 --only resume rebuild"),
+    default("media_short", "media --megabytes 8 --only resume rebuild", guarantee("G12")),
     default("tls", "tls"),
     default("hostile_values_short", "hostile_values --requests 4000 --seed 1"),
     default(

@@ -2,7 +2,6 @@
 
 import hashlib
 import json
-import re
 import shutil
 import subprocess
 from collections.abc import Iterable
@@ -49,18 +48,14 @@ class Progress:
 
     @classmethod
     def repeating(cls, parent: Path, commit: str, names: set[str], affected: set[str]) -> "Progress | None":
-        """Continues the last run after a fix. The affected steps and tests run again, unless they ran on this commit.
-
-        Raises LookupError if a name is neither a step of the run nor a test that it has finished.
-        """
+        """Continues the last run after a fix. The affected steps run again, unless they ran on this commit."""
         folder = _folder(parent, names)
         if not folder.exists():
             return None
         progress = cls(folder, commit)
         if not (folder / f"unfinished-{commit}").exists():
-            progress._forget_tests(affected - names)
-            steps, unfinished = affected & names, {name for name in names if not progress._file(name).exists()}
-            for name in steps | {needed for each in steps | unfinished for needed in NEEDS.get(each, [])}:
+            unfinished = {name for name in names if not progress._file(name).exists()}
+            for name in affected | {needed for each in affected | unfinished for needed in NEEDS.get(each, [])}:
                 result = progress.result(Step(name, ""))
                 if not result or result.commit != commit:
                     for file in folder.glob(f"{name}.*"):
@@ -71,39 +66,14 @@ class Progress:
         file = self._file(step.name)
         return Result(step, *json.loads(file.read_text())) if file.exists() else None
 
-    def begin_step(self, step: Step) -> str:
-        """Returns the commit of the step's oldest result, which is an earlier one if only some of its tests run now."""
-        first = self.folder / f"{step.name}.first-commit"
-        if not (first.exists() and first.with_suffix(".progress").exists()):
-            first.write_text(self.commit)
-        return first.read_text()
-
     def record(self, result: Result) -> None:
         new = self.folder / f"{result.step.name}.new"
-        new.write_text(json.dumps([result.passed, result.wall, result.cpu, result.commit, result.first_commit]))
+        new.write_text(json.dumps([result.passed, result.wall, result.cpu, result.commit]))
         new.replace(self._file(result.step.name))
 
     def finish(self) -> None:
         for marker in self.folder.glob("unfinished-*"):
             marker.unlink()
-
-    def _forget_tests(self, names: set[str]) -> None:
-        """Removes test files, folders or scripts from the files that the pytest plugin `resuming` writes."""
-
-        def is_named(test: str, among: set[str] = names) -> bool:
-            return any(re.search(rf"\b{re.escape(name)}\b", test) for name in among)
-
-        records = {file: json.loads(file.read_text()) for file in self.folder.glob("*.progress")}
-        for name in names:
-            if not any(is_named(test, {name}) for record in records.values() for test in record["finished"]):
-                raise LookupError(name)
-        for file, record in records.items():
-            result = self.result(Step(file.stem, ""))
-            if any(map(is_named, record["finished"])) and not (result and result.commit == self.commit):
-                kept = {key: [test for test in tests if not is_named(test)] for key, tests in record.items()}
-                file.write_text(json.dumps(kept))
-                for suffix in (".result", ".failures"):
-                    file.with_suffix(suffix).unlink(missing_ok=True)
 
     def _begin(self) -> "Progress":
         self.finish()

@@ -2,7 +2,7 @@
 """Runs a command so that the CPU time of all its descendants can be counted: reaper.py COMMAND...
 
 Nodes and browsers outlive the processes that start them, so their time would be credited to init. This process adopts
-them instead. The command finds its ID in REAPER_PID.
+them instead.
 """
 
 import ctypes
@@ -17,8 +17,7 @@ def main() -> int:
     ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     # Ctrl-C reaches the whole process group, and the command decides when to exit.
     signal.signal(signal.SIGINT, lambda *_: None)
-    environment = os.environ | {"REAPER_PID": str(os.getpid())}
-    child = os.posix_spawnp(sys.argv[1], sys.argv[1:], environment, setsigdef=[signal.SIGPIPE, signal.SIGXFSZ])
+    child = os.posix_spawnp(sys.argv[1], sys.argv[1:], os.environ, setsigdef=[signal.SIGPIPE, signal.SIGXFSZ])
     while True:
         pid, status = os.wait()
         if pid == child:

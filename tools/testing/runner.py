@@ -1,4 +1,4 @@
-"""Runs the steps of tools/test, two at a time, and reports what each one cost."""
+"""Runs the steps of tools/test, several at a time, and reports what each one cost."""
 
 import contextlib
 import dataclasses
@@ -15,7 +15,11 @@ from typing import IO, Protocol
 LAST_LINES = 40
 REAPER = Path(__file__).with_name("reaper.py")
 # Linux shares the CPU between sessions before it considers nice values, and each node has its own session.
-LOWEST_PRIORITY = "{ echo 19 >/proc/self/autogroup; } 2>/dev/null || true; renice -n 19 $$ >/dev/null\n"
+# It lets ordinary users change only one session's priority in a tenth of a second.
+LOWEST_PRIORITY = """
+for _ in {1..10}; do { echo 19 >/proc/self/autogroup; } 2>/dev/null && break; sleep 0.11; done
+renice -n 19 $$ >/dev/null
+"""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -33,7 +37,7 @@ class Stage:
 
     main: list[Step]
     beside: list[Step] = dataclasses.field(default_factory=list)
-    # The steps beside get only the CPU time that the main ones leave.
+    # The steps beside get only the CPU time that the main ones leave. They all start at once, so that no core idles.
     yields: bool = False
 
 
@@ -45,16 +49,12 @@ class Result:
     cpu: float
     # Empty unless the run can be resumed.
     commit: str = ""
-    # Differs from `commit` if some of the step's tests ran before a fix.
-    first_commit: str = ""
 
 
 class Journal(Protocol):
     commit: str
 
     def result(self, step: Step) -> Result | None: ...
-
-    def begin_step(self, step: Step) -> str: ...
 
     def record(self, result: Result) -> None: ...
 
@@ -71,7 +71,7 @@ class Runner:
         self._journal = journal
         self._started = time.monotonic()
         self._is_stopped = False
-        self._beside: subprocess.Popen[bytes] | None = None
+        self._beside: list[subprocess.Popen[bytes]] = []
         self._lock = threading.Lock()
 
     @property
@@ -80,13 +80,16 @@ class Runner:
 
     def run(self, stages: list[Stage]) -> None:
         for stage in stages:
-            thread = threading.Thread(target=self._run_beside, args=(stage,))
-            thread.start()
+            lanes = [[step] for step in stage.beside] if stage.yields else [stage.beside]
+            threads = [threading.Thread(target=self._run_beside, args=(lane, stage.yields)) for lane in lanes]
+            for thread in threads:
+                thread.start()
             try:
                 for step in stage.main:
                     if not self._is_stopped and not self._recall(step):
                         self._run_main(step)
-                thread.join()
+                for thread in threads:
+                    thread.join()
             except BaseException:
                 self._stop()
                 raise
@@ -103,9 +106,9 @@ class Runner:
             raise
         self._record(result)
 
-    def _run_beside(self, stage: Stage) -> None:
+    def _run_beside(self, steps: list[Step], yields: bool) -> None:
         """Prints each step's output when it has ended, so that it does not mix with that of the main step."""
-        for step in stage.beside:
+        for step in steps:
             if self._recall(step):
                 continue
             with tempfile.TemporaryFile() as log:
@@ -113,7 +116,8 @@ class Runner:
                 with self._lock:
                     if self._is_stopped:
                         return
-                    self._beside = process = self._start((LOWEST_PRIORITY if stage.yields else "") + step.script, log)
+                    process = self._start((LOWEST_PRIORITY if yields else "") + step.script, log)
+                    self._beside.append(process)
                 result = self._wait(step, process, started)
                 if self._is_stopped:
                     return
@@ -131,11 +135,10 @@ class Runner:
         )
 
     def _wait(self, step: Step, process: subprocess.Popen[bytes], started: float) -> Result:
-        commits = (self._journal.commit, self._journal.begin_step(step)) if self._journal else ("", "")
         _, status, usage = os.wait4(process.pid, 0)
         process.returncode = os.waitstatus_to_exitcode(status)
         wall, cpu = time.monotonic() - started, usage.ru_utime + usage.ru_stime
-        return Result(step, process.returncode == 0, wall, cpu, *commits)
+        return Result(step, process.returncode == 0, wall, cpu, self._journal.commit if self._journal else "")
 
     def _recall(self, step: Step) -> bool:
         """Takes over the result of a step that finished before an interruption or a fix."""
@@ -155,9 +158,10 @@ class Runner:
     def _stop(self) -> None:
         with self._lock:
             self._is_stopped = True
-            if self._beside and self._beside.returncode is None:
-                with contextlib.suppress(ProcessLookupError):
-                    os.killpg(self._beside.pid, signal.SIGINT)
+            for process in self._beside:
+                if process.returncode is None:
+                    with contextlib.suppress(ProcessLookupError):
+                        os.killpg(process.pid, signal.SIGINT)
 
     def _say(self, text: str) -> None:
         print(f"\n== [{clock(self.elapsed)}] {text}", flush=True)
@@ -167,8 +171,7 @@ def report(results: list[Result], wall: float) -> str:
     lines = [f"{'step':<16}{'wall':>8}{'CPU':>8}"]
     for each in results:
         times = f"{clock(each.wall):>8}{clock(each.cpu):>8}"
-        first = f"{each.first_commit[:8]}.." if each.first_commit not in ("", each.commit) else ""
-        commit = f"  {first}{each.commit[:8]}" if each.commit else ""
+        commit = f"  {each.commit[:8]}" if each.commit else ""
         lines.append(f"{each.step.name:<16}{times}{commit}  {'passed' if each.passed else 'FAILED'}")
     lines.append(f"{'total':<16}{clock(wall):>8}{clock(sum(each.cpu for each in results)):>8}")
     return "\n".join(lines)

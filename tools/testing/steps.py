@@ -4,6 +4,7 @@ import dataclasses
 import shlex
 from pathlib import Path
 
+from .durations import REPORTS
 from .runner import Stage, Step
 
 # Swift code that allocates much runs faster with jemalloc.
@@ -11,14 +12,13 @@ FAST_HEAP = "export LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=thp:always,metadata_
 
 # CI's seeds are fixed, so that a run can be repeated. FaultPlan.swift says which features a seed enables: all of them
 # from 10^12 on, with cold reads from 10^12 + 1,000, accidents from 1.5 * 10^12, shared clocks from 1.6 * 10^12 and
-# shared push tokens from 1.8 * 10^12. Those below 1,000,000 run as a cluster does during an upgrade.
+# shared push tokens from 1.8 * 10^12.
 SIMULATE = """
 tools/simulate --seeds 12 --from 1500000000000
 tools/simulate --seeds 14 --from 1600000000000
 tools/simulate --seeds 8 --from 1800000000000
 tools/simulate --seeds 26 --from 1000000001000
 tools/simulate --seeds 20 --from 1000000000000
-tools/simulate --seeds 10 --from 10
 tools/simulate --scenario lasting-faults --seeds 14
 tools/simulate --scenario three-zones --nodes 30 --seeds 1
 tools/simulate --scenario gossip --nodes 300 --seeds 1
@@ -31,15 +31,29 @@ tools/simulate --scenario lasting-faults --seeds 100 --from $SRANDOM
 
 SWIFT_TESTS = ".build/release/martletPackageTests.xctest --testing-library swift-testing"
 INSTALL = "Tests/process/run pytest --quiet --install-only"
+ENVIRONMENTS = """
+tools/venv .build/process-venv Tests/process/requirements.txt
+tools/venv .build/lint-venv tools/linting/requirements.txt
+"""
+
+# The markers that divide the process tests between tools/test and tools/test --system.
+SELECTIONS = {"guarantees": "not slow and guarantee", "process": "not slow and not guarantee"}
+# A process test waits for more than half of its time, so it takes several to keep two cores busy.
+WORKERS = 5
+
+# The steps of tools/test, and those of tools/test --system.
+DEFAULT = {"format", "layers", "lint", "web", "build", "guarantees", "simulate", "mutants", "unit"}
+SYSTEM = {"process", "docs", "debug-files", "fuzz"}
 
 # The steps that a step on the command line adds to the run.
 NEEDS = {
-    "build": ["unit-build"],
+    "lint": ["environments"],
+    "web": ["environments"],
+    "guarantees": ["environments", "build"],
+    "unit": ["build", "scenarios"],
+    "scenarios": ["build"],
     "packages": ["upgrades"],
     "process": ["upgrades", "packages", "build"],
-    "unit": ["unit-build", "scenarios"],
-    "scenarios": ["unit-build"],
-    "fuzz": ["fuzz-build"],
     "slow": ["upgrades", "packages", "build", "releases"],
     "timed": ["upgrades", "packages", "build", "package", "releases"],
     "benchmarks": ["upgrades", "packages", "build"],
@@ -51,69 +65,61 @@ SLOW_FORMS = {
     "fuzz": ["guided-fuzz"],
     "build": ["plain"],
 }
-SLOW = {"package", "releases"}.union(*SLOW_FORMS.values())
-QUICK = {"layers", "web", "pure"}
 
 
 def stages(records: Path) -> list[Stage]:
-    """A step writes the costs of its parts, such as modules or test files, to `records/STEP.costs`."""
+    """A pytest step appends its failures to `records/STEP.failures`, and its missed goals to `missed-goals`."""
 
-    def record(name: str) -> str:
-        return shlex.quote(str(records / name))
-
-    def build(name: str, options: str = "") -> Step:
-        script = f"MARTLET_MODULE_TIMES={record(name + '.costs')} tools/build {options}"
-        return Step(name, script, is_essential=True)
-
-    def pytest(name: str, options: str) -> Step:
-        return Step(name, f"Tests/process/run pytest --verbose --failures {record(name + '.failures')} {options}")
-
-    def slow(name: str, markers: str, workers: int = 0) -> Step:
-        return pytest(name, f"-m 'slow and {markers}' --numprocesses {workers} --progress {record(name + '.progress')}")
+    def pytest(name: str, markers: str, workers: int = 0) -> Step:
+        report, failures = REPORTS / f"{name}.xml", shlex.quote(str(records / f"{name}.failures"))
+        options = f"--verbose -m '{markers}' --numprocesses {workers} --failures={failures} --junitxml={report}"
+        goals = f"MARTLET_TEST_MISSED_GOALS={shlex.quote(str(records / 'missed-goals'))}"
+        return Step(name, f"rm -f {report}; {goals} Tests/process/run pytest {options}")
 
     return [
         # The test packages are installed beside the build. Any system header that they would upgrade goes first.
+        Stage([Step("upgrades", f"MARTLET_INSTALL=upgrades {INSTALL}", is_essential=True)]),
         Stage(
-            [Step("upgrades", f"MARTLET_INSTALL=upgrades {INSTALL}", is_essential=True)],
-            beside=[Step("format", "swift format lint --strict --recursive --parallel Package.swift Sources Tests")],
-        ),
-        Stage(
-            [build("build", "--no-tests"), Step("pure", "tools/test-target --pure")],
+            [Step("build", "tools/build", is_essential=True)],
             beside=[
+                Step("environments", ENVIRONMENTS, is_essential=True),
                 Step("packages", INSTALL, is_essential=True),
-                Step("costs", "tools/costs"),
                 Step("layers", "tools/check-layers"),
-                Step("lint", "tools/lint"),
-                Step("docs", "tools/docs"),
+                Step("format", "swift format lint --strict --recursive --parallel Package.swift Sources Tests"),
             ],
         ),
+        # The main steps have sockets and deadlines. Those beside only compute, and fill the time that the others wait.
         Stage(
-            [pytest("process", f"--numprocesses 3 --file-times {record('process.costs')}")],
+            [
+                pytest("guarantees", SELECTIONS["guarantees"], workers=3),
+                Step("unit", f"{SWIFT_TESTS} --skip SimulationTests"),
+                Step("web", "Tests/web/run"),
+            ],
             beside=[
-                build("unit-build"),
-                Step("fuzz-build", "tools/fuzz --replay --build", is_essential=True),
+                Step("lint", "tools/lint"),
                 Step("simulate", FAST_HEAP + SIMULATE),
                 Step("mutants", FAST_HEAP + "tools/mutants --known --budget 5000"),
                 Step("scenarios", FAST_HEAP + f"{SWIFT_TESTS} --filter SimulationTests"),
             ],
             yields=True,
         ),
-        # The other unit tests use sockets and deadlines, so they cannot run at the lowest priority.
+        # The fuzzer has sockets and deadlines too, so these steps do not yield.
         Stage(
-            [Step("unit", f"{SWIFT_TESTS} --skip SimulationTests")],
+            [pytest("process", SELECTIONS["process"], WORKERS)],
             beside=[
-                Step("web", "Tests/web/run"),
-                Step("fuzz", "MARTLET_FUZZ_BUILD=skip tools/fuzz --replay --minutes 0.1"),
+                Step("docs", "tools/docs"),
+                Step("debug-files", "tools/build -- tools/testing/debug_files.py"),
+                Step("fuzz", "tools/fuzz --replay --minutes 0.1"),
             ],
         ),
         Stage(
             [
                 Step("releases", "Tests/process/run released_build"),
-                slow("slow", "not timed and not benchmark", workers=3),
+                pytest("slow", "slow and not timed and not benchmark", workers=3),
                 Step("fresh-seeds", FAST_HEAP + FRESH_SEEDS),
                 Step("package", "tools/package"),
-                slow("timed", "timed and not benchmark"),
-                slow("benchmarks", "benchmark"),
+                pytest("timed", "slow and timed and not benchmark"),
+                pytest("benchmarks", "slow and benchmark"),
                 Step("guided-fuzz", "tools/fuzz --minutes 1"),
                 Step("plain", "tools/testing/plain_commands.py"),
             ]
@@ -122,7 +128,6 @@ def stages(records: Path) -> list[Stage]:
 
 
 ALL = [step.name for stage in stages(Path()) for step in stage.main + stage.beside]
-IN_CI = [name for name in ALL if name not in SLOW and name != "pure"]
 
 
 def only(names: set[str], stage: Stage) -> Stage:

@@ -1,5 +1,6 @@
 """The cache and the test runner: a stale cache must not change a result, and no failure may get lost."""
 
+import json
 import os
 import pathlib
 import re
@@ -10,12 +11,14 @@ import sys
 import pytest
 
 from cluster import ROOT
+from workers import DIVIDED, LONGEST, name_of
 
 sys.path.append(str(ROOT / "tools"))
 from measuring.pages import BLOCK, PAGES, filled  # noqa: E402
 from measuring.tables import TABLES, figure, size  # noqa: E402
 from testing.progress import Progress, clean_commit  # noqa: E402
 from testing.runner import Runner, Stage, Step  # noqa: E402
+from testing.steps import ALL, DEFAULT, NEEDS, SELECTIONS, SLOW_FORMS, SYSTEM  # noqa: E402
 
 BURN = "python3 -c 'import time\nwhile time.process_time() < 0.5: pass'"
 
@@ -192,28 +195,6 @@ def test_only_a_checkout_without_changes_can_resume(tmp_path):
     assert clean_commit(tmp_path) is None
 
 
-@pytest.mark.parametrize(("is_flaky", "workers"), [(False, 0), (True, 0), (True, 1)])
-def test_interrupted_slow_tests_resume_at_their_file_and_keep_their_failures(tmp_path, is_flaky, workers):
-    start = "import os\nFIRST = not os.path.exists('again')\n"
-    files = {
-        "test_a.py": "def test_done(): pass",
-        "test_b.py": f"{start}def test_before(): assert not (FIRST and {is_flaky})\n"
-        "import pytest\n@pytest.mark.timeout(3600)\ndef test_long_and_done(): pass\n"
-        "def test_cut():\n    if FIRST: raise KeyboardInterrupt",
-    }
-    write(tmp_path, files)
-
-    def run():
-        command = [sys.executable, "-m", "pytest", "-v", "-p", "resuming", "--progress", "progress", f"-n{workers}"]
-        done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
-        return done.returncode, re.findall(r"^(?=.*PASSED).*::test_(\w+)", done.stdout, re.MULTILINE)
-
-    assert run()[0] == pytest.ExitCode.INTERRUPTED
-    (tmp_path / "again").touch()
-    assert run() == (int(is_flaky), ["before", "cut"])
-    assert run() == (int(is_flaky), [])
-
-
 def checkout_with(folder, scripts):
     """A clean checkout with the real tools/test, whose steps run the given scripts. Returns a function to run it."""
     shutil.copytree(ROOT / "tools" / "testing", folder / "tools" / "testing")
@@ -230,7 +211,7 @@ def checkout_with(folder, scripts):
 def test_the_summary_lists_the_goals_that_workers_missed_before_an_interruption(tmp_path):
     interrupted = f"touch again; '{sys.executable}' -m pytest -n 2 test_a.py; kill -TERM $RUNNER"
     scripts = dict.fromkeys(["tools/install-packages", "tools/build", "tools/package"], "")
-    scripts["Tests/process/run"] = f"if [[ $* = *--progress* && ! -e again ]]; then {interrupted}; fi"
+    scripts["Tests/process/run"] = f"if [[ $* = *--failures* && ! -e again ]]; then {interrupted}; fi"
     run = checkout_with(tmp_path, scripts)
     test = "from checks import goal\ndef test_speed(): goal(True, 'small'); goal(False, 'fast', 7)"
     write(tmp_path, {"test_a.py": test})
@@ -240,9 +221,9 @@ def test_the_summary_lists_the_goals_that_workers_missed_before_an_interruption(
     assert "Missed benchmark goals:\n  test_a.py::test_speed: fast; measured: 7\n\n" in resumed.stdout
 
 
-def test_after_a_fix_only_the_affected_steps_and_their_builds_run_again(tmp_path):
+def test_after_a_fix_only_the_affected_steps_and_those_they_need_run_again(tmp_path):
     scripts = dict.fromkeys(["tools/install-packages", "tools/build", "tools/lint"], "")
-    run = checkout_with(tmp_path, scripts | {"tools/fuzz": "[[ $* = *--build || -e fixed ]]"})
+    run = checkout_with(tmp_path, scripts | {"tools/fuzz": "[[ -e fixed ]]", "tools/venv": ""})
 
     def table(*arguments):
         rows = re.findall(r"^(\S+) .* (\w{8})  (\w+)$", run("--all", "lint", "fuzz", *arguments).stdout, re.MULTILINE)
@@ -256,37 +237,70 @@ def test_after_a_fix_only_the_affected_steps_and_their_builds_run_again(tmp_path
     fix = "git -c user.name=Test -c user.email=test@example.org commit -q --allow-empty -m Fix"
     subprocess.run(fix, shell=True, cwd=tmp_path, check=True)
     passed = (clean_commit(tmp_path)[:8], "passed")
-    assert table("--repeat", "fuzz") == first | {"fuzz": passed, "fuzz-build": passed}
+    assert table("--repeat", "fuzz") == first | {"fuzz": passed}
+    assert table("--repeat", "lint") == first | dict.fromkeys(["fuzz", "lint", "environments"], passed)
 
 
-def test_a_slow_test_can_be_repeated_alone_but_only_after_a_fix(tmp_path):
-    pytest_with_plugins = f"""[[ $* != *--progress* ]] || '{sys.executable}' -m pytest -p resuming "${{@: -2}}" """
-    scripts = {"tools/install-packages": "", "tools/build": "", "Tests/process/run": pytest_with_plugins}
-    run = checkout_with(tmp_path, scripts)
-    test = "import os\ndef test_it():\n    open('ran', 'a').write(__name__ + ' ')\n    assert %s"
-    write(tmp_path, {"test_a.py": test % "True", "test_ab.py": test % "os.path.exists('fixed')"})
-    assert run("--all", "slow").returncode == 1
-    (tmp_path / "fixed").touch()
-    assert run("--all", "slow", "--repeat", "test_ab").returncode == 1
-    first = clean_commit(tmp_path)[:8]
-    fix = "git -c user.name=Test -c user.email=test@example.org commit -q --allow-empty -m Fix"
-    subprocess.run(fix, shell=True, cwd=tmp_path, check=True)
-    assert "named 'test_c'" in run("--all", "slow", "--repeat", "test_c").stderr
-    repeated = run("--all", "slow", "--repeat", "test_ab")
-    assert f"{first}..{clean_commit(tmp_path)[:8]}  passed" in repeated.stdout, repeated
-    assert (tmp_path / "ran").read_text() == "test_a test_ab test_ab "
+def checkout_with_pytest(folder, after=""):
+    """Its process tests are the files in the folder. `after` is a command that follows them."""
+    run_tests = f"""[[ $* != *--failures* ]] || {{ '{sys.executable}' -m pytest -p workers "${{@: -2}}"; {after} }}"""
+    scripts = dict.fromkeys(["tools/install-packages", "tools/build", "tools/package"], "")
+    return checkout_with(folder, scripts | {"Tests/process/run": run_tests})
 
 
-def test_the_quick_run_installs_nothing_and_says_what_it_skipped(tmp_path):
-    steps = {"tools/check-layers", "tools/test-target", "Tests/web/run"}
-    run = checkout_with(tmp_path, dict.fromkeys(steps | {"tools/install-packages"}, "echo $0 >>ran"))
-    objects = {".build/debug/martletPackageTests.product/Objects.LinkFileList": "/debug/ChatTests.build/a.o"}
-    write(tmp_path, objects | {"Tests/ChatTests/a.swift": "", "Tests/GatewayTests/b.swift": ""})
-    quick = run("--quick")
-    assert quick.returncode == 0 and "all checks passed" not in quick.stdout
-    assert "process, simulate, mutants, fuzz\n  the Swift test targets GatewayTests\n" in quick.stdout
-    assert set((tmp_path / "ran").read_text().split()) == steps
-    assert run("--quick", "--all").returncode == 2
+def test_a_test_that_failed_before_an_interruption_stays_failed(tmp_path):
+    run = checkout_with_pytest(tmp_path, after="[ -e again ] || { touch again; kill -TERM $RUNNER; };")
+    write(tmp_path, {"test_a.py": "import os\ndef test_flaky(): assert os.path.exists('again')"})
+    assert run("--all", "slow").returncode == 143
+    resumed = run("--all", "slow")
+    assert resumed.returncode == 1 and "FAILED: slow\n  test_a.py::test_flaky: " in resumed.stdout, resumed
+
+
+def test_the_summary_ends_with_the_slowest_tests(tmp_path):
+    run = checkout_with_pytest(tmp_path)
+    write(tmp_path, {"test_a.py": "import time\ndef test_short(): pass\ndef test_long(): time.sleep(1)"})
+    summary = run("process").stdout.partition("\ntotal ")[2]
+    assert re.findall(r" s  test_a::(\w+)", summary) == ["test_long", "test_short"]
+
+
+def collected(*selections):
+    """The tests that each list of options selects. One process collects them all, so it imports each file only once."""
+    script = f"import pytest\nfor more in {selections}: assert not pytest.main(['--co', '-q', *more]); print('\\0')"
+    output = subprocess.check_output([sys.executable, "-c", script], cwd=ROOT / "Tests/process", text=True)
+    return [[line for line in part.splitlines() if "::" in line] for part in output.split("\0")[:-1]]
+
+
+def test_the_two_runs_divide_the_tests_between_them():
+    default, first, second = collected([], *(["-m", markers] for markers in SELECTIONS.values()))
+    assert first and second and sorted(first + second) == sorted(default)
+    assert {*LONGEST, *DIVIDED} - set(map(name_of, second)) == set(), "workers.py names tests that are gone"
+
+
+def test_each_step_belongs_to_one_run_or_serves_another_step():
+    slow = {step for steps in SLOW_FORMS.values() for step in steps}
+    needed = {step for name in DEFAULT | SYSTEM | slow for step in NEEDS.get(name, [])}
+    assert DEFAULT.isdisjoint(SYSTEM) and DEFAULT | SYSTEM | slow | needed == set(ALL)
+    assert SELECTIONS.keys() <= DEFAULT | SYSTEM
+
+
+def test_a_planted_bug_without_a_seed_fails_the_run(tmp_path):
+    write(tmp_path, {"tools/simulate": "#!/bin/sh\necho OLD NEW", "tools/mutant-seeds": "OLD 1 found"})
+    (tmp_path / "tools/simulate").chmod(0o755)
+    mutants = shutil.copy(ROOT / "tools/mutants", tmp_path / "tools")
+    done = subprocess.run([mutants, "--known"], capture_output=True, text=True)
+    assert done.returncode == 1 and "Run tools/mutants --write NEW" in done.stderr
+
+
+@pytest.mark.parametrize(("value", "status"), [("other", 0), ("missing", 1)])
+def test_code_that_only_a_debug_build_compiles_is_checked(tmp_path, value, status):
+    sources = {"a.swift": f"#if DEBUG && !MUTANTS\nlet value = {value}\n#endif", "b.swift": "let other = 1"}
+    command = ["swiftc", "-module-name", "A", "-emit-module", "-whole-module-optimization", "-parse-as-library"]
+    command += ["-DMUTANTS", "-c", f"@{tmp_path}/build/sources"]
+    write(tmp_path, sources | {"build/release.yaml": f"    args: {json.dumps(command)}"})
+    write(tmp_path, {"build/sources": "\n".join(str(tmp_path / name) for name in sources)})
+    environment = os.environ | {"SWIFT_SCRATCH": str(tmp_path / "build")}
+    done = subprocess.run([ROOT / "tools/testing/debug_files.py"], env=environment, capture_output=True, text=True)
+    assert (done.returncode, "cannot find 'missing'" in done.stderr) == (status, bool(status)), done.stderr
 
 
 def test_each_table_of_figures_has_one_place_in_the_manual():

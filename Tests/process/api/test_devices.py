@@ -1,5 +1,7 @@
 """A user's devices, and their keys in the key directory."""
 
+import pytest
+
 from api_steps import frame_with, new_users
 from client import fresh_id, send_frame
 
@@ -60,6 +62,7 @@ async def test_a_send_for_a_stale_list_of_devices_is_refused_unless_it_is_a_retr
         assert (await ann.send(bob, "cipher 2", recipient_devices=["laptop", "phone"]))["seq"] == 2
 
 
+@pytest.mark.guarantee("G5")
 async def test_pipelined_sends_keep_their_order_with_and_without_a_list_of_devices(shared_cluster):
     ann, bob = await new_users(shared_cluster, "ann", "bob")
     async with ann.connect() as anns, bob.connect():

@@ -163,6 +163,7 @@ async def test_no_one_time_key_is_lost_or_handed_out_twice_when_the_leader_dies(
     assert [(len(ids), len(set(ids))) for ids in keys.values()] == [(20, 20), (15, 15)]
 
 
+@pytest.mark.guarantee("G6", "G10")
 async def test_a_large_group_gets_each_message_once_when_its_leader_dies(module_cluster):
     """Above 64 members, fan-out names the group instead of each member."""
     cluster = module_cluster
@@ -201,6 +202,7 @@ async def test_a_large_group_gets_each_message_once_when_its_leader_dies(module_
     await assert_complete(await members[-1].connect(leader).open())
 
 
+@pytest.mark.guarantee("G9")
 async def test_a_node_without_a_quorum_serves_only_stale_reads(module_cluster):
     cluster = module_cluster
     ann, bob = await new_users(cluster, "ann", "bob")

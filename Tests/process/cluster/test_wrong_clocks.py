@@ -79,6 +79,7 @@ async def erases_only_the_next_brief_message(servers, clocks):
     await eventually("only what is really due is erased", lambda: erased(servers), {"disappearing": 1})
 
 
+@pytest.mark.guarantee("G14", "G15")
 async def test_all_clocks_years_ahead_hide_but_erase_nothing(servers, clocks):
     await servers.form(3)
     ann, bob, chat = await precious_chat(servers)
@@ -262,6 +263,7 @@ async def test_after_a_boot_in_1970_and_a_steady_hour_only_old_messages_go(serve
     assert await texts(bob, chat) == ["in 1970"]
 
 
+@pytest.mark.guarantee("G15")
 async def test_future_dates_are_corrected_on_one_node(servers, clocks):
     await servers.form(1)
     ann, bob, cat = await new_users(servers, "ann", "bob", "cat")

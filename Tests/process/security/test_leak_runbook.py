@@ -74,6 +74,7 @@ def servers(servers):
     return servers
 
 
+@pytest.mark.guarantee("G17")
 async def test_after_the_runbook_no_leaked_secret_works_and_no_message_is_lost(servers, tmp_path):
     old_authority = create_authority(tmp_path, "old-ca")
     servers.common["tls.peer.ca"] = servers.file("ca.pem", old_authority)

@@ -65,6 +65,7 @@ async def person_who_says(servers, name, text, recipient):
     return person["user_id"], answer.json["conversation_id"]
 
 
+@pytest.mark.guarantee("G16")
 async def test_every_replica_loses_what_was_erased_and_a_missing_one_is_named(servers):
     servers.common["accounts.sign_up"] = "open"
     await servers.form(3)
