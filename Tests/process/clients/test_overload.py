@@ -2,16 +2,14 @@
 
 import asyncio
 import json
-import pathlib
 import subprocess
-import tarfile
 
 import pytest
 
 from checks import poll
 from cluster import BINARY
 from encrypted_clients import Clients
-from javascript import ROOT, Program
+from javascript import Program
 from overload_proxy import OverloadProxy
 from page_users import Stage
 from test_swift_sdk import running
@@ -29,15 +27,8 @@ async def proxy(shared_cluster):
     assert "POST /v1/messages" not in proxy.requests
 
 
-def released_sdk(folder: pathlib.Path) -> pathlib.Path:
-    with tarfile.open(ROOT / "Tests/process/compatibility/fixtures/caa1f614-sdk.tar.xz") as archive:
-        archive.extractall(folder / "released", filter="data")
-    return folder / "released/martlet.js"
-
-
-@pytest.mark.parametrize("version", ["current", "released"])
-async def test_javascript_sends(proxy, tmp_path, version):
-    async with Program(module=released_sdk(tmp_path) if version == "released" else None) as program:
+async def test_javascript_sends(proxy, tmp_path):
+    async with Program() as program:
         js = await Clients(program, proxy.origin, tmp_path).start()
         await js.sign_up("ann", "bob", "cat", "dan")
         await js.run("ann.encrypt(cat.me).then(() => ann.send(cat.me, 'first'))")

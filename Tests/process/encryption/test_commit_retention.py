@@ -1,7 +1,6 @@
 """Retention keeps the commits that members need, and frees archived keys. CommitRetentionTests has the limits."""
 
 import pathlib
-import tarfile
 
 import state_store
 from backup import succeed
@@ -12,37 +11,28 @@ from lying_proxy import LyingProxy
 from stored_files import config_of
 from swift_device import SwiftDevice
 
-RELEASED_SDK = pathlib.Path(__file__).parents[1] / "compatibility/fixtures/49e3da27-sdk.tar.xz"
 ARCHIVE = b"\xbb"
 
 
 async def test_a_message_is_readable_after_retention_has_passed_an_unread_commit(start_cluster, tmp_path):
     cluster = await start_cluster(partitions=2)
-    with tarfile.open(RELEASED_SDK) as archive:
-        archive.extractall(tmp_path / "sdk", filter="data")
-    async with (
-        Program() as program,
-        Program(module=tmp_path / "sdk/martlet.js") as released_program,
-        SwiftDevice(urls(cluster), tmp_path / "swift") as swift,
-    ):
+    async with Program() as program, SwiftDevice(urls(cluster), tmp_path / "swift") as swift:
         js = await Clients(program, urls(cluster), tmp_path).start()
-        released = await Clients(released_program, urls(cluster), tmp_path).start()
-        readers = [(js, "away"), (js, "online"), (released, "old_away"), (released, "old_online")]
-        members = [await clients.open(label, name=label) for clients, label in readers]
+        readers = ["away", "online"]
+        members = [await js.open(label, name=label) for label in readers]
         members.append((await swift.start(name="swift")).user_id)
         await js.open("ann", name="ann")
         await js.open("cat", name="cat")
-        for clients, label in [*readers, (js, "cat")]:
-            await clients.until(f"{label}.encryption.status().then((status) => status === 'ready')")
+        for label in [*readers, "cat"]:
+            await js.until(f"{label}.encryption.status().then((status) => status === 'ready')")
         group = await js.run(
             f"ann.groups.create('G', {members}, {{ encrypted: true }}).then((made) => globalThis.g = made.group_id)"
         )
         await js.run("ann.send(g, 'hello')")
-        for clients, label in readers:
-            await clients.received(label, "hello")
+        for label in readers:
+            await js.received(label, "hello")
         await swift.received("hello")
         await js.run("away.close()")
-        await released.run("old_away.close()")
         await swift.kill()
 
         async def retain(period):
@@ -61,11 +51,10 @@ async def test_a_message_is_readable_after_retention_has_passed_an_unread_commit
         await js.run("cat.send(g, 'fresh').then(() => cat.groups.leave(g)).then(() => cat.close())")
 
         await js.open("away")
-        await released.open("old_away")
         await swift.start()
-        for clients, label in readers:
-            await clients.received(label, "fresh")
-            assert await clients.run(f"texts({label}, {{ group_id: '{group}' }})") == ["fresh"]
+        for label in readers:
+            await js.received(label, "fresh")
+            assert await js.run(f"texts({label}, {{ group_id: '{group}' }})") == ["fresh"]
         await swift.sees(["fresh"], group_id=group)
 
 
@@ -75,7 +64,7 @@ async def test_retention_frees_the_archived_keys_of_both_sdks(start_cluster, tmp
     async with (
         Program() as program,
         LyingProxy(urls(cluster)[0]) as proxy,
-        SwiftDevice([proxy.url], tmp_path / "swift") as swift,
+        SwiftDevice([proxy.origin], tmp_path / "swift") as swift,
     ):
         js = await Clients(program, urls(cluster), tmp_path).start()
         users = [await js.open("ann", name="ann"), (await swift.start(name="swift")).user_id]

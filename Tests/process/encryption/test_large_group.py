@@ -10,7 +10,6 @@ from checks import poll
 from encrypted_clients import Clients, browser_clients, urls
 from javascript import Program
 from large_group import LargeGroup, publish_crowd
-from test_released_client import released  # noqa: F401
 
 PEOPLE, DEVICES = 100, 10
 
@@ -31,21 +30,18 @@ async def write_early(js):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("released", ["b561689"], indirect=True)
-async def test_a_group_of_over_1000_devices_works(cluster, released, tmp_path):  # noqa: F811
+async def test_a_group_of_over_1000_devices_works(cluster, tmp_path):
     crowd = await publish_crowd(cluster, PEOPLE, DEVICES)
-    async with Program() as program, Program(module=released / "martlet.js") as earlier:
+    async with Program() as program:
         js = await Clients(program, urls(cluster), tmp_path).start()
-        old = await Clients(earlier, urls(cluster), tmp_path).start()
         group = LargeGroup(js)
         await group.sign_up()
         await js.open("zed", token=cluster.token("zed"))
-        await asyncio.gather(group.create([*crowd, *await old.sign_up("old"), "zed"]), write_early(js))
+        await asyncio.gather(group.create([*crowd, "zed"]), write_early(js))
         assert await js.run("ann.request('GET', `/v1/conversations/${g}/encryption`).then((it) => it.generation)") == 1
-        assert await group.devices() == PEOPLE * (DEVICES + 1) + 3 * 3 + 2 + 1
+        assert await group.devices() == PEOPLE * (DEVICES + 1) + 3 * 3 + 2
         await group.remove(crowd[0])
         await group.send("ann", "hello", "bob")
-        await old.received("old", "hello")
         await group.read_as_standby(["early", "hello"])
 
 

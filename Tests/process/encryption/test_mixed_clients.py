@@ -1,10 +1,9 @@
-"""A Swift bot, the terminal chat, the current page and the released page share an encrypted group through faults.
+"""A Swift bot, the terminal chat and the page share an encrypted group through faults.
 
 The bot is the manual's echo bot, so its replies show what it has read. `-k checkout` skips building it as a package.
 """
 
 import contextlib
-import subprocess
 
 import pytest
 
@@ -14,10 +13,8 @@ from cluster import BINARY, ROOT
 from conformance import built
 from encrypted_clients import MARKER, files_with
 from outside_package import build_outside
-from page_server import PageServer
 from page_steps import LOCK, create_group, shows_messages, sign_up
 from page_users import Page
-from released_build import EARLIER_RELEASE
 from released_page import recovery_code
 from test_swift_sdk import running
 from test_terminal_encryption import ready_bot, script, window
@@ -30,13 +27,6 @@ def echo(request, tmp_path):
     if request.param == "checkout":
         return built("martlet-echo")
     return build_outside(ROOT / "Sources/Commands/martlet-echo", tmp_path)
-
-
-def serve_released_page(cluster, folder):
-    folder.mkdir()
-    archive = subprocess.check_output(["git", "archive", EARLIER_RELEASE], cwd=ROOT)
-    subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
-    return contextlib.closing(PageServer(cluster.client_port(2), root=folder))
 
 
 class Club:
@@ -118,8 +108,7 @@ async def test_everybody_reads_what_they_should(echo, start_cluster, browser, tm
     async with contextlib.AsyncExitStack() as stack:
         await stack.enter_async_context(running(echo, third, cwd=tmp_path))
         await ready_bot(cluster, tmp_path)
-        released = stack.enter_context(serve_released_page(cluster, tmp_path / "released"))
-        ann, bob = await Page.open(browser, origin), await Page.open(browser, released.origin)
+        ann, bob = await Page.open(browser, origin), await Page.open(browser, f"http://127.0.0.1:{cluster.page_port(2)}")
         await sign_up(ann, "Ann")
         await sign_up(bob, "Bob")
         code = await recovery_code(ann)

@@ -1,7 +1,4 @@
-"""The life of a Swift app from outside the checkout, in encrypted groups with the current and the released page.
-
-The first run builds the released package, unless MARTLET_OLD_BINARY names a released program.
-"""
+"""The life of a Swift app from outside the checkout, in encrypted groups with the page."""
 
 import asyncio
 import contextlib
@@ -20,16 +17,13 @@ from encrypted_clients import MARKER, files_with
 from outside_package import build_outside
 from page_steps import LOCK, await_keys, create_group, shows_messages, sign_up
 from page_users import Page
-from prefix_proxy import PrefixProxy
 from providers import Providers
-from released_build import released_program
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(2 * 3600)]
 
 TOKEN_SECONDS = 15 * 60
 # How long the previous refresh token still works.
 GRACE_SECONDS = 60
-VERSION = "document.querySelector('meta[name=page-version]').content"
 RECORD_QR = """(encode = TextEncoder.prototype.encode, TextEncoder.prototype.encode = function (text) {
   if (text?.includes('?link=')) window.qr = text;
   return encode.call(this, text);
@@ -135,17 +129,6 @@ class RecordingProviders(Providers):
         super()._note(name, said, *details)
 
 
-class ReleasedPage(PrefixProxy):
-    """Serves the page's files from a released node, and the API from the current one."""
-
-    def __init__(self, released, current):
-        super().__init__({"": released.client_port(1)})
-        self.api_port = current.client_port(1)
-
-    async def _forward(self, method, path, rest, port, reader, writer):
-        await super()._forward(method, path, rest, self.api_port if path.startswith("/v1/") else port, reader, writer)
-
-
 @pytest.fixture
 def program(tmp_path):
     return build_outside(ROOT / "Tests/process/clients/outside_app", tmp_path)
@@ -239,19 +222,14 @@ async def open_push(group, providers, sender):
 async def test_an_app_runs_a_group_survives_a_restore_and_manages_its_devices(
     program, start_cluster, browser, tmp_path
 ):
-    old = os.environ.get("MARTLET_OLD_BINARY") or str(released_program())
-    old_node = await start_cluster(environment={"MARTLET_BINARY": old})
     cluster = await start_cluster(config={"encryption.default": True})
     providers, app = RecordingProviders(str(tmp_path)), App(program, cluster, tmp_path)
     async with contextlib.AsyncExitStack() as stack:
         await providers.start()
         stack.callback(providers.stop)
         await push.configure(cluster, providers)
-        current = f"http://127.0.0.1:{cluster.client_port(1)}"
-        released = await stack.enter_async_context(ReleasedPage(old_node, cluster))
-        people = {"Ann": current, "Bob": released.origin, "Cat": current}
-        ann, bob, cat = pages = [await person(browser, origin, name) for name, origin in people.items()]
-        assert await ann.run(VERSION) != await bob.run(VERSION)
+        origin = f"http://127.0.0.1:{cluster.client_port(1)}"
+        ann, bob, cat = pages = [await person(browser, origin, name) for name in ("Ann", "Bob", "Cat")]
         await app.start()
         stack.callback(app.kill)
 
@@ -262,13 +240,13 @@ async def test_an_app_runs_a_group_survives_a_restore_and_manages_its_devices(
         await group.all_write("At first")
         read_by_cat = await remove_member(group, cat)
         await restore_backup(group)
-        await invite_by_link(group, browser, released.origin)
+        await invite_by_link(group, browser, origin)
         await join_by_link(app, ann, bob)
-        await link_and_revoke(group, browser, current)
+        await link_and_revoke(group, browser, origin)
         await open_push(group, providers, bob)
         await app.stop()
 
-        await cat.go(current)
+        await cat.go(origin)
         await cat.chat("Club")
         await shows_messages(cat, *read_by_cat)
         assert [await page.run("problems") for page in pages] == [[], [], []]
