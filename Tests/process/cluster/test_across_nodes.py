@@ -9,6 +9,7 @@ from api_steps import answered, create_group, eventually, frame_with, frames_wit
 from checks import poll
 from client import Sender, fresh_id, send_frame, verify
 from cluster import ROOT
+from moving import metric
 from test_devices import DEVICES, upload_keys
 
 pytestmark = pytest.mark.cluster(nodes=3, partitions=4, config={"limits.drain_ms": 300})
@@ -215,12 +216,9 @@ async def test_a_node_without_a_quorum_serves_only_stale_reads(module_cluster):
     for node in cluster.numbers:
         assert await stale_read(node) == ["hello"]
 
-    async def leaders():
-        return {each.get("leader") for each in (await cluster.admin(1, "/cluster/partitions"))["partitions"]}
-
     async with ann.connect(1) as anns, killed(cluster, 2, 3):
         # A leader that has not stepped down yet would propose a send, and its outcome would be unknown.
-        await eventually("no partition has a leader", leaders, {None})
+        await eventually("node 1 leads nothing", lambda: metric(cluster, 1, "leaders"), {"": 0})
         read, post, send = await asyncio.gather(
             bob.refused("GET", path),
             ann.refused("POST", "/messages", send_frame(bob.id, "over REST", fresh_id())),

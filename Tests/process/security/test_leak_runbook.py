@@ -14,7 +14,6 @@ from api_steps import new_account
 from checks import poll
 from client import Client, Sender, verify
 from configured_cluster import PATIENCE
-from moving import metric
 from rotation_steps import PASSWORD, Credentials, created, reload, status_of
 
 NODES = (1, 2, 3)
@@ -112,7 +111,8 @@ async def test_after_the_runbook_no_leaked_secret_works_and_no_message_is_lost(s
             await reload(servers, *NODES)
             await keeps_writing(sender)
         for number in NODES:
-            assert (await metric(servers, number, "gossip_events_total"))["dropped_bad_seal"] == 0
+            metrics = await servers.http(servers.admin_port(number), "GET", "/metrics", token="old" * 8)
+            assert 'martlet_gossip_events_total{event="dropped_bad_seal"} 0' in metrics.text.splitlines()
 
         # Step 3
         servers.file("admin.token", "new" * 8)
