@@ -2,54 +2,78 @@
 
 import asyncio
 import json
-import re
 
 import pytest
 
-from checks import figures, poll
+from api_steps import eventually, new_users
+from checks import figures
+from moving import metric
 
 CHATS = 20
-# Records the frames that all clients receive, and the paths that they request.
+# Records the paths that all clients request, and the types of the frames on the latest connection.
 SPY = """(Object.assign(globalThis, {
-  received: [],
   paths: [],
   fetch: (url, options) => (paths.push(new URL(url).pathname), realFetch(url, options)),
   WebSocket: class extends WebSocket {
+    received = [];
+    sent = [];
     constructor(url) {
-      super(url);
-      this.addEventListener("message", ({ data }) => received.push(JSON.parse(data).type));
+      globalThis.connection = super(url);
+      this.addEventListener("message", ({ data }) => this.received.push(JSON.parse(data).type));
+    }
+    send(text) {
+      this.sent.push(JSON.parse(text).type);
+      super.send(text);
     }
   },
 }), 0)"""
 
-pytestmark = [pytest.mark.cluster(nodes=1, partitions=4), pytest.mark.js(script=SPY)]
+# With one partition, all writes share a log.
+pytestmark = [pytest.mark.cluster(nodes=1, partitions=1), pytest.mark.js(script=SPY)]
 
 
 async def rows_read(cluster) -> float:
-    page = await cluster.http(cluster.admin_port(1), "GET", "/metrics")
-    [count] = re.findall(r'^martlet_store_operations_total{operation="read"} (\S+)$', page.text, re.M)
-    return float(count)
+    return (await metric(cluster, 1, "store_operations_total"))["read"]
+
+
+async def store_postponed_writes(cluster) -> None:
+    """Returns once the node has stored all inbox rows, and the positions of the devices that have disconnected."""
+    # A new conversation makes all inbox rows due.
+    sender, recipient = await new_users(cluster, "sender", "recipient")
+    await sender.send(recipient, "hello")
+    await eventually("the new conversation is listed", lambda: recipient.listed("last_seq"), [(1,)])
+    # Due writes join the next log entry, or the one after it if their previous batch is still in flight.
+    await new_users(cluster, "first", "second")
 
 
 @pytest.mark.parametrize("is_encrypted", [False, True])
 async def test_a_restart_does_not_read_unchanged_chats(js, module_cluster, is_encrypted):
-    _, bob = await js.sign_up("ann", "bob")
+    await js.sign_up("ann")
+
+    async def close() -> None:
+        await js.run("ann.close()")
+        await eventually("the node has ended Ann's session", lambda: metric(module_cluster, 1, "sessions"), {"": 0})
+        await store_postponed_writes(module_cluster)
+
+    async def start() -> None:
+        await js.open("ann")
+        await js.until("connection.sent.includes('confirm')")
+        await js.run("ann.encryption.status()")
 
     async def restart() -> tuple[float, set[str]]:
-        """The rows that Ann's next start reads, and the types of the frames that it gets again."""
-        # Cursors trail the events, and the measured interval must not include the end of the last connection.
-        await asyncio.sleep(0.5)
-        await js.run("ann.close()")
-        await asyncio.sleep(0.2)
+        """The rows that a start reads once Ann has confirmed everything, and the types of the repeated frames."""
+        # Cursors trail a live connection's events. The cursor of a new connection covers all that is stored.
+        await close()
+        await start()
+        await close()
         before = await rows_read(module_cluster)
-        await js.run("received.length = 0")
-        await js.open("ann")
-        await js.until("received.includes('sync_done')")
-        await js.run("ann.encryption.status()")
-        repeated = set(await js.run("received")) & {"message", "group", "status", "update"}
+        await start()
+        repeated = set(await js.run("connection.received")) & {"message", "group", "status", "update"}
         return await rows_read(module_cluster) - before, repeated
 
     empty, _ = await restart()
+    (bob,) = await js.sign_up("bob")
+    await js.run("void listen(ann)")
     options = json.dumps({"encrypted": is_encrypted})
     for number in range(CHATS):
         await js.run(f"ann.groups.create('G', ['{bob}'], {options}).then((group) => globalThis.g = group)")
@@ -59,15 +83,14 @@ async def test_a_restart_does_not_read_unchanged_chats(js, module_cluster, is_en
         await js.received("ann", f"answer {number}")
         await js.run("(bob.read(question), bob.edit(answer, 'edited'))")
     await js.until(f"ann.got.update.length >= {CHATS}")
+    await js.until(f"seen.filter((each) => each.user_id === '{bob}' && each.status === 'read').length >= {CHATS}")
     await js.run("bob.close()")
 
-    # The first restart may still get the last events, and the server stores positions after a delay.
-    async def is_cheap() -> bool:
-        reads, repeated = await restart()
-        figures("restart", encrypted=is_encrypted, without_chats=empty, reads=reads, repeated=sorted(repeated))
-        return not repeated and reads < min(empty + CHATS, 400)
-
-    await poll("a restart repeats nothing, and reads less than one row per chat", 60, is_cheap)
+    reads, repeated = await restart()
+    figures("restart", encrypted=is_encrypted, without_chats=empty, reads=reads, repeated=sorted(repeated))
+    assert not repeated
+    # The count can include one read for each of up to 15 finished fan-outs, which the node records at its own pace.
+    assert reads < min(empty + CHATS, 400), "a restart reads less than one row per chat"
 
 
 async def test_the_ticks_of_a_group_message_take_at_most_three_requests(js):
