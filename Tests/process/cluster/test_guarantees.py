@@ -82,12 +82,15 @@ async def test_a_node_that_missed_a_send_reads_it_and_numbers_the_next_higher(cl
 async def test_a_send_that_reaches_no_majority_is_reported_as_unknown(cluster):
     ann, bob, conversation, (leader, *followers) = await chat(cluster)
     message_id = fresh_id()
-    async with ann.connect(leader) as anns, paused(cluster, *followers):
-        answer = await anns.send(bob.id, "in doubt", message_id, seconds=60)
+    async with ann.connect(leader) as anns:
+        # A node's first send to a chat can begin with a read, whose failure leaves no doubt.
+        await anns.sent(bob.id, "certain")
+        async with paused(cluster, *followers):
+            answer = await anns.send(bob.id, "in doubt", message_id, seconds=60)
     assert (answer["type"], answer.get("code")) == ("error", "unknown")
     repeated = await answered(lambda: ann.call("POST", "/messages", send_frame(bob.id, "in doubt", message_id)))
-    assert repeated.json["seq"] == 2
-    assert await texts(bob, conversation, leader) == ["hello", "in doubt"]
+    assert repeated.json["seq"] == 3
+    assert await texts(bob, conversation, leader) == ["hello", "certain", "in doubt"]
 
 
 @pytest.mark.guarantee("G13")
