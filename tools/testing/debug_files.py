@@ -56,7 +56,9 @@ def main() -> None:
     scratch = Path(os.environ["SWIFT_SCRATCH"])
     checked, failed = 0, False
     for compilation in compilations(scratch):
-        sources = shlex.split(Path(next(word[1:] for word in compilation if word.startswith("@"))).read_text())
+        listing = Path(next(word[1:] for word in compilation if word.startswith("@")))
+        # The plan also has those modules of the dependencies that are never built.
+        sources = shlex.split(listing.read_text()) if listing.exists() else []
         own = [name for name in sources if not Path(name).is_relative_to(scratch)]
         if files := [name for name in own if SENSITIVE.search(Path(name).read_text())]:
             checked += len(files)
