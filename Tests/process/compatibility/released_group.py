@@ -48,6 +48,14 @@ async def download_sdk(cluster, folder):
     return folder / "martlet.js"
 
 
+def readdress(stores, old_address, cluster):
+    """Clients remember the node's address, whose port is now a different one."""
+    old, new = old_address.encode(), f"127.0.0.1:{cluster.client_port(1)}".encode()
+    for path in filter(pathlib.Path.is_file, stores.rglob("*")):
+        path.write_bytes(path.read_bytes().replace(old, new))
+    return stores
+
+
 class Writer:
     """`facts` is expected.json."""
 

@@ -22,6 +22,7 @@ from released_group import (
     MISSED,
     POLL,
     UNSENT,
+    readdress,
     terminal_chat,
 )
 from swift_device import SwiftDevice
@@ -59,11 +60,7 @@ async def upgraded(start_module_cluster, directory):
 
 @pytest.fixture(scope="module")
 def stores(directory, facts, upgraded):
-    """Clients remember the node's address, whose port is now a different one."""
-    old, new = facts["address"].encode(), f"127.0.0.1:{upgraded.client_port(1)}".encode()
-    for path in filter(pathlib.Path.is_file, (directory / "stores").rglob("*")):
-        path.write_bytes(path.read_bytes().replace(old, new))
-    return directory / "stores"
+    return readdress(directory / "stores", facts["address"], upgraded)
 
 
 @pytest.fixture(scope="module")
