@@ -20,3 +20,14 @@ extension FakeClusterAccess {
         return Survey(findings: [.result(PartitionID(0), result)])
     }
 }
+
+extension SurveyQuery {
+    /// The equivalent batch read, for querying each partition separately; `nil` if there is none.
+    fileprivate var batchRead: BatchRequest.Read? {
+        switch self {
+        case .read(let read): read
+        case .people(let query): .people(.find(query))
+        case .conversations, .details, .messages, .annotated, .candidates, .positions: nil
+        }
+    }
+}

@@ -94,7 +94,7 @@ private struct Transfer {
         case .rewind(_, let received, let attempt):
             _ = sender.rewind(to: received, attempt: attempt, now: now)
             send()
-        case .begin, .chunk, .finished, .offer, .inProgress, .table: Issue.record("unexpected \(frame)")
+        case .finished, .offer, .inProgress, .table: Issue.record("unexpected \(frame)")
         }
     }
 

@@ -235,9 +235,6 @@ struct PeerFrameTests {
     }
 
     private var frames: [PeerFrame] {
-        let point = SnapshotPoint(
-            lastIncludedIndex: LogIndex(5), lastIncludedTerm: Term(2),
-            configuration: Configuration(voters: [Replica(node: node, id: ReplicaID(3))]))
         var item = FanoutItem(
             partition: PartitionID(3), conversation: conversation, kind: .direct, pair: [ann, bob], title: "",
             memberEpoch: 1, rev: Rev(4), headOrdinal: Ordinal(2), lastAt: Timestamp(5), preview: "p",

@@ -40,7 +40,7 @@ extension PeerFrame {
             .raft(messages.filter { !$0.hasEntries })
         case .request, .fanout, .memberQueries, .memberSnapshots, .typing, .calls: nil
         // The sender repeats the chunk, or the whole transfer if it is not resumable.
-        case .snapshot(.chunk), .snapshot(.packed), .snapshot(.table): nil
+        case .snapshot(.packed), .snapshot(.table): nil
         case .push(let pushes): .push(pushes.map(\.shortened))
         case .response(let id, .result(.history)), .response(let id, .result(.caughtUp)):
             .response(id: id, .result(.refused(Self.busy)))

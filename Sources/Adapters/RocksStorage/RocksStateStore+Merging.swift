@@ -1,3 +1,4 @@
+import Glibc
 import Storage
 import Synchronization
 

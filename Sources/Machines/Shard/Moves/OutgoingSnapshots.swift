@@ -68,7 +68,7 @@ struct OutgoingSnapshots<Ports: ShardPorts> {
             else { return }
             raft.snapshotIsInProgress(group: offer.group, to: offer.to, index: index)
             postponed.append((offer, Int(clamping: bytes)))
-        case .begin, .offer, .chunk, .packed, .table, .end, .query: break
+        case .offer, .packed, .table, .end, .query: break
         }
     }
 
