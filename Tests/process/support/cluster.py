@@ -113,6 +113,7 @@ class Cluster:
         # New nodes are ready while node 1 is still group 0's only voter, and before they have all heard of each other.
         if is_new and self.count > 1:
             await self.settled()
+            await self.leaders_spread()
 
     async def start(self, *numbers):
         await asyncio.gather(*(self.tool("start", str(n)) for n in numbers))
@@ -246,6 +247,21 @@ class Cluster:
             return True
 
         await poll("the cluster has settled", 60, probe)
+
+    async def leaders_spread(self):
+        """Waits for the transfers that follow the first elections, until `LeaderPlacement.isUneven` is false."""
+        async def probe():
+            for number in self.numbers:
+                view = await self.view(number)
+                members, total = view["members"], view["partition_count"]
+                # An even spread may be impossible unless every node is fit and holds every partition.
+                if view["faults"] or any(each.get("set_aside") or each["replicas"] < total for each in members):
+                    return True
+                counts = sorted(each["leaders"] for each in members)
+                is_near_average = all(9 * total <= 10 * len(counts) * count <= 11 * total for count in counts)
+                assert sum(counts) == total and (counts[-1] - counts[0] < 2 or is_near_average), counts
+            return True
+        await poll("the leaders are spread evenly", 60, probe)
 
     def log(self, number):
         return pathlib.Path(self.directory, f"node{number}", "output.txt").read_text(errors="replace")
