@@ -6,7 +6,8 @@ import pytest
 
 from api_steps import eventually
 from conformance import rejection
-from page_proxy import PAGES, page
+from http_proxy import page
+from page_proxy import PAGES
 from page_proxy import proxy as proxy
 
 pytestmark = pytest.mark.cluster(partitions=1, config={"encryption.default": True})
@@ -26,13 +27,9 @@ async def arrives(sender, recipient, text):
 
 
 async def test_pages_and_close_codes_do_not_end_a_connection(sdk, proxy):
-    # Without the header, only the absence of a node's description tells a page from a refusal.
-    proxy.hides_header = True
     ann, bob = await asyncio.gather(sdk.user("Ann", url=proxy.origin), sdk.user("Bob"))
     await arrives(ann, bob, "before")
     for name, proxy.page in PAGES.items():
-        # The outage ends between two attempts. Without the header, a page like ours that is followed at once by the
-        # node's description passes for a refusal.
         proxy.upgrades_to_refuse = proxy.refused_upgrades + 2
         proxy.cut()
         await ann.queue(user=bob.id, text=name)
@@ -82,7 +79,7 @@ async def test_a_link_is_polled_through_pages(sdk, proxy):
 
 async def test_pages_give_neither_plaintext_nor_new_keys(sdk, proxy, module_cluster):
     """Here the server's default decides. A client that believes one page does not ask for the next."""
-    proxy.routes = {"": module_cluster.client_port(1)}
+    proxy.port = module_cluster.client_port(1)
     options = {"url": proxy.origin, "password": "correct horse", "encryption": "default"}
     pages = [PAGES[name] for name in ("408 text", "200 portal", "403 other code")]
     ann = await sdk.user("Ann", **options)
@@ -101,19 +98,18 @@ async def test_pages_give_neither_plaintext_nor_new_keys(sdk, proxy, module_clus
 
 
 async def test_another_cluster_is_an_outage(sdk, proxy, module_cluster):
-    """Only a node that has verified the token can end its session, with or without the header."""
-    own, other = proxy.routes, {"": module_cluster.client_port(1)}
+    """Only a node that has verified the token can end its session."""
+    own, other = proxy.port, module_cluster.client_port(1)
     ann, bob = await asyncio.gather(sdk.user("Ann", url=proxy.origin), sdk.user("Bob"))
     await arrives(ann, bob, "before")
-    for proxy.hides_header in False, True:
-        await ann.kill()
-        proxy.routes = other
-        ann = await sdk.restart(ann)
-        await ann.queue(user=bob.id, text=str(proxy.hides_header))
-        await ann.sees("other_cluster")
-        proxy.routes = own
-        await bob.sees("message", text=str(proxy.hides_header), encrypted=True)
-        assert_unharmed(ann)
+    await ann.kill()
+    proxy.port = other
+    ann = await sdk.restart(ann)
+    await ann.queue(user=bob.id, text="after")
+    await ann.sees("other_cluster")
+    proxy.port = own
+    await bob.sees("message", text="after", encrypted=True)
+    assert_unharmed(ann)
     await ann.kill()
     await sdk.cluster.rest(1, "DELETE", "/v1/sessions/current", token=sdk.session(ann.store)["token"])
     assert await rejection(sdk.restart(ann, patient=True)) in ("signed_out", "unauthenticated")

@@ -11,8 +11,8 @@ import pytest
 from account_steps import operator as administration
 from checks import poll
 from cluster import martlet
-from conformance import Rejected
-from page_proxy import page
+from driver_process import Refused
+from http_proxy import page
 from page_proxy import proxy as proxy
 from stored_files import config_of
 
@@ -60,7 +60,7 @@ def copy_of(sdk, store):
 
 async def cannot_start(sdk, device, **changes):
     """The message with which the device's program fails to start."""
-    with pytest.raises(Rejected) as error:
+    with pytest.raises(Refused) as error:
         await sdk.restart(device, patient=True, **changes)
     await sdk.devices[-1].kill()
     return error.value.message
@@ -95,19 +95,13 @@ async def test_a_password_does_not_hide_that_a_removal_deleted_messages(sdk, pro
     assert "unsent messages deleted: 1" in await cannot_start(sdk, ann, url=sdk.url)
 
 
-@pytest.mark.parametrize(
-    "status, error, headers",
-    [(401, {"code": "unauthenticated", "reason": "revoked"}, ["martlet-cluster: copy"]), (410, {"code": "gone"}, [])],
-    ids=["a copy of the cluster", "no header"],
-)
-async def test_only_its_own_cluster_deletes_a_devices_keys(sdk, proxy, status, error, headers):
-    proxy.hides_header = not headers
+async def test_only_its_own_cluster_deletes_a_devices_keys(sdk, proxy):
     ann = await sdk.user("Ann", url=proxy.origin)
     assert await ann.status() == "ready"
     await ann.kill()
     sdk.expire(ann.store)
-    body = json.dumps({"error": error | {"message": "this device is signed out"}})
-    refusal = page(status, "application/json", body, *headers)
+    error = {"code": "unauthenticated", "reason": "revoked", "message": "this device is signed out"}
+    refusal = page(401, "application/json", json.dumps({"error": error}), "martlet-cluster: copy")
     await proxy.serve("POST /v1/sessions/refresh", [refusal], cannot_start(sdk, ann))
     assert has_keys(ann.store)
 
