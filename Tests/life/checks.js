@@ -2,7 +2,7 @@
 
 import { Failure } from "./failure.js";
 import { importProblem } from "./imported.js";
-import { devices, groups, isAdmitted, isInUse, isWorking, messagesIn, ownerOf, workingDevices } from "./model.js";
+import { devices, groups, isAdmitted, isInUse, isWorking, messagesIn, workingDevices } from "./model.js";
 import { expectedView, isListed, mayHideStar, mayNotCount } from "./promises.js";
 import { hasVerified, mayDoubt, mayEverHold, mustKnowVerified } from "./trust.js";
 
@@ -25,7 +25,6 @@ function isExcused(life, exemption, ...instance) {
 function missingAnnotations(life, device, message, { poll, starred }) {
   const { model, users } = life;
   const { id, chat, votes, stars } = message, where = `${device.id} in ${chat}`;
-  if (ownerOf(model, device.id).isReleased) return [];
   if (starred && !stars?.[device.owner]) throw new Failure("star", `${where} shows a star on ${id}`);
   if (!poll !== !votes) throw new Failure("poll", `${where} is wrong about whether ${id} is a poll`);
   const lacksStar = !starred && stars?.[device.owner] &&
@@ -68,7 +67,7 @@ function missingReactions(life, device, message, { reactions = [] }) {
 /** The doubt that ends when the reader accepts the author's keys. Throws if a message has one without a reason. */
 function passingDoubts(life, device, message, { unverified, before_key_change }) {
   const { model } = life;
-  if (!unverified || before_key_change || ownerOf(model, device.id).isReleased) return [];
+  if (!unverified || before_key_change) return [];
   if (!isExcused(life, mayDoubt(model, device, message, unverified), device.id, message.id)) {
     throw new Failure("doubt", `${device.id} in ${message.chat} marks ${message.id} as ${unverified}`);
   }
@@ -144,8 +143,6 @@ export function checkArrival(life, device, { seq, content, unreadable }, lastSeq
 /** Neither the ticks of a device's own messages nor their details may claim more than has happened. */
 export async function checkTicks(life, device, history) {
   const { model } = life;
-  // The released client does not take its ticks back after a restore, when their seqs are used again.
-  const keepsOldTicks = ownerOf(model, device).isReleased && model.wasRestored;
   for (const own of history.filter((message) => message.mine && isOfMember(message) && !message.deleted)) {
     const { id, chat, step, copies } = model.messages[nameOf(life, own)];
     const check = (name, status, source) => {
@@ -155,7 +152,6 @@ export async function checkTicks(life, device, history) {
       const mayBeRead = () =>
         wasLookedAt && (life.seen.has(`${name} ${id}`) || isExcused(life, mayBeSkipped, name, id));
       if (status === "sent" || (status === "read" ? mayBeRead() : mayBeDelivered)) return;
-      if (source === "tick" && keepsOldTicks) return isExcused(life, "releasedTick", name, id);
       throw new Failure("tick", `${device}'s ${source} of ${id} says "${status}", which is not true of ${name}`);
     };
     for (const [name, { since }] of Object.entries(model.chats[chat].members)) {
@@ -180,8 +176,8 @@ function missedEvents(life, { id, owner, signedInAt }) {
 
 /** Opens a chat as the page does, and checks what it says about the members' keys. */
 export async function checkBanners(life, device, chat) {
-  const { model } = life, { name, isReleased } = ownerOf(model, device.id), where = `${device.id} in ${chat}`;
-  if (isReleased || !isWorking(device) || !model.chats[chat].members[name]) return;
+  const { model } = life, name = device.owner, where = `${device.id} in ${chat}`;
+  if (!isWorking(device) || !model.chats[chat].members[name]) return;
   const { notices, held_by = [] } = await life.questions.open(device.id, chat);
   for (const holder of held_by.map((user_id) => life.nameOf(user_id))) {
     if (!mayEverHold(model, holder, name)) throw new Failure("held_by", `${where} says that ${holder} holds its keys`);
@@ -201,8 +197,8 @@ export async function checkBanners(life, device, chat) {
 
 /** A verification is on all of the account's devices. */
 async function checkVerifications(life, device) {
-  const { model } = life, { name, isReleased } = ownerOf(model, device.id);
-  if (isReleased || device.isSwift || !isWorking(device)) return;
+  const { model } = life, name = device.owner;
+  if (device.isSwift || !isWorking(device)) return;
   for (const contact of Object.keys(model.people).filter((each) => hasVerified(model, name, each))) {
     const { verified, changed } = await life.devices[device.id]
       .use((client) => client.encryption.safetyNumber(life.users[contact]));
@@ -216,11 +212,8 @@ async function checkVerifications(life, device) {
 /** Devices agree on who reads a chat, except on members of whom the model is unsure. */
 async function checkReaders(life, chat) {
   const { model } = life, { members } = model.chats[chat];
-  const isCertain = (name) => members[name]?.admission !== "unsure" && !members[name]?.mayBeDistrusted;
-  const looking = workingDevices(model)
-    .filter(({ id, owner }) =>
-      !ownerOf(model, id).isReleased && isAdmitted(model.chats[chat], owner) && isCertain(owner)
-    );
+  const isCertain = (name) => members[name]?.admission !== "unsure";
+  const looking = workingDevices(model).filter(({ owner }) => isAdmitted(model.chats[chat], owner));
   // A device that could not store the event of a departure, or had no session then, finds that in the history.
   const mayHaveMissed = ({ hasDiskFailed, signedInAt, addedAt, wipedAt }) =>
     hasDiskFailed || signedInAt > addedAt || wipedAt;

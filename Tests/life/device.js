@@ -58,22 +58,20 @@ export class Device {
         onCrash: (error) => life.fail("crash", `${this.id} has an uncaught error: ${error?.stack ?? error}`),
         onRequest: (...request) => life.trace?.request(this.id, ...request),
       });
-      const encryption = life.model.people[this.owner].isReleased ? "default" : "required";
-      const all = { url: life.urls, store: this.#store, encryption, ...options };
+      const all = { url: life.urls, store: this.#store, encryption: "required", ...options };
       // Nothing can arrive between `connect` and the first listener.
       this.#client = await run.enter(() => this.connect(all, run).then((client) => this.#listen(client)));
     });
   }
 
   connect(options) {
-    return this.#life.sdkOf(this.owner).connect(options);
+    return this.#life.sdk.connect(options);
   }
 
   #listen(client) {
-    const seqs = {}, { isReleased } = this.#life.model.people[this.owner];
+    const seqs = {};
     client.on("restored", ({ conversation_id: id, up_to_seq }) => {
-      // The released client also forgets the events that the restore has kept.
-      seqs[id] = isReleased ? [] : seqs[id]?.filter((seq) => seq <= up_to_seq);
+      seqs[id] = seqs[id]?.filter((seq) => seq <= up_to_seq);
     });
     client.on("message", (message) => {
       checkArrival(this.#life, this, message, seqs[message.conversation_id]?.at(-1));

@@ -4,9 +4,9 @@
 //   choices(model)               the lists of words with which it can happen now; repeat one to make it likelier
 //   perform(life, ...words)      does it through the SDK; `life.model` is still as before
 //   apply(model, ...words)       does it in the model
-//   refusals(model, ...words)    optional: error codes with which the product may refuse it; it is then not applied
 //   mayMeetKill                  optional: a node may be killed while it is in progress
 //   isOperation                  optional: it waits for the cluster or for other lives
+//   isFixedOnly                  optional: only fixed stories have it
 //   isSwift                      optional: only the seeds for Swift have it
 
 import * as accidents from "./events/accidents.js";
@@ -43,7 +43,7 @@ export const EVENTS = {
 
 /** What the Swift SDK leaves to other clients. */
 const NOT_IN_SWIFT = [
-  "importChat",
+  ...["importChat", "sendPlaintext"],
   ...["addPasskey", "renewPasskey", "passkeyUnlock"],
   ...Object.keys({ ...contacts, ...calls, ...outbox }),
 ];

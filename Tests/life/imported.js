@@ -15,13 +15,13 @@ export async function uploadImport(client, id) {
   return uploads.map(({ media_id }) => media_id);
 }
 
-/** Whoever can read the carrier must be able to read the history. The released client has only the caption. */
+/** Whoever can read the carrier must be able to read the history. */
 export async function importProblem(life, device, history) {
   const { model } = life,
     isShown = (id) =>
       history.some(({ message_id, unreadable }) => message_id === life.sent[id]?.message_id && !unreadable);
   const expected = Object.values(model.messages).find(({ id, isImport }) => isImport && isShown(id));
-  if (!expected || model.people[model.devices[device].owner].isReleased) return undefined;
+  if (!expected) return undefined;
   const carriers = importIn(history);
   if (!carriers.length) return `does not find the import ${expected.id}`;
   let texts;

@@ -41,7 +41,7 @@ export class Life {
   /** By person. A reset that fails on a full disk may have replaced the keys already. */
   repeatedResets = {};
   #codes = {};
-  #sdks;
+  #swiftKit;
   #patience;
   #network = `10.${randomInt(256)}.${randomInt(256)}.`;
   #failure = Promise.withResolvers();
@@ -49,15 +49,15 @@ export class Life {
   #hasEnded = false;
 
   /** `patience` is how many milliseconds a condition may take. */
-  constructor({ urls, sdks, operator, patience, trace }) {
-    Object.assign(this, { urls, operator, trace });
-    this.#sdks = sdks;
+  constructor({ urls, sdk, swiftKit, operator, patience, trace }) {
+    Object.assign(this, { urls, sdk, operator, trace });
+    this.#swiftKit = swiftKit;
     this.#patience = patience;
   }
 
-  /** Resolves to `{ kind, text }` if anything is wrong. */
-  async play(story) {
-    this.#live(story).then(() => this.#failure.resolve(), (error) => this.#failWith(error));
+  /** Resolves to `{ kind, text }` if anything is wrong. A fixed story has `expectedUses` of the exemptions. */
+  async play(story, expectedUses) {
+    this.#live(story, expectedUses).then(() => this.#failure.resolve(), (error) => this.#failWith(error));
     const failure = await this.#failure.promise;
     this.#hasEnded = true;
     for (const device of Object.values(this.devices)) device.stop();
@@ -65,17 +65,28 @@ export class Life {
     return failure;
   }
 
-  async #live(story) {
+  async #live(story, expectedUses) {
     // One at a time, because passwords are slow to hash.
     for (const person of people(this.model)) await this.operator.withoutKills(() => this.#inTime(this.#signUp(person)));
-    for (const step of story) if (isPossible(this.model, step)) await this.#take(step);
+    for (const step of story) {
+      if (isPossible(this.model, step)) await this.#take(step);
+      else if (expectedUses) throw new Failure("story", `"${format([step])}" cannot happen`);
+    }
     this.trace?.note("the end");
     await this.#inTime(checkEverything(this));
     for (let step; (step = closingStep(this.model));) await this.#take(step, true);
     await this.#inTime(checkEverything(this));
-    // Exemptions are counted in a second look, after all that was promised has arrived.
+    await this.#countExemptions(expectedUses);
+  }
+
+  /** All that was promised has arrived. Other keys may still be on their way, so this waits for the expected counts. */
+  async #countExemptions(expectedUses) {
     this.isAtEnd = true;
-    await this.#inTime(checkEverything(this));
+    await this.until("exemptions", async () => {
+      this.exemptions.clear();
+      await this.#inTime(checkEverything(this));
+      return expectedUses && this.exemptions.differences(expectedUses).join("; ");
+    });
   }
 
   async #signUp(person) {
@@ -105,11 +116,8 @@ export class Life {
       await this.#inTime(this.questions.settle());
     } catch (error) {
       if (error instanceof Failure) throw new Failure(error.kind, `in "${format([step])}": ${error.message}`);
-      if (!event.refusals?.(model, ...words).includes(error.code)) {
-        const reason = error.code ? `${error.code}: ${error.message}` : error.stack;
-        throw new Failure(`${step.event} ${error.code}`, `"${format([step])}" failed with ${reason}`);
-      }
-      this.exemptions.use("refusal", step.number);
+      const reason = error.code ? `${error.code}: ${error.message}` : error.stack;
+      throw new Failure(`${step.event} ${error.code}`, `"${format([step])}" failed with ${reason}`);
     }
     for (const check of this.#afterStep.splice(0)) check();
   }
@@ -145,13 +153,7 @@ export class Life {
   }
 
   addDevice(id, owner, isSwift = false) {
-    return this.devices[id] = isSwift
-      ? new SwiftDevice(this, id, owner, this.#sdks.swift)
-      : new Device(this, id, owner);
-  }
-
-  sdkOf(name) {
-    return this.model.people[name].isReleased ? this.#sdks.released : this.#sdks.current;
+    return this.devices[id] = isSwift ? new SwiftDevice(this, id, owner, this.#swiftKit) : new Device(this, id, owner);
   }
 
   addressOf(name) {

@@ -1,11 +1,13 @@
 // Runs one job of the life test for Tests/process/encryption/life.py. Both sides write lines of JSON.
-// In: the job { urls, current, released, swift, seeds, swift_seeds, stories, concurrency, patience, shrink, trace },
+// In: the job { urls, sdk, swift, seeds, swift_seeds, stories, concurrency, patience, shrink, trace },
 // then { id, value }.
 // Out: { result } for each life, and { id, call, values } for what the cluster's operator must do.
 
 import process from "node:process";
 import readline from "node:readline";
 import { pathToFileURL } from "node:url";
+import { parseUses } from "./exemptions.js";
+import { leniency } from "./leniency.js";
 import { Life } from "./life.js";
 import { Operator } from "./operator.js";
 import { shrink } from "./shrink.js";
@@ -31,37 +33,47 @@ function call(name, ...values) {
 
 const job = await calls[0].promise, { urls, concurrency } = job;
 replaceGlobals();
-const load = (folder) => import(pathToFileURL(folder + "/martlet.js"));
-const sdks = { current: await load(job.current), released: await load(job.released), swift: job.swift };
+const sdk = await import(pathToFileURL(job.sdk + "/martlet.js"));
 const operator = new Operator(call, urls);
 
-/** Calls `onEnd` with each story, the steps that were played, the failure if there was one, and the exemptions. */
+/** The text after the "|" of each fixed story, which says how often it uses the exemptions. */
+const counts = new Map();
+
+function parseStory(text) {
+  const [steps, uses] = text.split("|"), story = parse(steps);
+  if (uses !== undefined) counts.set(story, uses);
+  return story;
+}
+
+/** Calls `onEnd` with each story, its life, and the failure if there was one. */
 const playAll = (stories, patience, onEnd) =>
   operator.playAll(stories, concurrency, async (story) => {
-    const life = new Life({ urls, sdks, operator, patience, trace: job.trace ? new Trace() : undefined });
-    const failure = await life.play(story);
+    const trace = job.trace ? new Trace() : undefined;
+    const life = new Life({ urls, sdk, swiftKit: job.swift, operator, patience, trace });
+    const failure = await life.play(story, counts.has(story) ? parseUses(counts.get(story)) : undefined);
     if (failure && life.trace) process.stderr.write([...life.trace.lines, failure.text, ""].join("\n"));
-    onEnd(story, life.played, failure, life.exemptions);
+    onEnd(story, life, failure);
   });
 
 const seeds = new Map([
   ...job.seeds.map((seed) => [invent(seed), seed]),
   ...job.swift_seeds.map((seed) => [invent(seed, true), seed + " for Swift"]),
-  ...job.stories.map((text) => [parse(text)]),
+  ...job.stories.map((text) => [parseStory(text)]),
 ]);
 const failed = [];
-await playAll([...seeds.keys()], 1_000 * job.patience, (story, played, failure, exemptions) => {
-  const seed = seeds.get(story);
-  print({ result: { seed, story: format(played), failure, exemptions } });
-  if (failure) failed.push({ seed, story: played, failure });
+await playAll([...seeds.keys()], 1_000 * job.patience, (story, { played, exemptions, model }, failure) => {
+  const seed = seeds.get(story), text = counts.has(story) ? `${format(story)} |${counts.get(story)}` : format(played);
+  print({ result: { seed, story: text, failure, exemptions, leniency: leniency(model) } });
+  // A shorter story would have other counts.
+  if (failure && !["exemptions", "story"].includes(failure.kind)) failed.push({ seed, story: played, failure });
 });
 
 const end = Date.now() + 1_000 * job.shrink;
 for (const [index, { seed, ...first }] of failed.entries()) {
   const failing = async (stories) => {
     const found = [];
-    await playAll(stories, SHRINKING_PATIENCE_MS, (_, story, failure) => {
-      if (failure?.kind === first.failure.kind) found.push({ story, failure });
+    await playAll(stories, SHRINKING_PATIENCE_MS, (_, { played }, failure) => {
+      if (failure?.kind === first.failure.kind) found.push({ story: played, failure });
     });
     return found;
   };

@@ -7,55 +7,23 @@
 //   lost    the person may read it, but nothing promises that; `exemption` says why
 //   denied  the person must not read it
 
-import {
-  devicesOf,
-  hasKeys,
-  isAdmitted,
-  isAtHand,
-  isSignedIn,
-  isWorking,
-  knowsOf,
-  messagesIn,
-  ownerOf,
-} from "./model.js";
+import { devicesOf, hasKeys, isAdmitted, isWorking, messagesIn, ownerOf } from "./model.js";
 import { hasMissedKeysOf } from "./trust.js";
 
 const copiesOf = (model, name) => Object.values(model.messages).filter(({ copies }) => copies[name]);
 
 const lost = (exemption) => ({ key: "lost", exemption });
 
-/** Whether a device is sure to take a member for a reader. */
-const accepts = (chat, device, name) =>
-  knowsOf(chat, device, name) && !chat.members[name].missedBy?.includes(device.id);
-
-/**
- * An unsigned admission counts only on the devices that follow its commit. After a restore, none follows the commit that
- * starts the generation, and a device that the server has forgotten has no leaf (decisions.md, "The first state").
- */
-function noteMissedAdmission(model, chat, name, giver) {
-  const member = chat.members[name];
-  if (member.unsignedAt !== model.step) return;
-  const misses = ({ id, isUnlisted }) =>
-    model.people[giver].isReleased ? chat.isRestarting || isUnlisted : chat.members[giver].missedBy?.includes(id);
-  member.missedBy = Object.keys(chat.members)
-    .filter((each) => each !== name && !model.people[each].isReleased)
-    .flatMap((each) => devicesOf(model, each).filter(isAtHand).filter(misses).map(({ id }) => id));
-  if (member.missedBy.length) chat.mayRestart = member.mayBeDistrusted = true;
-}
-
 /** How a member gets the key of what is written now. */
 function keyFor(model, chat, name, sender) {
   const author = sender.owner;
-  const { admission, mayBeDistrusted } = chat.members[name];
+  const { admission } = chat.members[name];
   if (!chat.isEncrypted) return { key: "plain" };
   if (admission !== "yes") return admission === "no" ? { key: "denied" } : lost("unsure");
-  if (mayBeDistrusted && name !== author && model.people[author].isReleased) return lost("unsigned");
-  if (!model.people[author].isReleased && !accepts(chat, sender, name)) return lost("unsigned");
   if (!hasKeys(model.people[name])) return { key: "owed", giver: author };
   // A standby whose welcome retention has removed is renewed when its user writes.
   if (chat.trimmedAt && name !== author) return { key: "owed", giver: author };
-  const holders = devicesOf(model, name).filter((device) => device.isUnlocked && isSignedIn(device));
-  return { key: "held", holders: holders.map(({ id }) => id), isArchived: false };
+  return { key: "held" };
 }
 
 export function write(model, chat, device) {
@@ -76,9 +44,6 @@ export function write(model, chat, device) {
   // The secrets under which it was written and edited.
   model.messages[id].secrets = [model.people[author].secret];
   chat.isRestarting = false;
-  if (model.people[author].isReleased || chat.members[author].unsignedAt) return;
-  // A current client signs the admissions that it has seen before it writes.
-  for (const member of Object.values(chat.members)) if (!member.mayBeDistrusted) member.unsignedAt = undefined;
 }
 
 /** Former members keep the text that they had. */
@@ -102,10 +67,7 @@ export function originOf(model, message, device) {
 export function mayNotCount(model, message, author, { step, readers, secrets }, device) {
   const { isEncrypted, members } = model.chats[message.chat], reader = ownerOf(model, device.id);
   if (!isEncrypted) return undefined;
-  // The released client has no standby, and its later devices get only what an earlier one has archived.
-  if (reader.isReleased && (!(device.unlockedAt < step) || !isWorking(device))) return "voteReleased";
   if (!readers.includes(reader.name) || !(members[reader.name]?.since < step)) return "voteNotReader";
-  if (members[author] && !knowsOf(model.chats[message.chat], device, author)) return "voteUnsigned";
   // Nobody can vouch for keys whose secret is lost, nor for an admission under them.
   const concerned = [author, members[author]?.admittedBy, reader.name];
   if (concerned.some((name) => model.people[name]?.reset > step)) return "voteReset";
@@ -131,7 +93,6 @@ const canGive = ({ copies }, giver) => copies[giver]?.key === "held";
 
 /** Call this when a person joins a group or is admitted to it. `giver` has admitted the person, if anybody has. */
 export function welcome(model, chat, name, giver) {
-  noteMissedAdmission(model, chat, name, giver);
   const { admission, since } = chat.members[name];
   for (const message of messagesIn(model, chat.id)) {
     const { text, copies } = message, copy = copies[name];
@@ -172,20 +133,6 @@ export function passTime(model) {
   }
 }
 
-/** The released client's later devices get only the keys that an earlier one has archived. */
-export function archive(model, device) {
-  for (const { copies: { [device.owner]: copy } } of copiesOf(model, device.owner)) {
-    copy.isArchived ||= !device.hasDiskFailed && copy.holders?.includes(device.id);
-  }
-}
-
-/** The device has lost its keys. */
-export function forgetDevice(model, device) {
-  for (const { copies: { [device.owner]: copy } } of copiesOf(model, device.owner)) {
-    copy.holders &&= copy.holders.filter((id) => id !== device.id);
-  }
-}
-
 /** Whether a person's history has the message. */
 export const isListed = ({ copies }, name) => !!copies[name] && !copies[name].isCleared;
 
@@ -194,22 +141,18 @@ const givesUnasked = (model, { id, wipedAt }, message, name) =>
   id === (message.editedOn ?? message.device) && message.step > model.chats[message.chat].members[name].since &&
   !(wipedAt > message.step) && !model.people[name].hasChangedKeys;
 
-/** It also gives a signed history to somebody with unchanged keys whom the device has admitted. */
+/** It also gives the history to somebody with unchanged keys whom the device has admitted. */
 function givesHistoryUnasked(model, { id, wipedAt }, message, name) {
-  const { members: { [name]: { admittedOn, admittedAt, since } }, isHistorySigned } = model.chats[message.chat];
-  return id === admittedOn && message.step < since && isHistorySigned && !(wipedAt > admittedAt) &&
+  const { admittedOn, admittedAt, since } = model.chats[message.chat].members[name];
+  return id === admittedOn && message.step < since && !(wipedAt > admittedAt) &&
     !model.people[name].hasChangedKeys && !model.wasRestored;
 }
 
 /** Whether a device must come to read the message, if nothing else happens. */
 export function isPromised(model, message, device, asked = []) {
-  const name = device.owner, copy = message.copies[name], { isReleased } = model.people[name];
+  const name = device.owner, copy = message.copies[name];
   if (!isListed(message, name) || message.wasDeleted) return false;
   if (!isWorking(device)) return copy?.key === "plain";
-  if (copy?.key === "held" && isReleased) {
-    const holders = copy.holders.map((id) => model.devices[id]);
-    return copy.isArchived || holders.some((each) => each === device || isWorking(each) && !each.hasDiskFailed);
-  }
   if (copy?.key !== "owed") return ["plain", "held"].includes(copy?.key);
   const { giver } = copy, chat = model.chats[message.chat];
   // A member does not pass on what came under keys that it has not accepted.
@@ -217,16 +160,11 @@ export function isPromised(model, message, device, asked = []) {
   // A device that never had the secret of that time can vouch only for a key that was archived in time.
   const { secret } = model.people[giver];
   const mayVouch = ({ unlockedAt }) => giver !== message.author || secret < message.step || unlockedAt < secret;
-  return !isReleased && !model.people[giver].isReleased && !asked.includes(giver) &&
-    isAdmitted(chat, name) && isAdmitted(chat, giver) && accepts(chat, device, giver) &&
+  return !asked.includes(giver) && isAdmitted(chat, name) && isAdmitted(chat, giver) &&
     devicesOf(model, giver).some((each) =>
       (!each.isSwift || givesUnasked(model, each, message, name) || givesHistoryUnasked(model, each, message, name)) &&
-      mayVouch(each) && accepts(chat, each, name) && isPromised(model, message, each, [...asked, name])
+      mayVouch(each) && isPromised(model, message, each, [...asked, name])
     );
-}
-
-function exemptionOf({ people }, { copies }, name) {
-  return [name, copies[name].giver].some((each) => people[each]?.isReleased) ? "released" : "noGiver";
 }
 
 /** A chat's history on a device, oldest first. `readable` is "must", "may" or "never". */
@@ -239,21 +177,19 @@ export function expectedView(model, device, chat) {
       id: message.id,
       text,
       readable: isDue ? "must" : key === "denied" ? "never" : "may",
-      exemption: key === "lost" ? exemption : message.wasDeleted ? "deleted" : exemptionOf(model, message, name),
+      exemption: key === "lost" ? exemption : message.wasDeleted ? "deleted" : "noGiver",
     };
   });
 }
 
 /** The device has shown a chat, and has marked it as read. */
 export function markRead(model, device, chat) {
-  const { name, isReleased } = ownerOf(model, device.id);
+  const name = device.owner;
   for (const { id, readable } of expectedView(model, device, chat)) {
     const copy = model.messages[id].copies[name];
-    if (readable === "must" && copy.key === "owed") Object.assign(copy, { key: "held", holders: [] });
+    if (readable === "must" && copy.key === "owed") copy.key = "held";
     copy.wasLookedAt = true;
     // Receipts are cumulative, so they have to pass a message that will never be readable.
-    copy.mayBeSkipped ||= isReleased
-      ? "releasedTick"
-      : copy.key === "lost" && copy.exemption === "reset" && "skippedTick";
+    copy.mayBeSkipped ||= copy.key === "lost" && copy.exemption === "reset" && "skippedTick";
   }
 }

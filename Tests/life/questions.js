@@ -41,18 +41,13 @@ export class Questions {
     return done;
   }
 
-  #currentDevices() {
-    const { model } = this.#life;
-    return workingDevices(model).filter(({ id }) => !ownerOf(model, id).isReleased);
-  }
-
   /** Calls `work` with a device's client, and again after each question with which it fails. */
   async act(id, chat, work, asked = []) {
     const life = this.#life;
     try {
       return await life.devices[id].use(work);
     } catch (error) {
-      if (ownerOf(life.model, id).isReleased || asked.length === ATTEMPTS_MAX) throw error;
+      if (asked.length === ATTEMPTS_MAX) throw error;
       if (error.code === "plaintext_not_allowed") await this.#allowPlaintext(id, chat);
       else if (error.code === "keys_changed") {
         for (const user_id of error.user_ids) await this.#inTurn(() => this.#acceptHeld(id, life.nameOf(user_id)));
@@ -68,13 +63,13 @@ export class Questions {
    * when no keys are held any more.
    */
   async changeMembers(id, chat, name, isReader, work) {
-    const life = this.#life, { model } = life, { name: actor, isReleased } = ownerOf(model, id);
+    const life = this.#life, { model } = life, actor = model.devices[id].owner;
     await this.act(
       id,
       chat,
       (client) => work(client).catch((error) => error.reason === "keys_changed" || Promise.reject(error)),
     );
-    if (isReleased || !Object.keys(model.people).some((contact) => mayEverHold(model, actor, contact))) return;
+    if (!Object.keys(model.people).some((contact) => mayEverHold(model, actor, contact))) return;
     if (!(await this.open(id, chat)).changed.length) return;
     await life.until("members", async () => {
       const { readers } = await life.devices[id].use((client) => client.encryption.conversation(life.place(id, chat)));
@@ -85,14 +80,14 @@ export class Questions {
 
   /** Like `act`, for content. That must not leave without the questions that are due. */
   async write(id, chat, work) {
-    const { model } = this.#life, { name, isReleased } = ownerOf(model, id), asked = [];
+    const { model } = this.#life, { name } = ownerOf(model, id), asked = [];
     const held = readersBesides(model, chat, name).filter((contact) => this.mustHold(name, contact));
     const result = await this.act(id, chat, work, asked);
     // A verification does not hold the Swift SDK back.
     if (held.length && !model.devices[id].isSwift && !asked.includes("keys_changed")) {
       throw new Failure("not held", `${id} writes to the new keys of ${held}, whom ${name} had verified`);
     }
-    if (!isReleased && model.chats[chat]?.isEncrypted === false && !this.#consents[pairOf(name, chat)]) {
+    if (model.chats[chat]?.isEncrypted === false && !this.#consents[pairOf(name, chat)]) {
       throw new Failure("no consent", `${id} writes plaintext in ${chat} without asking`);
     }
     return result;
@@ -116,7 +111,6 @@ export class Questions {
   /** Waits until a device has its account's secret. The person confirms one that begins like their recovery code. */
   confirmSecret(id) {
     const life = this.#life, device = life.devices[id], code = life.code(device.owner);
-    if (ownerOf(life.model, id).isReleased) return undefined;
     return this.#inTurn(async () => {
       if (this.#codes[id] === code) return;
       await life.until("secret", () =>
@@ -133,7 +127,7 @@ export class Questions {
 
   /** A device that has just got the secret is announced on the others, where the person says that it is theirs. */
   async #acknowledgeNewDevice() {
-    const life = this.#life, { model } = life, working = this.#currentDevices();
+    const life = this.#life, { model } = life, working = workingDevices(model);
     const added = working.find(({ id, unlockedAt, mayBeUnlocked }) =>
       unlockedAt === model.step && !mayBeUnlocked && ownerOf(model, id).secret < model.step
     );
@@ -233,7 +227,7 @@ export class Questions {
   /** People open the chats for which their devices have had this kind of event. */
   async #followAlerts(kind) {
     const life = this.#life;
-    for (const { id } of this.#currentDevices()) {
+    for (const { id } of workingDevices(life.model)) {
       const alerts = life.devices[id].alerts[kind];
       for (const conversation_id of [...alerts]) {
         const chat = life.chatOf(conversation_id);
@@ -246,7 +240,7 @@ export class Questions {
   answer(chat) {
     const { model, devices } = this.#life;
     return this.#inTurn(async () => {
-      for (const { id, owner } of this.#currentDevices()) {
+      for (const { id, owner } of workingDevices(model)) {
         if (model.chats[chat].members[owner] && !devices[id].opened.has(chat)) await this.#open(id, chat, true);
       }
       await this.#followAlerts("keys_changed");
@@ -256,7 +250,7 @@ export class Questions {
 
   /** Call this after each step. Held keys stay until they are in somebody's way. */
   async settle() {
-    for (const { id } of this.#currentDevices()) await this.confirmSecret(id);
+    for (const { id } of workingDevices(this.#life.model)) await this.confirmSecret(id);
     await this.#acknowledgeNewDevice();
     await this.#inTurn(() => this.#followAlerts("share_requests"));
   }
@@ -264,7 +258,6 @@ export class Questions {
   /** Waits until a contact's devices show, or no longer show, that a person holds their keys. */
   async waitForHold(name, contact, chat, isHeld) {
     const life = this.#life;
-    if (life.model.people[contact].isReleased) return;
     for (const { id } of devicesOf(life.model, contact).filter((each) => isWorking(each) && !each.isSwift)) {
       await life.until("held_by", async () => {
         const { held_by } = await life.devices[id].use((client) =>

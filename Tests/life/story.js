@@ -2,7 +2,7 @@
 
 import { generator } from "../mls/support.js";
 import { choicesOf, EVENTS } from "./events.js";
-import { devices, hasKeys, isAtHand, newModel, noteLateDevices, people } from "./model.js";
+import { devices, hasKeys, isAtHand, newModel, noteSecrets, people } from "./model.js";
 import { passTime } from "./promises.js";
 import { noteKeysMet } from "./trust.js";
 
@@ -26,7 +26,7 @@ export const isPossible = (model, { event, words }) =>
 export function apply(model, { number, event, words }) {
   model.step = number;
   EVENTS[event].apply(model, ...words);
-  noteLateDevices(model);
+  noteSecrets(model);
   noteKeysMet(model);
   passTime(model);
 }
@@ -46,7 +46,9 @@ function favouringSwift(model, choices) {
 
 export function invent(seed, hasSwift = false) {
   const { below, pick } = generator(seed), model = newModel(), story = [];
-  const events = Object.entries(EVENTS).filter(([, { isSwift }]) => hasSwift || !isSwift);
+  const events = Object.entries(EVENTS).filter(([, { isSwift, isFixedOnly }]) =>
+    !isFixedOnly && (hasSwift || !isSwift)
+  );
   // Each seed favours other events, so that rare ones meet each other.
   const tickets = events.flatMap(([event, { weight }]) =>
     Array(Math.round(5 * weight * (event === "send" ? 1 : pick([0.4, 1, 1, 2.5])))).fill(event)

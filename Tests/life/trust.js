@@ -1,14 +1,13 @@
 // When a person may or must be asked, and how a message may be marked. Nothing here does I/O.
 //
 // The SDK may:
-// - ask for consent to plaintext only if the released client has started the chat without encryption. It must ask then.
+// - ask for consent to plaintext only if a script has started the chat without encryption. It must ask then.
 // - offer a new secret only if another device was signed out. The person confirms it if it begins like their code.
 // - hold a contact's new keys only if the person had verified the contact, or a restore has undone a change of keys. A
 //   verification must hold on all devices, unless the secret was replaced by one that had never met the contact, and the
 //   contact must see `held_by`.
 // - ask before it shares earlier messages only if the member has lost the secret. Or the member has never had those
-//   messages, and one of the two has a new device or new keys, or the released client has made the group, or
-//   whoever admitted the member has gone.
+//   messages, and one of the two has a new device or new keys, or whoever admitted the member has gone.
 // - mark a message as unconfirmed only if somebody has lost the secret, has left or has shared it, or a device was away
 //   for the whole life of the author's key. Votes and reactions under such a key may be missing too.
 
@@ -120,9 +119,8 @@ export function mayAskToShare(model, device, name, kind, unseen) {
     const hasChangedKeys = person.hasChangedKeys || model.people[members[name]?.admittedBy]?.hasChangedKeys;
     // A device forgets since when a former member could read.
     const admitter = members[members[name]?.admittedBy], isAdmitterLater = !admitter || admitter.since > step;
-    // Only the server says that a group of the released client shows its history.
     return !copy.isAddressed &&
-      (!model.chats[chat].isHistorySigned || isLaterThan(members[name]?.since) || !!hasChangedKeys ||
+      (isLaterThan(members[name]?.since) || !!hasChangedKeys ||
         !!members[name]?.admittedBy && isAdmitterLater);
   });
 }
@@ -146,9 +144,7 @@ export function mayDoubt(model, device, message, doubt) {
   // The Swift SDK does not say which messages are above the dividing line.
   const isAboveLine = step < Math.min(device.unlockedAt, model.people[owner].secret);
   if (device.isSwift && doubt === "retired_key" && isAboveLine) return "doubtLine";
-  // A device that has not seen its user's unsigned admission stays outside the group, and so knows no readers.
-  if (doubt === "not_admitted" && members[owner]?.unsignedAt <= device.unlockedAt) return "doubtMembership";
   if (doubt === "keys_changed") return mayEverHold(model, owner, author) && "doubtHeld";
   const wereMembers = members[author]?.since < step && members[owner]?.since < step;
-  return doubt !== "shared" && (!wereMembers || members[author].mayBeDistrusted) && "doubtMembership";
+  return doubt !== "shared" && !wereMembers && "doubtMembership";
 }

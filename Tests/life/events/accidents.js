@@ -6,14 +6,13 @@ import { reconnect } from "./devices.js";
 const HOUR = 3_600_000;
 const DATE_ERRORS = { "-2d": -48 * HOUR, "+2d": 48 * HOUR, "+1h": HOUR, right: 0 };
 
-/** The released client is known not to survive these. */
-const onCurrent = (isChosen, ...variants) => (model) =>
-  devices(model).filter((device) => !ownerOf(model, device.id).isReleased && isChosen(device, model))
+const onDevices = (isChosen, ...variants) => (model) =>
+  devices(model).filter((device) => isChosen(device, model))
     .flatMap(({ id }) => variants.length ? variants.map((words) => [id, ...words.split(" ")]) : [[id]]);
 
 export const setDate = {
   weight: 3,
-  choices: onCurrent(isAtHand, ...Object.keys(DATE_ERRORS)),
+  choices: onDevices(isAtHand, ...Object.keys(DATE_ERRORS)),
   perform: (life, id, error) => void (life.devices[id].accidents.dateError = DATE_ERRORS[error]),
   apply: (model, id, error) => void (ownerOf(model, id).hadWrongDate ||= error !== "right"),
 };
@@ -21,7 +20,7 @@ export const setDate = {
 /** After some more reads and writes of the key store, the next few fail. */
 export const failStorage = {
   weight: 2,
-  choices: onCurrent(
+  choices: onDevices(
     (device) => isSignedIn(device) && !device.isDiskFull,
     ...[0, 3, 6, 10, 15, 25, 40].flatMap((after) => [`${after} 1`, `${after} 4`]),
   ),
@@ -35,7 +34,7 @@ const hasNews = (model, { owner }) =>
 /** The key store fails while a device catches up. */
 export const failCatchUp = {
   weight: 8,
-  choices: onCurrent(
+  choices: onDevices(
     (device, model) => device.state === "offline" && device.isUnlocked && !isHindered(device) && hasNews(model, device),
     ...Array.from({ length: 20 }, (_, at) => `${2 * at} 4`),
   ),
@@ -51,7 +50,7 @@ export const failCatchUp = {
 
 export const copyStore = {
   weight: 3,
-  choices: onCurrent((device) => isWorking(device) && !device.copy),
+  choices: onDevices((device) => isWorking(device) && !device.copy),
   perform: (life, id) => life.devices[id].copyStore(),
   apply(model, id) {
     const device = model.devices[id];
@@ -62,7 +61,7 @@ export const copyStore = {
 /** The device's files are restored from their backup, which has the session that is still in use. */
 export const revertStore = {
   weight: 3,
-  choices: onCurrent((device) => isSignedIn(device) && device.copy?.signedInAt === device.signedInAt),
+  choices: onDevices((device) => isSignedIn(device) && device.copy?.signedInAt === device.signedInAt),
   perform: (life, id) => life.devices[id].revertStore(),
   apply(model, id) {
     const device = model.devices[id];
@@ -76,14 +75,14 @@ export const revertStore = {
 /** A proxy lets the WebSocket through, and answers all requests itself. */
 export const meetProxy = {
   weight: 1.5,
-  choices: onCurrent(isSignedIn, "200", "401", "403", "404", "502"),
+  choices: onDevices(isSignedIn, "200", "401", "403", "404", "502"),
   perform: (life, id, status) => void (life.devices[id].accidents.proxyStatus = Number(status)),
   apply: (model, id) => void (model.devices[id].isBehindProxy = true),
 };
 
 export const leaveProxy = {
   weight: 3,
-  choices: onCurrent((device) => device.isBehindProxy && isAtHand(device)),
+  choices: onDevices((device) => device.isBehindProxy && isAtHand(device)),
   async perform(life, id) {
     life.devices[id].accidents.proxyStatus = 0;
     if (life.model.devices[id].state === "online") await life.devices[id].online();

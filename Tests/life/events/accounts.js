@@ -14,10 +14,9 @@ import {
   newDeviceID,
   ownerOf,
   people,
-  staysLocked,
   workingDevices,
 } from "../model.js";
-import { archive, forgetKeys } from "../promises.js";
+import { forgetKeys } from "../promises.js";
 import { noteUnmetContacts } from "../trust.js";
 
 /** With more, the device limit could end a session. */
@@ -28,7 +27,7 @@ const hasDevice = (model, name) => devicesOf(model, name).some(isAtHand);
 
 /** People without a device are the likeliest to get one. */
 const getting = (isChosen) => (model) =>
-  people(model).filter((person) => !person.isSuspended && isChosen(person, model)).flatMap(({ name }) =>
+  people(model).filter((person) => !person.isSuspended && isChosen(person)).flatMap(({ name }) =>
     hasDevice(model, name) ? (hasRoom(model, name) ? [[name]] : []) : Array(6).fill([name])
   );
 
@@ -36,11 +35,10 @@ const newDevice = (life, name, isSwift) => life.addDevice(newDeviceID(life.model
 
 function startOver(model, { id, owner }) {
   // Nothing tells a new device that a key which was both made and lost since the person's admission was theirs.
-  // A group of the released client has no first list that names the person's key either.
   const { reset } = model.people[owner];
-  for (const { members, isHistorySigned } of groups(model)) {
+  for (const { members } of groups(model)) {
     for (const member of Object.values(members)) {
-      const isUnverifiable = members[owner]?.since < reset && member.admittedAt > reset || !isHistorySigned;
+      const isUnverifiable = members[owner]?.since < reset && member.admittedAt > reset;
       if (isUnverifiable && member.admittedBy === owner && member.admission === "yes") member.admission = "unsure";
     }
   }
@@ -67,28 +65,20 @@ export const link = {
   weight: 3,
   choices: (model) => workingDevices(model).filter(({ owner }) => hasRoom(model, owner)).map(({ id }) => [id]),
   perform: (life, id) => newDevice(life, life.model.devices[id].owner).link(life.devices[id]),
-  apply(model, id) {
-    archive(model, model.devices[id]);
-    addDevice(model, model.devices[id].owner, true);
-  },
+  apply: (model, id) => void addDevice(model, model.devices[id].owner, true),
 };
 
 export const recover = {
   weight: 3,
   choices: getting(hasKeys),
-  async perform(life, name, isSwift) {
-    const device = newDevice(life, name, isSwift), recovery_code = life.code(name);
-    if (!life.model.people[name].isReleased) return device.start({ recovery_code });
-    await device.start(life.password(name));
-    await device.use((client) => client.encryption.restore(recovery_code));
-  },
+  perform: (life, name, isSwift) => newDevice(life, name, isSwift).start({ recovery_code: life.code(name) }),
   apply: (model, name) => void addDevice(model, name, true),
 };
 
 /** A password gives a locked device. */
 export const signIn = {
   weight: 2,
-  choices: getting((person, model) => hasKeys(person) && staysLocked(model, person.name)),
+  choices: getting(hasKeys),
   async perform(life, name, isSwift) {
     const device = newDevice(life, name, isSwift);
     await device.start(life.password(name));
@@ -146,21 +136,18 @@ export const revoke = {
     ),
   async perform(life, id, other) {
     const device = life.devices[id], revoked = life.devices[other];
-    const { name, isReleased } = ownerOf(life.model, other), before = life.code(name);
+    const before = life.code(revoked.owner);
     // Only the devices that the person has acknowledged get the new secret.
-    if (!isReleased) {
-      await device.use(({ encryption }) => encryption.status().then(() => encryption.acknowledgeDevices()));
-    }
+    await device.use(({ encryption }) => encryption.status().then(() => encryption.acknowledgeDevices()));
     await device.use((client) => client.account.revoke(revoked.device_id));
     await revoked.signedOut();
-    if (await life.saveCode(device) === before && !isReleased && life.model.devices[other].isUnlocked) {
+    if (await life.saveCode(device) === before && life.model.devices[other].isUnlocked) {
       throw new Failure("secret", `${other} is signed out, but still has the account's secret`);
     }
   },
   apply(model, id, other) {
     const person = ownerOf(model, id);
     model.devices[other].state = "removed";
-    if (person.isReleased) return;
     // Only a device that has seen the last replacement knows which of those that have missed it were to get the secret.
     const wasThere = (model.devices[id].unlockedAt ?? model.step) <= person.secret;
     for (const device of devicesOf(model, person.name).filter((each) => each.id !== id && each.isUnlocked)) {

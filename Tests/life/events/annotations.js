@@ -3,20 +3,16 @@
 import { waitForView } from "../checks.js";
 import { EMOJI, indexesOf } from "../choices.js";
 import { Failure } from "../failure.js";
-import { isAdmitted, ownerOf, workingDevices } from "../model.js";
+import { isAdmitted, workingDevices } from "../model.js";
 import { isPromised, originOf } from "../promises.js";
-import { send } from "./messages.js";
 
 /** `[device, message]` for each message that a member's device must be able to read. */
-const readableByAny = (model) =>
+const readable = (model) =>
   workingDevices(model).flatMap((device) =>
     Object.values(model.messages)
       .filter((message) => isAdmitted(model.chats[message.chat], device.owner) && isPromised(model, message, device))
       .map((message) => [device.id, message.id])
   );
-
-/** The released client has neither votes nor stars. */
-const readable = (model) => readableByAny(model).filter(([device]) => !ownerOf(model, device).isReleased);
 
 export const vote = {
   weight: 8,
@@ -24,7 +20,6 @@ export const vote = {
   choices: (model) =>
     readable(model).filter(([, id]) => model.messages[id].votes)
       .flatMap((words) => ["0", "1", "02", "none"].map((choice) => [...words, choice])),
-  refusals: (model, device, id) => send.refusals(model, device, model.messages[id].chat),
   async perform(life, device, id, choice) {
     const { conversation_id, message_id } = life.sent[id], { chat } = life.model.messages[id];
     await waitForView(life, device, chat);
@@ -45,11 +40,10 @@ export const react = {
   weight: 7,
   mayMeetKill: true,
   choices: (model) =>
-    readableByAny(model).flatMap(([device, id]) => {
+    readable(model).flatMap(([device, id]) => {
       const present = model.messages[id].reactions[model.devices[device].owner]?.emoji ?? null;
       return Object.keys(EMOJI).filter((choice) => EMOJI[choice] !== present).map((choice) => [device, id, choice]);
     }),
-  refusals: vote.refusals,
   async perform(life, device, id, choice) {
     const { chat } = life.model.messages[id], work = (client) => client.react(life.sent[id], EMOJI[choice]);
     await waitForView(life, device, chat);

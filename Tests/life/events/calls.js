@@ -1,16 +1,14 @@
 // Calls between two devices. The signalling is real, and the browser's connections are not.
 
-import { isAdmitted, knowsOf, ownerOf, workingDevices } from "../model.js";
-import { send } from "./messages.js";
+import { isAdmitted, ownerOf, workingDevices } from "../model.js";
 
 /** `[caller, chat, callee]`. Those with a new phone come several times. */
 function choices(model) {
-  const able = workingDevices(model).filter(({ id, isSwift }) => !ownerOf(model, id).isReleased && !isSwift);
+  const able = workingDevices(model).filter(({ isSwift }) => !isSwift);
   return Object.values(model.chats).filter(({ isEncrypted }) => isEncrypted).flatMap((chat) => {
     const present = able.filter(({ owner }) => isAdmitted(chat, owner));
     return present.flatMap((one) =>
       present.filter((other) => other.owner !== one.owner)
-        .filter((other) => knowsOf(chat, one, other.owner) && knowsOf(chat, other, one.owner))
         .flatMap((other) => {
           const isChanged = [one, other].some(({ id }) => ownerOf(model, id).hasChangedKeys);
           return Array(isChanged ? 5 : 1).fill([one.id, chat.id, other.id]);
@@ -37,7 +35,6 @@ const waitForEnd = (life, id, chat) =>
 export const call = {
   weight: 3,
   choices,
-  refusals: (model, caller, chat, callee) => [caller, callee].flatMap((id) => send.refusals(model, id, chat)),
   async perform(life, caller, chat, callee) {
     const { questions, devices } = life, calls = {};
     await waitForEnd(life, caller, chat);

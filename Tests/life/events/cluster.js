@@ -1,20 +1,7 @@
 // What happens to the cluster, and so to all lives that share it. story.js places backups and restores itself.
 
-import { waitForView } from "../checks.js";
-import {
-  devices,
-  devicesOf,
-  groups,
-  isAtHand,
-  isSignedIn,
-  isWorking,
-  mayMissSecret,
-  messagesIn,
-  ownerOf,
-  people,
-  workingDevices,
-} from "../model.js";
-import { forgetKeys, isListed } from "../promises.js";
+import { devices, devicesOf, groups, isAtHand, isSignedIn, isWorking, mayMissSecret, people } from "../model.js";
+import { forgetKeys } from "../promises.js";
 
 export const killNode = {
   weight: 0.8,
@@ -24,38 +11,18 @@ export const killNode = {
   apply() {},
 };
 
-/**
- * The released client uploads a key once, up to 300 ms after its message. The model counts that upload as part of the
- * earlier step, so it must end before the cluster's state is saved.
- */
-async function finishArchiving(life) {
-  const { model } = life;
-  for (const { id, owner } of workingDevices(model).filter(({ id }) => ownerOf(model, id).isReleased)) {
-    for (const chat in model.chats) {
-      if (messagesIn(model, chat).some((message) => isListed(message, owner))) await waitForView(life, id, chat);
-    }
-    // This call uploads the pending keys.
-    await life.devices[id].use((client) => client.encryption.recoveryCode());
-  }
-}
-
-const saving = (operation) => async (life) => {
-  await life.operator.withoutKills(() => finishArchiving(life));
-  await life.operator.meet(operation);
-};
-
 export const backUp = {
   weight: 0,
   isOperation: true,
   choices: (model) => model.backup || model.wasRestored ? [] : [[]],
-  perform: saving("backUp"),
+  perform: (life) => life.operator.meet("backUp"),
   apply: (model) => void (model.backup = structuredClone(model)),
 };
 
 /** Node 1 stops following the others. */
 export const fallBehind = {
   ...backUp,
-  perform: saving("fallBehind"),
+  perform: (life) => life.operator.meet("fallBehind"),
   apply: (model) => void (model.backup = { ...structuredClone(model), isSurvivor: true }),
 };
 
@@ -95,9 +62,9 @@ function restoreChats(model, backup) {
 const hasNewSecret = (model, { name, secret }) => secret !== model.backup.people[name].secret;
 
 /** The device that has made a person's secret since the backup, if it is in use. It publishes that secret again. */
-function publisherOf(model, { name, maker, isReleased }) {
+function publisherOf(model, { name, maker }) {
   const device = model.devices[maker];
-  return !isReleased && !model.backup.people[name].isSuspended && device && isWorking(device) ? device : undefined;
+  return !model.backup.people[name].isSuspended && device && isWorking(device) ? device : undefined;
 }
 
 /** Only the device that makes new keys without the secret knows the key that it replaces. */
@@ -122,7 +89,7 @@ function restoreDevice(model, device) {
   const { step, devices: { [device.id]: earlier }, people: { [device.owner]: owner } } = model.backup;
   device.mayResume = device.state === "expired" && device.signedInAt < step && isSignedIn(earlier);
   if (!isAtHand(device)) device.state = earlier && earlier.state !== "removed" ? "lost" : "removed";
-  else if (device.signedInAt > step) device.state = owner.isReleased ? "removed" : "expired";
+  else if (device.signedInAt > step) device.state = "expired";
   else if (isSignedIn(device) && owner.isSuspended) device.state = "closed";
   // The server knows it by an earlier ID, or not at all.
   device.isUnlisted ||= device.signedInAt > step;

@@ -1,14 +1,16 @@
 // Verifying a contact, and accepting the new keys of one.
 
 import { Failure } from "../failure.js";
-import { devicesOf, hasLeaf, isAdmitted, isWorking, ownerOf, workingDevices } from "../model.js";
+import { devicesOf, hasKeys, isAdmitted, isWorking, workingDevices } from "../model.js";
 import { mayNotHaveJoined, mustKnowVerified, pairOf, readersBesides } from "../trust.js";
 
-/** `[device, chat, contact]` for each reader of each encrypted chat of a current client. */
+/** `[device, chat, contact]` for each reader of each encrypted chat. */
 const contacts = (model) =>
-  workingDevices(model).filter(({ id }) => !ownerOf(model, id).isReleased).flatMap(({ id, owner }) =>
+  workingDevices(model).flatMap(({ id, owner }) =>
     Object.values(model.chats).filter((chat) => isAdmitted(chat, owner)).flatMap((chat) =>
-      readersBesides(model, chat.id, owner).filter((name) => hasLeaf(model, name)).map((name) => [id, chat.id, name])
+      readersBesides(model, chat.id, owner).filter((name) => hasKeys(model.people[name])).map((
+        name,
+      ) => [id, chat.id, name])
     )
   );
 
@@ -23,8 +25,7 @@ export const verify = {
     const { model } = life, [other] = devicesOf(model, contact).filter(isWorking);
     const { number } = await numberOn(life, id, contact);
     // A member who is out of the MLS group does not learn of new keys there.
-    const canCompare = other && !model.people[contact].isReleased &&
-      !model.chats[chat].members[contact].mayBeDistrusted && !mayNotHaveJoined(model, chat, other);
+    const canCompare = other && !mayNotHaveJoined(model, chat, other);
     if (canCompare && number !== (await numberOn(life, other.id, model.devices[id].owner)).number) {
       throw new Failure("safety number", `${id} and ${other.id} show different safety numbers`);
     }

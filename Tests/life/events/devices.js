@@ -1,7 +1,6 @@
 // What happens to one device: its network, its disk and its session.
 
-import { devices, isAtHand, isHindered, isInUse, isSignedIn, ownerOf, staysLocked } from "../model.js";
-import { forgetDevice } from "../promises.js";
+import { devices, isAtHand, isHindered, isInUse, isSignedIn } from "../model.js";
 
 const those = (isChosen) => (model) => devices(model).filter((each) => isChosen(each, model)).map(({ id }) => [id]);
 const becomes = (state) => (model, id) => void (model.devices[id].state = state);
@@ -46,17 +45,13 @@ export const lose = {
 /** The browser deletes all that it has stored, or only the keys. */
 export const wipe = {
   weight: 2,
-  choices: (model) =>
-    devices(model).filter((device) => isSignedIn(device) && staysLocked(model, device.owner))
-      .flatMap(({ id }) => [[id, "all"], [id, "keys"]]),
+  choices: (model) => devices(model).filter(isSignedIn).flatMap(({ id }) => [[id, "all"], [id, "keys"]]),
   perform: (life, id, what) => life.devices[id].wipe(what === "keys"),
   apply(model, id, what) {
-    const device = model.devices[id];
     Object.assign(
-      device,
+      model.devices[id],
       what === "keys" ? { state: "closed", isUnlocked: false, wipedAt: model.step } : { state: "lost" },
     );
-    forgetDevice(model, device);
   },
 };
 
@@ -70,12 +65,11 @@ export const signOut = {
   apply: becomes("removed"),
 };
 
-/** The released client deletes its keys when its session ends. */
 export const expire = {
   weight: 2,
   choices: those((device, model) => isSignedIn(device) && canStart(device, model)),
   perform: (life, id) => life.devices[id].expire(),
-  apply: (model, id) => becomes(ownerOf(model, id).isReleased ? "removed" : "expired")(model, id),
+  apply: becomes("expired"),
 };
 
 export const signInAgain = {

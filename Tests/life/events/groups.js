@@ -1,10 +1,9 @@
 // Any member may add and invite. `admins` has the owner first; once both have gone, the model knows of no admin.
 
 import { Failure } from "../failure.js";
-import { canEncryptFor, groups, hasKeys, isAdmitted, isWorking, ownerOf, people, workingDevices } from "../model.js";
+import { groups, hasKeys, isAdmitted, isWorking, ownerOf, people, workingDevices } from "../model.js";
 import { cancelDebts, welcome } from "../promises.js";
 import { mayEverHold } from "../trust.js";
-import { send } from "./messages.js";
 
 /** Calls `choose` for each working device in each group to which its owner is admitted. */
 const byMembers = (choose) => (model) =>
@@ -18,8 +17,7 @@ const names = (model, isChosen) => Object.keys(model.people).filter(isChosen).ma
 const subsets = ([first, ...rest]) => first ? subsets(rest).flatMap((others) => [others, [first, ...others]]) : [[]];
 
 function enter(model, chat, name, admission, giver) {
-  const isKeyless = !hasKeys(model.people[name]);
-  chat.mayRestart ||= isKeyless;
+  chat.mayRestart ||= !hasKeys(model.people[name]);
   chat.members[name] = {
     since: model.step,
     ...chat.members[name],
@@ -28,12 +26,6 @@ function enter(model, chat, name, admission, giver) {
     admittedAt: model.step,
     admittedOn: undefined,
   };
-  // The released client does not trust a user who first appears in a new generation. Whom it has taken out starts one.
-  chat.members[name].mayBeDistrusted ||= isKeyless || chat.isRestarting || chat.members[giver]?.mayBeDistrusted;
-  // It signs no admissions either, and whom it has admitted signs none that a later device could check.
-  if (giver && (model.people[giver].isReleased || chat.members[giver]?.unsignedAt)) {
-    chat.members[name].unsignedAt = model.step;
-  }
   chat.requests = chat.requests.filter((each) => each !== name);
   chat.removed = chat.removed.filter((each) => each !== name);
   if (admission !== "no") chat.everAdmitted.push(name);
@@ -47,24 +39,19 @@ function depart(model, chat, name) {
 }
 
 /** An invite's key is in the leaf of the device that made it, which has to put it into each new generation. */
-function admissionBy({ invite, mayRestart, isRestarting, members, hadRemoval }, model) {
-  const device = model.devices[invite.device], { secret, isReleased } = ownerOf(model, device.id);
+function admissionBy({ invite, mayRestart, isRestarting }, model) {
+  const device = model.devices[invite.device], { secret } = ownerOf(model, device.id);
   const hasLeaf = device.state !== "removed" && device.isUnlocked && secret === invite.secret;
-  const isPublished = hasLeaf && !(device.wipedAt > invite.step) && (!mayRestart || isWorking(device) && !isReleased);
-  // The released client's link has no time, so a later device cannot tell that it is newer than a removal.
-  const isUndated = isReleased && hadRemoval;
-  return invite.admission === "yes" && (!isPublished || isUndated || isRestarting || members[device.owner]?.unsignedAt)
-    ? "unsure"
-    : invite.admission;
+  const isPublished = hasLeaf && !(device.wipedAt > invite.step) && (!mayRestart || isWorking(device));
+  return invite.admission === "yes" && (!isPublished || isRestarting) ? "unsure" : invite.admission;
 }
 
 const admit = (life, device, chat, name) =>
   life.questions.act(device, chat, (client) => client.encryption.admit(life.place(device, chat), [life.users[name]]));
 
-/** The released client tells nobody that it admits a user who is still in the MLS group. */
 function admitted(model, device, id, name) {
-  const chat = model.chats[id], giver = ownerOf(model, device);
-  enter(model, chat, name, giver.isReleased && chat.everAdmitted.includes(name) ? "unsure" : "yes", giver.name);
+  const chat = model.chats[id];
+  enter(model, chat, name, "yes", model.devices[device].owner);
   chat.members[name].admittedOn = device;
 }
 
@@ -72,8 +59,7 @@ export const create = {
   weight: 2,
   choices: (model) =>
     groups(model).length >= 3 ? [] : workingDevices(model).flatMap(({ id, owner }) => {
-      const others = people(model).map(({ name }) => name)
-        .filter((name) => name !== owner && canEncryptFor(model, owner, name));
+      const others = people(model).map(({ name }) => name).filter((name) => name !== owner);
       return subsets(others).filter(({ length }) => length === 1 || length === 2).flatMap((members) =>
         ["none", "all"].flatMap((history) => ["open", "approval"].map((door) => [id, members.join(), history, door]))
       );
@@ -95,7 +81,6 @@ export const create = {
       isGroup: true,
       isEncrypted: true,
       showsHistory: history === "all",
-      isHistorySigned: !ownerOf(model, device).isReleased,
       needsApproval: door === "approval",
       members: {},
       admins: founders.slice(0, 2),
@@ -111,7 +96,7 @@ export const add = {
   weight: 3,
   choices: byMembers((model, chat, actor) =>
     names(model, (name) =>
-      !chat.members[name] && canEncryptFor(model, actor, name) &&
+      !chat.members[name] &&
       (chat.admins.includes(actor) || !chat.needsApproval && !chat.removed.includes(name)))
   ),
   perform: (life, device, chat, name) =>
@@ -128,7 +113,6 @@ export const add = {
 export const invite = {
   weight: 4,
   choices: byMembers((model, chat) => chat.invite && admissionBy(chat, model) === "yes" ? [] : [[]]),
-  refusals: send.refusals,
   async perform(life, device, chat) {
     const { code } = await life.questions.act(device, chat, (client) => client.groups.invite(life.place(device, chat)));
     // Only somebody who is not admitted gets such a link.
@@ -143,11 +127,10 @@ export const invite = {
 /** Whether an admin's list shows the group's link as ended; undefined if no list can say that. */
 async function isListedAsEnded(life, chat) {
   const { model } = life, [code] = life.invites[chat.invite.step].split("#");
-  const admin = workingDevices(model).find(({ id, owner, isSwift }) =>
-    !isSwift && chat.admins.includes(owner) && isAdmitted(chat, owner) && !ownerOf(model, id).isReleased
+  const admin = workingDevices(model).find(({ owner, isSwift }) =>
+    !isSwift && chat.admins.includes(owner) && isAdmitted(chat, owner)
   );
-  // The released client does not tell the members which code a key is for.
-  if (!admin || ownerOf(model, chat.invite.device).isReleased) return undefined;
+  if (!admin) return undefined;
   const { invites } = await life.devices[admin.id].use((client) =>
     client.groups.invites(life.place(admin.id, chat.id))
   );
@@ -191,36 +174,22 @@ export const join = {
 export const approve = {
   weight: 10,
   choices: byMembers((model, chat, actor) =>
-    names(
-      model,
-      (name) => chat.admins.includes(actor) && chat.requests.includes(name) && canEncryptFor(model, actor, name),
-    )
+    names(model, (name) => chat.admins.includes(actor) && chat.requests.includes(name))
   ),
-  async perform(life, device, chat, name) {
-    const { group_id } = life.place(device, chat), user_id = life.users[name];
-    if (!ownerOf(life.model, device).isReleased) {
-      return life.questions.changeMembers(
-        device,
-        chat,
-        name,
-        true,
-        (client) => client.groups.approve({ group_id }, user_id),
-      );
-    }
-    // The released client has no method for this, and a second gate.
-    const path = `/v1/groups/${group_id}/requests/${user_id}/approve`;
-    await life.devices[device].use((client) => client.request("POST", path));
-    await admit(life, device, chat, name);
-  },
+  perform: (life, device, chat, name) =>
+    life.questions.changeMembers(
+      device,
+      chat,
+      name,
+      true,
+      (client) => client.groups.approve(life.place(device, chat), life.users[name]),
+    ),
   apply: admitted,
 };
 
 export const letIn = {
   weight: 8,
-  choices: byMembers((model, chat, actor) =>
-    names(model, (name) => chat.members[name] && !isAdmitted(chat, name) && canEncryptFor(model, actor, name))
-  ),
-  refusals: send.refusals,
+  choices: byMembers((model, chat) => names(model, (name) => chat.members[name] && !isAdmitted(chat, name))),
   perform: admit,
   apply: admitted,
 };
@@ -238,13 +207,11 @@ export const remove = {
       false,
       (client) => client.groups.remove(life.place(device, chat), life.users[name]),
     ),
-  apply(model, device, id, name) {
+  apply(model, _, id, name) {
     const chat = model.chats[id];
     depart(model, chat, name);
     chat.removed.push(name);
-    chat.hadRemoval = true;
-    // The released client leaves it to the others to end the invite keys.
-    if (chat.invite) chat.invite.admission = ownerOf(model, device).isReleased ? "unsure" : "no";
+    if (chat.invite) chat.invite.admission = "no";
   },
 };
 

@@ -1,13 +1,11 @@
 import { carrierOf, uploadImport } from "../imported.js";
-import { ownerOf } from "../model.js";
 import { write } from "../promises.js";
 import { create } from "./groups.js";
 
 /** A new group that shows its history, and starts with an import. */
 export const importChat = {
   weight: 1.5,
-  choices: (model) =>
-    create.choices(model).filter(([device, , history]) => history === "all" && !ownerOf(model, device).isReleased),
+  choices: (model) => create.choices(model).filter(([, , history]) => history === "all"),
   async perform(life, device, ...words) {
     const id = "m" + life.model.step, chat = "g" + life.model.step;
     const use = (work) => life.questions.act(device, chat, work);

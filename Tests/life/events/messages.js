@@ -1,16 +1,13 @@
 import { checkBanners, checkTicks, waitForView } from "../checks.js";
 import {
-  canEncryptFor,
   devices,
   directID,
   groups,
   hasKeys,
-  hasLeaf,
   isAdmitted,
   isHindered,
   isInUse,
   messagesIn,
-  ownerOf,
   people,
   workingDevices,
 } from "../model.js";
@@ -23,24 +20,16 @@ function writable(model, { owner }) {
   const joined = groups(model).filter((chat) => isAdmitted(chat, owner)).map(({ id }) => id);
   const direct = people(model).filter(({ name }) => name !== owner).flatMap((peer) => {
     const id = directID(owner, peer.name);
-    if (model.chats[id]) return [id, id, id];
-    return canEncryptFor(model, owner, peer.name) || !hasKeys(peer) ? [id] : [];
+    return model.chats[id] ? [id, id, id] : [id];
   });
   return [...direct, ...joined.flatMap((id) => Array(6).fill(id))];
 }
 
-function refusals(model, device, chat) {
-  const { owner } = model.devices[device], peer = peerIn(chat, owner), member = model.chats[chat]?.members[owner];
-  // A device that could not check the released client's admission has taken this person out of the group.
-  if (member?.unsignedAt && (member.mayBeDistrusted || model.chats[chat].isRestarting)) return ["not_admitted"];
-  return peer && !canEncryptFor(model, owner, peer) ? ["encryption_unavailable"] : [];
-}
-
-function written(model, device, id) {
+function written(model, device, id, isEncrypted = true) {
   const { owner } = model.devices[device], peer = peerIn(id, owner);
   model.chats[id] ??= {
     id,
-    isEncrypted: hasLeaf(model, peer) || !model.people[owner].isReleased,
+    isEncrypted,
     members: { [owner]: { admission: "yes", since: 0 }, [peer]: { admission: "yes", since: 0 } },
   };
   write(model, model.chats[id], model.devices[device]);
@@ -59,7 +48,6 @@ export const send = {
   weight: 30,
   mayMeetKill: true,
   choices: (model) => workingDevices(model).flatMap((device) => writable(model, device).map((id) => [device.id, id])),
-  refusals,
   perform: sendText,
   apply: written,
 };
@@ -67,7 +55,6 @@ export const send = {
 export const poll = {
   ...send,
   weight: 6,
-  choices: (model) => send.choices(model).filter(([device]) => !ownerOf(model, device).isReleased),
   perform: (life, device, chat) =>
     sendText(life, device, chat, { extras: { poll: { question: "Which?", options: [..."abc"], multiple: true } } }),
   apply(model, device, chat) {
@@ -76,14 +63,28 @@ export const poll = {
   },
 };
 
+/** A script uses the HTTP API to start an unencrypted chat with a person who has no keys yet. */
+export const sendPlaintext = {
+  weight: 1,
+  choices: (model) =>
+    workingDevices(model).flatMap(({ id, owner }) =>
+      people(model).filter((peer) => !hasKeys(peer)).map(({ name }) => [id, directID(owner, name)])
+    ).filter(([, chat]) => !model.chats[chat] && !model.wasRestored),
+  async perform(life, device, chat) {
+    const id = "m" + life.model.step, recipient_id = life.place(device, chat).user_id;
+    const frame = { client_message_id: id, recipient_id, recipient_type: "user", message_type: "text", content: id };
+    life.sent[id] = await life.devices[device].use((client) => client.request("POST", "/v1/messages", frame));
+  },
+  apply: (model, device, chat) => written(model, device, chat, false),
+};
+
 /** The message waits in the outbox of a device that knows nothing of what has happened meanwhile. */
 export const sendAndReconnect = {
   weight: 4,
   mayMeetKill: true,
   choices: (model) =>
     devices(model).filter((device) => device.state === "offline" && device.isUnlocked && !isHindered(device))
-      .flatMap((device) => writable(model, device).map((id) => [device.id, id]))
-      .filter(([device, chat]) => !refusals(model, device, chat).includes("encryption_unavailable")),
+      .flatMap((device) => writable(model, device).map((id) => [device.id, id])),
   perform: (life, device, chat) =>
     Promise.all([
       sendText(life, device, chat),
@@ -105,7 +106,6 @@ export const edit = {
         .filter((message) => !message.isImport && isPromised(model, message, device))
         .map((message) => [device.id, message.id])
     ),
-  refusals: (model, device, id) => refusals(model, device, model.messages[id].chat),
   async perform(life, device, id) {
     const { chat } = life.model.messages[id];
     await waitForView(life, device, chat);
@@ -121,8 +121,7 @@ export const edit = {
 /** The person dismisses a chat's notices. Nothing may depend on that. */
 export const dismiss = {
   weight: 2,
-  choices: (model) =>
-    read.choices(model).filter(([id, chat]) => model.chats[chat].isEncrypted && !ownerOf(model, id).isReleased),
+  choices: (model) => read.choices(model).filter(([, chat]) => model.chats[chat].isEncrypted),
   perform: (life, id, chat) => life.devices[id].use((client) => client.encryption.acknowledge(life.place(id, chat))),
   apply() {},
 };
@@ -143,4 +142,19 @@ export const read = {
     life.devices[device].markRead(history);
   },
   apply: (model, device, chat) => markRead(model, model.devices[device], chat),
+};
+
+/** Like `read`, but waits until the server has the receipt. A sender shares again what nobody has received. */
+export const readAndConfirm = {
+  ...read,
+  isFixedOnly: true,
+  async perform(life, device, chat) {
+    await read.perform(life, device, chat);
+    const { conversation_id } = life.sent[messagesIn(life.model, chat).at(-1).id];
+    await life.until("receipt", async () => {
+      const { unread_count } = await life.devices[device]
+        .use((client) => client.request("GET", "/v1/conversations/" + conversation_id));
+      return unread_count !== 0 && `${device} has ${unread_count} unread messages in ${chat}`;
+    });
+  },
 };

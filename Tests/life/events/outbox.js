@@ -2,7 +2,6 @@
 
 import { waitForView } from "../checks.js";
 import { EMOJI, indexesOf } from "../choices.js";
-import { ownerOf } from "../model.js";
 import { react, vote } from "./annotations.js";
 import { edit } from "./messages.js";
 
@@ -12,10 +11,8 @@ const whileClosed = (event, method, valuesOf) => ({
   weight: 1,
   mayMeetKill: false,
   choices: (model) =>
-    event.choices(model).filter(([id, message]) =>
-      // Nobody could answer the question about plaintext.
-      !ownerOf(model, id).isReleased && model.chats[model.messages[message].chat].isEncrypted
-    ),
+    // Nobody could answer the question about plaintext.
+    event.choices(model).filter(([, message]) => model.chats[model.messages[message].chat].isEncrypted),
   async perform(life, id, message, choice) {
     const device = life.devices[id], { conversation_id, message_id } = life.sent[message];
     await waitForView(life, id, life.model.messages[message].chat);

@@ -2,7 +2,7 @@
 
 import { Authenticator } from "../authenticator.js";
 import { Failure } from "../failure.js";
-import { addDevice, isSignedIn, mayMissSecret, newDeviceID, ownerOf, staysLocked, workingDevices } from "../model.js";
+import { addDevice, isSignedIn, mayMissSecret, newDeviceID, ownerOf, workingDevices } from "../model.js";
 import { enterCode, recover, revoke, signIn } from "./accounts.js";
 import { lose, signOut } from "./devices.js";
 
@@ -14,7 +14,7 @@ const onDevicesOf = (isChosen) => (model) =>
 
 export const addPasskey = {
   weight: 4,
-  choices: onDevicesOf(({ passkey, isReleased }) => !passkey && !isReleased),
+  choices: onDevicesOf(({ passkey }) => !passkey),
   async perform(life, id) {
     const device = life.devices[id];
     life.authenticators[device.owner] = new Authenticator();
@@ -34,10 +34,7 @@ export const renewPasskey = {
 /** An outdated passkey still signs in. */
 export const passkeySignIn = {
   weight: 2,
-  choices: (model) =>
-    recover.choices(model).filter(([name]) =>
-      unlocks(model.people[name]) || model.people[name].passkey && staysLocked(model, name)
-    ),
+  choices: (model) => recover.choices(model).filter(([name]) => model.people[name].passkey),
   perform: (life, name) => life.addDevice(newDeviceID(life.model, name), name).start({ passkey: true }),
   apply(model, name) {
     const isUnlocked = unlocks(model.people[name]), device = addDevice(model, name, isUnlocked);
@@ -58,7 +55,7 @@ export const replacePhone = {
   choices: (model) =>
     lose.choices(model).flatMap(([id]) => {
       const device = model.devices[id], person = ownerOf(model, id);
-      if (person.isReleased || !isSignedIn(device) || !device.isUnlocked || device.isUnlisted) return [];
+      if (!isSignedIn(device) || !device.isUnlocked || device.isUnlisted) return [];
       if (!recover.choices(model).some(([name]) => name === person.name)) return [];
       return [[id, "code"], ...Array(unlocks(person) ? 4 : 0).fill([id, "passkey"])];
     }),

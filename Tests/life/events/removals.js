@@ -1,6 +1,6 @@
 // What people and the operator do to remove data. cluster.js has the restore and the recovery.
 
-import { devices, devicesOf, groups, isAdmitted, isInUse, messagesIn, ownerOf, workingDevices } from "../model.js";
+import { devices, devicesOf, groups, isAdmitted, isInUse, messagesIn, workingDevices } from "../model.js";
 import { isListed } from "../promises.js";
 import { leave } from "./groups.js";
 import { edit, read } from "./messages.js";
@@ -23,7 +23,7 @@ export const deleteMessage = {
 /** The chat leaves the person's list, with its messages. */
 export const clear = {
   weight: 2,
-  choices: (model) => read.choices(model).filter(([id]) => !ownerOf(model, id).isReleased),
+  choices: read.choices,
   perform: (life, id, chat) => life.devices[id].use((client) => client.clear(life.place(id, chat))),
   apply(model, id, chat) {
     const { owner } = model.devices[id];

@@ -6,7 +6,7 @@ import { firstSignIn, recover, signIn } from "./accounts.js";
 const inSwift = (event) => ({
   weight: event.weight / 2,
   isSwift: true,
-  choices: (model) => event.choices(model).filter(([name]) => !model.people[name].isReleased),
+  choices: event.choices,
   perform: (life, name) => event.perform(life, name, true),
   apply(model, name) {
     event.apply(model, name);

@@ -7,13 +7,13 @@ Tests/process/run life --story 'STORY' --trace       the story that a failure pr
 
 import argparse
 import asyncio
+import collections
 import json
 import pathlib
 import shlex
 import shutil
 import subprocess
 import sys
-import tarfile
 import tempfile
 import uuid
 
@@ -29,7 +29,6 @@ from reducers import Recording
 from swift_device import KIT
 
 HARNESS = ROOT / "Tests" / "life"
-RELEASED = ROOT / "Tests" / "process" / "compatibility" / "fixtures" / "b561689-sdk.tar.xz"
 # Each person has an address of their own, because the nodes limit sign-ins by address.
 ENVIRONMENT = {
     "MARTLET_PARTITIONS": "4",
@@ -101,12 +100,10 @@ async def run(cluster, recording, on_result=None, **work):
     """Returns the result of each life, and then the shorter stories of those that failed."""
     results = []
     with tempfile.TemporaryDirectory(prefix="martlet-life-") as folder:
-        with tarfile.open(RELEASED) as archive:
-            archive.extractall(folder, filter="data")
-        current = pathlib.Path(folder, "current")
-        current.mkdir()
-        bundle_sdk(recording.instrumented(SOURCES), current)
-        job = DEFAULTS | {"urls": urls(cluster), "current": str(current), "released": folder, "swift": KIT} | work
+        sdk = pathlib.Path(folder, "sdk")
+        sdk.mkdir()
+        bundle_sdk(recording.instrumented(SOURCES), sdk)
+        job = DEFAULTS | {"urls": urls(cluster), "sdk": str(sdk), "swift": KIT} | work
         operations = Operations(cluster, pathlib.Path(folder))
         command = node("--no-warnings", recording.node_option, str(HARNESS / "main.js"))
         pipe = subprocess.PIPE
@@ -150,10 +147,21 @@ def exemption_uses(results):
     return {name: sum(life[name]["uses"] for life in lives) for name in lives[0]}
 
 
+def leniency(results):
+    """By kind of check, the number of `checks` at the ends of these lives, and how many the model has `excused`."""
+    kinds = collections.defaultdict(collections.Counter)
+    for result in results:
+        for kind, counts in result.get("leniency", {}).items():
+            kinds[kind].update(counts)
+    return kinds
+
+
 def summary(results):
     lives = [result for result in results if "isShrunk" not in result]
     texts = {name: exemption["description"] for name, exemption in lives[0]["exemptions"].items()}
     lines = [f"{uses:6}  {name:<16} {texts[name]}" for name, uses in exemption_uses(results).items()]
+    lines.append("Checks that the model would excuse:")
+    lines += [f"{counts['excused']:6} of {counts['checks']:<6} {kind}" for kind, counts in leniency(lives).items()]
     failed = sum("failure" in result for result in lives)
     return "\n".join(["Uses of the model's exemptions:", *lines, f"{len(lives)} lives, {failed} failed"])
 
@@ -170,7 +178,7 @@ async def main():
     parser.add_argument("--concurrency", type=int, help="the number of lives at a time")
     parser.add_argument("--patience", type=int, help="seconds to wait for a client")
     parser.add_argument("--shrink", type=int, help="seconds to spend on shortening the stories that failed")
-    parser.add_argument("--sdk", dest="current", help="the absolute path of a folder with another martlet.js to test")
+    parser.add_argument("--sdk", help="the absolute path of a folder with another martlet.js to test")
     parser.add_argument("--trace", action="store_true", help="print the requests and events of each life that fails")
     work = {name: value for name, value in vars(parser.parse_args()).items() if value is not None}
     if not work.keys() & {"seeds", "swift_seeds", "stories"}:
