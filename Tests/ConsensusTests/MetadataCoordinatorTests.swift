@@ -329,6 +329,9 @@ struct Driver {
         }
         #expect(step(answering: [0, 2]) == nil)
 
+        // A leaving member keeps its vote in group 0 for as long as it holds replicas.
+        state = formedCluster(up: 3, assigned: false)
+        _ = state.apply(.setMemberState(metadataNode(3), .leaving))
         let metadata = [1, 2, 3].compactMap { state.members[metadataNode($0)] }
             .map { Replica(node: $0.node, id: $0.metadataReplica) }
         let healthy = ledStatus(.metadata, voters: metadata, answering: [0, 1])

@@ -160,6 +160,22 @@ import Vocabulary
         #expect(network.allAgree(alive: Array(0..<5)))
     }
 
+    @Test("a pausing node is not declared dead while only datagrams are lost")
+    func pausingNodeStaysAliveWhileOnlyDatagramsAreLost() {
+        var network = GossipNetwork.cluster(of: 5, seed: 77)
+        network.datagramLossPercent = 20
+        network.changes.removeAll()
+        for _ in 0..<300 {
+            network.pause(4)
+            network.run(milliseconds: 500)
+            network.resume(4)
+            network.run(milliseconds: 500)
+        }
+        let deaths = network.changes.filter { $0.record.status == .dead }
+        #expect(deaths.isEmpty, "\(deaths)")
+        #expect(network.nodes.compactMap { $0.machine?.counters.indirectProbes }.reduce(0, +) > 100)
+    }
+
     @Test("a graceful leave is disseminated at once and raises no suspicion")
     func gracefulLeaveRaisesNoSuspicion() {
         var network = GossipNetwork.cluster(of: 4, seed: 3)

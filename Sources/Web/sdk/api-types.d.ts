@@ -2102,8 +2102,7 @@ export namespace API {
     };
     /**
      * Adds opaque records to the caller's archive, which holds 2,010,000. A record with an existing ID is
-     * ignored, unless it has `replaces`. Until an upgrade is complete, the limit is 500,000, and `bulk`
-     * and `replaces` have no effect.
+     * ignored, unless it has `replaces`.
      */
     "POST /v1/users/me/archive": {
       query: ArchiveQuery;

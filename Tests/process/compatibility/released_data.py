@@ -38,7 +38,7 @@ from providers import Providers
 
 COPIES = ("flushed", "logged")
 # The feature level to which older data rises when it is opened.
-FLOOR = 7
+FLOOR = 9
 PARTITIONS = 4
 # From level 9 on, only an inbox with more than 64 conversations has indexes.
 LARGE_INBOX = 66

@@ -76,24 +76,17 @@ async def changed_responses(cluster, facts):
     return found
 
 
-async def test_requests_without_a_token_do_not_end_the_rollback_window(release, upgraded):
-    for path, body in (
-        ("/v1/accounts", {"request_id": "r1", "name": "Mallory", "user_id": "a+b@example.org"}),
-        ("/v1/sessions", {"user_id": "a+b@example.org", "password": "not the password"}),
-        ("/v1/links", {}),
-    ):
-        await upgraded.rest(1, "POST", path, body)
-        assert (await upgraded.admin(1, "/cluster"))["feature_level"] == max(FEATURE_LEVELS[release], FLOOR), path
+async def test_the_feature_level_rises_to_the_floor(upgraded):
+    assert (await upgraded.admin(1, "/cluster"))["feature_level"] == FLOOR
 
 
-async def test_operators_see_old_users_and_invites_without_ending_the_rollback_window(release, upgraded, facts):
+async def test_operators_see_old_users_and_invites(upgraded, facts):
     admin = Operator(upgraded)
     invites = await poll("the node has announced its release", 30, lambda: admin.all("/invites", "invites"))
     codes = [invite["code"] for invite in invites]
     assert facts["group"]["invite"] in codes and facts["group"]["revoked_invite"] not in codes
     assert facts["bob"] in [user["user_id"] for user in await admin.all("/users", "users")]
     await admin.ok("POST", "/invites")
-    assert (await upgraded.admin(1, "/cluster"))["feature_level"] == max(FEATURE_LEVELS[release], FLOOR)
 
 
 async def test_every_recorded_response_is_unchanged(upgraded, facts):
@@ -318,12 +311,9 @@ async def test_push_registrations_still_deliver(upgraded, facts, providers):
     await poll("APNs and FCM are notified", 60, delivered)
 
 
-async def test_push_tokens_move_once_the_level_has_risen(upgraded, copies):
-    async def level():
-        return (await upgraded.admin(1, "/cluster"))["feature_level"]
-
-    async def register(token, **more):
-        body = {"provider": "fcm", "token": token, **more}
+async def test_old_push_tokens_move_to_another_user(upgraded, copies):
+    async def register(token):
+        body = {"provider": "fcm", "token": token}
         return await call(upgraded, "next", "PUT", "/v1/users/me/devices/phone/push", body)
 
     async def has_moved():
@@ -331,12 +321,8 @@ async def test_push_tokens_move_once_the_level_has_risen(upgraded, copies):
         return [device["device_id"] for device in devices if "push" in device] == ["apns"]
 
     await (await Client(upgraded, "next", 1, "phone").open()).close()
-    before = await level()
-    await register("another")
-    assert await level() == before
     for facts in copies.values():
-        token = facts.get("push_token", "fcm-token")
-        await poll("a data registration raises the level", 30, lambda token=token: register(token, data_only=True))
+        await register(facts.get("push_token", "fcm-token"))
         await poll("the released registration is removed", 30, has_moved)
 
 

@@ -140,7 +140,7 @@ async def test_the_chats_continue_at_the_released_level_or_the_floor(release, pa
         await shows_picture(page, 320)
     assert files_with("After the upgrade", upgraded.directory) == []
     assert facts["feature_level"] == FEATURE_LEVELS[release]
-    assert (await upgraded.admin(1, "/cluster"))["feature_level"] == max(FEATURE_LEVELS[release], FLOOR)
+    assert (await upgraded.admin(1, "/cluster"))["feature_level"] == FLOOR
 
 
 async def test_the_recovery_code_is_unchanged(pages, facts):
