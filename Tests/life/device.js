@@ -12,7 +12,7 @@ const ATTEMPTS_MAX = 8;
 export class Device {
   disk = new Disk();
   /** How far its date is ahead, and the status with which a proxy answers its requests. */
-  accidents = { dateError: 0, proxyStatus: 0 };
+  accidents = { dateError: 0, proxyStatus: 0, isHistoryStalled: false };
   /** The server's name for it. */
   device_id;
   /** The `message_id`s that have had a `message` event. */

@@ -2,7 +2,7 @@
 //
 //   weight                       how often it is chosen
 //   choices(model)               the lists of words with which it can happen now; repeat one to make it likelier
-//   perform(life, ...words)      does it through the SDK; `life.model` is still as before
+//   perform(life, ...words)      does it through the SDK; `life.model` is still as before. It may resolve to `REFUSED`
 //   apply(model, ...words)       does it in the model
 //   mayMeetKill                  optional: a node may be killed while it is in progress
 //   isOperation                  optional: it waits for the cluster or for other lives

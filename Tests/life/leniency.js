@@ -1,5 +1,5 @@
 // How much the model excuses at the end of a life, whatever the clients show. Nothing here does I/O, so the result
-// depends only on the story.
+// depends only on the story, and on whether an edit in it is refused.
 
 import { workingDevices } from "./model.js";
 import { expectedView, mayHideStar, mayNotCount } from "./promises.js";

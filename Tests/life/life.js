@@ -11,6 +11,7 @@ import { Exemptions } from "./exemptions.js";
 import { Failure } from "./failure.js";
 import { hasKeys, newDeviceID, newModel, people } from "./model.js";
 import { Questions } from "./questions.js";
+import { REFUSED } from "./refused-edits.js";
 import { apply, closingStep, format, isPossible } from "./story.js";
 import { realFetch } from "./surroundings.js";
 import { SwiftDevice } from "./swift-device.js";
@@ -111,8 +112,9 @@ export class Life {
     model.step = step.number;
     const work = async () => await event.perform(this, ...words), inTime = () => this.#inTime(work());
     try {
-      await (event.isOperation ? work() : event.mayMeetKill ? inTime() : this.operator.withoutKills(inTime));
-      apply(model, step);
+      const outcome =
+        await (event.isOperation ? work() : event.mayMeetKill ? inTime() : this.operator.withoutKills(inTime));
+      apply(model, step, outcome === REFUSED);
       await this.#inTime(this.questions.settle());
     } catch (error) {
       if (error instanceof Failure) throw new Failure(error.kind, `in "${format([step])}": ${error.message}`);

@@ -23,9 +23,9 @@ export const parse = (text) =>
 export const isPossible = (model, { event, words }) =>
   choicesOf(event, model).some((choice) => choice.join(" ") === words.join(" "));
 
-export function apply(model, { number, event, words }) {
+export function apply(model, { number, event, words }, isRefused = false) {
   model.step = number;
-  EVENTS[event].apply(model, ...words);
+  if (!isRefused) EVENTS[event].apply(model, ...words);
   noteSecrets(model);
   noteKeysMet(model);
   passTime(model);

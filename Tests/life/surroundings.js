@@ -104,7 +104,8 @@ export class Run {
   async fetch(url, options = {}) {
     await this.network;
     const headers = { ...options.headers, "x-forwarded-for": this.address };
-    const { proxyStatus: status } = this.accidents;
+    const { proxyStatus: status, isHistoryStalled } = this.accidents;
+    if (isHistoryStalled && /\/conversations\/[^/]+\/messages\?/.test(url)) await new Promise(() => {});
     const response = status
       ? new Response("<h1>Sign in to this network</h1>", { status, headers: { "content-type": "text/html" } })
       : await context.exit(() => realFetch(url, { ...options, headers }));

@@ -10,6 +10,7 @@
 //   messages, and one of the two has a new device or new keys, or whoever admitted the member has gone.
 // - mark a message as unconfirmed only if somebody has lost the secret, has left or has shared it, or a device was away
 //   for the whole life of the author's key. Votes and reactions under such a key may be missing too.
+// - refuse to edit its user's message only if no device may have named the replaced key of that message in the chat.
 
 import { devicesOf, isAdmitted, messagesIn, workingDevices } from "./model.js";
 
@@ -40,6 +41,23 @@ export function noteUnmetContacts(model, device) {
 /** Keys that a restore has brought back look like a thief's, so they are held for everybody. */
 export const mayEverHold = (model, name, contact) =>
   hasVerified(model, name, contact) || !!model.people[contact].wasRolledBack;
+
+/**
+ * Call this before a person's secret is replaced. The commit that names the former key waits while a reader's keys are
+ * held, and only a device that had the former secret can make it.
+ */
+export function noteUnnamedKey(model, name) {
+  const mayBeHeld = (contact) =>
+    model.people[contact].secret > model.verified[pairOf(name, contact)] || model.people[contact].wasRolledBack;
+  for (const chat of Object.values(model.chats).filter((each) => isAdmitted(each, name))) {
+    if (!readersBesides(model, chat.id, name).some(mayBeHeld)) continue;
+    (chat.unnamedKeys ??= []).push(`${name} ${model.people[name].secret}`);
+  }
+}
+
+/** Whether a device may be unable to tell the key with which its user last wrote a message from a made-up one. */
+export const mayNotKnowOwnKey = (model, { owner, firstSecret }, { chat, secrets }) =>
+  firstSecret > secrets.at(-1) && !!model.chats[chat].unnamedKeys?.includes(`${owner} ${secrets.at(-1)}`);
 
 /** The other people to whom a message in this chat is encrypted. */
 export function readersBesides(model, id, name) {

@@ -72,6 +72,15 @@ export const revertStore = {
   },
 };
 
+/** No page of history reaches the device any more, so the story must lose it before anybody looks at it. */
+export const stallHistory = {
+  weight: 0,
+  isFixedOnly: true,
+  choices: onDevices((device) => isWorking(device) && !device.isSwift),
+  perform: (life, id) => void (life.devices[id].accidents.isHistoryStalled = true),
+  apply() {},
+};
+
 /** A proxy lets the WebSocket through, and answers all requests itself. */
 export const meetProxy = {
   weight: 1.5,

@@ -17,7 +17,7 @@ import {
   workingDevices,
 } from "../model.js";
 import { forgetKeys } from "../promises.js";
-import { noteUnmetContacts } from "../trust.js";
+import { noteUnmetContacts, noteUnnamedKey } from "../trust.js";
 
 /** With more, the device limit could end a session. */
 const DEVICES_MAX = 5;
@@ -156,6 +156,7 @@ export const revoke = {
       }
     }
     noteUnmetContacts(model, model.devices[id]);
+    noteUnnamedKey(model, person.name);
     Object.assign(person, { secret: model.step, maker: id, hasChangedKeys: true });
   },
 };

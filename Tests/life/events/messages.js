@@ -12,6 +12,7 @@ import {
   workingDevices,
 } from "../model.js";
 import { isListed, isPromised, markRead, rewrite, write } from "../promises.js";
+import { refusable } from "../refused-edits.js";
 
 const peerIn = (chat, name) => chat.includes("+") ? chat.split("+").find((each) => each !== name) : undefined;
 
@@ -96,7 +97,7 @@ export const sendAndReconnect = {
   },
 };
 
-export const edit = {
+export const edit = refusable({
   weight: 6,
   mayMeetKill: true,
   choices: (model) =>
@@ -116,7 +117,7 @@ export const edit = {
     );
   },
   apply: (model, device, id) => rewrite(model, model.messages[id], model.devices[device]),
-};
+});
 
 /** The person dismisses a chat's notices. Nothing may depend on that. */
 export const dismiss = {

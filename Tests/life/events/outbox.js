@@ -2,6 +2,7 @@
 
 import { waitForView } from "../checks.js";
 import { EMOJI, indexesOf } from "../choices.js";
+import { refusable } from "../refused-edits.js";
 import { react, vote } from "./annotations.js";
 import { edit } from "./messages.js";
 
@@ -35,6 +36,8 @@ const whileClosed = (event, method, valuesOf) => ({
   },
 });
 
-export const editOffline = whileClosed(edit, "edit", (life, message) => `${message} edited in ${life.model.step}`);
+export const editOffline = refusable(
+  whileClosed(edit, "edit", (life, message) => `${message} edited in ${life.model.step}`),
+);
 export const voteOffline = whileClosed(vote, "vote", (_life, _message, choice) => indexesOf(choice));
 export const reactOffline = whileClosed(react, "react", (_life, _message, choice) => EMOJI[choice]);
