@@ -51,6 +51,14 @@ import Vocabulary
         settle(try #require(take()), verdicts)
     }
 
+    @Test func endingAllSessionsDropsTheProvidersTokens() {
+        signOn(phone, token: 1)
+        signOn(laptop, token: 2)
+        #expect(tokens == [1, 2])
+        change(.endSessions)
+        #expect(devices.isEmpty && tokens.isEmpty)
+    }
+
     @Test func endingASessionSignsOutItsDeviceAndEndingTheLastSignsOutAll() throws {
         signOn(phone, token: 1)
         signOn(laptop, token: 2)

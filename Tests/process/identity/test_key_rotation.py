@@ -147,12 +147,12 @@ async def test_what_was_renewed_outlives_the_old_key(servers, tmp_path, monkeypa
         assert await old.accepted(servers) == {False}
         assert await new.accepted(servers) == {True}
         await renewed(person, 2)
+        assert "earlier accounts.oidc.issuer" not in servers.log(1)
 
         await servers.succeed(1, "rotate-account-key", "--sign-out")
         assert await new.accepted(servers) == {False}
         assert (await site.sign_in(person))["user_id"] == session["user_id"]
         await renewed(person, 1)
-        assert "earlier accounts.oidc.issuer" not in servers.log(1)
     finally:
         provider.stop()
 

@@ -137,8 +137,9 @@ package struct SignOnRenewals: Sendable {
         guard let earlier = ProviderGrant(opening: token, with: box, now: GatewayClock.wall) else {
             provider.warnOnce(
                 """
-                some refresh tokens belong to an earlier accounts.oidc.issuer or client_id, so leavers who have only \
-                those stay signed in until accounts.oidc.session_max_ms; suspend them
+                some refresh tokens belong to an earlier accounts.oidc.issuer or client_id, or to an account key \
+                that has ended, so leavers who have only those stay signed in until accounts.oidc.session_max_ms. \
+                Suspend them, unless 'martlet rotate-account-key --sign-out' is ending all sessions anyway
                 """)
             return result(.foreign)
         }
