@@ -27,5 +27,19 @@ package struct WebChatFile: Sendable {
 
     package static func named(_ name: String) -> WebChatFile? { all.first { $0.name == name } }
 
-    private var gzipBytes: [UInt8] { gzipLiteral.unicodeScalars.map { UInt8(truncatingIfNeeded: $0.value) } }
+    /// Every start decodes megabytes, for which `unicodeScalars` is too slow. In UTF-8, a scalar from 0x80 to 0xFF is a
+    /// lead byte with its two high bits, and a continuation byte with the other six.
+    private var gzipBytes: [UInt8] {
+        var literal = gzipLiteral
+        return literal.withUTF8 { utf8 in
+            [UInt8](unsafeUninitializedCapacity: utf8.count) { bytes, count in
+                var previous: UInt8 = 0
+                for unit in utf8 {
+                    bytes[count] = unit < 0x80 ? unit : previous << 6 | unit & 0x3F
+                    count += unit < 0xC0 ? 1 : 0
+                    previous = unit
+                }
+            }
+        }
+    }
 }
