@@ -47,7 +47,6 @@ package struct NodeMetrics: Sendable {
     package let erased = LabelledCounter()
     /// Milliseconds from a commit until its inbox rows are updated.
     package let inboxLag = Gauge()
-    /// Never set. It stays because metric names are a public contract.
 
     /// Push attempts, labelled with the provider and the result, separated by a space.
     package let pushes = LabelledCounter()

@@ -74,8 +74,7 @@ struct AdminOptions: ParsableArguments {
         let body = try fields.map {
             String(decoding: try JSONSerialization.data(withJSONObject: $0), as: UTF8.self)
         }
-        // The timeout is long because the node may wait for the feature level to rise, and then twice for a
-        // leader.
+        // The timeout is long because the node may wait twice for a leader.
         return try await exchange(method, path, body: body, timeout: .seconds(40)).text
     }
 

@@ -62,24 +62,6 @@ export async function delayed_answer_keeps_a_thiefs_consent(world) {
   await assert.rejects(ann.sayInPlaintext(plain, "after the sign-out"), { code: "plaintext_not_allowed" });
 }
 
-/** The server is honest, and of a release without encryption. */
-export async function failed_encryption_stops_plain_chats_for_good(world) {
-  const [bob] = await world.users("bob"),
-    ann = world.device("ann"),
-    plain = new DirectChat(world.sdk, () => [ann, bob]);
-  ann.line.liar = {
-    alter: (site, statement) => void (site === "GET /v1/server" && delete statement.encryption),
-    request: ({ path }) => /encryption|archive|account-key/.test(path) && refusal("not_found", 404),
-  };
-  await ann.open({ name: "ann" });
-  await ann.sayInPlaintext(plain, "before");
-  await assert.rejects(ann.chat.groups.create("Group", [bob.user_id], { encrypted: true }));
-  await world.settle();
-  await world.attempt(() => ann.open());
-  const { error } = await world.attempt(() => ann.sayInPlaintext(plain, "after a reload"));
-  assert.equal(error?.code, undefined);
-}
-
 /** The server is honest, but its archive is down. */
 export async function failed_recheck_withdraws_a_consent(world) {
   const [ann, bot] = await world.users("ann", "bot"), laptop = await linked(world, ann, "laptop");

@@ -167,7 +167,7 @@ struct SignOnRoutes: Sendable {
         return caller
     }
 
-    /// Call this only after the provider has confirmed the person: it may raise the feature level.
+    /// Call this only after the provider has confirmed the person.
     private func signOnAccounts(_ request: RestRequest) throws(Refusal) -> SignOnAccounts {
         SignOnAccounts(
             cluster: RestCluster(services: services, loop: request.loop),

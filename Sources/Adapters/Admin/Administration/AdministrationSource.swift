@@ -20,7 +20,7 @@ package protocol AdministrationSource: ProvisioningSource {
 
     /// A new entry, stamped with this node's name and time.
     func auditEntry(_ action: String, target: String, detail: String, source: String) -> AuditEntry
-    /// Audits an action outside the partitions. Waits at most 1 s, and never raises the feature level.
+    /// Audits an action outside the partitions. Waits at most 1 s.
     func record(_ entry: AuditEntry) async
 }
 

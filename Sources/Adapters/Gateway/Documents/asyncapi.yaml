@@ -18,7 +18,7 @@ channels:
     address: /v1/ws
     description: The device parameter is required unless the token has a device claim. A client that cannot set the Authorization header passes auth=frame, and sends authenticate first.
       access_token works too, but proxies may log it.
-    bindings: {ws: {method: GET, query: {type: object, properties: {device: {type: string}, cursor: {type: string}, restore: {type: integer, minimum: 0, maximum: 16383, description: 'Used without a cursor. The highest restore number (the lowest 14 bits) among the message IDs that the client has.'}, device_events: {type: integer, enum: [0, 1], description: 'With 1, the server sends devices_changed and key_note frames.'}, auth: {enum: [frame], description: 'The token comes in the first frame. Earlier releases respond with 401.'}, access_token: {type: string}}}}}
+    bindings: {ws: {method: GET, query: {type: object, properties: {device: {type: string}, cursor: {type: string}, restore: {type: integer, minimum: 0, maximum: 16383, description: 'Used without a cursor. The highest restore number (the lowest 14 bits) among the message IDs that the client has.'}, device_events: {type: integer, enum: [0, 1], description: 'With 1, the server sends devices_changed and key_note frames.'}, auth: {enum: [frame], description: 'The token comes in the first frame.'}, access_token: {type: string}}}}}
     messages:
       authenticate: {$ref: '#/components/messages/authenticate'}
       send: {$ref: '#/components/messages/send'}

@@ -419,7 +419,7 @@ paths:
   /v1/users/me/archive:
     post:
       operationId: archive
-      summary: Adds opaque records to the caller's archive, which holds 2,010,000. A record with an existing ID is ignored, unless it has `replaces`. 
+      summary: Adds opaque records to the caller's archive, which holds 2,010,000. A record with an existing ID is ignored, unless it has `replaces`.
       parameters: [{$ref: '#/components/parameters/ActingFor'}]
       requestBody: {required: true, content: {application/json: {schema: {type: object, required: [records], properties: {bulk: {type: boolean, description: 'For message keys. Leaves room for 10,000 other records, and asks for the response with status 200.'}, records: {type: array, maxItems: 200, items: {type: object, required: [id, data], properties: {id: {$ref: '#/components/schemas/Bytes', description: 'At most 64 bytes.'}, data: {$ref: '#/components/schemas/Bytes', description: 'At most 2,048 bytes.'}, replaces: {$ref: '#/components/schemas/Bytes', description: 'Replaces an existing record whose data begins with these bytes, at most 64.'}}}}}}}}}
       responses:

@@ -37,8 +37,7 @@ public struct PushRegistration: Sendable {
 
     /// Firebase Cloud Messaging, with data messages at high priority, which the app displays itself.
     ///
-    /// FCM keeps up to 100 of them for an Android phone that is offline, but only one notification message. Servers
-    /// before 0.6.0 treat this like ``fcm(token:content:)``.
+    /// FCM keeps up to 100 of them for an Android phone that is offline, but only one notification message.
     public static func fcmData(token: String, content: Content? = nil) -> Self {
         Self(fields: ["provider": "fcm", "token": token, "content": content, "data_only": true])
     }

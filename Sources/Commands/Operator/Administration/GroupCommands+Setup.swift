@@ -131,7 +131,7 @@ extension GroupCommand {
             return count * unit
         }
 
-        /// Throws if the group is unreachable. Returns a failure if only the forecast fails .
+        /// Throws if the group is unreachable. Returns a failure if only the forecast fails.
         private func forecast(_ milliseconds: Int?) async throws -> Result<String, any Error> {
             do {
                 return .success(try await RetentionPreview.forecast(for: target, milliseconds: milliseconds))
