@@ -39,7 +39,7 @@ tools/venv .build/lint-venv tools/linting/requirements.txt
 # The markers that divide the process tests between tools/test and tools/test --system.
 SELECTIONS = {"guarantees": "not slow and guarantee", "process": "not slow and not guarantee"}
 # A process test waits for more than half of its time, so it takes several to keep two cores busy.
-WORKERS = 5
+WORKERS = 4
 
 # The steps of tools/test, and those of tools/test --system.
 DEFAULT = {"format", "layers", "lint", "web", "build", "guarantees", "simulate", "mutants", "unit"}

@@ -110,8 +110,9 @@ async def test_a_read_receipt_on_the_last_line_is_sent(shared_cluster, unique):
     await poll("the message is read", 30, lambda: has_unread(0))
 
 
-async def test_a_url_path_that_is_no_proxy_prefix_is_still_ignored(shared_cluster, unique):
-    assert (await chat(shared_cluster, unique("ann"), path="/ws"))[0].returncode == 0
+async def test_a_wrong_url_path_is_an_error(shared_cluster, unique):
+    result = (await chat(shared_cluster, unique("ann"), path="/ws"))[0]
+    assert result.returncode == 69 and "404" in result.stderr
 
 
 async def test_every_command_names_a_node_that_is_down(shared_cluster, closed_port, tmp_path):

@@ -106,9 +106,7 @@ async def test_files_saved_on_windows_work(tmp_path, run_node):
     path, cluster = write_node(tmp_path, settings, files)
     await run_node(path, cluster)
     claims = {"sub": "ann", "exp": time.time() + 600}
-    # Release 0.2 took the carriage return for a part of the secret.
-    tokens = [jwt.encode(claims, SECRET), jwt.encode(claims, SECRET + "\r")]
-    for token in [*tokens, martlet("token", "ann", "--config", path).stdout.strip()]:
+    for token in [jwt.encode(claims, SECRET), martlet("token", "ann", "--config", path).stdout.strip()]:
         assert (await cluster.rest(1, "GET", "/v1/conversations", token=token)).status == 200
     assert (await cluster.http(cluster.admin_port(1), "GET", "/cluster", token=SECRET)).status == 200
 

@@ -19,10 +19,10 @@ def call(shared_cluster, unique):
 async def test_a_new_user_keeps_its_name(call, unique):
     ida, tom = f"/users/{unique('ida')}", f"/users/{unique('tom')}"
     assert (await call("PUT", ida, {"name": "Ida Moss"})).status == 200
-    for body in (None, {}, b"null", {"name": None}, {"name": ""}):
+    for body in (None, {}, {"name": None}, {"name": ""}):
         assert (await call("PUT", ida, body)).status == 200
     assert (await call("GET", ida)).json["name"] == "Ida Moss"
-    for body in ({"name": "x" * 65}, {"name": 7}, b'{"name":"Tom"'):
+    for body in ({"name": "x" * 65}, {"name": 7}, b"null", b'{"name":"Tom"'):
         assert (await call("PUT", tom, body)).status == 400
     assert (await call("GET", tom)).status == 404
 

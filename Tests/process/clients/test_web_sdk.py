@@ -12,6 +12,7 @@ import jwt
 import pytest
 from websockets.asyncio.server import serve
 
+from api_steps import eventually
 from checks import poll
 from javascript import ROOT, Program, bundle
 from prefix_proxy import PrefixProxy
@@ -203,6 +204,13 @@ async def test_changes_to_an_unacknowledged_message_survive_a_reconnect(shared_c
         await call("PATCH", "/" + one["message_id"], {"content": "edited"})
         await call("PUT", f"/{one['message_id']}/reaction", {"emoji": "👍"})
         await call("DELETE", f"/{two['message_id']}?for=everyone")
+
+        # A deletion that is still being fanned out could reach the new connection live, before its catch-up.
+        async def previews():
+            listed = await shared_cluster.rest(1, "GET", "/v1/conversations", user=bob)
+            return [(row["last_seq"], row["last_message_preview"]) for row in listed.json["conversations"]]
+
+        await eventually("the deletion has reached Bob's list", previews, [(2, "")])
         await program.run("globalThis.isOffline = false")
         await poll("the changes arrive", 30, lambda: program.run("got.length >= 5"))
         assert await program.run("got") == ["1", "2", "edited", "👍", "deleted"]
