@@ -85,8 +85,10 @@ async def test_a_late_write_leaves_nothing_in_the_store(tabs):
     })""")
     await leader.until("storedOutbox().then((keys) => keys.length === 0)")
     await follower.until("held.length === 1")
-    # This message's record follows the late ones, and stays while the leader holds it back.
+    # This message's record follows the late ones, and stays while it is held back. Both tabs hold it back, because the
+    # follower takes the connection over if the leader is slow to answer it.
     await leader.run("pause('sends')")
-    await follower.run("resume(), void ann.send(bobID, 'last', { client_message_id: 'last' }).catch(() => {})")
+    await follower.run("resume(), pause('sends')")
+    await follower.run("void ann.send(bobID, 'last', { client_message_id: 'last' }).catch(() => {})")
     await follower.until("storedOutbox().then((keys) => keys.some((key) => key.endsWith('last')))")
     assert len(await follower.run("storedOutbox()")) == 1
