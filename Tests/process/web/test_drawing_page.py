@@ -4,7 +4,6 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Any
 
-from checks import poll
 from chromium import Browser
 from cluster import Cluster
 from page_users import Page, Stage
@@ -33,21 +32,38 @@ WATCH = """{
     moved += [...removedNodes].filter((node) => node.isConnected && node.matches?.('article')).length;
   })).observe(document, { subtree: true, childList: true, attributes: true, characterData: true });
 }"""
+# The page fetches its list and the other chats in the background, and may draw what it gets. Once `only` is set,
+# requests that do not name that conversation never start.
+ISOLATE = """{
+  const realFetch = fetch, { parse } = JSON;
+  window.fetching = 0;
+  window.fetch = async (url, options) => {
+    if (window.only && !String(url).includes(only)) await new Promise(() => {});
+    fetching++;
+    try {
+      const response = await realFetch(url, options);
+      await response.clone().arrayBuffer();
+      return response;
+    } finally {
+      fetching--;
+    }
+  };
+  window.frameTypes = new Set();
+  JSON.parse = (...args) => {
+    const value = parse(...args);
+    frameTypes.add(value?.type);
+    return value;
+  };
+}"""
 FEED = "document.querySelector('[role=feed]')"
 HISTORY_FETCHED = "performance.getEntriesByType('resource').some(({ name }) => name.includes('/messages?limit=60'))"
 
 
 async def costs_at_most(page: Page, action: Callable[[], Awaitable[Any]], **budget: int) -> None:
-    """Unrelated events, such as presence, can add to one attempt. A regression adds to all of them."""
-
-    async def attempt() -> bool:
-        await page.run("reset()")
-        await action()
-        counts = await page.run("counts()")
-        assert all(count <= budget.get(name, 0) for name, count in counts.items()), counts
-        return True
-
-    await poll(f"{action.__name__} costs at most {budget}", 30, attempt, every=0.5)
+    await page.run("reset()")
+    await action()
+    counts = await page.run("counts()")
+    assert all(count <= budget.get(name, 0) for name, count in counts.items()), (action.__name__, counts)
 
 
 async def test_a_message_draws_its_own_rows_and_a_keystroke_none(shared_cluster: Cluster, browser: Browser) -> None:
@@ -57,7 +73,10 @@ async def test_a_message_draws_its_own_rows_and_a_keystroke_none(shared_cluster:
     for number in range(MESSAGES):
         last = await (ann.send(bob, f"Old {number}") if number % 2 else bob.send(ann, f"Old {number}"))
     chat = f"/conversations/{last['conversation_id']}"
-    page = await ann.open("Bob")
+    page = await stage.open("/v1/server")
+    await page.call("Page.addScriptToEvaluateOnNewDocument", source=ISOLATE)
+    await page.go(f"{stage.origin}/#token={shared_cluster.token(ann.id)}")
+    await page.chat("Bob")
     await page.shows(f"Old {MESSAGES - 1}", "article")
     # Live events can fill the chat first. When its history arrives, the list goes to the end again.
     await page.until("the history is there", f"{HISTORY_FETCHED} && {FEED}.ariaBusy === 'false'")
@@ -82,7 +101,13 @@ async def test_a_message_draws_its_own_rows_and_a_keystroke_none(shared_cluster:
         draft = "find('textbox', 'Message').value"
         await page.until("the draft is saved", f"Object.values(localStorage).includes({draft})")
 
+    await page.until("it has caught up", "frameTypes.has('sync_done') && frameTypes.has('presence')")
+    await page.run(f"void (window.only = '{last['conversation_id']}')")
+    await page.until("no request is in flight", "fetching === 0")
+    # The page has dealt with all earlier events once it has read this message.
+    await message()
+    await page.until("no request is in flight", "fetching === 0")
+    await costs_at_most(page, keystroke)
     # The bubble before the new one changes a corner. The row renders again if the server's copy of it arrives.
     await costs_at_most(page, message, bubbles=2, rows=1, renders=4)
-    await costs_at_most(page, keystroke)
     await stage.close()

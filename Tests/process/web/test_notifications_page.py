@@ -180,20 +180,16 @@ async def test_notifications(stage, providers):
         return [each for each in providers.payloads if each.get("body") == "Are you there?"]
 
     await page.go(stage.origin + "/v1/server")
+    await push("not JSON")
+    default = ("Martlet", "New message", True)
+    await shows(page, ("Eve", "Pushed", False), default)
     await dan.send(cleo, "Are you there?", recipient_type="user")
     [payload, *_] = await poll("the node pushes to the closed page", 30, pushed)
     await push(json.dumps(payload))
-    await shows(page, ("Dan", "Are you there?", True), ("Eve", "Pushed", False))
+    await shows(page, ("Dan", "Are you there?", True), ("Eve", "Pushed", False), default)
     await push(json.dumps(payload | {"change": "deleted", "read": {"c": 5}}))
-    await shows(page, ("Dan", "This message was deleted.", False))
+    await shows(page, ("Dan", "This message was deleted.", False), default)
     await page.go(stage.origin + "/#" + payload["conversation_id"])
-    await shows(page)
+    await shows(page, default)
 
-    # On a busy machine, Chromium can lose a notification that appears just after another was closed.
-    async def has_default_text():
-        if await notifications(page, "body", "renotify") == [["New message", True]]:
-            return True
-        await push("not JSON")
-
-    await poll("a push without JSON shows the default text", 30, has_default_text, every=0.5)
     await keeps_its_subscription(stage, page, cleo)
