@@ -186,7 +186,7 @@ async def test_a_compaction_that_does_not_fit_says_so_and_warns(servers, disk): 
 
     await poll("the log has its spare segment", 60, has_settled)
     # A copy of the table, of more than 4 MiB, would take the disk below limits.disk_full_bytes.
-    disk.leave(19 * MIB)
+    disk.leave_without_reserve(19 * MIB)
     result = await servers.run(1, "compact")
     assert result.returncode == 1 and "NOT COVERED: rewriting the tables needs" in result.stdout, result
 

@@ -41,6 +41,11 @@ class Disk:
             file.truncate(size)
             os.posix_fallocate(file.fileno(), 0, size)
 
+    def leave_without_reserve(self, free):
+        """With less than its reserve free, a node deletes that file within a second, and so has room again."""
+        (self.path / "data" / "RESERVE").unlink()
+        self.leave(free)
+
 
 @pytest.fixture
 def disk(tmp_path_factory):
@@ -200,8 +205,7 @@ async def test_a_node_without_its_reserve_says_how_much_to_free(servers, disk):
     await form(servers, disk)
     erase = ["user", "erase", (await sign_up(servers)).json["user_id"], "--yes"]
     await servers.kill(1)
-    (disk.path / "data" / "RESERVE").unlink()
-    disk.leave(3 * MIB)
+    disk.leave_without_reserve(3 * MIB)
     servers.launch(1)
     advice = "the disk of node1 is full: free another "
 
@@ -252,7 +256,7 @@ async def test_a_replica_stops_taking_files_then_leading_then_logging_until_it_h
     await eventually("node 3 leads nothing", leads, 0)
     await servers.delivers(1)
 
-    disk.leave(10 * MIB)
+    disk.leave_without_reserve(10 * MIB)
     await poll("node 3 says that its disk is full", 60, lambda: is_unready(servers, 3, "the disk is full"))
     await servers.delivers(1)
     persisted = await progress(3, "persisted")
