@@ -4,7 +4,8 @@
 
 Mixes: kill, pause, partition, link, disk, rolling, membership, all. The last line is JSON; exit code 1 on an anomaly.
 The minutes are for 200 sends a second. If fewer are acknowledged before the first fault, as on a busy machine, the faults
-last longer in proportion. Below 40, the run is void and fails. Needs root.
+last longer in proportion. The faults start once there are 40. If that takes two minutes, the run is void and fails.
+Needs root.
 """
 
 import argparse
@@ -183,10 +184,13 @@ class World:
             tasks.create_task(self._story())
 
     async def _story(self):
-        await asyncio.sleep(5)
-        since, before = time.monotonic(), len(self.history.acked_at)
-        await asyncio.sleep(10)
-        self.rate = (len(self.history.acked_at) - before) / (time.monotonic() - since)
+        def has_enough_load():
+            since = time.monotonic() - 10
+            self.rate = sum(at > since for at in self.history.acked_at) / 10
+            return self.rate >= SENDS_PER_SECOND_MIN
+
+        await asyncio.sleep(15)
+        await self.until(has_enough_load, 120)
         self.say(f"{self.rate:.0f} sends a second are acknowledged before the first fault")
         nemesis = self.nemesis = Nemesis(self, self.random)
         self.faults_from = time.monotonic()
