@@ -126,6 +126,7 @@ struct FaultPlan {
     mutating func useAllFeatures(seed: UInt64) {
         var random = SeededGenerator(seed: seed &* 31)
         hasLivenessPhase = true
+        if seed % 5 < 2 { chat.sizes = .tiny(seed: seed) }
         hasColdReads = Self.seedsWithColdReads.contains(seed)
         if Self.seedsWithIndexes.contains(seed) { drawZones(seed: seed) }
         hasYears = Self.seedsWithYears.contains(seed)

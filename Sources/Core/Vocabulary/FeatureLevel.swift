@@ -9,6 +9,8 @@ package enum FeatureLevel {
     package static let floor: UInt32 = 9
     /// The oldest release that supports `floor`, and so can run beside this build.
     package static let floorVersion = "0.6.0"
+    /// Large work proceeds in bounded steps, and stores its progress (rule B3).
+    package static let boundedWork: UInt32 = 10
     /// The highest level that this build supports. Members report it when they join and at every start.
-    package static let supported: UInt32 = 9
+    package static let supported: UInt32 = 10
 }

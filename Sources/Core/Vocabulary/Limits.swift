@@ -87,5 +87,8 @@ package struct Limits: Hashable, Sendable {
     package var mediaBytesPerUser = 2 << 30
     package var mediaPerMessageMax = 10
 
+    /// No setting changes these; only tests and the simulation do.
+    package var sizes = Sizes.usual
+
     package init() {}
 }

@@ -194,6 +194,7 @@ struct ChatPlan {
     /// Fan-out for larger groups carries a membership epoch instead of the member list.
     var directMax = 100
     var missedRowsMax = 4
+    var sizes = Sizes.usual
 
     var limits: Limits {
         var limits = Limits()
@@ -202,6 +203,7 @@ struct ChatPlan {
         limits.sendHoldMilliseconds = holdMilliseconds
         limits.retentionMilliseconds = retention
         limits.botTurnsMax = BotLedger.turnsMax
+        limits.sizes = sizes
         return limits
     }
 
