@@ -9,6 +9,9 @@ import Vocabulary
 /// The expected state of every group, from applying each committed entry once, without batches or restarts.
 struct ReferenceStates {
     private let store = InMemoryStateStore()
+    private let tally = RowTally()
+    /// How an entry has exceeded its `RowBudget`, if one has.
+    private(set) var overrun: String?
     private(set) var metadata = ClusterMetadata()
     private(set) var metadataByEpoch: [Epoch: ClusterMetadata] = [:]
     /// The result of each entry that begins with a successful send.
@@ -25,8 +28,21 @@ struct ReferenceStates {
             metadataByEpoch[metadata.epoch] = metadata
             return (digest, [])
         }
-        var transaction = StateTransaction(base: store.view(group: group, generation: 0), digest: digest)
-        let outcomes = try ChatMachine().apply(entry: bytes, in: &transaction)
+        let view = store.view(group: group, generation: 0)
+        var transaction = StateTransaction(base: MeteredStateView(base: view, tally: tally), digest: digest)
+        let (commands, step) = (try Command.decode(bytes), view.stepRows)
+        var outcomes: [CommandOutcome] = []
+        var rows = 0
+        for command in commands {
+            outcomes.append(ChatMachine().apply(command, in: &transaction))
+            let counts = tally.take()
+            rows += counts.rows
+            overrun = overrun ?? RowBudget.violation(by: command, counts, step: step)
+        }
+        tally.wrote(transaction.changes, entries: 1)
+        rows += tally.take().rows
+        let budget = RowBudget.rows(of: commands, bytes: bytes.count, step: step, members: tally.membersMax)
+        if rows > budget { overrun = "it touches \(rows) rows, not at most \(budget)" }
         try store.write(transaction.changes, group: group, generation: 0, applied: entry.index)
         if case .message(let outcome)? = outcomes.first, case .success(let sent) = outcome.result {
             seqs[group, default: [:]][entry.index] = sent.seq

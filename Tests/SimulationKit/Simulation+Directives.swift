@@ -123,6 +123,9 @@ extension Simulation {
                     let result = try reference.apply(entry, of: group)
                     (hash, outcomes) = (result.0.raw, result.1)
                 }
+                if let wrong = reference.overrun {
+                    checker.fail("group \(group): entry \(entry.index): \(wrong) (B3)")
+                }
             }
             checker.applied(
                 entry, group: group, replica: position.replica, term: position.term, stateHash: hash,

@@ -24,12 +24,21 @@ extension Simulation {
         var (done, isWorking) = (0, true)
         repeat {
             node.shard.setTime(tick, wall: wallClock(of: node))
+            _ = rows.take()
+            var tasks = node.inputs.count
             for input in exchange(&node.inputs, with: []) { give(input, to: node) }
             if node.shard.nextTick <= tick {
                 node.chat.shell?.appliedAtTick = node.shard.replicas.groups.mapValues(\.applied)
+                tasks += node.shard.replicas.groups.count
                 node.shard.tick()
             }
-            done += node.shard.runTurn(isWorking: isWorking)
+            let work = node.shard.runTurn(isWorking: isWorking)
+            done += work
+            if let wrong = RowBudget.violation(
+                byTurn: rows.take(), tasks: tasks + work, sizes: plan.chat.sizes)
+            {
+                checker.fail("node \(node.number): \(wrong) (B3)")
+            }
             isWorking = node.slowCPU == nil
             carryOutDirectives(of: node)
         } while checker.violations.isEmpty && node.isUp

@@ -61,6 +61,8 @@ final class Simulation {
     var clients: [SimulatedClient] = []
     let checker = InvariantChecker()
     var reference = ReferenceStates()
+    /// The rows of the current turn.
+    let rows = RowTally()
     var scenario: Scenario?
     /// Set while costs are measured.
     var meter: CostMeter?

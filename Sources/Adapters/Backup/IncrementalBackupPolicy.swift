@@ -22,6 +22,7 @@ package enum IncrementalBackupPolicy {
             .attendance, .pushed, .countUnread, .memberFlags:
             return true
         case .index(.build), .index(.delivered): return true
+        case .sweep(.begin), .sweep(.indexMarks), .sweep(.namesChecked): return true
         case .index(.store(let changes, _)): return changes.allSatisfy { $0.value != nil }
         case .inboxBatch(let updates, _):
             // A row whose preview changes without a new message indicates an edit or a deletion.

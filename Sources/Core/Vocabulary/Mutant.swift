@@ -82,6 +82,7 @@ public enum Mutant: String, CaseIterable, Sendable {
     // Bugs in erasing an account.
     case erasureKeepsReactions = "ERASURE_KEEPS_REACTIONS"
     case erasureOneStep = "ERASURE_ONE_STEP"
+    case erasureInOneEntry = "ERASURE_IN_ONE_ENTRY"
     case erasureMissesLateRows = "ERASURE_MISSES_LATE_ROWS"
     // Bugs in accounts.
     case signUpForgotten = "SIGN_UP_FORGOTTEN"

@@ -115,7 +115,7 @@ extension NodeAdmin {
         let queues = [
             "wal_bytes": NodeView.Queue(depth: running.log.queuedBytes, limit: limits.proposalBytesMax),
             "proposals": NodeView.Queue(depth: total(\.proposalsWaiting), limit: limits.proposalsMax),
-            "pushes": NodeView.Queue(depth: total(\.pushesWaiting), limit: PushMachine.waitingMax),
+            "pushes": NodeView.Queue(depth: total(\.pushesWaiting), limit: Sizes.usual.pushWindow),
             "log_entries": NodeView.Queue(depth: total(\.logEntries), limit: ShardReport.logEntriesMax),
             "peer_bytes": NodeView.Queue(
                 depth: running.ports.transport.queuedBytes().values.max() ?? 0,

@@ -53,15 +53,19 @@ struct NodePurge: Sendable {
 
     /// Waits until the people who were erased on this node's partitions have left all their conversations.
     func finishErasures() async throws -> [String] {
-        let left = try await wait("waiting for erasures to finish") { () -> [ConversationID] in
-            var conversations: [ConversationID] = []
+        let left = try await wait("waiting for erasures to finish") { () -> [StatePair] in
+            var unfinished: [StatePair] = []
+            var progress: [StatePair] = []
             for status in try await statuses() where status.group != .metadata {
                 let view = running.store.view(group: status.group, generation: status.generation)
-                conversations += try await running.readPool.runIfActive {
-                    ChatReader(view).erasures(limit: 64).map(\.conversation)
+                let rows = try await running.readPool.runIfActive {
+                    (ChatReader(view).unfinishedErasures, ChatReader(view).erasureProgress)
                 }
+                unfinished += rows.0
+                progress += rows.1
             }
-            return conversations
+            // The progress keeps a long erasure in one conversation from counting as stalled.
+            return unfinished.isEmpty ? [] : unfinished + progress
         }
         return left.isEmpty ? [] : ["a person is still being erased; check that all partitions have a leader"]
     }

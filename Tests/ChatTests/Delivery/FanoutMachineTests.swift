@@ -84,7 +84,7 @@ struct FanoutMachineTests {
 
     /// Rule H12: a new leader's turns stay short, however much fan-out the previous one left.
     @Test func newLeaderResumesFanoutInParts() throws {
-        let count = FanoutMachine.rowsPerTurnMax / 2
+        let count = Sizes.usual.fanoutResumeRows / 2
         let peers = (0..<count).map { UserID(unchecked: "peer\($0)") }
         try store.apply(all: peers.map { send(ann, to: .user($0), "1") })
         let places = peers.map { (id: ConversationID.direct(between: ann, and: $0), peer: $0) }
@@ -93,7 +93,7 @@ struct FanoutMachineTests {
         machine.resume(store.reader)
         var driven = Set(machine.takeItems(now: Tick(1)).map(\.conversation))
         #expect(
-            !driven.isEmpty && driven.count <= FanoutMachine.rowsPerTurnMax / 5
+            !driven.isEmpty && driven.count <= Sizes.usual.fanoutResumeRows / 5
                 && !machine.isFullyAcknowledged)
         // If a conversation changes before the resume scan reaches it, its unfinished fan-out is sent too.
         let change = try change(send(ann, to: .user(last.peer), "2"))

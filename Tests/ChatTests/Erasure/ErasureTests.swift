@@ -24,8 +24,11 @@ import Vocabulary
     }
 
     /// A cluster in which Ann and Bob have a direct chat, and a group with Cat that Ann owns.
-    private func clusterWithChats() -> (TestCluster, TestDevice, TestDevice) {
+    private func clusterWithChats(level: UInt32 = FeatureLevel.supported) -> (
+        TestCluster, TestDevice, TestDevice
+    ) {
         let cluster = TestCluster()
+        cluster.now.featureLevel = level
         let anns = TestDevice(cluster, ann, phone)
         let bobs = TestDevice(cluster, bob, phone)
         for device in [anns, bobs] {
@@ -154,8 +157,10 @@ import Vocabulary
         #expect(history(cluster, annBob, bob).map(\.content) == ["", "his", ""])
     }
 
-    @Test func longConversationsAreErasedInSteps() {
-        let (cluster, _, _) = clusterWithChats()
+    /// At level 9 the steps go through all seqs. Later they go through the user's 66 messages.
+    @Test(arguments: [(UInt32(9), [UInt64(1), 65, 129]), (10, [1, 2])])
+    func longConversationsAreErasedInSteps(level: UInt32, starts: [UInt64]) {
+        let (cluster, _, _) = clusterWithChats(level: level)
         for number in 0..<ChatRules.erasureStep * 2 {
             let (sender, other) = number % 2 == 0 ? (ann, bob) : (bob, ann)
             _ = cluster.send(sender, to: .user(other), "n\(number)", "text \(number)")
@@ -168,7 +173,7 @@ import Vocabulary
             guard case .eraseMember(let command) = command else { return nil }
             return command.request
         }
-        #expect(steps.filter { $0.conversation == annBob }.map(\.from) == [1, 65, 129].map { Seq($0) })
+        #expect(steps.filter { $0.conversation == annBob }.map(\.from) == starts.map { Seq($0) })
         #expect(history(cluster, annBob, bob).allSatisfy { ($0.sender == ann) == $0.content.isEmpty })
     }
 

@@ -292,13 +292,13 @@ import Vocabulary
     /// Rule H12: a new leader's turns stay short, however long the outbox is.
     @Test(.slow) func ruleH12_aNewLeaderReadsTheOutboxInParts() throws {
         let store = try store()
-        let count = 3 * PushMachine.rowsPerTurnMax + 1
+        let count = 3 * Sizes.usual.pushPage + 1
         for number in 0..<count {
             try store.apply(row(head: 1, with: UserID(unchecked: "peer\(number)")))
         }
         var machine = machine()
         machine.resume(store.reader, now: Tick(50))
-        #expect(machine.count == PushMachine.rowsPerTurnMax)
+        #expect(machine.count == Sizes.usual.pushPage)
         var told: Set<PushKey> = []
         for turn in 1...200 as ClosedRange<UInt64> where told.count < count {
             let before = machine.count
@@ -316,7 +316,7 @@ import Vocabulary
                 else { continue }
                 machine.applied(marks, left: left, now: Tick(2_050 + 100 * turn), reader: store.reader)
             }
-            #expect(machine.count <= before + PushMachine.rowsPerTurnMax)
+            #expect(machine.count <= before + Sizes.usual.pushPage)
         }
         #expect(told.count == count && machine.isIdle)
     }

@@ -262,6 +262,7 @@ struct PushTokenTests {
     }
 
     @Test func theBytesNeverChange() throws {
+        cluster.now.featureLevel = 9
         try storeOld(ann)
         let partition = PartitionID(UInt32(cluster.index(of: ann)))
         _ = cluster.call(.index(partition, .buildPushTokens))

@@ -262,8 +262,8 @@ struct CommandCodecTests {
         let bytes = (all + later).map { Command.encode([$0]) }
         #expect(
             GoldenFile("commands", of: "data format", DataFormat.current).differences("command", bytes) == [])
-        // `GrowthWireTests`, `UnreadTotalTests` and `KeyMessageTests` cover the kinds listed by number.
-        let sampled = Set(bytes.map { $0[2] } + [22, 93, 94, 121, 181, 240, 241])
+        // `GrowthWireTests`, `UnreadTotalTests`, `KeyMessageTests` and `SweepWireTests` cover the kinds listed by number.
+        let sampled = Set(bytes.map { $0[2] } + [10, 22, 93, 94, 121, 181, 240, 241])
         for kind in UInt8.min...UInt8.max where !sampled.contains(kind) {
             #expect(
                 throws: DecodingFailure.unknown(field: "command", value: UInt64(kind)),

@@ -29,6 +29,7 @@ struct TableTests {
         .calls: 0xD8, .pastCalls: 0xD9, .datesInDoubt: 0xDA,
         .bots: 0xA4, .botRecording: 0xA5, .botBacklog: 0xA6,
         .peopleIndex: 0x26, .indexFeed: 0x27, .indexQueue: 0x28, .indexSources: 0x29, .annotationIndex: 0x2A,
+        .stepRows: 0xDE, .indexProgress: 0xDF, .marksByUser: 0xE0, .accountSweeps: 0xE1, .memberSweeps: 0xE2,
         .restoreStage: 0x3E, .fileCleanups: 0x48, .pushTokens: 0x2B,
         .importListings: 0x3B, .importRecords: 0x3C, .personalAudit: 0x91,
     ]
@@ -55,7 +56,7 @@ struct TableTests {
             }
             counts[owner?.0 ?? "\(table)", default: 0] += 1
         }
-        #expect(counts == ["ann": 44, "club": 36])
+        #expect(counts == ["ann": 45, "club": 38])
     }
 
     @Test func tableNameIsDerivedFromTheKey() {
@@ -122,6 +123,11 @@ struct TableTests {
         case .oneTimePrekeys: Tables.oneTimePrekey(ann, phone, 1)
         case .keyFetches: Tables.keyFetch(ann, KeyFetchID(raw: id))
         case .erasures: Tables.erasure(ann, club)
+        case .stepRows: Tables.stepRows
+        case .indexProgress: Tables.indexProgress(.marks)
+        case .marksByUser: Tables.markByUser(club, ann, seq, nil)
+        case .accountSweeps: Tables.accountSweep(ann)
+        case .memberSweeps: Tables.memberSweep(club, ann)
         case .pushOutbox: Tables.pushOutbox(ann, club)
         case .profiles: Tables.profile(ann)
         case .names: Tables.name("lee", ann)

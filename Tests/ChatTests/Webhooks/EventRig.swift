@@ -5,7 +5,7 @@ import Vocabulary
 
 /// One partition's leader, and receivers that respond at once.
 final class EventRig {
-    let cluster = TestCluster(partitions: 1)
+    let cluster: TestCluster
     /// The events that each bot has received. The key `nil` stands for the operator's backend.
     var events: [UserID?: [OutgoingEvent]] = [:]
     var attempts = 0
@@ -17,7 +17,12 @@ final class EventRig {
     var handle: (_ bot: UserID, OutgoingEvent) -> Bool = { _, _ in true }
     var botsWithoutURL: Set<UserID?> = []
 
-    init(types: EventTypes = .standard) { failover(types: types) }
+    init(types: EventTypes = .standard, sizes: Sizes = .usual) {
+        var limits = Limits()
+        limits.sizes = sizes
+        cluster = TestCluster(partitions: 1, limits: limits)
+        failover(types: types)
+    }
 
     var store: TestStore { cluster.partitions[0].store }
 

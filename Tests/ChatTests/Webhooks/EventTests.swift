@@ -76,9 +76,9 @@ struct EventTests {
     }
 
     @Test(.slow, arguments: [false, true]) func aBacklogLargerThanTheWindowIsDrained(afterFailover: Bool) {
-        let count = EventMachine.windowMax + 70
+        let count = Sizes.usual.eventWindow + 70
         for user in users(count) { rig.send(1, to: user) }
-        #expect(rig.cluster.host.eventBacklog.events == EventMachine.windowMax)
+        #expect(rig.cluster.host.eventBacklog.events == Sizes.usual.eventWindow)
         if afterFailover { rig.failover() }
         rig.run(seconds: 3)
         #expect(rig.received.count == count && Set(rig.received.map(\.conversation)).count == count)

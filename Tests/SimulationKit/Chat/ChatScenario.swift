@@ -82,6 +82,8 @@ package enum ChatScenario: String, CaseIterable, Sendable {
             plan.meanInterval = 200
         case .f16AnAccountOfManyMessages:
             plan.chat.erasesAccounts = true
+            // An erasure visits only the user's own messages, which would fit into one step of the usual size.
+            plan.chat.sizes = .smallest
             plan.chat.pace = 60
             plan.chat.groupChanges = 1
             plan.chat.disconnects = 0.5

@@ -6,7 +6,8 @@ import Vocabulary
 package struct EraseMemberRequest: Hashable, Sendable {
     package var user: UserID
     package var conversation: ConversationID
-    /// The first seq to process. The user's earlier messages have been removed already.
+    /// The first seq to process. The user's earlier messages have been removed already. A partition that
+    /// has applied `SweepCommand.begin` stores the progress itself, and then this only numbers the steps.
     package var from: Seq
     /// Whether imported history stays. Encoded in the tag of the operation and of the command.
     package var keepsImports: Bool

@@ -39,6 +39,7 @@ extension Command: BinaryCodable {
         case .receipts(let batch): writer.write(tag: 2, batch)
         case .changeGroup(let change): writer.write(tag: change.tracksMembership ? 6 : 3, change)
         case .fanoutProgress(let marks): writer.write(tag: 4, marks)
+        case .sweep(let command): writer.write(tag: 10, command)
         case .ensureUsers(let users, let at): writer.write(tag: 16, at, users)
         case .registerDevice(let device): writer.write(tag: 17, device)
         case .inboxBatch(let updates, let dropsIndexes): writer.write(tag: dropsIndexes ? 23 : 18, updates)
@@ -88,6 +89,7 @@ extension Command: BinaryCodable {
             var change: GroupCommand = try reader.read()
             change.tracksMembership = true
             self = .changeGroup(change)
+        case 10: self = try .sweep(reader.read())
         case 16:
             let at: Timestamp = try reader.read()
             self = try .ensureUsers(reader.read(), at: at)

@@ -41,6 +41,7 @@ package indirect enum Command: Hashable, Sendable {
     case encryption(EncryptionChange, at: Timestamp)
     case call(CallCommand)
     case index(IndexCommand)
+    case sweep(SweepCommand)
     case restore(RestoreStep)
     /// Starts or continues a user's total of unread messages.
     case countUnread(UserID, at: Timestamp)

@@ -29,7 +29,9 @@ extension StateTransaction {
         }
         switch command.change {
         case .erase, .eraseKeepingImports: erase(command, &outcome)
-        case .forgotten(let conversation): completeErasure(in: conversation, of: command.user)
+        case .forgotten(let conversation):
+            completeErasure(in: conversation, of: command.user)
+            outcome.forgottenIn = conversation
         case _ where record.erased != nil: outcome.result = .failure(.accountErased)
         case .renameDevice(let device, let name):
             outcome.result = changeDetails(command, device) { $0.name = name }
@@ -115,6 +117,8 @@ package struct AccountOutcome: Hashable, Sendable {
     /// Conversations that may now need a push notification.
     package var pushes: [ConversationID] = []
     package var isErased = false
+    /// The conversation that has finished erasing the user.
+    var forgottenIn: ConversationID?
     /// The user was suspended: all sessions end.
     package var isSuspended = false
     /// The user's public profile, if it changed.

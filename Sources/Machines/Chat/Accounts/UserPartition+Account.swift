@@ -57,6 +57,9 @@ extension UserPartition {
             erasure.scheduleScan()
             told = privacy.forget(outcome.user)
         }
+        if let id = outcome.forgottenIn {
+            told += erasure.completed(id, of: outcome.user, now: now.tick, reader: reader)
+        }
         if outcome.isFirstPush { told += push.countUnread(of: outcome.user, now: now) }
         push.note(
             outcome.pushes.map { PushKey(user: outcome.user, conversation: $0) }, now: now.tick,

@@ -14,6 +14,8 @@ package struct UserRecord: Hashable, Sendable {
         var revokedUntil: Timestamp?
         /// Whether a script uses the device; see `TemporaryDevices`.
         var isTemporary = false
+        /// The user's `deviceEpoch` when the device was added.
+        var epoch: UInt64 = 0
 
         init(id: DeviceID, version: InboxVersion = .zero, usedAt: Timestamp) {
             self.id = id
@@ -44,6 +46,8 @@ package struct UserRecord: Hashable, Sendable {
     /// The badge count for push notifications. Only users with push have it.
     var unread: UnreadTotal?
     var inboxIndexes = InboxIndexes.unreviewed
+    /// How many devices were added since `SweepCommand.begin`.
+    var deviceEpoch: UInt64 = 0
 
     package struct Revocation: Hashable, Sendable {
         package var device: DeviceID
@@ -89,6 +93,7 @@ package struct UserRecord: Hashable, Sendable {
     mutating func add(_ device: DeviceID, at: Timestamp, isTemporary: Bool = false) {
         var device = Device(id: device, usedAt: at)
         device.isTemporary = isTemporary
+        device.epoch = deviceEpoch
         device.revokedUntil = othersRevokedUntil
         devices.append(device)
     }
@@ -130,6 +135,10 @@ extension UserRecord: BinaryCodable {
             writer.write(tag: Self.temporaryMark)
             for device in devices { writer.write(device.isTemporary) }
         }
+        if deviceEpoch > 0 {
+            writer.write(tag: Self.epochsMark, deviceEpoch)
+            for device in devices { writer.write(device.epoch) }
+        }
         switch inboxIndexes {
         case .unreviewed: break
         case .absent(let rows): writer.write(tag: Self.unindexedMark, rows)
@@ -145,6 +154,7 @@ extension UserRecord: BinaryCodable {
     private static let temporaryMark: UInt8 = 6
     private static let unindexedMark: UInt8 = 7
     private static let indexedMark: UInt8 = 8
+    private static let epochsMark: UInt8 = 12
 
     package init(from reader: inout ByteReader) throws(DecodingFailure) {
         created = try reader.read()
@@ -168,6 +178,9 @@ extension UserRecord: BinaryCodable {
                 for place in devices.indices { devices[place].isTemporary = try reader.read() }
             case Self.unindexedMark: inboxIndexes = try .absent(rows: reader.read())
             case Self.indexedMark: inboxIndexes = .needed
+            case Self.epochsMark:
+                deviceEpoch = try reader.read()
+                for place in devices.indices { devices[place].epoch = try reader.read() }
             case let mark: throw .unknown(field: "user mark", value: UInt64(mark))
             }
         }

@@ -16,14 +16,12 @@ extension StateTransaction {
         set(Tables.personalAudit(of: user).lower + place, [])
     }
 
-    mutating func removeAuditDetails(of user: UserID) {
-        let range = Tables.personalAudit(of: user)
-        for pair in pairs(in: range) {
-            remove(pair.key)
-            let key = Tables.audit(at: pair.key.dropFirst(range.lower.count), of: user)
-            guard var entry = record(key, AuditEntry.self) else { continue }
-            entry.detail = ""
-            set(key, entry.encoded())
-        }
+    /// - Parameter index: a key of `Tables.personalAudit`.
+    mutating func removeAuditDetail(indexedAt index: [UInt8], of user: UserID) {
+        remove(index)
+        let key = Tables.audit(at: index.dropFirst(Tables.personalAudit(of: user).lower.count), of: user)
+        guard var entry = record(key, AuditEntry.self) else { return }
+        entry.detail = ""
+        set(key, entry.encoded())
     }
 }

@@ -60,17 +60,27 @@ extension StateTransaction {
                 result: .success(changed.event), change: changed.change))
     }
 
-    /// Removes the reports that contain text of an erased user.
-    mutating func removeReports(of user: UserID, in conversation: ConversationID) {
-        for role in Tables.ReportRole.allCases {
-            for report in reports(in: conversation, user, as: role) { remove(report) }
+    /// Removes the reports that contain text of an erased user, at most `limit`. Returns their number.
+    @discardableResult
+    mutating func removeReports(of user: UserID, in conversation: ConversationID, limit: Int) -> Int {
+        var count = 0
+        for role in Tables.ReportRole.allCases where count < limit {
+            for report in reports(in: conversation, user, as: role, limit: limit - count) {
+                remove(report)
+                count += 1
+            }
         }
+        return count
     }
 
-    private func reports(in conversation: ConversationID, _ user: UserID, as role: Tables.ReportRole)
+    private func reports(
+        in conversation: ConversationID, _ user: UserID, as role: Tables.ReportRole, limit: Int = .max
+    )
         -> [Report]
     {
-        pairs(in: Tables.reports(in: conversation, user, as: role)).compactMap { report(atEndOf: $0.key) }
+        pairs(in: Tables.reports(in: conversation, user, as: role), limit: limit).compactMap {
+            report(atEndOf: $0.key)
+        }
     }
 
     private mutating func remove(_ report: Report) {

@@ -124,6 +124,7 @@ extension StateTransaction {
             remove(Tables.annotation(message.conversation, message.seq, user, kind))
             setOwnAnnotation(Tables.ownAnnotation(user, kind, message.listPosition), exists: false)
             remove(Tables.change(message.conversation, record.rev))
+            unindexMark(of: user, on: message, kind)
         }
     }
 }

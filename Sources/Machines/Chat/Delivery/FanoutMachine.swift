@@ -44,10 +44,11 @@ package struct FanoutMachine: Sendable {
     /// leader or link triggers a resend at once.
     package static let resendMilliseconds = InboxMerger.holdMilliseconds + 1_500
     /// The most rows to read in one turn (rule H12).
-    package static let rowsPerTurnMax = 1_000
+    private let rowsPerTurnMax: Int
 
     /// - Parameter directMax: the largest group for which fan-out items list the recipients explicitly.
-    package init(partitionCount: Int, directMax: Int = Limits().fanoutDirectMax) {
+    package init(partitionCount: Int, directMax: Int = Limits().fanoutDirectMax, sizes: Sizes = .usual) {
+        rowsPerTurnMax = sizes.fanoutResumeRows
         self.partitionCount = partitionCount
         self.directMax = directMax
     }
@@ -107,13 +108,13 @@ package struct FanoutMachine: Sendable {
     package mutating func continueResuming<View: StateView>(_ reader: ChatReader<View>) {
         guard let place = resumeScan else { return }
         // Each conversation costs at least three rows.
-        let limit = Self.rowsPerTurnMax / 3
+        let limit = rowsPerTurnMax / 3
         let ids = reader.dirtyConversations(after: place.after, limit: limit)
         var rows = 0
         for id in ids {
             resumeScan = ResumeScan(after: id)
             if outstanding[id] == nil { rows += queueRepair(of: id, reader: reader) }
-            if rows >= Self.rowsPerTurnMax { return }
+            if rows >= rowsPerTurnMax { return }
         }
         if ids.count < limit { resumeScan = nil }
     }
@@ -213,4 +214,9 @@ package struct FanoutMachine: Sendable {
     private mutating func takeItem(for place: Destination, now: Tick) -> FanoutItem? {
         outstanding[place.conversation]?.take(place.conversation, place.partition, now: now)
     }
+}
+
+extension Sizes {
+    /// A conversation costs three rows, so fewer would resume none.
+    var fanoutResumeRows: Int { size(1_000, tiny: 3...9) }
 }

@@ -47,8 +47,7 @@ extension StateTransaction {
         outcome.removal = .sessionEnded
     }
 
-    /// Removes the data of a device that has left its user's row. That includes its positions, so a reused ID
-    /// counts as a new device.
+    /// Removes the data of a device that has left its user's row. A reused ID counts as a new device.
     mutating func removeEverything(of device: DeviceID, _ user: UserID, keepsMLSKeys: Bool = false) {
         remove(Tables.device(user, device))
         releasePushToken(of: device, user)
@@ -58,6 +57,8 @@ extension StateTransaction {
         // digest.
         if signIn(user, device) != nil { remove(Tables.signIn(user, device)) }
         for pair in pairs(in: Tables.oneTimePrekeys(user, device)) { remove(pair.key) }
+        // Positions stay once devices have epochs, which tell them from those of a later device with this ID.
+        guard stepRows == nil else { return }
         for pair in pairs(in: Tables.positions(user)) {
             guard let id = Tables.conversation(atEndOf: pair.key), var positions = positions(user, id),
                 positions.forget(device)
@@ -86,6 +87,7 @@ extension StateTransaction {
         {
             evict(others[deviceToEvict(among: others, of: registration.user)].id)
         }
+        if stepRows != nil { record.deviceEpoch += 1 }
         record.add(registration.device, at: registration.at, isTemporary: isTemporary)
         put(registration.user, record)
         sessionResumed(of: registration.device, registration.user)

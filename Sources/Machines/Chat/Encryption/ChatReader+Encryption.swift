@@ -26,6 +26,8 @@ extension ChatReader {
             return message(id, for: user).map { .success(.conversation($0.conversation)) }
                 ?? .failure(.noSuchMessage)
         case .keys(let user): return view.keyListing(of: user)
+        // The rows of an erased user are removed in steps.
+        case .archive(let user, _) where isErased(user): return .success(.records([]))
         case .archive(let user, let ids):
             let prefix = Tables.encryption(.archive, user)
             let records = ids.compactMap { id in
@@ -33,6 +35,7 @@ extension ChatReader {
             }
             return .success(.records(records))
         case .ranges(let id, let user, let others): return view.ranges(in: id, of: others, for: user)
+        case .notes(let user, _) where isErased(user): return .success(.notes([], hasMore: false))
         case .notes(let user, let after): return .success(view.notes(of: user, after: after))
         }
     }

@@ -57,13 +57,6 @@ extension StateTransaction {
             if value(of: key) != nil { remove(key) }
         }
     }
-
-    mutating func removeAccountKeyAndArchive(of user: UserID) {
-        removeMLSKeys(of: .standby, user)
-        for table in [Tables.Table.accountKeys, .archive, .archiveSizes, .keyNotes, .keyNoteData] {
-            for pair in pairs(in: KeyRange(prefix: Tables.encryption(table, user))) { remove(pair.key) }
-        }
-    }
 }
 
 extension StateView {

@@ -4,7 +4,6 @@ import Vocabulary
 /// Runs on a partition's leader, and erases its deleted users from their conversations, at least once and a
 /// few at a time. Pending work is stored, so a new leader resumes it.
 package struct ErasureMachine: Sendable {
-    private static let inFlightMax = 8
     private static let timeoutMilliseconds: UInt64 = 15_000
     private static let retryMilliseconds: UInt64 = 1_000
     /// The minimum time until the next scan, after one that found no work.
@@ -15,13 +14,17 @@ package struct ErasureMachine: Sendable {
         var conversation: ConversationID
     }
 
+    private let inFlightMax: Int
     /// When each request in flight may be retried.
     private var inFlight: [Target: Tick] = [:]
+    /// The last row that the current scan has read. Conversations that fail wait for the next scan, so they do
+    /// not hold up the others.
+    private var scanned: (user: UserID, conversation: ConversationID)?
     private var nextScan: Tick = .zero
     private var mayHaveWork = true
     private var hasNewRows = false
 
-    package init() {}
+    package init(sizes: Sizes) { inFlightMax = sizes.erasuresInFlight }
 
     package var isQuiet: Bool { inFlight.isEmpty && !mayHaveWork }
 
@@ -34,13 +37,18 @@ package struct ErasureMachine: Sendable {
     /// Returns the requests that are due. Call this periodically.
     package mutating func poll<View: StateView>(now: Tick, reader: ChatReader<View>) -> [ChatDirective] {
         guard now >= nextScan, hasNewRows || !isQuiet else { return [] }
-        hasNewRows = false
         inFlight = inFlight.filter { $0.value > now }
-        let owed = reader.erasures(limit: Self.inFlightMax + inFlight.count)
-        mayHaveWork = !owed.isEmpty
-        nextScan = now + (owed.isEmpty ? Self.idleScanMilliseconds : Self.retryMilliseconds)
+        let room = inFlightMax - inFlight.count
+        guard room > 0 else { return [] }
+        hasNewRows = false
+        let owed = reader.erasures(after: scanned, limit: room)
+        mayHaveWork = !owed.isEmpty || scanned != nil
+        scanned = owed.count < room ? nil : owed.last
+        if scanned == nil {
+            nextScan = now + (mayHaveWork ? Self.retryMilliseconds : Self.idleScanMilliseconds)
+        }
         var directives: [ChatDirective] = []
-        for (user, conversation) in owed where inFlight.count < Self.inFlightMax {
+        for (user, conversation) in owed {
             let place = Target(user: user, conversation: conversation)
             guard inFlight[place] == nil else { continue }
             inFlight[place] = now + Self.timeoutMilliseconds
@@ -50,6 +58,14 @@ package struct ErasureMachine: Sendable {
             directives.append(.eraseMember(first))
         }
         return directives
+    }
+
+    /// Call once a conversation's completion is applied. The next conversation takes its place at once.
+    mutating func completed<View: StateView>(
+        _ conversation: ConversationID, of user: UserID, now: Tick, reader: ChatReader<View>
+    ) -> [ChatDirective] {
+        inFlight[Target(user: user, conversation: conversation)] = nil
+        return scanned == nil ? [] : poll(now: now, reader: reader)
     }
 
     /// Handles a conversation's response: requests the next step, records completion, or schedules a retry.
@@ -68,8 +84,14 @@ package struct ErasureMachine: Sendable {
             let change = AccountChange.forgotten(request.conversation)
             return [.propose(.account(AccountCommand(user: request.user, change: change, at: now.wall)))]
         default:
-            inFlight[place] = now.tick + Self.retryMilliseconds
+            inFlight[place] = nil
+            mayHaveWork = true
             return []
         }
     }
+}
+
+extension Sizes {
+    /// The most conversations that one partition asks at a time to erase a member.
+    var erasuresInFlight: Int { size(16) }
 }

@@ -1,48 +1,79 @@
 import Model
 import Vocabulary
 
-/// Deletes an account. On the user's partition, everything is removed at once except the inbox rows. These name the
+/// Deletes an account. On the user's partition, everything is removed except the inbox rows. These name the
 /// conversations that must still remove the user's messages, which each does step by step.
 extension StateTransaction {
     mutating func erase(_ command: AccountCommand, _ outcome: inout AccountOutcome) {
         guard var record = user(command.user), record.erased == nil else { return }
+        // Entries from before `SweepCommand.begin` must write the same rows in the same order as they always have.
+        let isAtOnce = stepRows == nil || Mutant.plants(.erasureInOneEntry)
         outcome.revoked = record.devices.map(\.id)
         outcome.isErased = true
         record.erase(at: command.at)
         record.keepsImports = command.change == .eraseKeepingImports
         put(command.user, record)
         for device in outcome.revoked { removeEverything(of: device, command.user) }
-        let ranges = [
-            Tables.keyFetches(command.user), Tables.positions(command.user),
-            Tables.blocks(command.user, after: nil), Tables.pushOutbox(command.user),
-            Tables.flagsDue(of: command.user),
-        ]
-        for range in ranges { for pair in pairs(in: range) { remove(pair.key) } }
+        if isAtOnce {
+            removeRows(in: Tables.bookkeeping(of: command.user))
+        } else {
+            _ = changePicture(of: command.user, to: "")
+        }
         remove(Tables.privacy(command.user))
         removeProfile(of: command.user)
         reindex(from: PeopleIndex.rows(ofID: command.user), to: [:])
         removeLogin(of: command.user)
         removeAccess(of: command.user)
         removeRecovery(of: command.user)
-        removeFiles(of: command.user, keepsImports: record.keepsImports)
+        if isAtOnce { removeFiles(of: command.user, keepsImports: record.keepsImports) }
         removeSignedOutDevices(of: command.user) { _ in true }
-        removeAccountKeyAndArchive(of: command.user)
+        removeMLSKeys(of: .standby, command.user)
+        if isAtOnce { removeRows(in: Tables.accountKeyAndArchive(of: command.user)) }
         removeSuspension(of: command.user)
         removeNewcomer(command.user)
         removeImportListing(of: command.user)
-        removeAuditDetails(of: command.user)
+        if isAtOnce {
+            for pair in pairs(in: Tables.personalAudit(of: command.user)) {
+                removeAuditDetail(indexedAt: pair.key, of: command.user)
+            }
+        }
         removeBot(command.user)
         if account(command.user) != nil { remove(Tables.account(command.user)) }
+        guard isAtOnce else { return sweepAccount(command.user, from: []) }
         for pair in pairs(in: Tables.inbox(command.user, after: nil)) {
-            guard let id = Tables.conversation(atEndOf: pair.key), let row = inboxRow(command.user, id) else {
-                continue
-            }
-            set(Tables.erasure(command.user, id), [])
-            remove(Tables.activity(command.user, row.place))
-            var blank = row.blank
-            blank.version = row.version
-            put(command.user, blank)
+            beginErasure(inboxKey: pair.key, of: command.user)
         }
+    }
+
+    /// Removes some of the rows of which a user can have any number, and stores where to continue.
+    mutating func sweepAccount(_ id: UserID, from cursor: [UInt8]) {
+        guard let rows = stepRows, let record = user(id) else { return }
+        let next = sweep(Tables.swept(of: id), from: cursor, limit: rows) { state, pair in
+            switch pair.key.first.flatMap(Tables.Table.init) {
+            case .inbox?: state.beginErasure(inboxKey: pair.key, of: id)
+            case .personalAudit?: state.removeAuditDetail(indexedAt: pair.key, of: id)
+            case .files?:
+                let file: MediaFile = state.decoded(pair)
+                state.remove(file, ofErased: id, keepsImports: record.keepsImports)
+                return 1 + file.received / MediaChunk.sizeMax
+            default: state.remove(pair.key)
+            }
+            return 1
+        }
+        if let next { set(Tables.accountSweep(id), next) } else { remove(Tables.accountSweep(id)) }
+    }
+
+    private mutating func removeRows(in ranges: [KeyRange]) {
+        for range in ranges { for pair in pairs(in: range) { remove(pair.key) } }
+    }
+
+    private mutating func beginErasure(inboxKey key: [UInt8], of user: UserID) {
+        guard let id = Tables.conversation(atEndOf: key), let row = inboxRow(user, id) else { return }
+        set(Tables.erasure(user, id), [])
+        remove(Tables.activity(user, row.place))
+        var blank = row.blank
+        blank.version = row.version
+        put(user, blank)
     }
 
     mutating func completeErasure(in conversation: ConversationID, of user: UserID) {
@@ -60,21 +91,23 @@ extension StateTransaction {
 
         if command.marksMember { markErased(request) }
         guard let record = conversation(request.conversation) else { return outcome }
-        if request.from == Seq(1) { removeReports(of: request.user, in: request.conversation) }
-        let last = min(record.head, request.from.advanced(by: ChatRules.erasureStep - 1))
         let keepsImports = request.keepsImports && record.kind == .group && record.memberCount > 0
-        if request.from <= last {
-            for seq in request.from.raw...last.raw {
-                outcome.changes += erase(
-                    request.user, Seq(seq), in: request.conversation, keepsImports: keepsImports,
-                    at: command.at)
+        func visit(_ state: inout Self, _ seq: Seq) {
+            outcome.changes += state.erase(
+                request.user, seq, in: request.conversation, keepsImports: keepsImports, at: command.at)
+        }
+        if let rows = stepRows {
+            let isDone = sweepMember(request, record, limit: min(rows, ChatRules.erasureStep), visit)
+            outcome.next = isDone ? nil : request.from.next
+        } else {
+            if request.from == Seq(1) {
+                removeReports(of: request.user, in: request.conversation, limit: .max)
             }
+            let last = min(record.head, request.from.advanced(by: ChatRules.erasureStep - 1))
+            if request.from <= last { for seq in request.from.raw...last.raw { visit(&self, Seq(seq)) } }
+            outcome.next = last < record.head ? last.next : nil
         }
-        if last < record.head {
-            outcome.next = last.next
-        } else if let change = closeDirect(request) {
-            outcome.changes.append(change)
-        }
+        if outcome.next == nil, let change = closeDirect(request) { outcome.changes.append(change) }
         return outcome
     }
 
@@ -132,7 +165,7 @@ extension InboxRow {
 }
 
 extension ChatRules {
-    /// How many messages one step of deleting an account checks.
+    /// The most messages that one step of deleting an account checks.
     package static let erasureStep = 64
     static let erasedTitle = "Deleted user"
 }

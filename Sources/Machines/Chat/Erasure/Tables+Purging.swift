@@ -12,6 +12,7 @@ extension ChatMachine {
         .fileBytes, .filesDue, .fileRevision, .renewals, .eventBacklog, .botBacklog, .groupInfos,
         .keyPackages,
         .archiveSizes, .annotationSummaries, .calls, .pastCalls,
+        .stepRows, .indexProgress, .marksByUser, .accountSweeps, .memberSweeps,
     ].map(\.rawValue)
 
     /// The inbox table, whose old rows may contain previews of messages that another partition has deleted.

@@ -33,7 +33,8 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
         self.home = home
         self.partitionCount = partitionCount
         self.limits = limits
-        fanout = FanoutMachine(partitionCount: partitionCount, directMax: limits.fanoutDirectMax)
+        fanout = FanoutMachine(
+            partitionCount: partitionCount, directMax: limits.fanoutDirectMax, sizes: limits.sizes)
         aging = AgingMachine(retentionMilliseconds: limits.retentionMilliseconds)
         typing = TypingMachine(partitionCount: partitionCount, limits: limits)
         calls = CallMachine(partitionCount: partitionCount, limits: limits)
@@ -220,7 +221,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
             for change in changes { fanOut(change, now: now, reader: reader) }
             return []
         case .webhook(.hooks(let result)): return reply(OperationResponse(result) { .hooks($0) })
-        case .webhook(.events): return []
+        case .webhook(.events), .swept: return []
         case .encryption(let outcome):
             fanOut(outcome.change, now: now, reader: reader)
             return reply(OperationResponse(outcome.result) { .encryption($0) })
@@ -266,7 +267,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
         case .expireMessages: aging.expiry.done()
         case .retention: aging.retention.done()
         case .redate: aging.review.refused()
-        case .webhook, .encryption, .call: break
+        case .webhook, .encryption, .call, .sweep: break
         case .receipts, .eraseMember, .clear, .changeGroup, .memberFlags, .fanoutProgress,
             .ensureUsers, .registerDevice, .inboxBatch, .deviceAcks, .lastSeen, .account, .privacy, .pushed,
             .attendance, .countUnread,

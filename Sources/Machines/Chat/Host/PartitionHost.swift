@@ -20,7 +20,7 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
     }
 
     private let node: NodeID
-    private var limits: Limits
+    private(set) var limits: Limits
     private let pushRules: PushMachine.Rules
     private let home: Home
     /// The cluster's partition count, set when the first leadership starts.
@@ -304,6 +304,9 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
         _ command: Command, for tokens: [UInt64], group: RaftGroupID, now: Moment,
         logs: inout some PartitionLogs
     ) {
+        if let begin = ledPartitions[group]?.value.machines.sweeps.beginning(before: command, now: now) {
+            append([begin], for: [], group: group, now: now.tick, logs: &logs)
+        }
         // Log finished push jobs first: a settings change may delete the push outbox row that they refer to,
         // if the conversation is fully read.
         if case .account(let account) = command, case .settings = account.change,

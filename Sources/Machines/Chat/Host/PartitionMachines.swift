@@ -9,8 +9,9 @@ import Vocabulary
 package struct PartitionMachines<Home: MachineHome>: Sendable {
     package var conversations: ConversationPartition<Home>
     package var users: UserPartition<Home>
-    package var media = MediaMachine()
+    package var media: MediaMachine
     var indexes: IndexFeed
+    var sweeps: SweepMachine
     private let partition: PartitionID
     /// The state is incomplete, so the machines must not act on it. They are replaced when the restore has finished.
     private(set) var isRestoring = false
@@ -19,7 +20,9 @@ package struct PartitionMachines<Home: MachineHome>: Sendable {
         partition: PartitionID, partitionCount: Int, limits: Limits, push: PushMachine.Rules, home: Home
     ) {
         self.partition = partition
-        indexes = IndexFeed(partition: partition, partitionCount: partitionCount)
+        indexes = IndexFeed(partition: partition, partitionCount: partitionCount, sizes: limits.sizes)
+        sweeps = SweepMachine(sizes: limits.sizes)
+        media = MediaMachine(sizes: limits.sizes)
         conversations = ConversationPartition(partitionCount: partitionCount, limits: limits, home: home)
         users = UserPartition(
             partition: partition, partitionCount: partitionCount, limits: limits, push: push, home: home)
@@ -30,6 +33,7 @@ package struct PartitionMachines<Home: MachineHome>: Sendable {
         isRestoring = reader.view.restoreStage.map { $0 < .finished } ?? false
         if isRestoring { return }
         indexes.started(reader)
+        sweeps.started(reader)
         conversations.started(reader, now: now)
         users.started(reader, now: now)
     }
@@ -132,7 +136,7 @@ package struct PartitionMachines<Home: MachineHome>: Sendable {
         let directives =
             conversations.applied(outcome, for: tokens, now: now, reader: reader)
             + users.applied(outcome, for: tokens, now: now, reader: reader)
-            + media.applied(outcome, for: tokens)
+            + media.applied(outcome, for: tokens) + sweeps.applied(outcome, now: now, reader: reader)
         let all = recordingDoubt(before: directives, now: now, reader: reader)
         return indexes.applied(outcome, for: tokens, after: all, now: now.tick, reader: reader)
     }
@@ -142,6 +146,7 @@ package struct PartitionMachines<Home: MachineHome>: Sendable {
     package mutating func refused(_ command: Command, now: Tick) -> [UInt64] {
         conversations.refused(command)
         indexes.refused(command)
+        sweeps.refused(command)
         return users.refused(command, now: now)
     }
 
@@ -162,7 +167,7 @@ package struct PartitionMachines<Home: MachineHome>: Sendable {
     /// Milliseconds until `tick` has work, if no event arrives.
     func millisecondsUntilDue(now: Moment) -> UInt64 {
         if isRestoring { return .max }
-        return indexes.isQuiet
+        return indexes.isQuiet && !sweeps.isDue(now: now)
             ? min(conversations.millisecondsUntilDue(now: now), users.millisecondsUntilDue(now: now.tick)) : 0
     }
 
@@ -176,6 +181,7 @@ package struct PartitionMachines<Home: MachineHome>: Sendable {
         if isRestoring { return ([], []) }
         var due = conversations.tick(now: now, reader: reader)
         due.directives += indexes.tick(now: now.tick, reader: reader)
+        due.directives += sweeps.poll(now: now, reader: reader)
         due.directives += users.tick(now: now, reader: reader, isQuiet: isQuiet)
         return (recordingDoubt(before: due.directives, now: now, reader: reader), due.resends)
     }
@@ -189,6 +195,7 @@ extension ChatDirective {
         case .sendMessage, .changeGroup, .changeMessage, .setDisappearing, .eraseMember, .call, .admin,
             .encryption:
             true
+        case .sweep: false
         case .receipts, .fanoutProgress, .ensureUsers, .registerDevice, .inboxBatch, .deviceAcks, .pushed,
             .countUnread, .lastSeen, .attendance, .expireMessages, .account, .privacy, .memberFlags, .clear,
             .webhook, .retention, .redate, .media, .index, .restore:

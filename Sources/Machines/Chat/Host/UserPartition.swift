@@ -8,7 +8,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
     let home: Home
     let limits: Limits
     var users: [UserID: Home.User] = [:]
-    var rounds = UserRounds()
+    var rounds: UserRounds
     var inbox: InboxMerger
     var leased = LeasedSets()
     var acks = AckMerger()
@@ -21,9 +21,9 @@ package struct UserPartition<Home: MachineHome>: Sendable {
     var board: PresenceBoard
     /// Users whose creation is in flight, each with the token of the first request for it.
     private var ensuring: [UserID: UInt64] = [:]
-    var erasure = ErasureMachine()
-    var autoJoins = AutoJoinMachine()
-    var names = NameIndexMachine()
+    var erasure: ErasureMachine
+    var autoJoins: AutoJoinMachine
+    var names: NameIndexMachine
     private var links = PendingLinks()
     /// Limits sign-in attempts from addresses that the user has never signed in from.
     var unknownAddressAttempts = RecentAttempts<UserID>(perMinute: 5, keysMax: 10_000)
@@ -39,7 +39,11 @@ package struct UserPartition<Home: MachineHome>: Sendable {
         attendance = AttendanceMachine(partition: partition, count: partitionCount)
         self.home = home
         inbox = InboxMerger(partition: partition)
-        push = PushMachine(partition: partition, rules: rules)
+        rounds = UserRounds(sizes: limits.sizes)
+        erasure = ErasureMachine(sizes: limits.sizes)
+        autoJoins = AutoJoinMachine(sizes: limits.sizes)
+        names = NameIndexMachine(sizes: limits.sizes)
+        push = PushMachine(partition: partition, rules: rules, sizes: limits.sizes)
         updates = UpdatePushes(partition: partition, rules: rules)
         callPushes = CallPushes(partition: partition, rules: rules)
         self.limits = limits
@@ -218,7 +222,12 @@ package struct UserPartition<Home: MachineHome>: Sendable {
         case .admin(let result):
             names.ended(tokens)
             return tokens.map { .respond($0, result) }
-        case .privacy(let outcome): return privacyChanged(outcome, for: tokens.first, now: now)
+        case .privacy(let outcome):
+            privacy.resumeIfNeeded(for: outcome.command, reader: reader)
+            return privacyChanged(outcome, for: tokens.first, now: now)
+        case .swept(let command):
+            if case .account = command { erasure.scheduleScan() }
+            return []
         case .pushed(let marks, let left):
             push.applied(marks, left: left, now: now.tick, reader: reader)
             return []
@@ -258,6 +267,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
         case .privacy(let command): privacy.refused(command)
         case .pushed(let marks): push.refused(marks, now: now)
         case .account(let command): names.refused(command)
+        case .sweep: break
         case .admin(let command): if let command = command.accountCommand { names.refused(command) }
         case .media, .sendMessage, .receipts, .changeGroup, .changeMessage, .setDisappearing,
             .memberFlags,

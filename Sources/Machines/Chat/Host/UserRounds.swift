@@ -6,18 +6,20 @@ struct UserRounds: Sendable {
     /// How many ticks one round takes, about a second in all. It takes longer if there would be more than `usersMax`
     /// users in a tick.
     private static let ticks = 16
-    private static let usersMax = 1_000
+    private let usersMax: Int
 
     /// An array, because the simulation needs a deterministic order.
     private(set) var all: [UserID] = []
     private var nextIndex = 0
+
+    init(sizes: Sizes = .usual) { usersMax = sizes.roundUsers }
 
     mutating func add(_ user: UserID) { all.append(user) }
 
     /// The users to visit in this tick.
     mutating func next() -> [UserID] {
         if nextIndex >= all.count { nextIndex = 0 }
-        let end = min(all.count, nextIndex + min(Self.usersMax, all.count / Self.ticks + 1))
+        let end = min(all.count, nextIndex + min(usersMax, all.count / Self.ticks + 1))
         defer { nextIndex = end }
         return Array(all[nextIndex..<end])
     }
@@ -33,4 +35,8 @@ struct UserRounds: Sendable {
         all.removeLast()
         nextIndex = min(nextIndex, all.count)
     }
+}
+
+extension Sizes {
+    fileprivate var roundUsers: Int { size(1_000) }
 }

@@ -15,7 +15,7 @@ struct IndexFeed: Sendable {
     }
 
     /// The most changes in memory.
-    private static let windowMax = 512
+    private let windowMax: Int
     /// The longest that a response waits for a delivery, for example to a target without a leader.
     private static let holdMilliseconds: UInt64 = 500
     /// A push registration fails after this time, which is shorter than the router's retry timeout.
@@ -40,7 +40,8 @@ struct IndexFeed: Sendable {
     private var held: [HeldResponse] = []
     private var claims: [(token: UInt64, position: IndexPosition, until: Tick)] = []
 
-    init(partition: PartitionID, partitionCount: Int) {
+    init(partition: PartitionID, partitionCount: Int, sizes: Sizes) {
+        windowMax = sizes.indexWindow
         self.partition = partition
         self.partitionCount = partitionCount
     }
@@ -166,7 +167,7 @@ struct IndexFeed: Sendable {
     }
 
     private mutating func fill<View: StateView>(_ reader: ChatReader<View>) {
-        let room = Self.windowMax - window.count
+        let room = windowMax - window.count
         guard read < queued, room > 0 else { return }
         var range = Tables.allIndexChanges
         if read > .zero { range.lower = Tables.indexChange(read.next) }
@@ -211,4 +212,8 @@ package struct IndexDelivery: Hashable, Sendable {
     var changes: [IndexChange]
 
     var operation: Operation { .index(target, .store(changes, from: source)) }
+}
+
+extension Sizes {
+    fileprivate var indexWindow: Int { size(512, tiny: 1...16) }
 }

@@ -6,7 +6,7 @@ import Vocabulary
 /// `IndexFeed` delivers them in order.
 extension StateTransaction {
     /// The most users, annotations or devices that one build step queues.
-    static var buildRowsMax: Int { 64 }
+    var buildRowsMax: Int { min(64, stepRows ?? .max) }
 
     mutating func apply(_ command: IndexCommand) {
         switch command {
@@ -77,14 +77,15 @@ extension StateTransaction {
         var feed = indexFeed ?? IndexFeedRecord(last: .zero)
         if feed.last.generation < generation { feed = .unbuilt(generation: generation) }
         guard let cursor = feed.cursor else { return }
+        let limit = buildRowsMax
         var sources: [StatePair] = []
         for var range in tables
-        where cursor.lexicographicallyPrecedes(range.upper) && sources.count < Self.buildRowsMax {
+        where cursor.lexicographicallyPrecedes(range.upper) && sources.count < limit {
             if range.contains(cursor) { range.lower = cursor }
-            sources += pairs(in: range, limit: Self.buildRowsMax - sources.count)
+            sources += pairs(in: range, limit: limit - sources.count)
         }
         for source in sources { queue(from: [:], to: indexRows(derivedFrom: source.key), &feed) }
-        feed.cursor = sources.count < Self.buildRowsMax ? nil : sources.last.map { $0.key + [0] }
+        feed.cursor = sources.count < limit ? nil : sources.last.map { $0.key + [0] }
         feed.built = feed.last
         set(Tables.indexFeed, feed.encoded())
     }

@@ -4,10 +4,10 @@ import Vocabulary
 extension ChatReader {
     /// The most chunks in one response, which is then about 300 KB.
     private static var chunksMax: Int { 8_192 }
-    private static var filesMax: Int { 512 }
-    private static var tasksMax: Int { 64 }
 
-    package func respond(to query: MediaQuery, now: Timestamp, filter: ExpiryFilter? = nil)
+    package func respond(
+        to query: MediaQuery, now: Timestamp, filter: ExpiryFilter? = nil, sizes: Sizes = .usual
+    )
         -> OperationResponse
     {
         switch query {
@@ -17,14 +17,14 @@ extension ChatReader {
             return .media(.file(file, chunks: chunks))
         case .isShown(let media, let owner, let message, let viewer):
             return .media(.isThere(shows(media, in: message, by: owner, to: viewer, filter)))
-        case .inventory(let after): return .media(.inventory(inventory(after: after)))
-        case .pendingWork: return .media(.pendingWork(pendingTasks(at: now)))
-        case .imports(let user, let after): return .media(imports(of: user, after: after))
+        case .inventory(let after): return .media(.inventory(inventory(after: after, sizes: sizes)))
+        case .pendingWork: return .media(.pendingWork(pendingTasks(at: now, sizes)))
+        case .imports(let user, let after): return .media(imports(of: user, after: after, sizes))
         case .stored(let after):
-            let page = storedFiles(after: after) { _ in true }
+            let page = storedFiles(after: after, sizes) { _ in true }
             return .media(.stored(page.files, hasMore: page.hasMore))
         case .cleanups:
-            let pairs = view.pairs(in: Tables.allFileCleanups, limit: Self.tasksMax)
+            let pairs = view.pairs(in: Tables.allFileCleanups, limit: sizes.fileTasks)
             return .media(.cleanups(pairs.compactMap { Tables.objects(ofCleanup: $0.key) }))
         }
     }
@@ -71,20 +71,20 @@ extension ChatReader {
     }
 
     /// A page of the partition's files, with the chunks that belong on the disks.
-    package func inventory(after: MediaID?) -> MediaInventory {
-        let page = storedFiles(after: after, withChunks: \.location.isOnDisks)
+    package func inventory(after: MediaID?, sizes: Sizes = .usual) -> MediaInventory {
+        let page = storedFiles(after: after, sizes, withChunks: \.location.isOnDisks)
         return MediaInventory(
             revision: view.number(Tables.fileRevision), items: page.files.map { .init($0) },
             hasMore: page.hasMore)
     }
 
-    private func storedFiles(after: MediaID?, withChunks: (MediaFile) -> Bool) -> (
+    private func storedFiles(after: MediaID?, _ sizes: Sizes, withChunks: (MediaFile) -> Bool) -> (
         files: [StoredFile], hasMore: Bool
     ) {
         var page: [StoredFile] = []
         var left = Self.chunksMax
-        for file in view.files(in: Tables.files(after: after), limit: Self.filesMax + 1) {
-            guard page.count < Self.filesMax, left > 0 else { return (page, true) }
+        for file in view.files(in: Tables.files(after: after), limit: sizes.filePage + 1) {
+            guard page.count < sizes.filePage, left > 0 else { return (page, true) }
             let chunks = withChunks(file) ? view.chunks(of: file.id, from: 0, limit: .max) : []
             left -= chunks.count
             page.append(StoredFile(file, chunks: chunks))
@@ -92,20 +92,20 @@ extension ChatReader {
         return (page, false)
     }
 
-    private func imports(of user: UserID, after: MediaID?) -> MediaResponse {
+    private func imports(of user: UserID, after: MediaID?, _ sizes: Sizes) -> MediaResponse {
         var range = Tables.files(hash60: user.placementHash >> 4)
         if let after { range.lower = Tables.files(after: after).lower }
-        let files = view.files(in: range, limit: Self.filesMax)
+        let files = view.files(in: range, limit: sizes.filePage)
         let conversations = Set(files.filter { $0.owner == user }.compactMap(\.importedInto))
-        return .imports(conversations.sorted(), next: files.count < Self.filesMax ? nil : files.last?.id)
+        return .imports(conversations.sorted(), next: files.count < sizes.filePage ? nil : files.last?.id)
     }
 
-    private func pendingTasks(at now: Timestamp) -> PendingMediaWork {
-        let releases = view.pairs(in: Tables.allFileReleases, limit: Self.tasksMax)
+    private func pendingTasks(at now: Timestamp, _ sizes: Sizes) -> PendingMediaWork {
+        let releases = view.pairs(in: Tables.allFileReleases, limit: sizes.fileTasks)
             .compactMap { Tables.media(atEndOf: $0.key) }
         var requests = PendingMediaWork(
             revision: view.number(Tables.fileRevision), releases: releases, claims: [], hasExpired: false)
-        for file in dueFiles(at: now) {
+        for file in dueFiles(at: now, sizes) {
             if case .message(let message) = file.use {
                 requests.claims.append(.init(file: file.id, owner: file.owner, message: message))
             } else {
@@ -115,12 +115,12 @@ extension ChatReader {
         return requests
     }
 
-    package func expiredFiles(at now: Timestamp) -> [MediaID] {
-        dueFiles(at: now).filter { $0.use == .nothing }.map(\.id)
+    package func expiredFiles(at now: Timestamp, sizes: Sizes = .usual) -> [MediaID] {
+        dueFiles(at: now, sizes).filter { $0.use == .nothing }.map(\.id)
     }
 
-    private func dueFiles(at now: Timestamp) -> [MediaFile] {
-        view.pairs(in: Tables.filesDue(at: now), limit: 4 * Self.tasksMax).compactMap { pair in
+    private func dueFiles(at now: Timestamp, _ sizes: Sizes) -> [MediaFile] {
+        view.pairs(in: Tables.filesDue(at: now), limit: 4 * sizes.fileTasks).compactMap { pair in
             Tables.media(atEndOf: pair.key).flatMap { view.file($0) }
         }
     }
@@ -138,4 +138,9 @@ extension MediaFile {
         let kind = String(type.prefix { $0 != "/" })
         return ["image", "video", "audio", "text", "application"].contains(kind) ? kind : "other"
     }
+}
+
+extension Sizes {
+    fileprivate var filePage: Int { size(512) }
+    fileprivate var fileTasks: Int { size(64) }
 }

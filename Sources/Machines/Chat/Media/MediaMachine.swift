@@ -3,7 +3,9 @@ import Vocabulary
 
 /// Proposes changes to a partition's files and serves queries about them, on its leader.
 package struct MediaMachine: Sendable {
-    package init() {}
+    private let sizes: Sizes
+
+    package init(sizes: Sizes = .usual) { self.sizes = sizes }
 
     package func handle<View: StateView>(
         _ token: UInt64, _ request: FileRequest, now: Moment, filter: ExpiryFilter? = nil,
@@ -11,9 +13,9 @@ package struct MediaMachine: Sendable {
     ) -> [ChatDirective] {
         switch request {
         case .read(let query):
-            return [.respond(token, reader.respond(to: query, now: now.wall, filter: filter))]
+            return [.respond(token, reader.respond(to: query, now: now.wall, filter: filter, sizes: sizes))]
         case .write(.expire):
-            let expired = now.horizon.provenTime.map(reader.expiredFiles) ?? []
+            let expired = now.horizon.provenTime.map { reader.expiredFiles(at: $0, sizes: sizes) } ?? []
             return expired.isEmpty ? [.respond(token, .ok)] : propose(token, .expire(expired), now)
         case .write(.void(let media, let message, let sender))
         where reader.has(media, in: message, by: sender):

@@ -180,9 +180,11 @@ extension StateTransaction {
     mutating func removeFiles(of user: UserID, keepsImports: Bool) {
         let all = files(
             in: Tables.files(hash60: user.placementHash >> 4), limit: ChatRules.mediaErasedMax)
-        for file in all where file.owner == user && !(keepsImports && file.importedInto != nil) {
-            replace(file, by: nil)
-        }
+        for file in all { remove(file, ofErased: user, keepsImports: keepsImports) }
+    }
+
+    mutating func remove(_ file: MediaFile, ofErased user: UserID, keepsImports: Bool) {
+        if file.owner == user, !(keepsImports && file.importedInto != nil) { replace(file, by: nil) }
     }
 
     // MARK: The conversation's side
@@ -286,7 +288,7 @@ extension ChatRules {
     static let mediaUnusedMilliseconds: UInt64 = 24 * 3_600_000
     /// How long after a send has claimed a file to check that its message was stored.
     static let mediaClaimMilliseconds: UInt64 = 60_000
-    /// How many files are removed at once when their owner's account is deleted.
+    /// How many files an erasure from before `SweepCommand.begin` removes at once.
     static let mediaErasedMax = 1_000
     /// How many `VoidSend` records are checked for expiry when a new one is written.
     static let voidSendsMax = 16

@@ -169,6 +169,7 @@ extension StateTransaction {
         forgetAnnotations(of: place.message)
         for (user, mark) in marks(of: place.id, place.message.seq) {
             if mark.reactionRev > .zero { remove(Tables.change(place.id, mark.reactionRev)) }
+            unindexMark(of: user, on: place.message, nil)
             let key = Tables.messageMark(place.id, place.message.seq, user)
             guard let hiddenAt = mark.hiddenAt else {
                 remove(key)
@@ -260,6 +261,9 @@ extension StateTransaction {
             kind: kind, seq: place.message.seq, user: place.member.user, annotation: annotation,
             hasMentions: hasMentions)
         set(Tables.change(place.id, place.record.rev), change.encoded())
+        if kind == .reaction || kind == .annotation {
+            indexMark(of: change.user, on: place.message, annotation)
+        }
         if kind.isEvent {
             recordChange(by: kind == .expired ? nil : place.member.user, in: place.id, place.record)
         }

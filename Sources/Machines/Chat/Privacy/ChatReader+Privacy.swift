@@ -49,8 +49,8 @@ extension ChatReader {
     }
 
     /// The flag updates that conversations have not confirmed yet.
-    package func flagsDue() -> [FlagsDue] {
-        view.pairs(in: Tables.allFlagsDue).map { pair in
+    func flagsDue(in range: KeyRange = Tables.allFlagsDue, limit: Int = .max) -> [FlagsDue] {
+        view.pairs(in: range, limit: limit).map { pair in
             view.decoded(pair) { (_) throws(DecodingFailure) in try Self.flagsDue(pair) }
         }
     }

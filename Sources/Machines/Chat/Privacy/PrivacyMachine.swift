@@ -9,13 +9,15 @@ package struct PrivacyMachine: Sendable {
     /// durable either way.
     package static let blockResponseMilliseconds: UInt64 = 3_000
     /// The most copies of privacy settings in flight to conversations.
-    private static let copiesMax = 256
-    /// How many conversations a `Walk` reads in one step.
-    private static let walkStep = 64
+    private let copiesMax: Int
+    /// How many rows a `Walk`, or the scan of a new leader, reads in one step.
+    private let page: Int
 
     private let blocksMax: Int
     private var copies: [Target: Copy] = [:]
     private var walks: [UserID: Walk] = [:]
+    /// The key of the next stored copy that the previous leader may have left; `nil` once all are read.
+    private var resumeKey: [UInt8]?
     private var unrecordedDeliveries: [FlagsMark] = []
     private var blocks: [Target: [WaitingBlock]] = [:]
 
@@ -46,15 +48,36 @@ package struct PrivacyMachine: Sendable {
         var until: Tick
     }
 
-    package init(limits: Limits) { blocksMax = limits.blocksMax }
+    package init(limits: Limits) {
+        blocksMax = limits.blocksMax
+        (copiesMax, page) = (limits.sizes.privacyCopies, limits.sizes.privacyPage)
+    }
 
     package var isQuiet: Bool {
-        copies.isEmpty && walks.isEmpty && unrecordedDeliveries.isEmpty && blocks.isEmpty
+        !hasCopies && unrecordedDeliveries.isEmpty && blocks.isEmpty
     }
 
     /// Call on becoming the leader. Resumes the copies that the previous leader may not have delivered.
     package mutating func started<View: StateView>(_ reader: ChatReader<View>) {
-        enqueue(reader.flagsDue())
+        resumeKey = Tables.allFlagsDue.lower
+        continueResuming(reader)
+    }
+
+    private mutating func continueResuming<View: StateView>(_ reader: ChatReader<View>) {
+        guard let key = resumeKey, copies.count < copiesMax else { return }
+        let due = reader.flagsDue(in: Tables.allFlagsDue.from(key), limit: page)
+        resumeKey =
+            due.count < page
+            ? nil : due.last.map { Tables.flagsDue($0.mark.user, $0.mark.conversation) + [0] }
+        // An erased user has no settings to copy, and the erasure removes these rows.
+        enqueue(due.filter { !reader.isErased($0.mark.user) })
+    }
+
+    /// Call before `applied`. A repeated block must wait for its copy, even if the scan has not reached that yet.
+    mutating func resumeIfNeeded<View: StateView>(for command: PrivacyCommand, reader: ChatReader<View>) {
+        guard resumeKey != nil, case .block(let block) = command, !reader.isErased(block.user) else { return }
+        let key = Tables.flagsDue(block.user, .direct(between: block.user, and: block.peer))
+        enqueue(reader.flagsDue(in: KeyRange(prefix: key), limit: 1))
     }
 
     package mutating func propose(
@@ -152,13 +175,14 @@ package struct PrivacyMachine: Sendable {
         return waiting.flatMap { $0.value.map { .respond($0.token, $0.result) } }
     }
 
-    package var hasCopies: Bool { !copies.isEmpty || !walks.isEmpty }
+    package var hasCopies: Bool { !copies.isEmpty || !walks.isEmpty || resumeKey != nil }
 
     /// The privacy flag updates that are due to be sent to conversations, built from the current settings.
     package mutating func takeCopies<View: StateView>(
         now: Tick, reader: ChatReader<View>
     ) -> [MemberFlagsUpdate] {
         guard hasCopies else { return [] }
+        continueResuming(reader)
         walk(reader)
         var updates: [MemberFlagsUpdate] = []
         for place in copies.keys.sorted() {
@@ -175,9 +199,11 @@ package struct PrivacyMachine: Sendable {
     }
 
     private mutating func walk<View: StateView>(_ reader: ChatReader<View>) {
-        for user in walks.keys.sorted() where copies.count < Self.copiesMax {
-            guard var walk = walks[user], !walk.isRead else { continue }
-            let step = reader.directConversations(of: user, after: walk.after, limit: Self.walkStep)
+        // A walk may find no direct conversation, so the number of copies does not limit the rows.
+        let unread = walks.filter { !$0.value.isRead }.keys.sorted().prefix(max(1, copiesMax / page))
+        for user in unread where copies.count < copiesMax {
+            guard var walk = walks[user] else { continue }
+            let step = reader.directConversations(of: user, after: walk.after, limit: page)
             for (id, peer) in step.found {
                 let place = Target(user: user, conversation: id)
                 let version = max(copies[place]?.version ?? 0, walk.version)
@@ -240,4 +266,9 @@ package struct PrivacyMachine: Sendable {
 
 extension ConversationID {
     static let zero = ConversationID(high: 0, low: 0)
+}
+
+extension Sizes {
+    fileprivate var privacyCopies: Int { size(256) }
+    var privacyPage: Int { size(64) }
 }

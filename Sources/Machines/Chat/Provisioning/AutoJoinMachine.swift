@@ -4,7 +4,7 @@ import Vocabulary
 /// Adds new users to the auto-join groups if the node that handled their sign-up has not. Pending users are
 /// stored, so a new leader resumes the work. Every step is idempotent.
 struct AutoJoinMachine: Sendable {
-    private static let inFlightMax = 8
+    private let inFlightMax: Int
     /// The node that handled the sign-up normally finishes well within this time.
     private static let graceMilliseconds: UInt64 = 5_000
     private static let timeoutMilliseconds: UInt64 = 15_000
@@ -14,6 +14,8 @@ struct AutoJoinMachine: Sendable {
     private var started: [UserID: Tick] = [:]
     /// `nil` while nobody is waiting.
     private var nextScan: Tick?
+
+    init(sizes: Sizes) { inFlightMax = sizes.autoJoinsInFlight }
 
     var isQuiet: Bool { nextScan == nil }
 
@@ -29,7 +31,7 @@ struct AutoJoinMachine: Sendable {
     {
         guard let due = nextScan, now >= due else { return [] }
         started = started.filter { $0.value > now }
-        let waiting = reader.view.newcomers(limit: Self.inFlightMax)
+        let waiting = reader.view.newcomers(limit: inFlightMax)
         nextScan = waiting.isEmpty ? nil : now + Self.retryMilliseconds
         let fresh = waiting.filter { started[$0] == nil }
         for user in fresh { started[user] = now + Self.timeoutMilliseconds }
@@ -68,4 +70,8 @@ package struct AutoJoinStep: Hashable, Sendable {
         guard let group = groups?.first else { return .provision(.autoJoinGroups) }
         return .provision(.addMembers(group, [user], readmits: false, membersMax: membersMax), audit: nil)
     }
+}
+
+extension Sizes {
+    var autoJoinsInFlight: Int { size(8) }
 }

@@ -61,10 +61,10 @@ package struct PushMachine: Sendable {
     }
 
     /// The most concurrent jobs of one partition. `waitingMax` limits the outbox rows in memory.
-    private static let inFlightMax = 16
-    package static let waitingMax = 65_536
+    private let inFlightMax: Int
+    private let waitingMax: Int
     /// The most outbox rows to read in one turn (rule H12).
-    package static let rowsPerTurnMax = 256
+    private let rowsPerTurnMax: Int
 
     /// Caches users' badge counts for one turn, and limits the rows read for them (rule H12).
     private struct Badges {
@@ -91,7 +91,7 @@ package struct PushMachine: Sendable {
         }
     }
 
-    /// Rows were skipped because `waiting` was full. The outbox is scanned again once it is empty.
+    /// Rows were skipped because `waiting` was full. The outbox is scanned again as soon as there is room.
     private var hasSkippedRows = false
     /// The scan of the outbox that the previous leader left; `nil` once it is complete.
     private var resumeScan: ResumeScan?
@@ -102,7 +102,8 @@ package struct PushMachine: Sendable {
     }
     private static let backoffMilliseconds: [UInt64] = [1_000, 2_000, 5_000, 15_000, 60_000, 300_000]
 
-    package init(partition: PartitionID, rules: Rules) {
+    package init(partition: PartitionID, rules: Rules, sizes: Sizes = .usual) {
+        (inFlightMax, waitingMax, rowsPerTurnMax) = (sizes.pushJobs, sizes.pushWindow, sizes.pushPage)
         self.partition = partition
         self.rules = rules
     }
@@ -128,10 +129,11 @@ package struct PushMachine: Sendable {
     }
 
     private mutating func continueResuming<View: StateView>(_ reader: ChatReader<View>, now: Tick) {
-        guard let place = resumeScan, waiting.count + Self.rowsPerTurnMax <= Self.waitingMax else { return }
-        let page = reader.pushOutbox(after: place.after, limit: Self.rowsPerTurnMax)
+        guard let place = resumeScan, waiting.count < waitingMax else { return }
+        let page = reader.pushOutbox(
+            after: place.after, limit: min(rowsPerTurnMax, waitingMax - waiting.count))
         resumeScan = page.last.map { ResumeScan(after: $0) }
-        note(page.keys, now: now, reader: reader)
+        note(page.keys.filter { waiting[$0] == nil && inFlight[$0] == nil }, now: now, reader: reader)
     }
 
     /// Schedules outbox rows that have new work.
@@ -150,15 +152,18 @@ package struct PushMachine: Sendable {
                 schedule.add(key, due: now + rules.graceMilliseconds)
                 continue
             }
-            guard waiting.count < Self.waitingMax else {
+            if waiting.count < waitingMax {
+                startGrace(key, now: now, reader: reader)
+            } else {
                 hasSkippedRows = true
-                return
             }
-            wait(
-                Waiting(
-                    dueAt: now + rules.graceMilliseconds, lastAtGraceStart: reader.pushOutbox(key)?.through),
-                for: key)
         }
+    }
+
+    private mutating func startGrace<View: StateView>(_ key: PushKey, now: Tick, reader: ChatReader<View>) {
+        wait(
+            Waiting(dueAt: now + rules.graceMilliseconds, lastAtGraceStart: reader.pushOutbox(key)?.through),
+            for: key)
     }
 
     private mutating func wait(_ entry: Waiting, for key: PushKey) {
@@ -173,10 +178,10 @@ package struct PushMachine: Sendable {
         now: Moment, reader: ChatReader<View>, pending: (UserID) -> [InboxRow],
         positions: (UserID) -> UserMachine.Positions, isQuiet: (UserID) -> Bool
     ) -> [ChatDirective] {
-        if hasSkippedRows, waiting.isEmpty { resume(reader, now: now.tick) }
+        if hasSkippedRows, resumeScan == nil { (hasSkippedRows, resumeScan) = (false, ResumeScan()) }
         continueResuming(reader, now: now.tick)
         var directives: [ChatDirective] = []
-        var slots = Self.inFlightMax - running.count
+        var slots = inFlightMax - running.count
         var badges = Badges()
         while slots > 0, badges.rowsLeft > 0, let key = schedule.popDue(now: now.tick) {
             guard var entry = waiting[key], entry.dueAt <= now.tick else { continue }
@@ -351,7 +356,8 @@ package struct PushMachine: Sendable {
     ) {
         for key in marks {
             guard let entry = inFlight.removeValue(forKey: key), left.contains(key) else { continue }
-            note([key], now: now, reader: reader)
+            // The row keeps its place even if `waiting` is full, or its devices would be notified twice.
+            startGrace(key, now: now, reader: reader)
             // The job may only have cleared notifications, so remember which messages were already notified.
             waiting[key]?.keep(entry)
         }
@@ -377,4 +383,10 @@ extension PushMachine.Waiting {
         done = before.done
         retries = before.retries
     }
+}
+
+extension Sizes {
+    fileprivate var pushJobs: Int { size(16) }
+    package var pushWindow: Int { size(65_536, tiny: 2...8) }
+    var pushPage: Int { size(256) }
 }

@@ -45,7 +45,7 @@ extension StateTransaction {
         if let begun = pushTokenBuild, begun.generation == generation { build = begun }
         guard let cursor = build.cursor else { return }
         let rows = pairs(
-            in: KeyRange(lower: cursor, upper: Tables.allDevices.upper), limit: Self.buildRowsMax)
+            in: KeyRange(lower: cursor, upper: Tables.allDevices.upper), limit: buildRowsMax)
         for row in rows {
             let details: DeviceDetails = decoded(row)
             guard let token = details.push.flatMap(PushToken.init), let device = Tables.device(in: row.key),
@@ -53,7 +53,7 @@ extension StateTransaction {
             else { continue }
             _ = claim(token, for: device.id, of: device.user, .found)
         }
-        build.cursor = rows.count < Self.buildRowsMax ? nil : rows.last.map { $0.key + [0] }
+        build.cursor = rows.count < buildRowsMax ? nil : rows.last.map { $0.key + [0] }
         set(PushTokenRow.build, build.encoded())
     }
 

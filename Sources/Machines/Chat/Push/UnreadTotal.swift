@@ -50,9 +50,10 @@ extension StateTransaction {
             guard stored.countedThrough != nil else { return false }
             total = stored
         }
-        let rows = inboxRows(of: id, after: total.countedThrough.take(), limit: ChatRules.unreadRowsMax)
+        let limit = stepRows ?? ChatRules.unreadRowsMax
+        let rows = inboxRows(of: id, after: total.countedThrough.take(), limit: limit)
         for row in rows { total.replace(nil, by: row) }
-        if rows.count == ChatRules.unreadRowsMax { total.countedThrough = rows.last?.conversation }
+        if rows.count == limit { total.countedThrough = rows.last?.conversation }
         record.unread = total
         put(id, record)
         return total.countedThrough != nil
@@ -81,6 +82,6 @@ extension ChatReader {
 }
 
 extension ChatRules {
-    /// The most inbox rows that one command counts (rule H12).
+    /// The most inbox rows that one command from before `SweepCommand.begin` counts.
     static let unreadRowsMax = 500
 }

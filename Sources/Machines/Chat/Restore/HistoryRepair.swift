@@ -81,7 +81,10 @@ package enum HistoryRepair {
             message.becomeTombstone(at: message.timestamp)
             state.set(Tables.message(id, seq), StoredMessage.bytes(of: message))
             for pair in view.pairs(in: Tables.earlierMessages(id, seq)) { state.remove(pair.key) }
-            for (user, _) in view.marks(of: id, seq) { state.remove(Tables.messageMark(id, seq, user)) }
+            for (user, _) in view.marks(of: id, seq) {
+                state.remove(Tables.messageMark(id, seq, user))
+                state.unindexMark(of: user, on: message, nil)
+            }
             record.unpin(seq)
         }
         forEach(in: Tables.changes(id, after: .zero), of: view) { pair in

@@ -19,8 +19,8 @@ package struct Restoration: Sendable {
         stages.filter { $0 != .files && $0 != .indexes && (hasAllPartitions || $0 != .inboxes) }
     }
 
+    /// For a partition that has no `stepRows`.
     private static let rowsPerStep = 256
-    private static let updatesPerStep = 1_024
     /// An erasure reaches all of the user's conversations within this time.
     private static let erasureMilliseconds: Int64 = 24 * 3_600_000
 
@@ -36,8 +36,9 @@ package struct Restoration: Sendable {
         guard var range = stage.range else { return RestoreProgress() }
         if stage == .users, cursor == nil { transaction.set(Tables.restore, number.encoded()) }
         if let cursor, range.contains(cursor.key) { range.lower = cursor.key }
+        let rows = transaction.stepRows ?? Self.rowsPerStep
         let pairs = transaction.pairs(
-            from: range.lower, to: range.upper, limit: Self.rowsPerStep, bytesMax: 1 << 20, reverse: false)
+            from: range.lower, to: range.upper, limit: rows, bytesMax: 1 << 20, reverse: false)
         var progress = RestoreProgress(next: pairs.last.map { RestoreCursor(key: $0.key + [0]) })
         for pair in pairs {
             switch stage {
@@ -49,7 +50,7 @@ package struct Restoration: Sendable {
             case .members:
                 let done = cursor?.key == pair.key ? cursor?.members ?? 0 : 0
                 let updates = inboxUpdates(pair.key, transaction).dropFirst(done)
-                let room = Self.updatesPerStep - progress.updates.count
+                let room = 4 * rows - progress.updates.count
                 progress.updates += updates.prefix(room)
                 guard updates.count > room else { continue }
                 progress.next = RestoreCursor(key: pair.key, members: done + room)
@@ -86,6 +87,7 @@ package struct Restoration: Sendable {
         guard let erased = record.erased, erased.since(settings.begun) > -Self.erasureMilliseconds else {
             return
         }
+        if transaction.stepRows != nil { return transaction.set(Tables.accountSweep(user), []) }
         for pair in transaction.pairs(in: Tables.inbox(user, after: nil)) {
             if let id = Tables.conversation(atEndOf: pair.key) {
                 transaction.set(Tables.erasure(user, id), [])

@@ -61,6 +61,7 @@ extension StateTransaction {
             if mark.reactionRev > .zero { remove(Tables.change(id, mark.reactionRev)) }
             if mark.hiddenRev > .zero { remove(Tables.change(id, mark.hiddenRev)) }
             remove(Tables.messageMark(id, message.seq, user))
+            unindexMark(of: user, on: message, nil)
         }
         if let expiresAt = message.amendments.expiresAt { remove(Tables.expiry(expiresAt, id, message.seq)) }
         remove(Tables.dedup(id, message.sender, message.clientMessageID))

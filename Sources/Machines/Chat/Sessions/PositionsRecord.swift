@@ -11,6 +11,9 @@ package struct PositionsRecord: Hashable, Sendable {
     /// The furthest position that any of the user's devices has acknowledged.
     package private(set) var acked: ConversationPosition = .start
     private var entries: [Entry] = []
+    /// The user's `deviceEpoch` when `entries` were written. Removing a device leaves its entries, so those of a
+    /// device that was added later belong to an earlier one with the same ID.
+    private var epoch: UInt64 = 0
 
     fileprivate struct Entry: Hashable, Sendable {
         var device: DeviceID
@@ -19,8 +22,12 @@ package struct PositionsRecord: Hashable, Sendable {
 
     package init() {}
 
-    package func position(of device: DeviceID) -> ConversationPosition {
-        entries.first { $0.device == device }?.position ?? acked
+    /// - Parameter user: is read only if the device has an entry.
+    func position(of device: DeviceID, of user: @autoclosure () -> UserRecord?) -> ConversationPosition {
+        guard let entry = entries.first(where: { $0.device == device }), let known = user()?.device(device),
+            known.epoch <= epoch
+        else { return acked }
+        return entry.position
     }
 
     /// Removes a device's entry. Returns false if there was none.
@@ -38,12 +45,14 @@ package struct PositionsRecord: Hashable, Sendable {
         return self != before
     }
 
-    /// Moves `device` forward. `known` are the user's devices. Returns false if nothing has changed.
+    /// Moves `device` forward. Returns false if nothing has changed.
     mutating func acknowledge(
-        _ device: DeviceID, _ position: ConversationPosition, known: [DeviceID]
+        _ device: DeviceID, _ position: ConversationPosition, of user: UserRecord
     ) -> Bool {
         let before = self
-        let moved = self.position(of: device).merged(with: position)
+        let known = user.devices.map(\.id)
+        let moved = self.position(of: device, of: user).merged(with: position)
+        for later in user.devices where later.epoch > epoch { _ = forget(later.id) }
         let furthest = acked.merged(with: position)
         if furthest != acked {
             for other in known where !entries.contains(where: { $0.device == other }) {
@@ -58,15 +67,21 @@ package struct PositionsRecord: Hashable, Sendable {
         acked = furthest
         // Drops the entries of removed devices, and those that equal `acked`.
         entries.removeAll { !known.contains($0.device) || $0.position == acked }
+        epoch = entries.isEmpty ? 0 : user.deviceEpoch
         return self != before
     }
 }
 
 extension PositionsRecord: BinaryCodable {
-    package func write(into writer: inout ByteWriter) { writer.write(acked, entries) }
+    package func write(into writer: inout ByteWriter) {
+        writer.write(acked, entries)
+        // Written only if set, so that other records keep their original encoding.
+        if epoch > 0 { writer.write(epoch) }
+    }
     package init(from reader: inout ByteReader) throws(DecodingFailure) {
         acked = try reader.read()
         entries = try reader.read()
+        if !reader.isAtEnd { epoch = try reader.read() }
     }
 }
 
@@ -106,6 +121,6 @@ extension ChatReader {
     package func position(
         of device: DeviceID, of user: UserID, in conversation: ConversationID
     ) -> ConversationPosition {
-        view.positions(user, conversation)?.position(of: device) ?? .start
+        view.positions(user, conversation)?.position(of: device, of: view.user(user)) ?? .start
     }
 }

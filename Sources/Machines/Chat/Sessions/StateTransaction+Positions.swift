@@ -19,7 +19,7 @@ extension StateTransaction {
     private mutating func acknowledge(_ ack: DeviceAck, at: Timestamp) {
         guard var record = user(ack.user), record.erased == nil else { return }
         var positions = positions(ack.user, ack.conversation) ?? PositionsRecord()
-        if positions.acknowledge(ack.device, ack.position, known: record.devices.map(\.id)) {
+        if positions.acknowledge(ack.device, ack.position, of: record) {
             set(Tables.positions(ack.user, ack.conversation), positions.encoded())
         }
         guard let index = record.devices.firstIndex(where: { $0.id == ack.device }),

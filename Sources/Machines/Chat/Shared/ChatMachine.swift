@@ -81,6 +81,9 @@ package struct ChatMachine: Sendable {
         case .index(let command):
             state.apply(command)
             return .index(command)
+        case .sweep(let command):
+            state.apply(command)
+            return .swept(command)
         case .restore(let step): return .restore(state.apply(step))
         }
     }

@@ -36,5 +36,6 @@ package indirect enum CommandOutcome: Hashable, Sendable {
     /// The response to an `AdminCommand` that affects neither sessions nor members.
     case admin(OperationResponse)
     case index(IndexCommand)
+    case swept(SweepCommand)
     case restore(RestoreOutcome)
 }

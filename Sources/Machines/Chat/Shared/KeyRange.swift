@@ -23,6 +23,11 @@ struct KeyRange {
         }
     }
 
+    /// The keys of this range from `key` on.
+    func from(_ key: [UInt8]) -> KeyRange {
+        KeyRange(lower: lower.lexicographicallyPrecedes(key) ? key : lower, upper: upper)
+    }
+
     func contains(_ key: [UInt8]) -> Bool {
         !key.lexicographicallyPrecedes(lower) && key.lexicographicallyPrecedes(upper)
     }

@@ -61,6 +61,16 @@ extension Tables {
         case keyFetches = 0x1B
         /// user, 0, conversation (16) -> nothing: the conversation may still hold the erased user's messages
         case erasures = 0x1C
+        /// nothing -> the rows of one step, from `SweepCommand.begin`
+        case stepRows = 0xDE
+        /// `LocalIndex` (1) -> `IndexProgress`
+        case indexProgress = 0xDF
+        /// conversation (16), user, 0, seq (8), the annotation's kind or nothing for a reaction -> nothing
+        case marksByUser = 0xE0
+        /// user, 0 -> the key at which the removal of the erased user's rows continues
+        case accountSweeps = 0xE1
+        /// conversation (16), user -> `MemberSweep`
+        case memberSweeps = 0xE2
         /// user, 0, conversation (16) -> `PushOutboxRecord`: messages that may need a notification
         case pushOutbox = 0x1F
         /// user -> `ProfileRecord`: name, about, avatar

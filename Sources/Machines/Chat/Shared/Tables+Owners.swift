@@ -49,6 +49,11 @@ extension Tables {
         case .importListings, .importRecords, .personalAudit: return userOwner(rest.prefix { $0 != 0 })
         case .audit: return rest.count > 16 ? userOwner(rest.dropFirst(16)) : .firstPartition
         case .autoJoins: return .firstPartition
+        case .marksByUser, .memberSweeps: return conversationOwner(rest)
+        case .accountSweeps: return userOwner(rest.prefix { $0 != 0 })
+        case .stepRows: return .partition
+        // Merged partitions may have made different progress, so the new ones start again.
+        case .indexProgress: return .nobody
         case .peopleIndex, .indexFeed, .indexQueue, .indexSources, .annotationIndex, .restoreStage,
             .fileCleanups, .pushTokens:
             return .nobody

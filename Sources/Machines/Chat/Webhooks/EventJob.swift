@@ -46,7 +46,7 @@ package struct EventJobResult: Hashable, Sendable {
 }
 
 /// The size of the backend's backlog, for metrics. It covers the conversations that leaders hold in memory, so both figures are
-/// lower bounds if a partition has more than `EventMachine.windowMax` with pending events.
+/// lower bounds if a partition has more than `Sizes.eventWindow` with pending events.
 package struct EventBacklog: Hashable, Sendable {
     package var events = 0
     /// The date of the oldest pending event.

@@ -14,11 +14,6 @@ import Vocabulary
 struct EventMachine: Sendable {
     typealias Batch = (conversation: ConversationID, batch: EventBatch, maySkip: Bool)
 
-    static let windowMax = 256
-    static let jobsMax = 4
-    /// Rows that one turn reads from the backlog (rule H12).
-    private static let scanStep = 64
-    private static let jobEventsMax = 32
     /// The receiver counts as down when this many conversations have failed since its last success.
     private static let failedWhenDown = 4
     /// With the backoff, this many failures take about 15 seconds.
@@ -44,6 +39,7 @@ struct EventMachine: Sendable {
 
     /// The bot that receives the events; `nil` for the operator's backend.
     private let bot: UserID?
+    private let sizes: Sizes
     /// When to discard the backlog; `nil` if this node has a receiver configured.
     private var abandonAt: Tick?
     private var isRecording: Bool
@@ -54,6 +50,9 @@ struct EventMachine: Sendable {
     private var ready: [ConversationID] = []
     private var retries = DueQueue<ConversationID>()
     private var running: Set<ConversationID> = []
+    /// Failing conversations that gave up their place in the window. Without their failures, they would never back
+    /// off, and a bot's rejected event would never be skipped.
+    private var displaced: [ConversationID: (failures: Int, lastFailure: String, dueAt: Tick)] = [:]
 
     /// A scan is looking for conversations with pending events that are not in the window.
     private var isScanning = true
@@ -72,16 +71,18 @@ struct EventMachine: Sendable {
     /// The backend's machine; `nil` if there is neither a receiver nor a backlog.
     ///
     /// - Parameter types: the event types that this node sends to the backend; empty without a backend.
-    init?<View: StateView>(types: EventTypes, now: Tick, reader: ChatReader<View>) {
+    init?<View: StateView>(types: EventTypes, sizes: Sizes, now: Tick, reader: ChatReader<View>) {
         let recording = reader.view.eventRecording
         guard !types.isEmpty || recording != nil else { return nil }
         bot = nil
+        self.sizes = sizes
         (isRecording, isRecordingChanges) = (recording != nil, recording?.isEmpty == false)
         wantsChanges = !types.isDisjoint(with: .changes)
         abandonAt = types.isEmpty ? now + Self.abandonMilliseconds : nil
     }
 
-    init(bot: UserID) {
+    init(bot: UserID, sizes: Sizes) {
+        self.sizes = sizes
         self.bot = bot
         (isRecording, isRecordingChanges, wantsChanges) = (true, true, true)
     }
@@ -111,7 +112,7 @@ struct EventMachine: Sendable {
         guard hasChanges || change.message != nil else { return }
         if bot == nil, !hasChanges, let pending = window[id] {
             window[id]?.end.seq = max(pending.end.seq, change.head)
-        } else if window[id] != nil || window.count < Self.windowMax {
+        } else if window[id] != nil || window.count < sizes.eventWindow {
             load(id, reader)
         } else {
             needsRescan = true
@@ -126,7 +127,7 @@ struct EventMachine: Sendable {
         let now = moment.tick
         scan(reader)
         var jobs: [Batch] = []
-        for _ in 0..<Self.scanStep {
+        for _ in 0..<sizes.eventPage {
             guard canStartJob, now >= pausedUntil, let id = takeNext(now: now) else { break }
             guard let pending = window[id], let record = reader.conversation(id) else { continue }
             if bot != nil, loops.pausesEvents(of: id, now: now) {
@@ -137,7 +138,7 @@ struct EventMachine: Sendable {
             // After a failure, a single event is enough to probe the receiver.
             let isShort =
                 pending.failures > 0 || isDown || bot != nil && loops.mayPauseEvents(of: id, now: now)
-            let limit = maySkip ? Self.skippingEventsMax : isShort ? 1 : Self.jobEventsMax
+            let limit = maySkip ? Self.skippingEventsMax : isShort ? 1 : sizes.jobEvents
             var batch = reader.events(
                 of: id, record, for: bot, after: pending.position,
                 hasChanges: pending.position.rev < pending.end.rev, limit: limit)
@@ -158,7 +159,7 @@ struct EventMachine: Sendable {
         return jobs
     }
 
-    private var canStartJob: Bool { abandonAt == nil && running.count < (isDown ? 1 : Self.jobsMax) }
+    private var canStartJob: Bool { abandonAt == nil && running.count < (isDown ? 1 : sizes.eventJobs) }
 
     /// Retries go first, so that steady traffic cannot starve them. While the receiver seems down, untried conversations
     /// go first, because it may only be rejecting the others.
@@ -182,8 +183,10 @@ struct EventMachine: Sendable {
             noteFailure(of: id, result, now: now)
         }
         if pending.position.covers(pending.end) { return }
-        if window.count + 1 >= Self.windowMax, isScanning || needsRescan {
+        let dueAt = now + Self.backoff(after: pending.failures)
+        if window.count + 1 >= sizes.eventWindow, isScanning || needsRescan {
             // Give this conversation's place in the window to a waiting one. A later scan reloads it.
+            if pending.failures > 0 { displaced[id] = (pending.failures, pending.lastFailure, dueAt) }
             needsRescan = true
             return
         }
@@ -191,7 +194,7 @@ struct EventMachine: Sendable {
         if pending.failures == 0 {
             ready.append(id)
         } else {
-            retries.add(id, due: now + Self.backoff(after: pending.failures))
+            retries.add(id, due: dueAt)
         }
     }
 
@@ -212,22 +215,23 @@ struct EventMachine: Sendable {
 
     // MARK: The window
 
-    private var canScan: Bool { (isScanning || needsRescan) && window.count < Self.windowMax }
+    private var canScan: Bool { (isScanning || needsRescan) && window.count < sizes.eventWindow }
 
     private mutating func scan<View: StateView>(_ reader: ChatReader<View>) {
         guard canScan else { return }
         if !isScanning { (isScanning, needsRescan, scannedThrough) = (true, false, nil) }
-        let found = reader.eventBacklog(after: scannedThrough, of: bot, limit: Self.scanStep)
+        let found = reader.eventBacklog(after: scannedThrough, of: bot, limit: sizes.eventPage)
         for id in found {
-            guard window.count < Self.windowMax else { return }
+            guard window.count < sizes.eventWindow else { return }
             if window[id] == nil { load(id, reader) }
             scannedThrough = id
         }
-        isScanning = found.count == Self.scanStep
+        isScanning = found.count == sizes.eventPage
     }
 
     /// Adds a conversation to the window, or updates it there.
     private mutating func load<View: StateView>(_ id: ConversationID, _ reader: ChatReader<View>) {
+        let earlier = displaced.removeValue(forKey: id)
         guard let cursor = reader.view.eventCursor(id, of: bot), let record = reader.conversation(id) else {
             return
         }
@@ -242,7 +246,10 @@ struct EventMachine: Sendable {
         if position.covers(end) { return }
         let next = reader.view.message(id, max(position.seq, record.gone).next, hash60: record.hash60)
         window[id] = Pending(position: position, end: end, since: next?.timestamp ?? record.lastTimestamp)
-        ready.append(id)
+        guard let earlier else { return ready.append(id) }
+        window[id]?.failures = earlier.failures
+        window[id]?.lastFailure = earlier.lastFailure
+        retries.add(id, due: earlier.dueAt)
     }
 
     // MARK: Time
@@ -301,4 +308,13 @@ struct EventMachine: Sendable {
         }
         return backlog
     }
+}
+
+extension Sizes {
+    /// The most conversations of one receiver in memory.
+    var eventWindow: Int { size(256) }
+    /// Rows that one turn reads from the backlog (rule H12).
+    var eventPage: Int { size(64) }
+    fileprivate var eventJobs: Int { size(4) }
+    fileprivate var jobEvents: Int { size(32) }
 }

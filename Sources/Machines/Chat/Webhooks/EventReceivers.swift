@@ -11,12 +11,14 @@ struct EventReceivers: Sendable {
     /// Skipped events are remembered after their machine has become idle.
     private var skips: [UserID: BotHealth] = [:]
     var loops = BotLoops()
+    private var sizes = Sizes.usual
 
     init() {}
 
-    init<View: StateView>(types: EventTypes, now: Tick, reader: ChatReader<View>) {
-        backend = EventMachine(types: types, now: now, reader: reader)
-        for bot in reader.botsWithBacklog { bots[bot] = EventMachine(bot: bot) }
+    init<View: StateView>(types: EventTypes, sizes: Sizes, now: Tick, reader: ChatReader<View>) {
+        self.sizes = sizes
+        backend = EventMachine(types: types, sizes: sizes, now: now, reader: reader)
+        for bot in reader.botsWithBacklog { bots[bot] = EventMachine(bot: bot, sizes: sizes) }
     }
 
     var isEmpty: Bool { backend == nil && bots.isEmpty }
@@ -82,6 +84,7 @@ struct EventReceivers: Sendable {
     private mutating func committed<View: StateView>(
         _ change: ConversationChange, for bot: UserID, _ reader: ChatReader<View>
     ) {
-        bots[bot, default: EventMachine(bot: bot)].committed(change, reader: reader)
+        let sizes = sizes
+        bots[bot, default: EventMachine(bot: bot, sizes: sizes)].committed(change, reader: reader)
     }
 }

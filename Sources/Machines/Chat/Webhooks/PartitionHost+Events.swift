@@ -25,7 +25,8 @@ extension PartitionHost {
     }
 
     mutating func resumeEvents<View: StateView>(_ group: RaftGroupID, _ state: PartitionState<View>) {
-        let events = EventReceivers(types: eventTypes, now: state.now.tick, reader: state.reader)
+        let events = EventReceivers(
+            types: eventTypes, sizes: limits.sizes, now: state.now.tick, reader: state.reader)
         ledPartitions[group]?.value.machines.conversations.events = events
     }
 
