@@ -78,7 +78,7 @@ final class SimulatedShardPorts: ShardPorts {
     func view(of group: RaftGroupID, generation: UInt32) -> MeteredStateView {
         let base = store.view(group: group, generation: generation)
         return MeteredStateView(
-            base: base, tally: simulation.rows, meter: simulation.meter.map { ($0, id, group) })
+            base: base, tally: simulation.turnRows, meter: simulation.meter.map { ($0, id, group) })
     }
 
     func cachedView(of group: RaftGroupID, generation: UInt32) -> SimulatedCache {
@@ -114,7 +114,7 @@ final class SimulatedShardPorts: ShardPorts {
                 changes, group: group, generation: generation, applied: entries[entries.count - 1].index)
         }
         simulation.meter?.wrote(changes, through: entries[entries.count - 1].index, in: group, on: id)
-        simulation.rows.wrote(changes, entries: entries.count)
+        simulation.turnRows.wrote(changes, entries: entries.count)
         let isWrong = isPlanted(group, generation: generation)
         directives.append(.applied(entries, group, after: before, digest: isWrong ? nil : changes.digest))
         return changes.digest

@@ -24,7 +24,7 @@ extension Simulation {
         var (done, isWorking) = (0, true)
         repeat {
             node.shard.setTime(tick, wall: wallClock(of: node))
-            _ = rows.take()
+            _ = turnRows.take()
             var tasks = node.inputs.count
             for input in exchange(&node.inputs, with: []) { give(input, to: node) }
             if node.shard.nextTick <= tick {
@@ -35,7 +35,7 @@ extension Simulation {
             let work = node.shard.runTurn(isWorking: isWorking)
             done += work
             if let wrong = RowBudget.violation(
-                byTurn: rows.take(), tasks: tasks + work, sizes: plan.chat.sizes)
+                byTurn: turnRows.take(), tasks: tasks + work, sizes: plan.chat.sizes)
             {
                 checker.fail("node \(node.number): \(wrong) (B3)")
             }

@@ -62,7 +62,7 @@ final class Simulation {
     let checker = InvariantChecker()
     var reference = ReferenceStates()
     /// The rows of the current turn.
-    let rows = RowTally()
+    let turnRows = RowTally()
     var scenario: Scenario?
     /// Set while costs are measured.
     var meter: CostMeter?

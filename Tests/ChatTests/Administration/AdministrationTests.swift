@@ -166,8 +166,11 @@ extension TestCluster {
         #expect(cluster.list(.audit).count == 2 && cluster.list(.audit).last == .audit(entry))
     }
 
-    @Test func adminChangesToUnknownIDsAreRefusedAndChangeNothing() {
+    @Test func adminChangesToUnknownIDsAreRefusedAndChangeNothing() throws {
         cluster.rest()
+        // This entry precedes a partition's first admin change, whatever its outcome.
+        let begin = SweepCommand.begin(rows: Sizes.usual.sweepRows, level: UInt64(FeatureLevel.supported))
+        for partition in cluster.partitions { try partition.store.apply(.sweep(begin)) }
         let before = cluster.partitions.map(\.store.content)
         let changes: [AdminChange] = [
             .suspend(dan, reason: ""), .unsuspend(dan), .account(dan, .erase),

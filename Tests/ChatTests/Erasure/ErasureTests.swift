@@ -158,8 +158,8 @@ import Vocabulary
     }
 
     /// At level 9 the steps go through all seqs. Later they go through the user's 66 messages.
-    @Test(arguments: [(UInt32(9), [UInt64(1), 65, 129]), (10, [1, 2])])
-    func longConversationsAreErasedInSteps(level: UInt32, starts: [UInt64]) {
+    @Test(arguments: [9, 10] as [UInt32]) func longConversationsAreErasedInSteps(level: UInt32) {
+        let starts: [UInt64] = level == 9 ? [1, 65, 129] : [1, 2]
         let (cluster, _, _) = clusterWithChats(level: level)
         for number in 0..<ChatRules.erasureStep * 2 {
             let (sender, other) = number % 2 == 0 ? (ann, bob) : (bob, ann)

@@ -61,6 +61,8 @@ struct ProvisioningTests {
 
     @Test func encodingsMatchTheGoldenFile() throws {
         let cluster = TestCluster()
+        // A later level would add the entry that `SweepWireTests` covers.
+        cluster.now.featureLevel = 9
         var samples: [(name: String, bytes: [UInt8])] = []
         for operation in writes + reads {
             var writer = ByteWriter()

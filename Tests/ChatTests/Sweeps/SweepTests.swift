@@ -139,7 +139,7 @@ struct SweepTests {
     }
 
     /// The cluster is upgraded, and all leaders change, while the erasure is under way.
-    @Test(arguments: [UInt32(9), 10], [Sizes.usual, .smallest])
+    @Test(arguments: [9, 10] as [UInt32], [Sizes.usual, .smallest])
     func manyChatsAreErasedWithinSeconds(level: UInt32, sizes: Sizes) {
         var limits = Limits()
         limits.sizes = sizes
@@ -160,7 +160,7 @@ struct SweepTests {
         }
     }
 
-    @Test(arguments: [UInt32(9), 10]) func aNewLeaderReadsNoProfiles(firstLevel: UInt32) {
+    @Test(arguments: [9, 10] as [UInt32]) func aNewLeaderReadsNoProfiles(firstLevel: UInt32) {
         let costs = [4, 40].map { people in
             let cluster = TestCluster(partitions: 1)
             cluster.now.featureLevel = firstLevel
@@ -173,7 +173,8 @@ struct SweepTests {
             cluster.advance(500)
             let counter = RowCounter(cluster.partitions[0].store)
             var machine = NameIndexMachine(sizes: .usual)
-            #expect(machine.poll(now: cluster.now, reader: ChatReader(counter)).isEmpty && machine.isDone)
+            let directives = machine.poll(now: cluster.now, reader: ChatReader(counter))
+            #expect(directives.isEmpty && machine.isDone)
             return counter.rows
         }
         #expect(costs == [1, 1])
