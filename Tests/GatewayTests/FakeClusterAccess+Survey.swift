@@ -27,7 +27,7 @@ extension SurveyQuery {
         switch self {
         case .read(let read): read
         case .people(let query): .people(.find(query))
-        case .conversations, .details, .messages, .annotated, .candidates, .positions: nil
+        case .conversations, .details, .messages, .annotated, .candidates, .positions, .matching: nil
         }
     }
 }

@@ -16,19 +16,16 @@ struct ImportGroupPlanner {
     private var dropped: [String: Set<ConversationID>] = [:]
     /// The groups from which a sync has removed somebody. Only these are reused when they are empty.
     private var left = Set<ConversationID>()
-    /// `nil` if there are too many groups to list.
-    private let byName: [String: [GroupSummary]]?
+    /// All groups, listed when a name first needs them; `.some(nil)` if there are too many.
+    private var byName: [String: [GroupSummary]]??
 
     init(
         _ people: [ImportPlan.Person], isSync: Bool, _ cluster: RestCluster,
         _ list: @escaping Provisioner.Lister
-    ) async throws {
+    ) {
         self.cluster = cluster
         self.list = list
         self.isSync = isSync
-        byName =
-            people.allSatisfy(\.row.groups.isEmpty)
-            ? [:] : try await list(.groups, "").map(Self.groupedByName)
         for person in people {
             for group in person.listing?.groups ?? [] { listed[group.label, default: []].insert(group.id) }
             for group in person.record?.droppedGroups ?? [] {
@@ -38,7 +35,7 @@ struct ImportGroupPlanner {
         }
     }
 
-    func groups(of everybody: inout [ImportPlan.Person], _ problems: inout ImportProblems)
+    mutating func groups(of everybody: inout [ImportPlan.Person], _ problems: inout ImportProblems)
         async throws
         -> [ImportPlan.Group]
     {
@@ -91,7 +88,7 @@ struct ImportGroupPlanner {
     ///
     /// The group that the name resolved to in earlier imports takes precedence, so that renaming a group does
     /// not move its people to another one.
-    private func group(named name: String, line: Int, _ problems: inout ImportProblems) async throws
+    private mutating func group(named name: String, line: Int, _ problems: inout ImportProblems) async throws
         -> ImportPlan.Group
     {
         if let id = ConversationID(name) {
@@ -108,7 +105,8 @@ struct ImportGroupPlanner {
             }
             if open.count > 1 { break }
         }
-        var known = byName
+        if case .none = byName { byName = .some(try await list(.groups, "").map(Self.groupedByName)) }
+        var known = byName ?? nil
         if known == nil { known = try await list(.groups, name).map(Self.groupedByName) }
         let matches = (known?[key] ?? []).filter(isUsable).map(\.group)
         if known == nil || matches.count > 1 {

@@ -21,11 +21,11 @@ struct ImportMatcher: Sendable {
     private let originalNames: OriginalNames
     private let cluster: RestCluster
     private let list: Provisioner.Lister
-    /// Users by their lower-case address at the identity provider; `nil` if there are too many users to list.
+    /// Users by their lower-case address at the identity provider; `nil` if each row is looked up.
     private let byEmail: [String: [UserSummary]]?
 
     init(cluster: RestCluster, list: @escaping Provisioner.Lister) async throws {
-        // Listing everybody once is much faster than asking all partitions about each row.
+        // For a large import, listing everybody once is faster than asking all partitions about each row.
         let items = try await list(.users, "")
         var everyone: [UserID: [UserProfile]] = [:]
         for case .user(let user) in items ?? [] {
@@ -39,7 +39,7 @@ struct ImportMatcher: Sendable {
         self.cluster = cluster
         self.list = list
         self.marks = ImportMarks(key: try cluster.accountKey())
-        self.originalNames = OriginalNames(list: list)
+        self.originalNames = OriginalNames(list: list, looksUpEach: items == nil)
     }
 
     func match(_ row: ImportRow) async throws -> Match {
@@ -161,7 +161,8 @@ struct ImportMatcher: Sendable {
     private func matchByEmail(_ row: ImportRow) async throws -> Match? {
         guard let email = row.email?.lowercased() else { return nil }
         var known = byEmail
-        if known == nil { known = Self.groupedByEmail(try await list(.users, email) ?? []) }
+        if known == nil { known = try await list(.usersByProviderName, email).map(Self.groupedByEmail) }
+        if known == nil { known = try await list(.users, email).map(Self.groupedByEmail) }
         var users: [UserSummary] = []
         var candidates: [UserID: ImportCandidate] = [:]
         for summary in known?[email] ?? [] {
@@ -215,7 +216,8 @@ struct ImportMatcher: Sendable {
                 users[email.lowercased(), default: []].append(user)
             }
         }
-        return users
+        // The order decides whom a problem names, so it must not depend on the list.
+        return users.mapValues { $0.sorted { $0.profile.user < $1.profile.user } }
     }
 }
 

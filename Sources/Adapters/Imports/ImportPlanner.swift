@@ -56,8 +56,8 @@ struct ImportPlanner: Sendable {
         for person in people {
             if let problem = person.problem { problems.add(person.row.line, problem) }
         }
-        let groups = try await ImportGroupPlanner(people, isSync: isSync, cluster, list).groups(
-            of: &people, &problems)
+        var groupPlanner = ImportGroupPlanner(people, isSync: isSync, cluster, list)
+        let groups = try await groupPlanner.groups(of: &people, &problems)
         try problems.check()
         for index in people.indices {
             let (person, old) = (people[index], people[index].listing ?? ImportListing())

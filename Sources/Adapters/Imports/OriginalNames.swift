@@ -2,14 +2,22 @@ import Accounts
 import Model
 import Vocabulary
 
-/// People's names before their first rename. It reads the audit log once, when a name is first needed.
+/// People's names before their first rename. A large import reads the audit log once, when a name is
+/// first needed.
 actor OriginalNames {
     private let list: Provisioner.Lister
+    private let looksUpEach: Bool
     private var reading: Task<[String: String], any Error>?
 
-    init(list: @escaping Provisioner.Lister) { self.list = list }
+    init(list: @escaping Provisioner.Lister, looksUpEach: Bool) {
+        self.list = list
+        self.looksUpEach = looksUpEach
+    }
 
     func name(of user: UserID) async throws -> String? {
+        if looksUpEach, let entries = try await list(.personalAudit, user.text) {
+            return Self.names(in: entries)[user.text]
+        }
         let task = reading ?? Task { [list] in Self.names(in: try await list(.audit, "user.rename") ?? []) }
         reading = task
         return try await task.value[user.text]

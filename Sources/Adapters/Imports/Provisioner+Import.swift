@@ -3,7 +3,8 @@ import ClientProtocol
 import Model
 
 extension Provisioner {
-    /// All items of one of the operator's lists that match a text; `nil` if there are too many.
+    /// All items of one of the operator's lists that match a text; `nil` if there are too many, or if the
+    /// cluster does not have that list yet.
     package typealias Lister = @Sendable (ListKind, String) async throws -> [ListItem]?
 
     /// Marks the audit entry of an import that only renews a link.

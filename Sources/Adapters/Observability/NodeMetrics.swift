@@ -223,7 +223,7 @@ package struct NodeMetrics: Sendable {
         text.gauge("store_bytes", "Bytes of the state store on disk.", storeBytes)
         text.gauge("store_memory_bytes", "Memory of the state store.", storeMemoryBytes)
         text.counters(
-            "store_operations_total", "Rows read, ranges scanned and rows written in the state store.",
+            "store_operations_total", "Rows read, scanned and written, and scans, in the state store.",
             label: "operation", storeOperations)
         text.counters(
             "rocksdb_operations_total",

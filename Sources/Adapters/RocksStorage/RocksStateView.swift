@@ -56,6 +56,7 @@ package struct RocksStateView: StateView, Sendable {
         if isRecent { try store.writeBack(keys) }
         let found = try RocksScan(store.database, keys, from: start, to: upper, removedMax: removedMax)
             .pairs(limit: limit, bytesMax: bytesMax, reverse: reverse)
+        store.counts.scannedRows.add(found.count, ordering: .relaxed)
         if let scan, found.isEmpty || !reverse {
             let floor = found.first?.key ?? upper
             recent.content.withLock { $0.floors.foundNothing(before: floor, in: scan) }

@@ -8,7 +8,7 @@ import Model
 import Vocabulary
 
 extension NodeAdmin: ProvisioningSource {
-    /// An import prefetches this many users or groups, plus ten per row. Beyond that, it looks each one up.
+    /// An import prefetches at most this many users or groups, plus ten per row. Beyond that, it looks each one up.
     private static let importListMax = 20_000
     /// The most audit entries about earlier imports that a directory sync reads.
     private static let importEntriesMax = 500_000
@@ -28,12 +28,27 @@ extension NodeAdmin: ProvisioningSource {
         return try await provisioner.importPeople(
             body, base: base, audit: audit, progress: ImportProgress(progress)
         ) { kind, text in
-            let max = kind == .audit ? Self.importEntriesMax : Self.importListMax + 10 * rows
+            guard let max = try self.itemsMax(kind, text: text, rows: rows) else { return nil }
             return try await self.all(kind, text: text, max: max) { item in
                 // Skip the audit entries of renewed sign-in links, which could exceed `max` on their own.
                 guard case .audit(let entry) = item else { return true }
                 return entry.detail != Provisioner.renewalDetail
             }
+        }
+    }
+
+    /// The most items of a list that an import of `rows` people reads; `nil` if it does without that list.
+    private func itemsMax(_ kind: ListKind, text: String, rows: Int) throws(Refusal) -> Int? {
+        let (state, most) = (try requireCluster().state, Self.importListMax + 10 * rows)
+        switch kind {
+        case .audit: return Self.importEntriesMax
+        case .usersByProviderName, .personalAudit:
+            return state.featureLevel >= FeatureLevel.boundedWork ? most : nil
+        case .users where text.isEmpty:
+            // Looking up a row asks every partition, which costs about as much as listing this many users.
+            let worthwhile = rows * max(10, state.partitionCount / 4)
+            return worthwhile < ListQuery.limitMax ? nil : min(worthwhile, most)
+        default: return most
         }
     }
 

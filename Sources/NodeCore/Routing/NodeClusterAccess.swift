@@ -114,7 +114,8 @@ package final class NodeClusterAccess: ClusterAccess {
         if let refusal { return Survey(refusal: refusal) }
         let timeout = TimeAmount.milliseconds(Int64(clamping: timeoutMilliseconds))
         guard state.metadata.hasIndexes,
-            var indexed = IndexedSurvey(query, partitionCount: state.partitionCount)
+            var indexed = IndexedSurvey(
+                query, partitionCount: state.partitionCount, featureLevel: state.featureLevel)
         else {
             return await surveyor.survey(query, timeout: timeout)
         }

@@ -54,6 +54,11 @@ package final class SurveyResponder: Sendable {
                 read, on: request.partitions, timeout: .seconds(2), loop: shards[0].loop)
         case .people(let query):
             return await read(readers(of: request.partitions), on: lookups) { Self.people(query, $0) }
+        case .matching(let query, let users):
+            let own = Dictionary(grouping: users) { PartitionID.of($0, count: ports.partitionCount) }
+            return await read(readers(of: request.partitions), on: lookups) { readers in
+                .people(readers.flatMap { $1.people(matching: query, among: own[$0] ?? []) })
+            }
         case .conversations(let user):
             return await read(readers(of: request.partitions), on: lookups) { readers in
                 let ids = readers.values.flatMap {

@@ -1,3 +1,4 @@
+import GoldenKit
 import Model
 import Testing
 import Vocabulary
@@ -7,6 +8,7 @@ import Vocabulary
 /// People search and lists of annotations through the cluster-wide indexes.
 struct IndexTests {
     private static let count = 64
+    private static let levels = [FeatureLevel.floor, FeatureLevel.boundedWork]
     private let cluster = TestCluster(partitions: count)
     private let all = (0..<UInt32(count)).map { PartitionID($0) }
     private let star = AnnotationKind(unchecked: "private.star")
@@ -25,8 +27,16 @@ struct IndexTests {
     }
 
     private func respond(to survey: SurveyQuery, in partition: PartitionID) -> SurveyFinding {
-        let reader = cluster.partitions[Int(partition.raw)].store.reader
-        switch survey {
+        respond(to: survey, in: partition, cluster.partitions[Int(partition.raw)].store.reader)
+    }
+
+    private func respond<View: StateView>(
+        to survey: SurveyQuery, in partition: PartitionID, _ reader: ChatReader<View>
+    )
+        -> SurveyFinding
+    {
+        switch survey.narrowed(to: [partition], count: Self.count) {
+        case .matching(let query, let users): return .people(reader.people(matching: query, among: users))
         case .candidates(let query):
             return .candidates(reader.candidates(for: query, in: partition, count: Self.count))
         case .positions(let query): return reader.positions(for: query)
@@ -36,19 +46,22 @@ struct IndexTests {
         }
     }
 
-    private func survey(_ query: SurveyQuery, down: Set<PartitionID> = []) throws -> (
-        result: Survey, asked: Int
+    private func survey(
+        _ query: SurveyQuery, down: Set<PartitionID> = [], level: UInt32 = FeatureLevel.supported
+    ) throws -> (
+        result: Survey, asked: Int, rows: Int
     ) {
-        var survey = try #require(IndexedSurvey(query, partitionCount: Self.count))
+        let counters = cluster.partitions.map { RowCounter($0.store) }
+        var survey = try #require(IndexedSurvey(query, partitionCount: Self.count, featureLevel: level))
         var asked = 0
         while let next = survey.next {
             asked += next.partitions.count
             let findings = next.partitions.filter { !down.contains($0) }.map {
-                respond(to: next.query, in: $0)
+                respond(to: next.query, in: $0, ChatReader(counters[Int($0.raw)]))
             }
             survey.handleResponse(Survey(findings: findings, missing: next.partitions.filter(down.contains)))
         }
-        return (survey.result, asked)
+        return (survey.result, asked, counters.reduce(0) { $0 + $1.rows })
     }
 
     private func query(_ text: String, limit: Int = 20) -> PeopleQuery {
@@ -56,8 +69,10 @@ struct IndexTests {
             viewer: dan, text: NameKeys.query(text), id: UserID(text)?.lowercased.text ?? "", limit: limit)
     }
 
-    private func found(_ text: String, limit: Int = 20) throws -> [String] {
-        try survey(.people(query(text, limit: limit))).result.people.map(\.name).sorted()
+    private func found(_ text: String, limit: Int = 20, level: UInt32 = FeatureLevel.supported) throws
+        -> [String]
+    {
+        try survey(.people(query(text, limit: limit)), level: level).result.people.map(\.name).sorted()
     }
 
     private func rows(containing text: String) -> Int {
@@ -66,7 +81,8 @@ struct IndexTests {
         }
     }
 
-    @Test(arguments: [true, false]) func theIndexFindsTheSamePeopleAsAFullScan(isBuiltFirst: Bool) throws {
+    @Test(arguments: [true, false], levels)
+    func theIndexFindsTheSamePeopleAsAFullScan(isBuiltFirst: Bool, level: UInt32) throws {
         if isBuiltFirst { build() }
         let names = [
             "Ann Marie Lee", "Lee", "Annabella O'Neil", "Åsa Öberg", "李小龙", "Иван Петров", "X", "Al B",
@@ -80,23 +96,23 @@ struct IndexTests {
         ]
         for text in texts {
             let everywhere = Survey(findings: all.map { respond(to: .people(query(text)), in: $0) })
-            #expect(try found(text) == everywhere.people.map(\.name).sorted(), "\(text)")
+            #expect(try found(text, level: level) == everywhere.people.map(\.name).sorted(), "\(text)")
             #expect(everywhere.people.isEmpty == (text == "zz"), "\(text)")
         }
-        #expect(try survey(.people(query("oberg"))).asked <= 3)
+        #expect(try survey(.people(query("oberg")), level: level).asked <= 3)
         let directory = PeopleQuery(viewer: dan, text: "", id: PeopleQuery.everybody, limit: 50)
-        #expect(try survey(.people(directory)).result.people.count == names.count)
+        #expect(try survey(.people(directory), level: level).result.people.count == names.count)
     }
 
-    @Test func exactNameMatchIsFoundAmongManyPrefixMatches() throws {
+    @Test(arguments: levels) func exactNameMatchIsFoundAmongManyPrefixMatches(level: UInt32) throws {
         build()
         for number in 0..<40 { name("a\(number)", "Ann\(number) Lee") }
         name("z", "Lee")
-        #expect(try found("lee", limit: 1).contains("Lee"))
-        #expect(try survey(.people(query("lee", limit: 1))).asked <= 4)
+        #expect(try found("lee", limit: 1, level: level).contains("Lee"))
+        #expect(try survey(.people(query("lee", limit: 1)), level: level).asked <= 4)
     }
 
-    @Test func filteredOutUsersDoNotShortenThePage() throws {
+    @Test(arguments: levels) func filteredOutUsersDoNotShortenThePage(level: UInt32) throws {
         build()
         for number in 10..<40 {
             name("a\(number)", "Ann \(number)")
@@ -104,14 +120,65 @@ struct IndexTests {
                 _ = cluster.call(.privacy(UserID(unchecked: "a\(number)"), .block(dan, isBlocked: true)))
             }
         }
-        #expect(try found("ann", limit: 2) == ["Ann 38", "Ann 39"])
+        #expect(try found("ann", limit: 2, level: level) == ["Ann 38", "Ann 39"])
+    }
+
+    @Test(.slow) func aPageReadsOnlyItsCandidates() throws {
+        let (people, limit) = (300, 20)
+        for number in 0..<people { name("u\(number)", "Ann \(1_000 + number)") }
+        build()
+        let directory = PeopleQuery(viewer: dan, text: "", id: PeopleQuery.everybody, limit: limit)
+        for query in [directory, query("ann", limit: limit)] {
+            let (result, _, rows) = try survey(.people(query))
+            #expect(result.people.map(\.name).sorted() == (0..<2 * limit).map { "Ann \(1_000 + $0)" })
+            // One scan of the index, and four rows for each person.
+            #expect(rows <= people + 4 * 2 * limit)
+        }
+    }
+
+    @Test func allNamesakesAreChecked() throws {
+        for number in 0..<12 { name("a\(number)", "Ann") }
+        build()
+        #expect(try found("ann", limit: 1).count == 12)
+    }
+
+    @Test func anOutdatedCandidateIsNotReturned() {
+        for id in ["renamed", "suspended", "erased", "ann1"] { name(id, "Ann") }
+        name("renamed", "Bea")
+        name("ann1", "Bea")
+        _ = cluster.call(.admin(.write(.suspend(UserID(unchecked: "suspended"), reason: ""), nil)))
+        _ = cluster.call(.account(UserID(unchecked: "erased"), .erase))
+        let users = ["renamed", "suspended", "erased", "ann1", "ann2"].map { UserID(unchecked: $0) }
+        let findings = all.map { respond(to: .matching(query("ann"), among: users), in: $0) }
+        #expect(Survey(findings: findings).people.map(\.user.text) == ["ann1"])
+    }
+
+    @Test func aCandidateOnAMissingPartitionMakesTheResultPartial() throws {
+        for number in 0..<8 { name("u\(number)", "Ann \(number)") }
+        build()
+        let index = SurveyQuery.candidates(query("ann")).partitions(count: Self.count)
+        let (result, _, _) = try survey(.people(query("ann", limit: 1)), down: Set(all).subtracting(index))
+        #expect(result.isPartial && result.missing.count == Set(result.missing).count)
+    }
+
+    @Test func theLookupsOfLevel10KeepTheirBytes() throws {
+        let matching = SurveyQuery.matching(query("a"), among: [ann, bob])
+        #expect(try SurveyQuery(decoding: matching.encoded()) == matching)
+        let lists = [ListKind.usersByProviderName, .personalAudit].map {
+            (
+                name: "list query",
+                bytes: ListQuery(kind: $0, text: "a", after: [], limit: 1, at: .zero).encoded()
+            )
+        }
+        let samples = [(name: "survey question", bytes: matching.encoded())] + lists
+        #expect(GoldenFile("lookups", of: "feature level", 10).differences(samples) == [])
     }
 
     @Test func queryFallsBackToAllPartitionsIfTheIndexIsDown() throws {
         build()
         name("u", "Ann")
         let down = SurveyQuery.candidates(query("ann")).partitions(count: Self.count)
-        let (result, _) = try survey(.people(query("ann")), down: down)
+        let (result, _, _) = try survey(.people(query("ann")), down: down)
         #expect(result.people.map(\.name) == ["Ann"] && result.isPartial)
     }
 
@@ -179,7 +246,7 @@ struct IndexTests {
         var query = AnnotationQuery(user: ann, kind: star, limit: 2)
         var listed: [ConversationID] = []
         repeat {
-            let (result, asked) = try survey(.annotated(query))
+            let (result, asked, _) = try survey(.annotated(query))
             #expect(asked <= 5)
             var page = SearchHits(
                 merging: result.findings.compactMap { if case .messages(let hits) = $0 { hits } else { nil } }

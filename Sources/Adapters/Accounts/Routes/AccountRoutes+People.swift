@@ -11,6 +11,8 @@ extension AccountRoutes {
     private static var peopleQueryMax: Int { 100 }
     /// The rest of a longer search text is ignored. No name or id is this long.
     private static var searchScalarsMax: Int { 256 }
+    /// A query with this limit gets all the people that the index offers.
+    private static var widenedLimitMax: Int { 256 }
 
     func addPeople(to router: Router<RestContext>) {
         router.get("/v1/users") { request, context in try await search(request, context) }
@@ -64,13 +66,14 @@ extension AccountRoutes {
         let limit = try request.limit(standard: 50, max: Self.peopleQueryMax)
         try checkDirectory(context)
         let viewer = try await context.chargedUser(request, more: 50)
-        // Fetches one extra person, because the viewer is removed from the results.
-        let query = PeopleQuery(viewer: viewer, text: "", id: PeopleQuery.everybody, limit: limit + 1)
-        let sorted = try await context.cluster.survey(.people(query)).map { people in
-            let others = people.filter { $0.user != viewer }.map { (NameKeys.query($0.name), $0) }
-            return others.sorted { ($0.0, $0.1.user) < ($1.0, $1.1.user) }.map(\.1)
+        return try await page(of: limit, for: viewer, context) { count throws(Refusal) in
+            // Fetches one extra person, because the viewer is removed from the results.
+            let query = PeopleQuery(viewer: viewer, text: "", id: PeopleQuery.everybody, limit: count + 1)
+            return try await context.cluster.survey(.people(query)).map { people in
+                let others = people.filter { $0.user != viewer }.map { (NameKeys.query($0.name), $0) }
+                return others.sorted { ($0.0, $0.1.user) < ($1.0, $1.1.user) }.map(\.1)
+            }
         }
-        return Response.json(.ok, RestResponse.people(try await unblocked(sorted, viewer, limit, context)))
     }
 
     private func search(_ request: Request, _ context: RestContext) async throws(Refusal) -> Response {
@@ -82,6 +85,14 @@ extension AccountRoutes {
         // Charged extra, because a search queries many partitions.
         let viewer = try await context.chargedUser(request, more: 50)
         let typed = String(Substring(text.unicodeScalars.prefix(Self.searchScalarsMax))).withoutOuterSpaces
+        return try await page(of: limit, for: viewer, context) { count throws(Refusal) in
+            try await people(matching: typed, limit: count, for: viewer, context)
+        }
+    }
+
+    private func people(matching typed: String, limit: Int, for viewer: UserID, _ context: RestContext)
+        async throws(Refusal) -> Partial<[UserProfile]>
+    {
         let id = UserID(typed)?.lowercased.text ?? ""
         let spellings = NameKeys.queries(typed)
         let query = PeopleQuery(viewer: viewer, text: spellings[0], id: id, limit: limit)
@@ -94,8 +105,23 @@ extension AccountRoutes {
                 return more.map { people + $0.filter { !known.contains($0.user) } }
             }
         }
-        let ranked = found.map { Self.ranked($0, query, typed: typed) }
-        return Response.json(.ok, RestResponse.people(try await unblocked(ranked, viewer, limit, context)))
+        return found.map { Self.ranked($0, query, typed: typed) }
+    }
+
+    /// Responds with the first people that `find` returns. Asks for more if the viewer has blocked too many.
+    private func page(
+        of limit: Int, for viewer: UserID, _ context: RestContext,
+        find: (Int) async throws(Refusal) -> Partial<[UserProfile]>
+    ) async throws(Refusal) -> Response {
+        var count = limit
+        while true {
+            let found = try await find(count)
+            let shown = try await unblocked(found, viewer, limit, context)
+            guard case .whole(let all) = found, case .whole(let page) = shown, page.count < limit,
+                all.count >= count, count < Self.widenedLimitMax
+            else { return Response.json(.ok, RestResponse.people(shown)) }
+            count = min(4 * count, Self.widenedLimitMax)
+        }
     }
 
     /// Sorts exact matches first, then by name. In a tie, a name whose accents match the query wins.

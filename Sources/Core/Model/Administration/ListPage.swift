@@ -7,6 +7,10 @@ package enum ListKind: UInt8, Hashable, Sendable, BinaryCodable {
     case bots = 40
     /// One item for each bot and partition with problems.
     case botHealth = 41
+    /// The users whose login or e-mail address at the identity provider is the text. Needs `FeatureLevel.boundedWork`.
+    case usersByProviderName = 50
+    /// The audit entries with names of the user whose ID is the text. Needs `FeatureLevel.boundedWork`.
+    case personalAudit = 51
 }
 
 package enum ListItem: Hashable, Sendable {

@@ -16,7 +16,8 @@ package enum SurveyQuery: Hashable, Sendable {
     /// `annotated`.
     case candidates(PeopleQuery)
     case positions(AnnotationQuery)
-
+    /// Those of the candidates that `people` may return. Needs `FeatureLevel.boundedWork`.
+    case matching(PeopleQuery, among: [UserID])
 }
 
 /// One node's results from some of its partitions.
@@ -100,6 +101,7 @@ extension SurveyQuery: BinaryCodable {
         case .annotated(let query): writer.write(tag: 200, query)
         case .candidates(let query): writer.write(tag: 240, query)
         case .positions(let query): writer.write(tag: 241, query)
+        case .matching(let query, let users): writer.write(tag: 250, query, users)
         }
     }
 
@@ -117,6 +119,7 @@ extension SurveyQuery: BinaryCodable {
         case 200: self = try .annotated(reader.read())
         case 240: self = try .candidates(reader.read())
         case 241: self = try .positions(reader.read())
+        case 250: self = try .matching(reader.read(), among: reader.read())
         case let tag: throw .unknown(field: "survey question", value: UInt64(tag))
         }
     }

@@ -17,6 +17,17 @@ extension ChatReader {
             return scan(search.ranges, query) {
                 search.user(at: $0.key, view).flatMap(summary).map { .user($0) }
             }
+        case .usersByProviderName:
+            return scan([Tables.providerNames(startingWith: ProviderNames.key(query.text) + "\0")], query) {
+                Tables.user(ofName: $0.key).flatMap(summary).map { .user($0) }
+            }
+        case .personalAudit:
+            guard let user = UserID(query.text) else { return ListPage(rows: [], frontier: nil) }
+            let range = Tables.personalAudit(of: user)
+            return scan([range], query) { pair in
+                let key = Tables.audit(at: pair.key.dropFirst(range.lower.count), of: user)
+                return view.record(key, AuditEntry.self).map { .audit($0) }
+            }
         case .groups:
             let matches = Self.groupFilter(query.text)
             return scan([KeyRange(prefix: [Tables.Table.groupProfiles.rawValue])], query) { pair in
@@ -94,7 +105,7 @@ extension ChatReader {
                 if !last.lexicographicallyPrecedes(range.lower) { range.lower = last + [0] }
                 guard range.lower.lexicographicallyPrecedes(range.upper) else { break }
                 // The batch grows as more rows are filtered out.
-                let count = max(limit + 1, examined)
+                let count = min(max(limit, examined), Self.scanMax - examined) + 1
                 let pairs = view.pairs(in: range, limit: count)
                 for pair in pairs {
                     if rows.count == limit || examined == Self.scanMax {

@@ -48,6 +48,7 @@ extension ChatReader {
     }
 
     private static var describedMembers: Int { 100 }
+    private static var formerMembersPerScan: Int { 256 }
 
     /// A page of the current members, ordered by ID.
     func members(
@@ -56,13 +57,16 @@ extension ChatReader {
         var found: [GroupMember] = []
         var range = Tables.members(id)
         if let user { range.lower = Tables.member(id, user) + [0] }
+        var count = limit + 1
         while found.count <= limit {
-            let page = view.members(in: range, limit: limit + 1)
+            let page = view.members(in: range, limit: count)
             found += page.filter(\.isMember).map {
                 GroupMember(user: $0.user, role: $0.role, joinedSeq: $0.joinedSeq)
             }
-            guard page.count > limit, let last = page.last else { break }
+            guard page.count == count, let last = page.last else { break }
             range.lower = Tables.member(id, last.user) + [0]
+            // Former members have rows too. Growing batches skip many of them in a few scans.
+            count = min(2 * count, limit + Self.formerMembersPerScan)
         }
         return (Array(found.prefix(limit)), found.count > limit)
     }

@@ -39,8 +39,9 @@ extension ChatReader {
 
     private func candidates(_ lookup: PeopleLookup) -> [UserID] {
         var ranked: [(match: PersonMatch, whole: String, place: Int, user: UserID)] = []
-        for (place, pair) in view.pairs(in: KeyRange(prefix: lookup.prefix), limit: Self.rowsMax).enumerated()
-        {
+        // Without words to rank or filter by, the first rows are the best.
+        let limit = lookup.text == nil && lookup.words.isEmpty ? Self.candidatesMax : Self.rowsMax
+        for (place, pair) in view.pairs(in: KeyRange(prefix: lookup.prefix), limit: limit).enumerated() {
             guard let user = Tables.user(ofName: pair.key) else { continue }
             let (own, whole) = (PeopleIndex.text(of: pair.key), String(decoding: pair.value, as: UTF8.self))
             guard lookup.words.allSatisfy({ NameKeys.mayHave($0, whole: whole) }) else { continue }

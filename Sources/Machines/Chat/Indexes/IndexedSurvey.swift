@@ -4,8 +4,12 @@ import Vocabulary
 /// Runs a cluster-wide query by reading an index first, and then querying only the partitions that it names.
 /// Falls back on all partitions if the index does not respond.
 package struct IndexedSurvey: Sendable {
+    /// The most candidates of each list in one request, so that the response fits into a frame (rule H4).
+    private static let stepMax = 256
+
     private let query: SurveyQuery
     private let count: Int
+    private let featureLevel: UInt32
     private var hasLookedUp = false
     private var queried: Set<PartitionID> = []
     private var candidates: [[UserID]] = []
@@ -17,7 +21,7 @@ package struct IndexedSurvey: Sendable {
     package private(set) var result = Survey()
 
     /// `nil` if no index serves the query.
-    package init?(_ survey: SurveyQuery, partitionCount: Int) {
+    package init?(_ survey: SurveyQuery, partitionCount: Int, featureLevel: UInt32) {
         let lookup: SurveyQuery
         switch survey {
         case .people(let query): lookup = .candidates(query)
@@ -26,6 +30,7 @@ package struct IndexedSurvey: Sendable {
         }
         self.query = survey
         count = partitionCount
+        self.featureLevel = featureLevel
         next = SurveyRequest(lookup, partitions: lookup.partitions(count: count).sorted())
     }
 
@@ -55,10 +60,35 @@ package struct IndexedSurvey: Sendable {
     private mutating func checkMorePeople() {
         guard case .people(let query) = self.query else { return }
         let wanted = 2 * max(1, query.limit)
-        while next == nil, result.people.count < wanted, candidates.contains(where: { $0.count > checked }) {
-            checked = max(wanted, 2 * checked)
-            prepareRequest(to: Set(candidates.flatMap { $0.prefix(checked) }.map { .of($0, count: count) }))
+        while next == nil, result.people.count < wanted || hasManyNamesakes(of: query),
+            candidates.contains(where: { $0.count > checked })
+        {
+            let earlier = Set(candidates.flatMap { $0.prefix(checked) })
+            checked += min(max(wanted, checked), Self.stepMax)
+            check(Set(candidates.flatMap { $0.prefix(checked) }).subtracting(earlier), for: query)
         }
+    }
+
+    /// The index does not rank people with exactly the wanted name, so the best of them may come last.
+    private func hasManyNamesakes(of query: PeopleQuery) -> Bool {
+        checksOnlyCandidates(query) && !query.text.isEmpty
+            && 2 * result.people.count { NameKeys.query($0.name) == query.text } > checked
+    }
+
+    /// The server's own searches keep names unique, so they also look for those that are not indexed yet.
+    private func checksOnlyCandidates(_ query: PeopleQuery) -> Bool {
+        featureLevel >= FeatureLevel.boundedWork && !query.findsSuspended
+    }
+
+    private mutating func check(_ users: Set<UserID>, for query: PeopleQuery) {
+        guard checksOnlyCandidates(query) else {
+            return prepareRequest(to: Set(users.map { .of($0, count: count) }))
+        }
+        // A partition that has not responded would only delay the result again.
+        let reachable = users.filter { !result.missing.contains(.of($0, count: count)) }
+        if reachable.isEmpty { return }
+        let request = SurveyQuery.matching(query, among: reachable.sorted())
+        next = SurveyRequest(request, partitions: request.partitions(count: count).sorted())
     }
 
     private mutating func prepareRequest(to partitions: Set<PartitionID>) {

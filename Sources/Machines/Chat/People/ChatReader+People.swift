@@ -16,6 +16,19 @@ extension ChatReader {
         }
     }
 
+    /// Those of the cluster-wide index's candidates that `find` could return. The index may be out of date.
+    package func people(matching query: PeopleQuery, among users: [UserID]) -> [UserProfile] {
+        users.compactMap { user in
+            let record = view.profile(user) ?? ProfileRecord()
+            guard record.matches(query, as: user), userExists(user), mayFind(user, query) else { return nil }
+            return record.shown(of: user)
+        }
+    }
+
+    private func mayFind(_ user: UserID, _ query: PeopleQuery) -> Bool {
+        !isBlocked(query.viewer, by: user) && (query.findsSuspended || !view.isSuspended(user))
+    }
+
     /// This partition's best matches, without duplicates.
     private func find(_ query: PeopleQuery) -> [UserProfile] {
         // Reads extra rows: one user can match twice, and blocking or suspended users are filtered out.
@@ -26,9 +39,9 @@ extension ChatReader {
         func take(_ users: @autoclosure () -> [UserID]) {
             guard found.count < query.limit else { return }
             for user in users() where found.count < query.limit {
-                guard seen.insert(user).inserted, let profile = profile(of: user),
-                    !isBlocked(query.viewer, by: user), query.findsSuspended || !view.isSuspended(user)
-                else { continue }
+                guard seen.insert(user).inserted, let profile = profile(of: user), mayFind(user, query) else {
+                    continue
+                }
                 found.append(profile)
             }
         }
@@ -83,10 +96,7 @@ extension ChatReader {
             return []
         }
         return view.pairs(in: Tables.names(startingWith: String(longest)), limit: limit).compactMap { pair in
-            guard let user = Tables.user(ofName: pair.key), let keys = view.profile(user)?.words else {
-                return nil
-            }
-            return words.allSatisfy { word in keys.contains { $0.utf8.starts(with: word.utf8) } } ? user : nil
+            Tables.user(ofName: pair.key).flatMap { view.profile($0)?.has(words) == true ? $0 : nil }
         }
     }
 
@@ -112,4 +122,19 @@ extension ChatReader {
     /// The most case variants of a prefix that `spellings` keeps.
     private static var beginningsMax: Int { 16 }
     private static var lookupsMax: Int { 128 }
+}
+
+extension ProfileRecord {
+    fileprivate func matches(_ query: PeopleQuery, as user: UserID) -> Bool {
+        if query.id == PeopleQuery.everybody { return !keys.isEmpty }
+        if !query.id.isEmpty, user.lowercased.text.utf8.starts(with: query.id.utf8) { return true }
+        if query.text.isEmpty { return false }
+        return (words + usernameWords).contains { $0.utf8.starts(with: query.text.utf8) }
+            || has(query.text.split(separator: " "))
+    }
+
+    /// Whether each of these begins a word of the name.
+    fileprivate func has(_ beginnings: [Substring]) -> Bool {
+        beginnings.allSatisfy { start in words.contains { $0.utf8.starts(with: start.utf8) } }
+    }
 }
