@@ -1,3 +1,4 @@
+import Codec
 import GoldenKit
 import Model
 import Testing

@@ -5,7 +5,7 @@ import json
 
 import pytest
 
-from api_steps import eventually, new_users
+from api_steps import eventually, store_postponed_writes
 from checks import figures
 from moving import metric
 
@@ -34,16 +34,6 @@ pytestmark = [pytest.mark.cluster(nodes=1, partitions=1), pytest.mark.js(script=
 
 async def rows_read(cluster) -> float:
     return (await metric(cluster, 1, "store_operations_total"))["read"]
-
-
-async def store_postponed_writes(cluster) -> None:
-    """Returns once the node has stored all inbox rows, and the positions of the devices that have disconnected."""
-    # A new conversation makes all inbox rows due.
-    sender, recipient = await new_users(cluster, "sender", "recipient")
-    await sender.send(recipient, "hello")
-    await eventually("the new conversation is listed", lambda: recipient.listed("last_seq"), [(1,)])
-    # Due writes join the next log entry, or the one after it if their previous batch is still in flight.
-    await new_users(cluster, "first", "second")
 
 
 @pytest.mark.parametrize("is_encrypted", [False, True])

@@ -112,6 +112,19 @@ async def new_users(cluster, *names):
     return users
 
 
+async def store_postponed_writes(cluster):
+    """Returns once the node has stored all inbox rows, and the positions of the devices that have disconnected.
+
+    The cluster must have one partition.
+    """
+    # A new conversation makes all inbox rows due.
+    sender, recipient = await new_users(cluster, "sender", "recipient")
+    await sender.send(recipient, "hello")
+    await eventually("the new conversation is listed", lambda: recipient.listed("last_seq"), [(1,)])
+    # Due writes join the next log entry, or the one after it if their previous batch is still in flight.
+    await new_users(cluster, "first", "second")
+
+
 async def user_leader(cluster, user_id):
     """The number of the node that leads a user's partition."""
 

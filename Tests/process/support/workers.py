@@ -16,6 +16,7 @@ LONGEST = [
     "test_encryption_page",
     "test_restore_shares",
     "test_message_cost",
+    "test_tenfold",
     "test_released_data",
     "test_web_chat",
     "test_wrong_clocks",
