@@ -5,10 +5,29 @@ import Vocabulary
 package struct InfoQuery: Hashable, Sendable {
     package var message: MessageID
     package var user: UserID
-    package init(message: MessageID, user: UserID) {
+    /// `nil` asks for all members. A page needs `FeatureLevel.boundedWork`, and is encoded by `Operation`.
+    package var page: Page?
+
+    /// Up to `limit` members, ordered by ID. Only the last page has fewer.
+    package struct Page: Hashable, Sendable {
+        package var after: UserID?
+        package var limit: Int
+        package init(after: UserID? = nil, limit: Int) {
+            self.after = after
+            self.limit = limit
+        }
+    }
+
+    package init(message: MessageID, user: UserID, page: Page? = nil) {
         self.message = message
         self.user = user
+        self.page = page
     }
+}
+
+extension Sizes {
+    /// Members in one page of message info. Each can take two scans.
+    package var infoPage: Int { size(256) }
 }
 
 /// The receipts of everyone who was a member when the message was sent, except its sender.
@@ -44,6 +63,13 @@ extension InfoQuery: BinaryCodable {
     package func write(into writer: inout ByteWriter) { writer.write(message, user) }
     package init(from reader: inout ByteReader) throws(DecodingFailure) {
         try self.init(message: reader.read(), user: reader.read())
+    }
+}
+
+extension InfoQuery.Page: BinaryCodable {
+    package func write(into writer: inout ByteWriter) { writer.write(after, UInt32(clamping: limit)) }
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        try self.init(after: reader.read(), limit: Int(reader.read() as UInt32))
     }
 }
 

@@ -23,7 +23,12 @@ extension Operation {
         case .user(let user, .write(.confirmVersion(let session, let version))):
             writer.write(tag: 19, user, session, version)
         case .message(_, .write(.change(let request))): writer.write(tag: 40, request)
-        case .message(_, .read(.info(let query))): writer.write(tag: 41, query)
+        case .message(_, .read(.info(let query))):
+            if let page = query.page {
+                writer.write(tag: 55, query, page)
+            } else {
+                writer.write(tag: 41, query)
+            }
         case .conversation(_, .write(.disappearing(let request))): writer.write(tag: 42, request)
         case .conversation(let conversation, .read(.settings(let user))):
             writer.write(tag: 43, conversation, user)
@@ -99,6 +104,10 @@ extension Operation {
         case 19: self = try .user(reader.read(), .write(.confirmVersion(reader.read(), reader.read())))
         case 40: self = try .changeMessage(reader.read())
         case 41: self = try .messageInfo(reader.read())
+        case 55:
+            var query: InfoQuery = try reader.read()
+            query.page = try reader.read() as InfoQuery.Page
+            self = .messageInfo(query)
         case 42: self = try .setDisappearing(reader.read())
         case 43: self = try .conversation(reader.read(), .read(.settings(by: reader.read())))
         case 60: self = try .groupQuery(reader.read())

@@ -53,16 +53,8 @@ extension ChatReader {
     func members(
         _ id: ConversationID, after user: UserID?, limit: Int
     ) -> ([GroupMember], hasMore: Bool) {
-        var found: [GroupMember] = []
-        var range = Tables.members(id)
-        if let user { range.lower = Tables.member(id, user) + [0] }
-        while found.count <= limit {
-            let page = view.members(in: range, limit: limit + 1)
-            found += page.filter(\.isMember).map {
-                GroupMember(user: $0.user, role: $0.role, joinedSeq: $0.joinedSeq)
-            }
-            guard page.count > limit, let last = page.last else { break }
-            range.lower = Tables.member(id, last.user) + [0]
+        let found = view.members(ofGroup: id, after: user, limit: limit + 1, where: \.isMember).map {
+            GroupMember(user: $0.user, role: $0.role, joinedSeq: $0.joinedSeq)
         }
         return (Array(found.prefix(limit)), found.count > limit)
     }

@@ -15,6 +15,10 @@ extension Tables {
         return writer.bytes
     }
 
+    static func receiptTimes(_ conversation: ConversationID) -> KeyRange {
+        KeyRange(prefix: key(.receiptTimes, conversation))
+    }
+
     /// Receipts at or after `seq`. The first one tells when the user had received or read the message.
     static func receiptTimes(
         _ conversation: ConversationID, _ user: UserID, _ status: ReceiptStatus, from seq: Seq
