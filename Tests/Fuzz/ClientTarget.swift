@@ -32,8 +32,11 @@ final class ClientTarget: FuzzTarget {
         (port, token) = blockingWait {
             let keys = JWTKeyCollection()
             await keys.add(hmac: HMACKey(from: secret), digestAlgorithm: .sha256)
+            // Refused requests would otherwise be paced.
+            var limits = Limits()
+            limits.frameRatePerSecond = 1_000_000
             let server = GatewayServer(
-                configuration: GatewayConfiguration(host: "127.0.0.1", port: 0, limits: Limits()),
+                configuration: GatewayConfiguration(host: "127.0.0.1", port: 0, limits: limits),
                 cluster: clusterAccess, tokens: TokenVerifier(secrets: [secret], provider: provider),
                 group: group,
                 metrics: NodeMetrics(), logger: Logger(label: "fuzz") { _ in SwiftLogNoOpLogHandler() })

@@ -18,6 +18,8 @@ final class FakeClusterAccess: ClusterAccess {
         var operations: [Operation] = []
         var sessions: [UInt64: SessionRegistration] = [:]
         var stub: @Sendable (Operation) -> OperationResponse? = { _ in nil }
+        /// The rows that each operation is reported to have read.
+        var rows = 0
         var onAttach: @Sendable () -> Void = {}
         var waiting: [(@Sendable (Operation) -> Bool, CheckedContinuation<Void, any Error>)] = []
     }
@@ -55,6 +57,14 @@ final class FakeClusterAccess: ClusterAccess {
         for continuation in woken { continuation.resume() }
         let result = responses(operation) ?? Self.defaultResult(operation, count: count)
         loop.execute { completion(result) }
+    }
+
+    func perform(
+        _ operation: Operation, on loop: any EventLoop, meter: RowMeter?,
+        completion: @escaping @Sendable (OperationResponse) -> Void
+    ) {
+        meter?.add(state.withLockedValue { $0.rows })
+        perform(operation, on: loop, completion: completion)
     }
 
     private static func defaultResult(_ operation: Operation, count: UInt64) -> OperationResponse {

@@ -8,6 +8,7 @@ package final class SharedServices: Sendable {
     package let users: UserDirectory
     package let devices: DeviceTokens
     package let buckets: UserBuckets
+    package let pacing: Pacing
     let pages = PageReadLimiter()
     /// The node's name in audit entries.
     package let nodeName: String
@@ -20,5 +21,6 @@ package final class SharedServices: Sendable {
         users = UserDirectory(cluster: cluster)
         devices = DeviceTokens(cluster: cluster)
         buckets = UserBuckets(limits: limits)
+        pacing = Pacing(limits: limits)
     }
 }

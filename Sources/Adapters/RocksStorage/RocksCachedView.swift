@@ -15,9 +15,14 @@ package final class RocksCachedView: StateView {
     package func value(of key: [UInt8]) -> [UInt8]? {
         if key.isEmpty || hasMissed { return nil }
         view.store.counts.reads.add(1, ordering: .relaxed)
-        if let value = view.recent.content.withLock({ $0.rows[key] }) { return value }
+        if let value = view.recent.content.withLock({ $0.rows[key] }) {
+            view.tally?.add(lookup: value)
+            return value
+        }
         do {
-            return try view.store.cachedValue(of: key, in: view.keys)
+            let value = try view.store.cachedValue(of: key, in: view.keys)
+            view.tally?.add(lookup: value)
+            return value
         } catch {
             miss(error)
             return nil

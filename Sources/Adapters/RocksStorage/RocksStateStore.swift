@@ -84,8 +84,12 @@ package final class RocksStateStore: StateStore, @unchecked Sendable {
     }
 
     package func view(group: RaftGroupID, generation: UInt32) -> RocksStateView {
+        view(group: group, generation: generation, tally: nil)
+    }
+
+    package func view(group: RaftGroupID, generation: UInt32, tally: ReadTally?) -> RocksStateView {
         let keys = StateKeys(group: group, generation: generation)
-        return RocksStateView(store: self, keys: keys, recent: rowBuffer(keys))
+        return RocksStateView(store: self, keys: keys, recent: rowBuffer(keys), tally: tally)
     }
 
     package func write(

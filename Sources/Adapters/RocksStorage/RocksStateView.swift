@@ -7,12 +7,16 @@ package struct RocksStateView: StateView, Sendable {
     let store: RocksStateStore
     let keys: StateKeys
     let recent: RowWriteBuffer
+    let tally: ReadTally?
 
     package func value(of key: [UInt8]) -> [UInt8]? {
         if key.isEmpty { return nil }
         store.counts.reads.add(1, ordering: .relaxed)
-        if let value = recent.content.withLock({ $0.rows[key] }) { return value }
-        return store.storedValue(of: key, in: keys)
+        // The buffer also holds removals, so only a key that it does not know is looked up.
+        let buffered: [UInt8]?? = recent.content.withLock { $0.rows[key] }
+        let value = if let buffered { buffered } else { store.storedValue(of: key, in: keys) }
+        tally?.add(lookup: value)
+        return value
     }
 
     package func unreadable(_ row: UnreadableRow) -> Never { store.onFatal(StorageFailure(row)) }
@@ -56,6 +60,7 @@ package struct RocksStateView: StateView, Sendable {
         if isRecent { try store.writeBack(keys) }
         let found = try RocksScan(store.database, keys, from: start, to: upper, removedMax: removedMax)
             .pairs(limit: limit, bytesMax: bytesMax, reverse: reverse)
+        tally?.add(scan: found)
         if let scan, found.isEmpty || !reverse {
             let floor = found.first?.key ?? upper
             recent.content.withLock { $0.floors.foundNothing(before: floor, in: scan) }

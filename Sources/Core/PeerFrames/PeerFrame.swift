@@ -63,6 +63,9 @@ package enum PeerResponse: Hashable, Sendable {
     case interrupted(hint: NodeID?)
     /// The leader is overloaded, and has proposed nothing. Retry later.
     case overloaded
+    /// Precedes the response to a request that has read many rows, so that its user can be charged (rule B4). Needs
+    /// `FeatureLevel.boundedWork`.
+    case rowsRead(UInt32)
 }
 
 /// Requests between nodes that do not come from clients.
@@ -96,6 +99,8 @@ package enum ControlResponse: Hashable, Sendable {
     case indexes([ConfirmedIndex])
     case chunk(ChunkResponse)
     case survey(SurveyResponse)
+    /// Like `survey`, with the work that it took. Needs `FeatureLevel.boundedWork`.
+    case meteredSurvey(SurveyResponse, rows: UInt32)
     /// A `MemberInfoResponse` in JSON.
     case members([UInt8])
 }

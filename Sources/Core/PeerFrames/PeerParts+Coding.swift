@@ -9,6 +9,7 @@ extension PeerResponse: BinaryCodable {
         case .notLeader(let hint): writer.write(tag: 1, hint)
         case .interrupted(let hint): writer.write(tag: 2, hint)
         case .overloaded: writer.write(tag: 3)
+        case .rowsRead(let rows): writer.write(tag: 15, rows)
         }
     }
 
@@ -18,6 +19,7 @@ extension PeerResponse: BinaryCodable {
         case 1: self = try .notLeader(hint: reader.read())
         case 2: self = try .interrupted(hint: reader.read())
         case 3: self = .overloaded
+        case 15: self = try .rowsRead(reader.read())
         case let tag: throw .unknown(field: "peer answer", value: UInt64(tag))
         }
     }
@@ -65,6 +67,7 @@ extension ControlResponse: BinaryCodable {
         case .indexes(let indexes): writer.write(tag: 151, indexes)
         case .members(let bytes): writer.write(tag: 153, bytes)
         case .survey(let response): writer.write(tag: 170, response)
+        case .meteredSurvey(let response, let rows): writer.write(tag: 182, response, rows)
         case .chunk(let response): writer.write(tag: 230, response)
         }
     }
@@ -78,6 +81,7 @@ extension ControlResponse: BinaryCodable {
         case 4: self = try .refused(reader.read())
         case 151: self = try .indexes(reader.read())
         case 170: self = try .survey(reader.read())
+        case 182: self = try .meteredSurvey(reader.read(), rows: reader.read())
         case 230: self = try .chunk(reader.read())
         case 153: self = try .members(reader.read())
         case let tag: throw .unknown(field: "control answer", value: UInt64(tag))

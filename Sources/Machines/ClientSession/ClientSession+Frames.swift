@@ -93,8 +93,7 @@ extension ClientSession {
             isSend
             ? sendBucket.takeOrRetryDelay(
                 burst: limits.sendBurst, perSecond: limits.sendRatePerSecond, now: now)
-            : frameBucket.takeOrRetryDelay(
-                cost, burst: limits.frameBurst, perSecond: limits.frameRatePerSecond, now: now)
+            : chargeFrame(cost, now: now)
         guard let retryAfter else { return true }
         guard toleratesRefusal(cost: cost, now: now, out: &out) else { return false }
         let refusal = Self.rateLimited(

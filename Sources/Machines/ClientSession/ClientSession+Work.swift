@@ -9,6 +9,26 @@ extension ClientSession {
     /// A response costs 1 for each full 16 KiB, charged after it is sent.
     package static func cost(ofResponseBytes count: Int) -> Int { count >> 14 }
 
+    /// Charges a frame that is not a send. Returns `nil`, or the milliseconds until the client may repeat it.
+    mutating func chargeFrame(_ cost: Int, now: Tick) -> UInt64? {
+        if now < framesRefusedUntil { return framesRefusedUntil.since(now) }
+        let limits = rules.limits
+        let wait = frameBucket.takeOrRetryDelay(
+            cost, burst: limits.frameBurst, perSecond: limits.frameRatePerSecond, now: now)
+        if wait == nil { unsharedCost += min(cost, limits.frameBurst) }
+        return wait
+    }
+
+    /// Charges recent frames to a budget that the user's connections share, and that is twice as large as that of one.
+    /// It does so in batches, because receipts are on the path of a message.
+    ///
+    /// - Parameter charge: takes rows, and returns the milliseconds for which further frames are refused.
+    package mutating func shareCost(now: Tick, charge: (Int) -> UInt64) {
+        guard unsharedCost >= 16 else { return }
+        framesRefusedUntil = now + charge(unsharedCost * rules.limits.sizes.rowsPerWorkUnit / 2)
+        unsharedCost = 0
+    }
+
     /// Counts a ping, a pong or a fragment like any other frame.
     ///
     /// - Returns: false if the client has exceeded its rate. A ping is then not answered.

@@ -105,6 +105,10 @@ package struct ClientSession: Sendable {
     var isForeground = true
     var sendBucket: TokenBucket
     var frameBucket: TokenBucket
+    /// The cost of the frames that have not been charged to the budget of all the user's connections yet.
+    var unsharedCost = 0
+    /// That budget is exhausted until this time.
+    var framesRefusedUntil = Tick.zero
     /// How many more refusals a client may cause before it is disconnected.
     var refusalBucket: TokenBucket
 

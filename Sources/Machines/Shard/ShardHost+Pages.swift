@@ -36,6 +36,8 @@ extension ShardHost {
         _ query: HistoryQuery, group: RaftGroupID, caller: Caller, isPrefetched: Bool = false
     ) {
         applyBatchedEntries(of: [group])
+        let rows = ports.rowsRead
+        defer { reportRows(since: rows, to: caller) }
         guard let hosted = replicas[group] else {
             return partitions.respond(to: caller, with: .notLeader(hint: nil))
         }
@@ -58,6 +60,8 @@ extension ShardHost {
         reads.deferredCount -= 1
         switch read {
         case .confirmed(let token):
+            let (rows, caller) = (ports.rowsRead, partitions.caller(ofRead: token))
+            defer { reportRows(since: rows, to: caller) }
             partitions.confirmed(token, isLeader: true, logs: &raft) { replicas.state(of: $0) }
         case .stale(let caller, let group, let query):
             serveStale(query, group: group, caller: caller, isPrefetched: true)

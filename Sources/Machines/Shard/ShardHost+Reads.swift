@@ -54,6 +54,8 @@ extension ShardHost {
         if case .metadata(let respond)? = reads.waiting.removeValue(forKey: ready.token) {
             respond(isLeader ? metadataHost?.state : nil)
         } else {
+            let (rows, caller) = (ports.rowsRead, partitions.caller(ofRead: ready.token))
+            defer { reportRows(since: rows, to: caller) }
             if isLeader, servePage(ready.token, of: ready.group) { return }
             partitions.confirmed(ready.token, isLeader: isLeader, logs: &raft) { replicas.state(of: $0) }
         }

@@ -11,6 +11,8 @@ extension ShardHost {
     mutating func perform(_ input: PartitionInput, isOverdue: Bool) -> Int {
         switch input {
         case .request(let caller, let streamPosition, let group, let operation):
+            let rows = ports.rowsRead
+            defer { reportRows(since: rows, to: caller) }
             partitions.admit(
                 operation, group: group, from: caller, at: streamPosition, isOverdue: isOverdue, logs: &raft
             ) {

@@ -28,6 +28,8 @@ package protocol ShardPorts: AnyObject {
 
     func view(of group: RaftGroupID, generation: UInt32) -> View
     func cachedView(of group: RaftGroupID, generation: UInt32) -> Cache
+    /// A running total of what these views have read, in the rows that users are charged for.
+    var rowsRead: Int { get }
     /// Reads the page in the background. Reports `.prefetched`, even if the generation has been removed.
     func prefetch(_ page: PageRead, of group: RaftGroupID, generation: UInt32, for read: DeferredRead)
     /// The applied index and the digest, including writes that are not durable yet.
@@ -105,6 +107,11 @@ package protocol ShardPorts: AnyObject {
     func observe(_ event: ShardEvent)
     /// Ends the process. The host does nothing more.
     func end(_ failure: ShardFailure)
+}
+
+extension ShardPorts {
+    /// A shell without rate limits need not count.
+    package var rowsRead: Int { 0 }
 }
 
 package enum FlushReason: Hashable, Sendable {

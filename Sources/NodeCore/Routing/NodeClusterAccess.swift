@@ -44,6 +44,7 @@ package final class NodeClusterAccess: ClusterAccess {
     package var clusterName: String? { state.metadata.formation?.name }
     package var isRehearsal: Bool { state.isRehearsal }
     package var deletionLimits: DeletionLimits? { state.deletionLimits }
+    package var featureLevel: UInt32 { state.featureLevel }
     var knowsItsCluster: Bool { state.knowsItsCluster }
     package var isReady: Bool { ready() }
     package var isDraining: Bool { state.service != .serving }
@@ -83,6 +84,11 @@ package final class NodeClusterAccess: ClusterAccess {
     package func perform(
         _ operation: Operation, on loop: any EventLoop,
         completion: @escaping @Sendable (OperationResponse) -> Void
+    ) { perform(operation, on: loop, meter: nil, completion: completion) }
+
+    package func perform(
+        _ operation: Operation, on loop: any EventLoop, meter: RowMeter?,
+        completion: @escaping @Sendable (OperationResponse) -> Void
     ) {
         if let refusal { return loop.execute { completion(.refused(refusal)) } }
         if case .batch(_, .write(.subscribePresence(let subscription))) = operation {
@@ -95,14 +101,16 @@ package final class NodeClusterAccess: ClusterAccess {
             let first = hosts[0]
             return first.loop.execute {
                 first.assumeIsolated { host in
-                    host.perform(operation) { result in loop.execute { completion(result) } }
+                    host.perform(operation, meter: meter) { result in loop.execute { completion(result) } }
                 }
             }
         }
         if loop.inEventLoop {
-            host.assumeIsolated { $0.perform(operation, completion: completion) }
+            host.assumeIsolated { $0.perform(operation, meter: meter, completion: completion) }
         } else {
-            loop.execute { host.assumeIsolated { $0.perform(operation, completion: completion) } }
+            loop.execute {
+                host.assumeIsolated { $0.perform(operation, meter: meter, completion: completion) }
+            }
         }
     }
 

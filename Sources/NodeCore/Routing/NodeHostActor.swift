@@ -31,7 +31,7 @@ package actor NodeHostActor {
     package nonisolated let loop: any EventLoop
     private let ports: NodePorts
     private var host: NodeHost
-    private var completions: [UInt64: Completion] = [:]
+    private var waiting: [UInt64: (completion: Completion, meter: RowMeter?)] = [:]
     /// The timer for pending operations; `nil` while there are none.
     private var ticker: RepeatedTask?
     private var sessionTicker: RepeatedTask?
@@ -57,9 +57,9 @@ package actor NodeHostActor {
 
     package func stop() { sessionTicker?.cancel() }
 
-    func perform(_ operation: Operation, completion: @escaping Completion) {
+    func perform(_ operation: Operation, meter: RowMeter? = nil, completion: @escaping Completion) {
         let number = host.nextOperationID()
-        completions[number] = completion
+        waiting[number] = (completion, meter)
         host.perform(number, operation, now: .uptime, view: ports)
         executeDirectives()
     }
@@ -68,6 +68,8 @@ package actor NodeHostActor {
         let now = Tick.uptime
         for input in inputs {
             switch input {
+            case .response(let id, .rowsRead(let rows), _):
+                waiting[host.operationID(ofAttempt: id)]?.meter?.add(Int(rows))
             case .response(let id, let response, let node):
                 host.handleResponse(to: id, response, from: node, now: now, view: ports)
             case .leaderChanged(let group): host.leaderChanged(of: group, now: now, view: ports)
@@ -94,7 +96,7 @@ package actor NodeHostActor {
                     id: id, streamPosition: streamPosition, partition: partition, operation: operation,
                     to: node)
             case .readLocally(let id, let group, let query): ports.readStale(id: id, group: group, query)
-            case .complete(let id, let result): completions.removeValue(forKey: id)?(result)
+            case .complete(let id, let result): waiting.removeValue(forKey: id)?.completion(result)
             case .lease(let renewal, let node): ports.send([(node, .lease(.renewal(renewal)))])
             case .renew(let session):
                 guard let registration = ports.sessions.registration(session) else { continue }

@@ -111,7 +111,7 @@ package final class NodeLinks: PeerTransportDelegate {
         case .drain(let isDraining): ports.setDraining(isDraining, respond: respond)
         case .members(let bytes): ports.handle(memberRequest: bytes, respond: respond)
         case .indexes(let partitions): ports.confirmIndexes(of: partitions) { respond(.indexes($0)) }
-        case .survey(let request): ports.handle(request) { respond(.survey($0)) }
+        case .survey(let request): ports.handle(request, respond: respond)
         case .chunk(let request): ports.handle(request, from: node) { respond(.chunk($0)) }
         }
     }

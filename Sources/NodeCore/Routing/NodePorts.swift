@@ -192,12 +192,12 @@ package final class NodePorts: Sendable {
     // MARK: Surveys
 
     func onSurvey(
-        _ handler: @escaping @Sendable (SurveyRequest, @escaping @Sendable (SurveyResponse) -> Void) -> Void
+        _ handler: @escaping @Sendable (SurveyRequest, @escaping @Sendable (ControlResponse) -> Void) -> Void
     ) {
         handlers.withLockedValue { $0.survey = handler }
     }
 
-    func handle(_ request: SurveyRequest, respond: @escaping @Sendable (SurveyResponse) -> Void) {
+    func handle(_ request: SurveyRequest, respond: @escaping @Sendable (ControlResponse) -> Void) {
         handlers.withLockedValue { $0 }.survey(request, respond)
     }
 
@@ -304,8 +304,8 @@ private struct Handlers: Sendable {
     var chunk: @Sendable (ChunkRequest, NodeID, @escaping @Sendable (ChunkResponse) -> Void) -> Void = {
         $2(.missing)
     }
-    var survey: @Sendable (SurveyRequest, @escaping @Sendable (SurveyResponse) -> Void) -> Void = {
-        $1(SurveyResponse())
+    var survey: @Sendable (SurveyRequest, @escaping @Sendable (ControlResponse) -> Void) -> Void = {
+        $1(.survey(SurveyResponse()))
     }
     var copyFiles: @Sendable (FileCopy) -> Void = { _ in }
     var members: @Sendable ([UInt8], @escaping @Sendable (ControlResponse) -> Void) -> Void = {

@@ -1,7 +1,9 @@
 import Chat
+import GatewayCore
 import Model
 import NIOCore
 import NIOPosix
+import Observability
 import PeerFrames
 import RocksStorage
 import SearchIndex
@@ -19,6 +21,9 @@ package final class SurveyResponder: Sendable {
     private static let peopleMax = 1_000
     /// Work that has waited this long for a thread is dropped, because the request has timed out.
     private static let queueTimeout = TimeAmount.seconds(3)
+    /// A survey is charged by its CPU time, because much of a search is matching text and reading the index. A row
+    /// on an event loop takes about half as long, but delays other requests.
+    private static let microsecondsPerRow: UInt64 = 6
 
     private let ports: NodePorts
     private let shards: [ShardActor]
@@ -93,8 +98,11 @@ package final class SurveyResponder: Sendable {
     ) async -> SurveyResponse {
         if readers.isEmpty { return SurveyResponse() }
         let deadline = NIODeadline.now() + Self.queueTimeout
+        let meter = RowMeter.ofSurvey
         let response = try? await pool.runIfActive {
             guard NIODeadline.now() < deadline else { return SurveyResponse() }
+            let start = threadCPUMicroseconds()
+            defer { meter?.add(Int((threadCPUMicroseconds() - start) / Self.microsecondsPerRow)) }
             return SurveyResponse(partitions: Array(readers.keys), findings: [body(readers)])
         }
         return response ?? SurveyResponse()
@@ -177,7 +185,7 @@ extension ShardActor {
             else {
                 return nil
             }
-            return (wanted.partition, host.replicas.reader(group))
+            return (wanted.partition, detachedReader(of: group, generation: hosted.generation))
         }
     }
 }

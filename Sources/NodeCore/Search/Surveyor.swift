@@ -1,4 +1,5 @@
 import Chat
+import GatewayCore
 import Model
 import NIOConcurrencyHelpers
 import NIOCore
@@ -13,6 +14,8 @@ package final class Surveyor: Sendable {
     private static let retryPause = Duration.milliseconds(25)
     /// How long a node may take to respond, even if the caller's timeout for retries is shorter.
     private static let responseTimeout = TimeAmount.seconds(3)
+    /// The price of asking a partition, apart from what it reads.
+    private static let partitionRows = 8
 
     package let responder: SurveyResponder
     private let ports: NodePorts
@@ -25,7 +28,18 @@ package final class Surveyor: Sendable {
         self.ports = ports
         self.roster = roster
         self.loops = loops
-        ports.onSurvey { request, respond in Task { respond(await responder.respond(to: request)) } }
+        ports.onSurvey { [state = ports.state] request, respond in
+            Task {
+                let meter = RowMeter()
+                let response = await RowMeter.$ofSurvey.withValue(meter) {
+                    await responder.respond(to: request)
+                }
+                guard state.featureLevel >= FeatureLevel.boundedWork else {
+                    return respond(.survey(response))
+                }
+                respond(.meteredSurvey(response, rows: UInt32(clamping: meter.rows)))
+            }
+        }
     }
 
     func survey(
@@ -66,6 +80,7 @@ package final class Surveyor: Sendable {
     /// Uses a connection of its own, so that long responses delay neither Raft nor file transfers.
     private func send(to node: NodeID, _ request: SurveyRequest, timeout: TimeAmount) async -> SurveyResponse
     {
+        RowMeter.ofSurvey?.add(request.partitions.count * Self.partitionRows)
         if node == ports.node { return await responder.respond(to: request) }
         guard let address = roster.peerAddress(of: node).flatMap({ PeerAddress($0) }) else {
             return SurveyResponse()
@@ -79,6 +94,10 @@ package final class Surveyor: Sendable {
         }
         let control = try? await link.request(.survey(request), at: address, timeout: timeout).get()
         if case .survey(let response)? = control { return response }
+        if case .meteredSurvey(let response, let rows)? = control {
+            RowMeter.ofSurvey?.add(Int(rows))
+            return response
+        }
         return SurveyResponse()
     }
 }

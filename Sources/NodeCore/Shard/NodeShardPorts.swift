@@ -67,6 +67,7 @@ package final class NodeShardPorts: ShardPorts {
     private let shardCount: Int
     private let reading = DispatchQueue(label: "martlet.snapshots.read")
     private let report: SnapshotReport
+    private let tally = ReadTally()
     /// Lazy, because the mailboxes are created after the shards.
     private(set) lazy var mailbox = node.shards[index]
 
@@ -91,8 +92,10 @@ package final class NodeShardPorts: ShardPorts {
     // MARK: The state store
 
     package func view(of group: RaftGroupID, generation: UInt32) -> RocksStateView {
-        store.view(group: group, generation: generation)
+        store.view(group: group, generation: generation, tally: tally)
     }
+
+    package var rowsRead: Int { tally.rows }
 
     package func cachedView(of group: RaftGroupID, generation: UInt32) -> RocksCachedView {
         RocksCachedView(view(of: group, generation: generation))

@@ -40,6 +40,11 @@ package actor ShardActor {
             now: clock.tick())
     }
 
+    /// A reader for another thread. Its rows are not charged to the requests that this shard serves meanwhile.
+    func detachedReader(of group: RaftGroupID, generation: UInt32) -> Reader {
+        ChatReader(ports.store.view(group: group, generation: generation))
+    }
+
     package func start() {
         isRunning = true
         receive([])

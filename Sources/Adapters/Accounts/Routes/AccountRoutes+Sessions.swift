@@ -54,6 +54,8 @@ extension AccountRoutes {
         try accounts.checkLength(ofNew: new, field: "new")
         let old = try body.optionalPassword("old")
         let cluster = context.cluster
+        // A hash takes a tenth of a second on the thread that all sign-ins share.
+        try await cluster.pay(workUnits: 250)
         // The old password is optional, because a signed-in device can already add devices or delete the
         // account.
         if let old, let stored = try await cluster.credentials(of: user, from: context.clientAddress) {

@@ -38,10 +38,10 @@ extension AccountRoutes {
         let body = context.body.readableBytes > 0 ? try context.object() : nil
         let hasName = try body?.optionalText("name", bytesMax: .max)?.isEmpty == false
         let name = hasName ? try body?.personName() : nil
+        try context.admit(user)
         // A user who signed up exists already, and must not become a user of the backend.
         if !context.caller.isAccount { try await context.cluster.ensure(user) }
         if let name {
-            try context.admit(user)
             _ = try await OwnAccount(context: context, accounts: accounts)
                 .changeProfile(of: user, ProfileChange(name: name))
         }

@@ -79,7 +79,11 @@ actor ClientConnection {
         services.metrics.received(frames: 1)
         // Ignores a byte order mark, as request bodies do.
         let json = text.starts(with: "\u{FEFF}".utf8) ? UnsafeBufferPointer(rebasing: text[3...]) : text
-        step { machine, now, out in machine.received(json, now: now, out: &out) }
+        step { machine, now, out in
+            machine.received(json, now: now, out: &out)
+            let user = machine.identity.user
+            machine.shareCost(now: now) { services.shared.pacing.charge(rows: $0, to: .frames(user)) }
+        }
     }
 
     /// Runs the machine's deferred work and flushes, after all frames of one socket read.
@@ -251,6 +255,7 @@ actor ClientConnection {
                 // Stops reading, so further bytes stay in the kernel until the socket closes.
                 channel.setOption(.autoRead, value: false).whenFailure { _ in }
             }
+            if code == CloseCode.revoked { services.shared.buckets.noteSignedOut(machine.identity) }
             writeClose(code: code, reason: reason)
         }
     }
@@ -288,7 +293,8 @@ actor ClientConnection {
             return operationFinished(token, result: .refused(refusal))
         }
         guard case .conversation(let conversation, .write(.send(let request))) = operation else {
-            return dispatch(operation, token)
+            let isPaced = operation.isPaced && !machine.identity.isServer
+            return isPaced ? dispatchPaced(operation, token) : dispatch(operation, token)
         }
         if !machine.identity.isServer {
             if let refusal = services.shared.buckets.refusalOfSend(request.sender, now: GatewayClock.tick) {
@@ -326,6 +332,24 @@ actor ClientConnection {
     private func dispatch(_ operation: Operation, _ token: OperationToken) {
         services.cluster.perform(operation, on: schedule.loop) { [self] result in
             assumeIsolated { $0.operationFinished(token, result: result) }
+        }
+    }
+
+    /// Charges a read to the user, and delays it while the user is over budget (rule B4).
+    private func dispatchPaced(_ operation: Operation, _ token: OperationToken) {
+        let (pacing, loop) = (services.shared.pacing, schedule.loop)
+        let payer = Pacing.Payer.operations(machine.identity.user)
+        pacing.start(price: services.limits.sizes.operationRows, for: payer, on: loop) { [self] refusal in
+            assumeIsolated { connection in
+                if let refusal { return connection.operationFinished(token, result: .refused(refusal)) }
+                // A late registration of an ended session would replace the device's next one.
+                guard !connection.isClosing else { return pacing.finish(rows: 0, for: payer, on: loop) }
+                let meter = RowMeter()
+                connection.services.cluster.perform(operation, on: loop, meter: meter) { result in
+                    pacing.finish(rows: meter.rows, for: payer, on: loop)
+                    connection.assumeIsolated { $0.operationFinished(token, result: result) }
+                }
+            }
         }
     }
 
@@ -394,6 +418,17 @@ actor ClientConnection {
         guard isAttached, due <= horizon, due < tickDue ?? Tick(.max) else { return }
         tickDue = due
         schedule.needsTick(self, at: due)
+    }
+}
+
+extension Operation {
+    /// Whether a session's operation can read many rows. Sends, receipts and calls never wait, so they keep their order.
+    fileprivate var isPaced: Bool {
+        switch self {
+        case .conversation(_, .read(.call)): false
+        case .conversation(_, .read), .user(_, .read): true
+        default: false
+        }
     }
 }
 

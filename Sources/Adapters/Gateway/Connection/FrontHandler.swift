@@ -46,6 +46,8 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
 
     var state = State.idle
     var intake: IncomingRequest?
+    /// Set from the end of a request until its response is ready.
+    private var bill: ResponseBill?
     /// Body parts that arrived while the token was being verified.
     private var earlyParts: [HTTPServerRequestPart] = []
     var isReadHeld = false
@@ -282,6 +284,7 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
         if case .lingering = state { return context.close(promise: nil) }
         guard case .receiving = state, let intake = intake.take() else { return }
         state = .responding
+        bill = ResponseBill(intake, address: clientAddress(of: intake, context: context))
         let staysOpen = intake.staysOpen
         switch intake.purpose {
         case .session(let request): open(request, staysOpen: staysOpen, context: context)
@@ -349,6 +352,13 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
         context: ChannelHandlerContext
     ) {
         guard case .responding = state, context.channel.isActive else { return }
+        if let pause = bill.take()?.charge(for: response, services: services.shared), pause > 0 {
+            // The claim is dropped, because such a response is short or shared by all connections.
+            schedule.loop.assumeIsolated().scheduleTask(in: .milliseconds(Int64(pause))) { [self] in
+                writeResponse(response, staysOpen: staysOpen, isEarly: isEarly, context: context)
+            }
+            return
+        }
         var response = response
         if isHead { response.omitBody() }
         // A streamed body has only one piece in memory at a time.

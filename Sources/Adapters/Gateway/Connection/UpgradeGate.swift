@@ -81,12 +81,6 @@ struct UpgradeGate: Sendable {
                 wantsDeviceEvents: request.wantsDeviceEvents)
             cursor = try request.cursor()
             wait = try request.waitMilliseconds()
-            if !caller.isServer,
-                let refusal = services.shared.buckets.refusalOfSession(
-                    identity.user, device: identity.device, now: GatewayClock.tick)
-            {
-                throw refusal
-            }
         } catch {
             return completion(.failure(error))
         }
@@ -96,6 +90,13 @@ struct UpgradeGate: Sendable {
             case .success(let headers):
                 ensure(caller) { refusal in
                     if let refusal { return completion(.failure(refusal)) }
+                    // This comes last, so that a token that was signed out cannot spend its user's budget.
+                    if !caller.isServer,
+                        let refusal = services.shared.buckets.refusalOfSession(
+                            identity, now: GatewayClock.tick)
+                    {
+                        return completion(.failure(refusal))
+                    }
                     let admission = Admission(
                         identity: identity, signer: caller.signer, cursor: cursor, responseHeaders: headers,
                         waitMilliseconds: wait,

@@ -32,7 +32,7 @@ struct HookResponder: Sendable {
     }
 
     /// Responds with `ok` once the whole text is durable.
-    func response(to request: RestRequest) async -> GatewayResponse {
+    func response(to request: RestRequest, caller: Caller) async -> GatewayResponse {
         guard let key = key(in: request.head.uri) else { return Self.noService }
         let (buckets, now) = (services.shared.buckets, GatewayClock.tick)
         let cost = ClientSession.cost(ofBytes: request.body.readableBytes)
@@ -55,7 +55,7 @@ struct HookResponder: Sendable {
                 400, "msg_too_long", "text needs more than \(Self.partsMax) messages", .messageTooLong)
         }
         do {
-            let cluster = RestCluster(services: services.shared, loop: request.loop)
+            let cluster = RestCluster(services: services.shared, loop: request.loop, chargingTo: caller)
             try await post(parts, cluster.members(payload.mentions, of: key), key, cluster)
             return Self.text(200, "ok")
         } catch {

@@ -37,6 +37,10 @@ struct MediaResponder: Sendable {
         } catch {
             response = .refusal(error)
         }
+        if let source = response.source, !exchange.caller.isServer {
+            response.source = PacedDownload(
+                source: source, user: exchange.caller.user, pacing: services.shared.pacing)
+        }
         if exchange.route.isTus { response.headers += MediaHeaders.tus }
         if !response.headers.contains(where: { $0.0 == MediaHeaders.exposed.0 }) {
             response.headers.append(MediaHeaders.exposed)
@@ -58,7 +62,7 @@ struct MediaResponder: Sendable {
             return response
         }
         if let refusal = exchange.head.encodingRefusal { return refusal }
-        let cluster = RestCluster(services: services.shared, loop: exchange.loop)
+        let cluster = RestCluster(services: services.shared, loop: exchange.loop, chargingTo: exchange.caller)
         let caller = exchange.caller
         if !caller.isAccount { try await cluster.ensure(caller.user) }
         try await cluster.admit(caller)

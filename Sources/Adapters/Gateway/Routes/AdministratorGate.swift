@@ -62,10 +62,11 @@ struct AdministratorGate: Sendable {
         guard caller.isAccount, !caller.isServer, let device = caller.device else {
             throw Self.notAdministrator
         }
+        let access = try await cluster.request(.access(of: caller.user, on: device))
+        // This comes after the leader has accepted the token, so that a signed-out one is not charged to its user.
         if let refusal = services.shared.buckets.refusalOfRequest(caller.user, now: GatewayClock.tick) {
             throw refusal
         }
-        let access = try await cluster.request(.access(of: caller.user, on: device))
         guard access.isAdministrator else { throw Self.notAdministrator }
         guard access.isSecured(hasProvider: services.accounts.provider != nil) else { throw Self.notSecured }
     }

@@ -154,7 +154,9 @@ final class RestResponder: Sendable {
     }
 
     func respond(to request: RestRequest, caller: Caller) async -> GatewayResponse {
-        if request.head.uri.hasPrefix(HookResponder.prefix) { return await hooks.response(to: request) }
+        if request.head.uri.hasPrefix(HookResponder.prefix) {
+            return await hooks.response(to: request, caller: caller)
+        }
         do throws(Refusal) {
             if Self.isForAdministrators(request.head) {
                 return try await collect(try await administrators.respond(to: request, caller: caller))
@@ -174,7 +176,7 @@ final class RestResponder: Sendable {
     }
 
     private func route(_ request: RestRequest, caller: Caller) async throws(Refusal) -> GatewayResponse {
-        let cluster = RestCluster(services: services.shared, loop: request.loop)
+        let cluster = RestCluster(services: services.shared, loop: request.loop, chargingTo: caller)
         if !caller.isAccount { try await cluster.ensure(caller.user) }
         try await cluster.admit(caller)
         let context = RestContext(

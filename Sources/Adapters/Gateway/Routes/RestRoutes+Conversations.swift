@@ -34,6 +34,8 @@ extension RestRoutes {
             }
             let user = try await context.chargedUser(request)
             if let disappearing {
+                // It writes a system message, so it counts as a send.
+                try context.admit(user, isSend: true)
                 // This setting belongs to the conversation and applies to all of its members.
                 let request = DisappearingRequest(conversation: id, actor: user, milliseconds: disappearing)
                 try await context.cluster.perform(.setDisappearing(request))

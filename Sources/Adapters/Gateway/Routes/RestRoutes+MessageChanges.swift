@@ -91,7 +91,18 @@ extension RestRoutes {
     private func info(_ request: Request, _ context: RestContext) async throws(Refusal) -> Response {
         let message: MessageID = try context.identity("id")
         let user = try await context.chargedUser(request)
-        let info = try await context.cluster.request(.messageInfo(InfoQuery(message: message, user: user)))
+        var query = InfoQuery(message: message, user: user)
+        // Pages keep the leader's turns short (rule B3).
+        if services.cluster.featureLevel >= FeatureLevel.boundedWork {
+            query.page = InfoQuery.Page(limit: limits.sizes.infoPage)
+        }
+        var info = MessageInfo(message: message, members: [])
+        while true {
+            let members = try await context.cluster.request(.messageInfo(query)).members
+            info.members += members
+            guard members.count == query.page?.limit else { break }
+            query.page?.after = members.last?.user
+        }
         return Response.json(.ok, RestResponse.info(info))
     }
 }

@@ -23,6 +23,9 @@ package protocol ClusterAccess: AnyObject, Sendable {
     /// The most conservative deletion limits of all nodes, used in place of this node's own (rule Y3).
     var deletionLimits: DeletionLimits? { get }
 
+    /// The feature level that the cluster has committed.
+    var featureLevel: UInt32 { get }
+
     /// Whether every partition that this node leads is ready. Until then, clients get 503 `unavailable`.
     var isReady: Bool { get }
 
@@ -53,8 +56,13 @@ package protocol ClusterAccess: AnyObject, Sendable {
         _ operation: Operation, on loop: any EventLoop,
         completion: @escaping @Sendable (OperationResponse) -> Void)
 
+    /// Also adds the rows that the leader reports to `meter`, before it calls `completion`.
+    func perform(
+        _ operation: Operation, on loop: any EventLoop, meter: RowMeter?,
+        completion: @escaping @Sendable (OperationResponse) -> Void)
+
     /// Queries many partitions with one request per node. A partition that still has no leader after the
-    /// timeout is reported as missing.
+    /// timeout is reported as missing. Adds the work to `RowMeter.ofSurvey`.
     func survey(
         _ query: SurveyQuery, timeoutMilliseconds: UInt64, on loop: any EventLoop
     ) async
@@ -82,13 +90,18 @@ extension ClusterAccess {
         accountKeys.map { AccountTokens(keys: $0, cluster: clusterID) }
     }
     package var deletionLimits: DeletionLimits? { nil }
+    package var featureLevel: UInt32 { FeatureLevel.floor }
 
-    package func request<Response>(_ request: ClusterRequest<Response>, on loop: any EventLoop)
-        async throws(Refusal)
-        -> Response
-    {
+    package func perform(
+        _ operation: Operation, on loop: any EventLoop, meter: RowMeter?,
+        completion: @escaping @Sendable (OperationResponse) -> Void
+    ) { perform(operation, on: loop, completion: completion) }
+
+    package func request<Response>(
+        _ request: ClusterRequest<Response>, on loop: any EventLoop, meter: RowMeter? = nil
+    ) async throws(Refusal) -> Response {
         let result = await withCheckedContinuation { continuation in
-            perform(request.operation, on: loop) { continuation.resume(returning: $0) }
+            perform(request.operation, on: loop, meter: meter) { continuation.resume(returning: $0) }
         }
         return try request.response(from: result)
     }

@@ -7,18 +7,21 @@ import Vocabulary
 package struct RestCluster: Sendable {
     package let services: SharedServices
     package let loop: any EventLoop
+    /// The user who is charged for requests and surveys; `nil` if there is no limit.
+    let payer: UserID?
 
-    package init(services: SharedServices, loop: any EventLoop) {
+    package init(services: SharedServices, loop: any EventLoop, chargingTo caller: Caller? = nil) {
+        payer = caller?.isServer == false ? caller?.user : nil
         self.services = services
         self.loop = loop
     }
 
     package func request<Response>(_ request: ClusterRequest<Response>) async throws(Refusal) -> Response {
         guard case .conversation(_, .read(.history(let query))) = request.operation else {
-            return try await services.cluster.request(request, on: loop)
+            return try await paced(request)
         }
         return try await services.pages.withPermit(for: query.user) { () throws(Refusal) in
-            try await services.cluster.request(request, on: loop)
+            try await paced(request)
         }
     }
 
@@ -37,9 +40,7 @@ package struct RestCluster: Sendable {
     )
         async throws(Refusal) -> Partial<Value>
     {
-        try await survey.response(
-            from: services.cluster.survey(
-                survey.query, timeoutMilliseconds: timeoutMilliseconds, on: loop))
+        try await survey.response(from: paced(survey.query, timeoutMilliseconds: timeoutMilliseconds))
     }
 
     /// Like `survey`, but waits as long as a request does, and fails unless every partition responds.

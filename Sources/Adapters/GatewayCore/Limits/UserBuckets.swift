@@ -10,6 +10,8 @@ package final class UserBuckets: Sendable {
     private struct Buckets: Sendable {
         var sends: TokenBucket
         var others: TokenBucket
+        /// For the sessions of tokens in `signedOut`.
+        var signedOut: TokenBucket
     }
 
     private struct Device: Hashable, Sendable {
@@ -22,6 +24,9 @@ package final class UserBuckets: Sendable {
     private let devices = Mutex(GenerationalCache<Device, TokenBucket>(limit: 100_000))
     /// Devices whose sessions this node has opened.
     private let knownDevices = Mutex(GenerationalCache<Device, Bool>(limit: 100_000))
+    /// When the last token that a device's leader has rejected was issued. A backend's token passes the handshake even
+    /// if its device is signed out.
+    private let signedOut = Mutex(GenerationalCache<Device, Timestamp>(limit: 10_000))
     /// Users whose session was closed for abuse, and when they may open a new one.
     private let banned = Mutex(GenerationalCache<UserID, Tick>(limit: 10_000))
     private static let banMilliseconds: UInt64 = 10_000
@@ -72,16 +77,30 @@ package final class UserBuckets: Sendable {
     }
 
     /// Takes tokens for opening a session: a WebSocket, an event stream or one long poll.
-    package func refusalOfSession(_ user: UserID, device: DeviceID, now: Tick) -> Refusal? {
+    package func refusalOfSession(_ session: SessionIdentity, now: Tick) -> Refusal? {
+        let user = session.user
         if let end = banned.withLock({ $0[user] }), now < end {
             return ClientSession.rateLimited(
                 retryAfter: end.since(now), perSecond: limits.frameRatePerSecond)
         }
-        let device = Device(user: user, device: device)
+        let device = Device(user: user, device: session.device)
+        if let issued = session.boundSince, signedOut.withLock({ $0[device] }) == issued {
+            return take(user, now: now, perSecond: limits.frameRatePerSecond) { [limits] in
+                $0.signedOut.takeOrRetryDelay(
+                    Self.sessionCost, burst: limits.frameBurst, perSecond: limits.frameRatePerSecond, now: now
+                )
+            }
+        }
         let isMet = knownDevices.withLock { $0[device] != nil }
         let refusal = refusalOfRequest(user, cost: isMet ? Self.sessionCost : Self.deviceCost, now: now)
         if refusal == nil, !isMet { knownDevices.withLock { $0[device] = true } }
         return refusal
+    }
+
+    /// Charges further sessions with this session's token separately, so that they cannot lock the user out.
+    package func noteSignedOut(_ session: SessionIdentity) {
+        guard let issued = session.boundSince else { return }
+        signedOut.withLock { $0[Device(user: session.user, device: session.device)] = issued }
     }
 
     /// Briefly bans an abusive user, whose next session would otherwise start with a full bucket.
@@ -97,7 +116,8 @@ package final class UserBuckets: Sendable {
                 users[user]
                 ?? Buckets(
                     sends: TokenBucket(burst: limits.sendBurst, now: now),
-                    others: TokenBucket(burst: limits.frameBurst, now: now))
+                    others: TokenBucket(burst: limits.frameBurst, now: now),
+                    signedOut: TokenBucket(burst: limits.frameBurst, now: now))
             defer { users[user] = buckets }
             return bucket(&buckets)
         }

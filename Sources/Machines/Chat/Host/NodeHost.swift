@@ -258,10 +258,23 @@ package struct NodeHost: Sendable {
 
     // MARK: Responses and cluster events
 
+    /// The ID of the caller's operation that an attempt belongs to, directly or as one of its steps.
+    package func operationID(ofAttempt request: UInt64) -> UInt64 {
+        let id = OperationRouter.operationID(ofAttempt: request)
+        return switch steps[id] {
+        case .complete(let original)?, .privacyLookup(_, _, let original)?, .groupChanged(_, let original)?,
+            .invite(_, let original)?:
+            original
+        case .scatterPart(let number, _)?: scatterGathers[number]?.operationID ?? id
+        default: id
+        }
+    }
+
     /// Handles a node's response to one attempt of an operation.
     package mutating func handleResponse(
         to request: UInt64, _ response: PeerResponse, from node: NodeID, now: Tick, view: some HostView
     ) {
+        if case .rowsRead = response { return }
         if !localReads.isEmpty, let query = localReads.removeValue(forKey: request) {
             if case .result(let result) = response { return out.append(.complete(request, result)) }
             // The local replica is behind, so the read goes to the leader. It gets a new ID because later

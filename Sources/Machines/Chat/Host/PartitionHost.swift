@@ -156,6 +156,13 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
             read.operation, group: read.group, caller: read.caller, state: states(read.group), logs: &logs)
     }
 
+    package func caller(ofRead read: UInt64) -> Caller? { reads[read]?.caller }
+
+    /// Tells a caller how many rows its request has read. That must arrive before the response.
+    package mutating func report(rows: Int, to caller: Caller) {
+        out.responses.insert((caller, .rowsRead(UInt32(clamping: rows))), at: 0)
+    }
+
     /// The page that a waiting read requests; `nil` for other reads.
     package mutating func page(of read: UInt64) -> PageRead? {
         guard let read = reads[read], let page = PageRead(read.operation) else { return nil }

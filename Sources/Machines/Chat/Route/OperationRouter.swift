@@ -80,6 +80,8 @@ package struct OperationRouter: Sendable {
     private static let attemptShift: UInt64 = 40
     private static let attemptMask: UInt64 = 0xFF << attemptShift
 
+    static func operationID(ofAttempt request: UInt64) -> UInt64 { request & ~attemptMask }
+
     private static func attempt(_ number: UInt64, of id: UInt64) -> UInt64 {
         id | (number << attemptShift & attemptMask)
     }
@@ -143,7 +145,7 @@ package struct OperationRouter: Sendable {
     package mutating func handleResponse(
         to request: UInt64, _ response: PeerResponse, from node: NodeID, now: Tick, out: inout [NodeDirective]
     ) {
-        let id = request & ~Self.attemptMask
+        let id = Self.operationID(ofAttempt: request)
         guard let entry = pending[id] else { return }
         let isOfLast = request == Self.attempt(max(entry.attempts, 1) - 1, of: id)
         switch response {
@@ -156,6 +158,7 @@ package struct OperationRouter: Sendable {
         case .overloaded: handleOverload(of: id, at: node, now: now, out: &out)
         case .notLeader: handleDecline(of: id, by: node, isInDoubt: false, now: now)
         case .interrupted: handleDecline(of: id, by: node, isInDoubt: true, now: now)
+        case .rowsRead: break
         }
     }
 

@@ -1,0 +1,42 @@
+import ClientSession
+import GatewayCore
+import NIOCore
+import NodeConfig
+import Vocabulary
+
+/// Charges for the responses that no other limit counts: refusals, and responses that need no token (rule B4).
+///
+/// Bytes that are only sent or discarded cost one work unit for each 64 KiB.
+/// A client that is over budget still gets its response, but after a pause. Refusing it would save no work.
+struct ResponseBill {
+    private let payer: Pacing.Payer
+    private let requestUnits: Int
+    /// Whether a successful response is charged too.
+    private let coversSuccess: Bool
+
+    /// `nil` for a backend, which has no limits.
+    init?(_ request: IncomingRequest, address: @autoclosure () -> IPAddress?) {
+        requestUnits = ClientSession.cost(ofBytes: request.body?.readableBytes ?? 0) + request.bytes >> 16
+        switch request.purpose {
+        case .caller(let caller, _) where caller.isServer: return nil
+        case .caller(let caller, _): (payer, coversSuccess) = (.refusals(caller.user), false)
+        case .session, .media: (payer, coversSuccess) = (.address(address()), false)
+        case .anonymous, .decided: (payer, coversSuccess) = (.address(address()), true)
+        }
+    }
+
+    /// Returns the milliseconds for which to hold the response.
+    func charge(for response: GatewayResponse, services: SharedServices) -> UInt64 {
+        // Whatever creates an account, a session or a link has a limit of its own.
+        guard (400..<500).contains(response.status) || coversSuccess && response.status != 201 else {
+            return 0
+        }
+        var units = requestUnits + response.body.readableBytes >> 16
+        // This client has used up another budget already.
+        if response.status == 429 { units += 3 }
+        // A token that was signed out must not spend its user's budget.
+        let payer =
+            if case .refusals = payer, response.status == 401 { Pacing.Payer.address(nil) } else { payer }
+        return services.pacing.charge(rows: units * services.limits.sizes.rowsPerWorkUnit, to: payer)
+    }
+}
