@@ -69,6 +69,8 @@ struct GatewayServices: Sendable {
     /// `nil` if the node stores no files.
     let media: (any MediaStore)?
     let previews: PreviewRoutes
+    /// Whether the port uses TLS.
+    let isSecure: Bool
 
     var limits: Limits { shared.limits }
     var cluster: any ClusterAccess { shared.cluster }

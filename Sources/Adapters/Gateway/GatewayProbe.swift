@@ -20,6 +20,7 @@ struct GatewayProbe: Sendable {
     }
     /// Counts a connection that was closed because the client was too slow.
     func connectionTimedOut() { metrics.connectionsRefused.add("slow") }
+    func slowConsumerClosed() { metrics.connectionsRefused.add("bytes") }
     func accepted() { metrics.connections.add(1) }
     func closed() { metrics.connections.add(-1) }
     func sessionOpened() { metrics.sessions.add(1) }

@@ -28,6 +28,15 @@ package final class GatewayServer: Sendable {
     ) {
         self.configuration = configuration
         self.group = group
+        let probe = GatewayProbe(metrics)
+        let inFlight = InFlightLimiter(limits: configuration.limits) { user, bytes in
+            probe.slowConsumerClosed()
+            logger.warning(
+                "closed a slow consumer, because other clients wait for limits.client_bytes_in_flight_max or the user's share",
+                metadata: Logger.Metadata(keyed: [
+                    .userID: "\(user?.text ?? "(backend)")", .bytes: "\(bytes)",
+                ]))
+        }
         services = GatewayServices(
             shared: SharedServices(
                 limits: configuration.limits, cluster: cluster, tokens: tokens,
@@ -43,9 +52,9 @@ package final class GatewayServer: Sendable {
                 strangersMax: configuration.strangersMax,
                 perAddressMax: configuration.limits.connectionsPerAddressMax,
                 trustedProxies: configuration.trustedProxies),
-            inFlight: InFlightLimiter(limits: configuration.limits), metrics: GatewayProbe(metrics),
+            inFlight: inFlight, metrics: probe,
             drain: DrainState(), media: media,
-            previews: PreviewRoutes(configuration.previews))
+            previews: PreviewRoutes(configuration.previews), isSecure: configuration.security != nil)
         rest = RestResponder(
             services: services, address: PublicAddress(clientURL: clientURL),
             branding: configuration.branding,
@@ -69,7 +78,7 @@ package final class GatewayServer: Sendable {
                 .recvAllocator,
                 value: AdaptiveRecvByteBufferAllocator(minimum: 512, initial: 1_024, maximum: 16_384)
             )
-            .childChannelOption(.writeBufferWaterMark, value: .init(low: 64 << 10, high: 256 << 10))
+            .childChannelOption(.writeBufferWaterMark, value: OutputBacklog.waterMark)
             .childChannelInitializer {
                 [services, rest, schedules, security = configuration.security] channel in
                 channel.eventLoop.makeCompletedFuture {

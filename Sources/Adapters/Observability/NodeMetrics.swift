@@ -160,7 +160,7 @@ package struct NodeMetrics: Sendable {
             "actors", "Live actors: connections, conversations, groups or users.", label: "kind", actors)
         text.counters(
             "connections_refused_total",
-            "Client connections closed for a limit: total, address, or slow (no token, body or reading in time).",
+            "Client connections closed for a limit: total, address, slow (no token, body or reading in time), or bytes (stalled while others waited for memory).",
             label: "reason", connectionsRefused)
         text.counter("frames_in_total", "WebSocket text frames from clients.", framesIn)
         text.counter(

@@ -8,12 +8,36 @@ package struct BodyObject: Sendable {
     /// The path from the body to this object, ending with a dot; empty for the body itself.
     private let path: String
 
-    package init(_ bytes: [UInt8]) throws(Refusal) {
+    /// An array of objects that may be longer than any other in a request.
+    package struct LongList: Sendable {
+        let name: String
+        let countMax: Int
+        let valuesPerElement: Int
+
+        package init(_ name: String, countMax: Int, valuesPerElement: Int) {
+            self.name = name
+            self.countMax = countMax
+            self.valuesPerElement = valuesPerElement
+        }
+    }
+
+    /// - Parameter list: is counted first, so that too long a list is refused before the tree is built.
+    package init(_ bytes: [UInt8], list: LongList? = nil) throws(Refusal) {
+        var (count, valuesMax) = (0, JSONReader.requestValuesMax)
         let value: JSONValue
         do throws(JSONFailure) {
-            value = try JSONReader.parse(bytes)
+            if let list { count = try JSONReader.count(list.name, in: bytes) }
         } catch {
-            throw Refusal(.invalidRequest, "not a JSON object: \(error.explanation)")
+            throw Self.notAnObject(error)
+        }
+        if let list {
+            guard count <= list.countMax else { throw Self.tooMany(list.name, max: list.countMax) }
+            valuesMax += count * list.valuesPerElement
+        }
+        do throws(JSONFailure) {
+            value = try JSONReader.parse(bytes, valuesMax: valuesMax)
+        } catch {
+            throw Self.notAnObject(error)
         }
         guard case .object(let object) = value else { throw Refusal(.invalidRequest, "not a JSON object") }
         self.init(object, path: "")
@@ -23,6 +47,18 @@ package struct BodyObject: Sendable {
         self.object = object
         self.path = path
     }
+
+    private static func notAnObject(_ failure: JSONFailure) -> Refusal {
+        Refusal(.invalidRequest, "not a JSON object: \(failure.explanation)")
+    }
+
+    private static func tooMany(_ field: String, max: Int) -> Refusal {
+        Refusal(
+            .invalidRequest, "\(field) has more than \(max) elements",
+            details: [.init("field", .text(field)), .init("max", .number(Int64(max)))])
+    }
+
+    package var names: [String] { object.members.map(\.name) }
 
     package func missing(_ name: String) -> Refusal {
         Refusal(
@@ -96,11 +132,7 @@ package struct BodyObject: Sendable {
     package func objects(_ name: String, max: Int) throws(Refusal) -> [BodyObject] {
         guard let value = value(name) else { return [] }
         guard case .array(let elements) = value else { throw bad(name, "must be an array of objects") }
-        guard elements.count <= max else {
-            throw Refusal(
-                .invalidRequest, "\(path)\(name) has more than \(max) elements",
-                details: [.init("field", .text(path + name)), .init("max", .number(Int64(max)))])
-        }
+        guard elements.count <= max else { throw Self.tooMany(path + name, max: max) }
         var objects: [BodyObject] = []
         for (place, element) in elements.enumerated() {
             guard case .object(let object) = element else { throw bad(name, "must be an array of objects") }

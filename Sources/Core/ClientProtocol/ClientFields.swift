@@ -113,7 +113,7 @@ package struct ClientFields: Sendable {
     }
 
     private mutating func read(_ bytes: UnsafeBufferPointer<UInt8>) throws(JSONFailure) {
-        var reader = JSONReader(bytes)
+        var reader = JSONReader(bytes, valuesMax: JSONReader.requestValuesMax)
         values.reserveCapacity(10)
         try reader.enterObject()
         var isFirst = true

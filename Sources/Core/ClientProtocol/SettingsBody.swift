@@ -9,7 +9,9 @@ extension SettingsChange {
         self.init()
         let json: JSONObject
         do throws(JSONFailure) {
-            guard case .object(let object) = try JSONReader.parse(body) else {
+            guard
+                case .object(let object) = try JSONReader.parse(body, valuesMax: JSONReader.requestValuesMax)
+            else {
                 throw JSONFailure(reason: .truncated, offset: 0)
             }
             json = object

@@ -30,7 +30,7 @@ extension AdministrationRoutes {
     private func importPeople(_ request: Request, _ context: AdminContext) async throws -> Response {
         let body = try await request.object(
             allowing: ["people", "file", "dry_run", "sync", "force", "plan"] + ImportFile.options,
-            bytesMax: Self.importBytesMax)
+            bytesMax: Self.importBytesMax, list: ImportFile.people)
         let audit = source.auditEntry("user.import", "", context)
         if !body.has("file"), let option = ImportFile.options.first(where: body.has) {
             throw body.bad(option, "needs file")

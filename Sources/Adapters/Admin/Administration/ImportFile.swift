@@ -9,6 +9,8 @@ import Vocabulary
 struct ImportFile {
     /// The fields of a request that say how to read its file.
     static let options = ["columns", "encoding", "headings_only"]
+    /// The rows of a request. A row has up to 14 fields and 50 groups.
+    static let people = BodyObject.LongList("people", countMax: PeopleSheet.peopleMax, valuesPerElement: 80)
     /// Lower than the command-line limit, because parsing takes many times as much of the node's memory.
     private static let bytesMax = 16 << 20
 
@@ -21,7 +23,7 @@ struct ImportFile {
         var fields: [String: Any] = ["people": sheet.rows]
         for flag in ["dry_run", "sync", "force"] { fields[flag] = try body.optionalBool(flag) }
         fields["plan"] = try body.optionalText("plan", bytesMax: 64)
-        request = try BodyObject(Array(try JSONSerialization.data(withJSONObject: fields)))
+        request = try BodyObject(Array(try JSONSerialization.data(withJSONObject: fields)), list: Self.people)
     }
 
     /// The response to `headings_only`, from which the console lets the operator choose columns.
@@ -39,10 +41,10 @@ struct ImportFile {
     {
         guard !body.has("people") else { throw body.bad("file", "cannot be combined with people") }
         let text = try body.optionalText("file", bytesMax: .max) ?? ""
+        let tooLarge = body.bad("file", "is larger than 16 MiB; use 'martlet user import'")
+        guard text.utf8.count <= (bytesMax + 2) / 3 * 4 else { throw tooLarge }
         guard let bytes = Base64.decode(text.utf8) else { throw body.bad("file", "must be base64") }
-        guard bytes.count <= bytesMax else {
-            throw body.bad("file", "is larger than 16 MiB; use 'martlet user import'")
-        }
+        guard bytes.count <= bytesMax else { throw tooLarge }
         do {
             let options = try SheetOptions(
                 columns: try body.texts("columns", max: SheetField.allCases.count),

@@ -13,15 +13,15 @@ extension Request {
     /// The JSON object in the body. An empty body has no fields.
     ///
     /// - Parameter names: rejects other fields, where ignoring a misspelled one would do harm.
-    func object(allowing names: [String]? = nil, bytesMax: Int = 16_384) async throws(Refusal) -> BodyObject {
+    func object(allowing names: [String]? = nil, bytesMax: Int = 16_384, list: BodyObject.LongList? = nil)
+        async throws(Refusal) -> BodyObject
+    {
         guard let bytes = try? await body.collect(upTo: bytesMax).readableBytesView else {
             throw Refusal(
                 .frameTooLarge, "the body is incomplete or has more than \(bytesMax) bytes")
         }
-        let object = try BodyObject(bytes.isEmpty ? Array("{}".utf8) : Array(bytes))
-        if let names, let fields = try? JSONSerialization.jsonObject(with: Data(bytes)) as? [String: Any],
-            let unknown = fields.keys.sorted().first(where: { !names.contains($0) })
-        {
+        let object = try BodyObject(bytes.isEmpty ? Array("{}".utf8) : Array(bytes), list: list)
+        if let names, let unknown = object.names.filter({ !names.contains($0) }).min() {
             throw .invalid(unknown, "is not a known field; use \(names.joined(separator: " or "))")
         }
         return object

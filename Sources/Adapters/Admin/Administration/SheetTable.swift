@@ -27,10 +27,10 @@ struct SheetTable {
                 (start, bestScore) = ((delimiter, index), score)
             }
         }
-        let (all, openQuote) = SpreadsheetText.rows(text, delimiter: start.delimiter, max: Self.rowsMax + 1)
-        guard all.count <= Self.rowsMax else {
+        guard !SpreadsheetText.hasMoreRows(text, delimiter: start.delimiter, than: Self.rowsMax) else {
             throw SheetFailure("there are more than \(Self.rowsMax) rows; export only people")
         }
+        let (all, openQuote) = SpreadsheetText.rows(text, delimiter: start.delimiter, max: .max)
         let best = all[start.row...]
         if let openQuote { throw SheetFailure("line \(openQuote) has a quote that is never closed") }
         let headings = best.first ?? SpreadsheetText.Row(line: 1, cells: [])

@@ -16,6 +16,9 @@ enum SpreadsheetText {
         var cells: [String]
     }
 
+    /// The most columns that a spreadsheet has.
+    private static let cellsMax = 16_384
+
     /// Decodes the file and normalizes line endings to line feeds. Without a stated encoding, a file that is
     /// not Unicode is assumed to be Windows-1252.
     static func decode(_ original: [UInt8], as stated: TextEncoding?) throws(SheetFailure)
@@ -38,9 +41,11 @@ enum SpreadsheetText {
             let mark = TextEncoding.byteOrderMark(in: original)?.count ?? 0
             scalars = Array(encoding.decode(original.dropFirst(mark)).unicodeScalars)
         }
-        var text: [Unicode.Scalar] = []
-        var line = 1
-        for (index, scalar) in scalars.enumerated() {
+        // Edits in place, because the scalars take four times the size of the file.
+        var (line, kept, followsReturn) = (1, 0, false)
+        for index in scalars.indices {
+            let scalar = scalars[index]
+            defer { followsReturn = scalar == "\r" }
             if scalar == "\u{FFFD}" {
                 throw SheetFailure(
                     "line \(line) has a damaged character; correct it, and save the sheet as CSV UTF-8. If the file is not "
@@ -48,11 +53,13 @@ enum SpreadsheetText {
             }
             // Old tools end a file with Control-Z.
             if scalar == "\u{1A}" || scalar == "\u{FEFF}" { continue }
-            if scalar == "\n", index > 0, scalars[index - 1] == "\r" { continue }
+            if scalar == "\n", followsReturn { continue }
             if scalar == "\r" || scalar == "\n" { line += 1 }
-            text.append(scalar == "\r" ? "\n" : scalar)
+            scalars[kept] = scalar == "\r" ? "\n" : scalar
+            kept += 1
         }
-        return (text, encoding, isGuess)
+        scalars.removeLast(scalars.count - kept)
+        return (scalars, encoding, isGuess)
     }
 
     /// Detects a Unicode encoding from the bytes. It overrides the encoding that the operator has stated.
@@ -72,6 +79,27 @@ enum SpreadsheetText {
         rows: [Row], openQuote: Int?
     ) {
         var rows: [Row] = []
+        let openQuote = scan(text, delimiter: delimiter) { row in
+            rows.append(row)
+            return rows.count < max
+        }
+        return (rows, openQuote)
+    }
+
+    /// Counts the rows without keeping them, because a short row takes many times its size.
+    static func hasMoreRows(_ text: [Unicode.Scalar], delimiter: Unicode.Scalar, than max: Int) -> Bool {
+        guard text.count(where: { $0 == "\n" }) >= max else { return false }
+        var count = 0
+        _ = scan(text, delimiter: delimiter) { _ in
+            count += 1
+            return count <= max
+        }
+        return count > max
+    }
+
+    /// Passes the rows to `take` until it returns false. Returns the line of a quote that is never closed.
+    private static func scan(_ text: [Unicode.Scalar], delimiter: Unicode.Scalar, take: (Row) -> Bool) -> Int?
+    {
         var row = Row(line: 1, cells: [])
         var cell = String.UnicodeScalarView()
         var (line, isQuoted, isBlank, wasClosed) = (1, false, true, false)
@@ -88,18 +116,19 @@ enum SpreadsheetText {
                 if followsQuote { cell.append(scalar) }
                 (isQuoted, isBlank) = (true, false)
             } else if scalar == delimiter || scalar == "\n" {
-                row.cells.append(cleaned(String(cell)))
+                let content = cleaned(String(cell))
+                // One cell beyond the limit is enough to have the row refused.
+                if row.cells.count < cellsMax + (content.isEmpty ? 0 : 1) { row.cells.append(content) }
                 (cell, isBlank) = (String.UnicodeScalarView(), true)
                 guard scalar == "\n" else { continue }
-                if row.cells.contains(where: { !$0.isEmpty }) { rows.append(row) }
-                if rows.count == max { break }
+                if row.cells.contains(where: { !$0.isEmpty }), !take(row) { break }
                 row = Row(line: line, cells: [])
             } else {
                 cell.append(scalar)
                 isBlank = isBlank && scalar == " "
             }
         }
-        return (rows, isQuoted ? row.line : nil)
+        return isQuoted ? row.line : nil
     }
 
     /// Composes accents, and removes invisible and redundant spaces.

@@ -12,13 +12,13 @@ import Vocabulary
 /// The loop calls it through `assumeIsolated`, so an idle connection needs no task and no timer. All of its
 /// state can be rebuilt from the replicated state or by the client.
 actor ClientConnection {
-    private let channel: any Channel
+    let channel: any Channel
     private let schedule: LoopSchedule
     let services: GatewayServices
-    private let outlet: SessionOutlet
+    let outlet: SessionOutlet
     nonisolated let signer: TokenSigner?
     nonisolated let isBot: Bool
-    private var machine: ClientSession
+    private(set) var machine: ClientSession
     private var heartbeatDue = Tick.zero
     private var outbound: ByteBuffer?
     private var directives: [SessionDirective] = []
@@ -27,8 +27,12 @@ actor ClientConnection {
     private var isFlushQueued = false
     /// The deadline that is queued with the loop's timer, if any.
     private var tickDue: Tick?
-    private var isClosing = false
+    private(set) var isClosing = false
     private var isAttached = false
+    /// Whether the machine wants the socket to be read, and whether a long frame waits for room.
+    private var input = (isWanted: true, isPaused: false)
+    var unconfirmedWrites: UInt8 = 0
+    var load: SessionLoad?
 
     nonisolated let unownedExecutor: UnownedSerialExecutor
 
@@ -100,8 +104,18 @@ actor ClientConnection {
         step { machine, now, out in machine.writabilityChanged(isWritable, now: now, out: &out) }
     }
 
+    func pauseInput(_ isPaused: Bool) {
+        input.isPaused = isPaused
+        updateReading()
+    }
+
+    private func updateReading() {
+        channel.setOption(.autoRead, value: input.isWanted && !input.isPaused).whenFailure { _ in }
+    }
+
     func channelInactive() {
         isClosing = true
+        load = nil
         guard isAttached else { return }
         isAttached = false
         endSession()
@@ -124,6 +138,7 @@ actor ClientConnection {
         isAttached = false
         endSession()
         collector.respond(cursor: cursor)
+        load = nil
     }
 
     /// Handles the timeout of a long poll. If the client has not caught up yet, the response waits for that,
@@ -204,7 +219,7 @@ actor ClientConnection {
         step { machine, now, out in machine.close(code: code, reason: reason, now: now, out: &out) }
     }
 
-    private func operationFinished(_ token: OperationToken, result: OperationResponse) {
+    func operationFinished(_ token: OperationToken, result: OperationResponse) {
         step { machine, now, out in machine.finished(token, result, now: now, out: &out) }
     }
 
@@ -212,14 +227,17 @@ actor ClientConnection {
 
     /// Feeds one event to the machine and executes its directives. A reentrant call only queues its
     /// directives, which the outermost call executes in order.
-    private func step(_ event: (inout ClientSession, Tick, inout [SessionDirective]) -> Void) {
+    func step(_ event: (inout ClientSession, Tick, inout [SessionDirective]) -> Void) {
         let now = GatewayClock.tick
         event(&machine, now, &directives)
         guard !isRunning else { return }
         isRunning = true
-        while !directives.isEmpty {
-            for directive in exchange(&directives, with: []) { execute(directive) }
-        }
+        repeat {
+            while !directives.isEmpty {
+                for directive in exchange(&directives, with: []) { execute(directive) }
+            }
+            if let load { balance(load) }
+        } while !directives.isEmpty || load?.hasSpentRoom == true
         isRunning = false
         queueTick(horizon: now + LoopSchedule.horizonMilliseconds)
     }
@@ -241,7 +259,9 @@ actor ClientConnection {
         case .performAndForget(let operation):
             services.cluster.perform(operation, on: schedule.loop) { _ in }
         case .read where isPoll: break
-        case .read(let reads): channel.setOption(.autoRead, value: reads).whenFailure { _ in }
+        case .read(let reads):
+            input.isWanted = reads
+            updateReading()
         case .foreground(let isForeground):
             services.cluster.update(session: machine.identity.session.number, foreground: isForeground)
         case .close(let code, let reason):
@@ -249,7 +269,8 @@ actor ClientConnection {
             if code == CloseCode.rateLimitAbuse {
                 services.shared.buckets.ban(machine.identity.user, now: GatewayClock.tick)
                 // Stops reading, so further bytes stay in the kernel until the socket closes.
-                channel.setOption(.autoRead, value: false).whenFailure { _ in }
+                input.isWanted = false
+                updateReading()
             }
             writeClose(code: code, reason: reason)
         }
@@ -268,13 +289,17 @@ actor ClientConnection {
         case .events:
             withOutbound { $0.writeClose(code: code, reason: reason) }
             flush()
+            if load?.backlog == nil { endEventStream() }
             let channel = channel
-            channel.writeAndFlush(HTTPServerResponsePart.end(nil)).whenComplete { _ in
-                channel.close(promise: nil)
-            }
             // Closes after a second, even if the client never reads the last event.
             schedule.loop.scheduleTask(in: .seconds(1)) { channel.close(promise: nil) }
         case .poll: respondToPoll()
+        }
+    }
+
+    func endEventStream() {
+        channel.writeAndFlush(HTTPServerResponsePart.end(nil)).whenComplete { [channel] _ in
+            channel.close(promise: nil)
         }
     }
 
@@ -324,6 +349,7 @@ actor ClientConnection {
     }
 
     private func dispatch(_ operation: Operation, _ token: OperationToken) {
+        if let page = machine.pageRead(operation, token) { return enqueue(page) }
         services.cluster.perform(operation, on: schedule.loop) { [self] result in
             assumeIsolated { $0.operationFinished(token, result: result) }
         }
@@ -352,6 +378,8 @@ actor ClientConnection {
         // The buffer is moved out and back, so that appending does not copy it.
         guard var buffer = outbound.take() else { return }
         write(&buffer)
+        // Large output leaves at once. Otherwise a long message would be in memory once for each recipient.
+        guard buffer.readableBytes < InFlightLimiter.freeBytes else { return transmit(buffer) }
         outbound = buffer
         queueFlush()
     }
@@ -371,11 +399,7 @@ actor ClientConnection {
         }
         guard let buffer = outbound else { return }
         outbound = nil
-        if case .events = outlet {
-            channel.writeAndFlush(HTTPServerResponsePart.body(.byteBuffer(buffer)), promise: nil)
-        } else {
-            channel.pipeline.syncOperations.writeAndFlush(NIOAny(buffer), promise: nil)
-        }
+        transmit(buffer)
     }
 
     /// Closes the socket after `delay`, which gives the client time to acknowledge the close frame.
@@ -400,10 +424,13 @@ actor ClientConnection {
 extension ClientConnection: SessionSink {
     nonisolated func receive(_ pushes: [SessionDelivery]) {
         assumeIsolated { connection in
+            let hasRoom = connection.hasRoom(for: pushes)
             connection.step { machine, now, out in
+                if !hasRoom { machine.writabilityChanged(false, now: now, out: &out) }
                 for push in pushes {
                     machine.pushed(push.event, position: push.position, now: now, out: &out)
                 }
+                if !hasRoom { machine.writabilityChanged(true, now: now, out: &out) }
                 machine.pushesEnded(now: now, out: &out)
             }
         }

@@ -31,7 +31,7 @@ extension FrontHandler {
     }
 
     /// Resumes reading for the body's consumer. The first call sends `100 Continue`.
-    private func resumeReading(isFirst: Bool, context: ChannelHandlerContext) {
+    func resumeReading(isFirst: Bool, context: ChannelHandlerContext) {
         if isFirst, case .receiving = state { writeContinue(context: context) }
         if isReadHeld {
             isReadHeld = false
@@ -55,16 +55,20 @@ extension FrontHandler {
 
     /// Streams a response body. Each piece is fetched only after the previous one has been written.
     func streamBody(
-        _ source: any ResponseBodySource, staysOpen: Bool, claim: InFlightLimiter.Claim?,
+        _ source: any ResponseBodySource, bytes: Int, staysOpen: Bool, claim: InFlightLimiter.Claim?,
         context: ChannelHandlerContext
     ) {
         let loop = schedule.loop
         let bound = NIOLoopBound((self, context), eventLoop: loop)
         Task {
             do {
-                while let piece = try await source.next() {
+                var left = bytes
+                while true {
+                    await claim?.waitForPage(of: min(left, MediaDownload.pieceBytes))
+                    guard let piece = try await source.next() else { break }
+                    left -= piece.readableBytes
                     let written = loop.makePromise(of: Void.self)
-                    loop.execute { bound.value.0.write(piece, written, context: bound.value.1) }
+                    loop.execute { bound.value.0.write(piece, written, claim: claim, context: bound.value.1) }
                     try await written.futureResult.get()
                 }
                 loop.execute {
@@ -80,13 +84,14 @@ extension FrontHandler {
     }
 
     private func write(
-        _ piece: ByteBuffer, _ written: EventLoopPromise<Void>, context: ChannelHandlerContext
+        _ piece: ByteBuffer, _ written: EventLoopPromise<Void>, claim: InFlightLimiter.Claim?,
+        context: ChannelHandlerContext
     ) {
         guard case .writing = state, context.channel.isActive else {
             return written.fail(ChannelError.ioOnClosedChannel)
         }
         state = .writing(until: deadline(bytes: piece.readableBytes))
-        context.writeAndFlush(wrapOutboundOut(.body(.byteBuffer(piece))), promise: written)
+        writeBody(piece, claim: claim, context: context).cascade(to: written)
     }
 
     /// The deadline for the client to read `bytes` bytes.

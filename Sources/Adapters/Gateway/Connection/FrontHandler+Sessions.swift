@@ -44,7 +44,8 @@ extension FrontHandler {
         let claim: InFlightLimiter.Claim
         do throws(Refusal) {
             claim = try services.inFlight.begin(
-                admission.identity.user, isServer: admission.identity.isServer)
+                admission.identity.user, isServer: admission.identity.isServer,
+                remedy: .close(context.channel))
         } catch {
             return writeResponse(.refusal(error), staysOpen: false, context: context)
         }

@@ -140,6 +140,8 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
             isReadHeld = true
         } else if case .media(let body)? = intake?.purpose, body.isFull {
             isReadHeld = true
+        } else if intake?.isAwaitingRoom == true {
+            isReadHeld = true
         } else if !hasInvalidHTTP {
             context.read()
         }
@@ -188,7 +190,7 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
         }
         switch rest.classify(head, target: target) {
         case .response(let response): intake.purpose = .decided(response)
-        case .caller(let caller): authenticate(caller, for: &intake)
+        case .caller(let caller): authenticate(caller, for: &intake, on: context.channel)
         case .token(let token): verify(token, context: context)
         case .anonymous: intake.purpose = .anonymous
         }
@@ -241,7 +243,7 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
         guard case .verifyingToken = state, var intake = intake.take() else { return }
         state = .receiving
         switch result {
-        case .success(let caller): authenticate(caller, for: &intake)
+        case .success(let caller): authenticate(caller, for: &intake, on: context.channel)
         case .failure(let refusal): intake.purpose = .decided(.refusal(refusal))
         }
         proceed(with: intake, context: context)
@@ -254,11 +256,12 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
         }
     }
 
-    private func authenticate(_ caller: Caller, for intake: inout IncomingRequest) {
+    private func authenticate(_ caller: Caller, for intake: inout IncomingRequest, on channel: any Channel) {
         isAuthenticated = true
         do throws(Refusal) {
-            intake.purpose = .caller(
-                caller, try services.inFlight.begin(caller.user, isServer: caller.isServer))
+            let claim = try services.inFlight.begin(
+                caller.user, isServer: caller.isServer, remedy: .close(channel))
+            intake.purpose = .caller(caller, claim)
         } catch {
             intake.purpose = .decided(.refusal(error))
         }
@@ -271,8 +274,10 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
             return
         }
         guard case .receiving = state else { return }
+        let old = intake?.bytes ?? 0
         intake?.receive(part, limits: services.limits)
         if case .media? = intake?.purpose { return }
+        chargeBody(after: old, context: context)
         if intake?.bytes ?? 0 > Self.discardMax, let max = intake?.bodyBytesMax(services.limits) {
             refuse(IncomingRequest.tooLarge(max: max), context: context)
         }
@@ -313,8 +318,18 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
         let staysOpen = intake.staysOpen
         let bound = NIOLoopBound((self, context), eventLoop: loop)
         let pause = isAuthenticated ? Duration.zero : Self.refusalPause
-        Task { [rest] in
-            let response = await makeResponse(rest, request)
+        let isReserved = intake.bytes > InFlightLimiter.freeBytes && !intake.isAwaitingRoom
+        // The body is complete, so the client is no longer to blame for the time that its bytes are kept.
+        if isReserved { claim?.reserve(0) }
+        Task { [rest, sizes = services.limits.sizes] in
+            let response: GatewayResponse
+            if let claim, !isReserved {
+                response = await claim.response(to: request.head, sizes: sizes) {
+                    await makeResponse(rest, request)
+                }
+            } else {
+                response = await makeResponse(rest, request)
+            }
             // Slows down a flood of guesses, which would otherwise take CPU time from other clients.
             if response.status == 429 { try? await Task.sleep(for: pause) }
             loop.execute {
@@ -353,9 +368,6 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
         if isHead { response.omitBody() }
         // A streamed body has only one piece in memory at a time.
         let bytes = response.source == nil ? response.body.readableBytes : MediaDownload.pieceBytes
-        if bytes > InFlightLimiter.freeBytes, let refusal = claim?.reserve(bytes) {
-            response = .refusal(refusal)
-        }
         if let code = response.refusalCode { services.metrics.refused(code) }
         var headers = HTTPHeaders(response.headers)
         // Lets clients distinguish this cluster's responses from those of a proxy or another cluster.
@@ -376,13 +388,13 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
         context.write(
             wrapOutboundOut(.head(.init(version: .http1_1, status: status, headers: headers))), promise: nil)
         if let source = response.source {
-            return streamBody(source, staysOpen: staysOpen, claim: claim, context: context)
+            return streamBody(
+                source, bytes: response.bytesLeftOut, staysOpen: staysOpen, claim: claim, context: context)
         }
-        let written = context.eventLoop.makePromise(of: Void.self)
-        context.writeAndFlush(wrapOutboundOut(.body(.byteBuffer(response.body))), promise: written)
+        let written = writeBody(response.body, claim: claim, context: context)
         // The next request waits until this response is written. Otherwise a client that pipelines requests
         // and never reads would fill this node's memory with responses.
-        written.futureResult.assumeIsolated().whenComplete { [self] _ in
+        written.assumeIsolated().whenComplete { [self] _ in
             withExtendedLifetime(claim) {}
             responseWritten(staysOpen: staysOpen, isEarly: isEarly, context: context)
         }

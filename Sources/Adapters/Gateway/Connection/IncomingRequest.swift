@@ -26,6 +26,8 @@ struct IncomingRequest {
     private(set) var body: ByteBuffer?
     /// Bytes of the body received so far, kept or not.
     private(set) var bytes = 0
+    /// The socket is not read until the budget has room for the body.
+    var isAwaitingRoom = false
     private let began: Tick
 
     init(head: HTTPRequestHead, target: RequestTarget, began: Tick) {
@@ -82,21 +84,22 @@ struct IncomingRequest {
         case .media(let body): return body.receive(part)
         case .anonymous:
             refusal = bytes > InFlightLimiter.freeBytes ? Self.tooLarge(max: InFlightLimiter.freeBytes) : nil
-        case .caller where bytes > bodyBytesMax(limits): refusal = Self.tooLarge(max: bodyBytesMax(limits))
-        case .caller(_, let claim):
-            refusal = bytes > InFlightLimiter.freeBytes ? claim.reserve(part.readableBytes) : nil
+        case .caller: refusal = bytes > bodyBytesMax(limits) ? Self.tooLarge(max: bodyBytesMax(limits)) : nil
         }
-        if let refusal {
-            body = nil
-            purpose = .decided(.refusal(refusal))
-            return
-        }
+        if let refusal { return refuse(refusal) }
         if body == nil {
             body = part
         } else {
             var part = part
             body?.writeBuffer(&part)
         }
+    }
+
+    /// Drops the body, and ignores the rest of it.
+    mutating func refuse(_ refusal: Refusal) {
+        body = nil
+        isAwaitingRoom = false
+        purpose = .decided(.refusal(refusal))
     }
 
     static func tooLarge(max: Int) -> Refusal {
@@ -111,7 +114,7 @@ struct IncomingRequest {
             return body.isTooSlow(now: now, bytesPerSecondMin: limits.bodyBytesPerSecondMin)
         }
         let elapsed = now.since(began)
-        guard elapsed >= limits.strangerMilliseconds else { return false }
+        guard elapsed >= limits.strangerMilliseconds, !isAwaitingRoom else { return false }
         return UInt64(bytes) < elapsed * UInt64(limits.bodyBytesPerSecondMin) / 1_000
     }
 }

@@ -22,7 +22,7 @@ enum SessionOutlet: Sendable {
 /// Collects the events for one long poll. It is `Sendable` because it is used only on its event loop.
 final class PollCollector: @unchecked Sendable {
     private(set) var events: [[UInt8]] = []
-    private var bytes = 0
+    private(set) var bytes = 0
     private(set) var isSynced = false
     /// Why the session could not be opened, or why it ended.
     var refusal: Refusal?
@@ -100,11 +100,6 @@ final class EventStreamHandler: ChannelInboundHandler {
 
     func channelReadComplete(context: ChannelHandlerContext) {
         connection.assumeIsolated { $0.readComplete() }
-    }
-
-    func channelWritabilityChanged(context: ChannelHandlerContext) {
-        let isWritable = context.channel.isWritable
-        connection.assumeIsolated { $0.writabilityChanged(isWritable) }
     }
 
     func channelInactive(context: ChannelHandlerContext) {

@@ -49,7 +49,7 @@ final class UpgradePipeline {
         to pipeline: ChannelPipeline
     ) throws {
         try pipeline.syncOperations.addHandlers([
-            unfinished, ByteToMessageHandler(WebSocketFrameDecoder(maxFrameSize: bytesMax)),
+            unfinished, ByteToMessageHandler(CompactingFrameDecoder(maxFrameSize: bytesMax)),
             WebSocketHandler(
                 connection: connection, schedule: schedule, unfinished: unfinished, bytesMax: bytesMax),
         ])

@@ -82,11 +82,6 @@ final class WebSocketHandler: ChannelInboundHandler {
         connection.assumeIsolated { $0.readComplete() }
     }
 
-    func channelWritabilityChanged(context: ChannelHandlerContext) {
-        let isWritable = context.channel.isWritable
-        connection.assumeIsolated { $0.writabilityChanged(isWritable) }
-    }
-
     func channelInactive(context: ChannelHandlerContext) {
         connection.assumeIsolated { $0.channelInactive() }
     }

@@ -39,7 +39,10 @@ enum HookBody {
     private static func object(_ text: String) throws(SlackFailure) -> JSONObject {
         let json = Array(text.utf8)[...]
         let value: JSONValue
-        do { value = try JSONReader.parse(escapingControlCharacters(json)) } catch {
+        do {
+            value = try JSONReader.parse(
+                escapingControlCharacters(json), valuesMax: JSONReader.requestValuesMax)
+        } catch {
             throw SlackFailure("payload is not JSON: \(error.explanation)")
         }
         guard case .object(let object) = value else { throw SlackFailure("payload must be a JSON object") }

@@ -59,7 +59,7 @@ final class RestResponder: Sendable {
     }
 
     /// Whether a `GET` opens a session or uses up one-time keys.
-    private static func hasSideEffects(_ path: String) -> Bool {
+    static func hasSideEffects(_ path: String) -> Bool {
         let parts = path.split(separator: "/")
         return SessionRequest.Kind(path: path) != nil
             || parts.count == 4 && parts[1] == "users" && parts[3] == "keys"

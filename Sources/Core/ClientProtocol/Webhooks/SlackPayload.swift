@@ -79,7 +79,8 @@ package struct SlackPayload: Hashable, Sendable {
     private static func list(_ name: String, of payload: JSONObject) throws(SlackFailure) -> [JSONObject] {
         var value = payload[name] ?? .null
         if case .string(let json) = value {
-            value = json.isEmpty ? .null : (try? JSONReader.parse(Array(json.utf8))) ?? value
+            let parsed = try? JSONReader.parse(Array(json.utf8), valuesMax: JSONReader.requestValuesMax)
+            value = json.isEmpty ? .null : parsed ?? value
         }
         if value == .null { return [] }
         guard case .array(let elements) = value, elements.allSatisfy({ $0.object != nil || $0 == .null })

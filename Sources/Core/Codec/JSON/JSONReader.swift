@@ -5,16 +5,25 @@
 package struct JSONReader {
     /// How deep values may be nested, the outermost included.
     package static let depthMax = 32
+    /// How many values the arrays and objects of a request may have. In a tree, a value takes up to fifty times its
+    /// text. The longest list that a setting can allow has 65,536 users.
+    package static let requestValuesMax = 80_000
 
     let bytes: UnsafeBufferPointer<UInt8>
     var offset = 0
     private var depth = 0
+    private let valuesMax: Int
+    private var valuesKept = 0
 
-    package init(_ bytes: UnsafeBufferPointer<UInt8>) { self.bytes = bytes }
+    /// - Parameter valuesMax: limits the elements and members that are kept. Skipped values do not count.
+    package init(_ bytes: UnsafeBufferPointer<UInt8>, valuesMax: Int = .max) {
+        self.bytes = bytes
+        self.valuesMax = valuesMax
+    }
 
-    package static func parse(_ text: [UInt8]) throws(JSONFailure) -> JSONValue {
+    package static func parse(_ text: [UInt8], valuesMax: Int = .max) throws(JSONFailure) -> JSONValue {
         try withBytes(text) { bytes throws(JSONFailure) in
-            var reader = JSONReader(bytes)
+            var reader = JSONReader(bytes, valuesMax: valuesMax)
             let value = try reader.value()
             try reader.finish()
             return value
@@ -116,7 +125,7 @@ package struct JSONReader {
         try enterObject()
         var object = JSONObject()
         while let key = try nextKey(isFirst: object.members.isEmpty) {
-            object.members.append(.init(name: try string(of: key), value: try value()))
+            object.members.append(.init(name: try string(of: key), value: try keptValue()))
         }
         return object
     }
@@ -126,9 +135,46 @@ package struct JSONReader {
         try descend()
         var values: [JSONValue] = []
         while try nextElement(isFirst: values.isEmpty, closing: UInt8(ascii: "]")) {
-            values.append(try value())
+            values.append(try keptValue())
         }
         return values
+    }
+
+    private mutating func keptValue() throws(JSONFailure) -> JSONValue {
+        guard valuesKept < valuesMax else { throw failure(.tooManyValues(max: valuesMax)) }
+        valuesKept += 1
+        return try value()
+    }
+
+    /// The length of the array under `name` in the outermost object, found without building a tree. Zero if there is
+    /// none, and the longest if there are several.
+    package static func count(_ name: String, in text: [UInt8]) throws(JSONFailure) -> Int {
+        try withBytes(text) { bytes throws(JSONFailure) in
+            var reader = JSONReader(bytes)
+            var (count, isFirst) = (0, true)
+            try reader.enterObject()
+            while let key = try reader.nextKey(isFirst: isFirst) {
+                isFirst = false
+                if try reader.string(of: key) == name, try reader.peek() == UInt8(ascii: "[") {
+                    count = max(count, try reader.skipArray())
+                } else {
+                    try reader.skipValue()
+                }
+            }
+            return count
+        }
+    }
+
+    /// Returns the number of elements.
+    private mutating func skipArray() throws(JSONFailure) -> Int {
+        try expect(UInt8(ascii: "["))
+        try descend()
+        var count = 0
+        while try nextElement(isFirst: count == 0, closing: UInt8(ascii: "]")) {
+            try skipValue()
+            count += 1
+        }
+        return count
     }
 
     /// Checks a value without keeping it.
@@ -143,14 +189,7 @@ package struct JSONReader {
                 try skipValue()
                 isFirst = false
             }
-        case UInt8(ascii: "["):
-            try expect(UInt8(ascii: "["))
-            try descend()
-            var isFirst = true
-            while try nextElement(isFirst: isFirst, closing: UInt8(ascii: "]")) {
-                try skipValue()
-                isFirst = false
-            }
+        case UInt8(ascii: "["): _ = try skipArray()
         default: _ = try value()
         }
     }

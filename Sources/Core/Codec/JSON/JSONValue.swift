@@ -9,6 +9,7 @@ package struct JSONFailure: Error, Hashable, Sendable {
         /// A number that fits neither an `Int64` nor a finite `Double`.
         case numberOutOfRange
         case tooDeep
+        case tooManyValues(max: Int)
         case trailingBytes
     }
     package var reason: Reason
@@ -33,6 +34,7 @@ package struct JSONFailure: Error, Hashable, Sendable {
             case .invalidUTF8: "invalid UTF-8 in the string"
             case .numberOutOfRange: "number out of range"
             case .tooDeep: "more than \(JSONReader.depthMax) levels of nesting"
+            case .tooManyValues(let max): "more than \(max) values"
             case .trailingBytes: "extra data after the value"
             }
         return "\(problem) at byte \(offset)"
