@@ -146,7 +146,6 @@ async def test_clients_that_do_not_read_stay_within_the_budget(servers, transpor
         await sample_until(lambda: asyncio.sleep(0, reading.done()))
         await reading
 
-    # Without a budget, the node would hold a page of 1 MB or more for each reader.
     assert 0 < max(reserved for reserved, _ in samples) <= BUDGET + MIB
     assert max(grown for _, grown in samples) <= 8 * BUDGET
     await servers.logs(1, "closed a slow consumer")
