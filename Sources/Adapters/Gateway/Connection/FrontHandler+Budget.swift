@@ -1,3 +1,4 @@
+import ClientSession
 import GatewayCore
 import Model
 import NIOCore
