@@ -99,7 +99,7 @@ import Vocabulary
             let reader = try await rig.token("ann", scope: "server")
             // The kernel takes some pages first, so the reader goes on until it has had to wait.
             while !rig.metrics.connectionsRefused.values.contains(where: { $0.label == "bytes" }) {
-                try await RawClient.connect(rig.port) { client in
+                try await RawClient.connect(rig.port) { (client) async throws in
                     try await client.write(Array(head("GET \(Self.history)", reader).utf8))
                     let response = try await client.response()
                     #expect(response.status == 200 && response.body.utf8.count > 450_000)
@@ -131,7 +131,7 @@ import Vocabulary
     @Test func largeOutputKeepsItsOrderOnAnEventStream() async throws {
         try await run(missed: 5, bytes: 50_000) { rig in
             let request = head("GET /v1/events?device=d", try await rig.token("away"))
-            try await RawClient.connect(rig.port) { client in
+            try await RawClient.connect(rig.port) { (client) async throws in
                 try await client.write(Array(request.utf8))
                 for seq in 1...5 { #expect(try await client.text(until: "end\(seq)").utf8.count > 50_000) }
                 #expect(try await client.text(until: "sync_done") != "")
@@ -150,7 +150,7 @@ import Vocabulary
             let send =
                 #"{"type":"send","client_message_id":"c","recipient_id":"bob","recipient_type":"user","message_type":"text","content":"hi"}"#
                 + String(repeating: " ", count: 100_000)
-            try await RawClient.connect(rig.port) { client in
+            try await RawClient.connect(rig.port) { (client) async throws in
                 if isFrame {
                     #expect(try await client.upgrade("/v1/ws?device=d", token: token).status == 101)
                     try await client.send(send)
@@ -171,7 +171,7 @@ import Vocabulary
             defer { channel.close(promise: nil) }
             try await until { reserved(rig) == 1_000_000 }
             let token = try await rig.token()
-            try await RawClient.connect(rig.port) { client in
+            try await RawClient.connect(rig.port) { (client) async throws in
                 #expect(try await client.upgrade("/v1/ws?device=d", token: token).status == 101)
                 #expect(try await client.frame(of: "sync_done") != nil)
                 rig.cluster.push(.message(Self.record(1, bytes: 50_000), rev: Rev(1)))
