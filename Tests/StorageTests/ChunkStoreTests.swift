@@ -103,6 +103,56 @@ struct ChunkStoreTests {
         #expect(chunkFiles.isEmpty)
     }
 
+    /// Links from outside the store stand in for earlier copies. On a file system without a limit, they change nothing.
+    @Test func aChunkIsSharedBeyondTheLimitOfLinks() throws {
+        defer { remove() }
+        var adopted: (chunk: MediaChunk, pin: ChunkPin)? = try adopt("hello")
+        let chunk = try #require(adopted?.chunk)
+        #expect(try store.hold(chunk.hash, for: first, in: partition))
+        adopted = nil
+        let shared = store.path(of: chunk.hash)
+        _ = (0..<66_000).first { link(shared, "\(directory)/\($0)") != 0 }
+        let third = MediaID(high: 1, low: 3)
+        let held = { "\(store.path(of: $0, in: partition))/\(chunk.hash)" }
+        for media in [second, third] { #expect(try store.hold(chunk.hash, for: media, in: partition)) }
+        #expect(FileSystem.isSameFile(held(second), held(third)))
+        #expect([first, second, third].allSatisfy { read(chunk, of: $0) == "hello" })
+
+        // The new copy leaves with its last file, and the first file can still be forwarded.
+        for media in [second, third] { store.release(media, in: partition) }
+        #expect(read(chunk, of: first) == "hello")
+        #expect(try store.hold(chunk.hash, for: second, in: partition))
+        #expect(read(chunk, of: second) == "hello")
+        #expect(FileSystem.names(in: "\(directory)/media/drafts").isEmpty)
+    }
+
+    @Test func runningOutOfDescriptorsRemovesNoChunk() async {
+        await #expect(processExitsWith: .success) { try ChunkStoreTests().runOutOfDescriptors() }
+    }
+
+    private func runOutOfDescriptors() throws {
+        defer { remove() }
+        let (chunk, pin) = try adopt("hello")
+        defer { withExtendedLifetime(pin) {} }
+        try #require(try store.hold(chunk.hash, for: first, in: partition))
+        let later = try ChunkStore(dataDirectory: directory)
+        let resource = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
+        var usual = rlimit()
+        getrlimit(resource, &usual)
+        var none = rlimit(rlim_cur: 0, rlim_max: usual.rlim_max)
+        setrlimit(resource, &none)
+        let successes = [
+            later.open(chunk.hash, of: first, in: partition) != nil,
+            later.scrub(chunk.hash, of: first, in: partition),
+            (try? store.hold(chunk.hash, for: second, in: partition)) == true,
+            store.listFiles(in: partition) != nil, store.release(first, in: partition),
+        ]
+        setrlimit(resource, &usual)
+        try #require(!successes.contains(true))
+        try #require(chunkFiles.count == 1 && store.chunks(of: first, in: partition) == [chunk.hash])
+        try #require(read(chunk, of: first) == "hello")
+    }
+
     @Test func damagedBytesAreNeverRead() throws {
         defer { remove() }
         let (chunk, pin) = try adopt("hello")

@@ -126,31 +126,38 @@ package struct TablePurge {
 
     /// Replaces the manifest, which names the first and last key of each table that was just removed.
     private func renewManifest() throws(Failure) {
-        let old = Set(FileSystem.names(in: store.path).filter { $0.hasPrefix("MANIFEST-") })
+        let old = Set(try names().filter { $0.hasPrefix("MANIFEST-") })
         store.orExit { () throws(StorageFailure) in
             try store.noteMarksAreComplete()
             try store.flush()
         }
-        try wait { old.isDisjoint(with: FileSystem.names(in: store.path)) }
+        try wait { () throws(Failure) in old.isDisjoint(with: try names()) }
     }
 
     /// A replaced table stays on the disk while an iterator uses it.
     private func waitForReplacedTables() throws(Failure) {
-        var unused = tablesOnDisk
-        try wait {
+        var unused = try tablesOnDisk()
+        try wait { () throws(Failure) in
             unused.subtract(store.database.layout.tables.map(\.number))
-            unused.formIntersection(tablesOnDisk)
+            unused.formIntersection(try tablesOnDisk())
             return unused.isEmpty
         }
     }
 
-    private var tablesOnDisk: Set<UInt64> {
-        Set(FileSystem.names(in: store.path).compactMap(RocksDatabase.tableNumber))
+    private func tablesOnDisk() throws(Failure) -> Set<UInt64> {
+        Set(try names().compactMap(RocksDatabase.tableNumber))
     }
 
-    private func wait(until isDone: () -> Bool) throws(Failure) {
+    private func names() throws(Failure) -> [String] {
+        guard let names = FileSystem.listing(of: store.path) else {
+            throw .storage("cannot list \(store.path)")
+        }
+        return names
+    }
+
+    private func wait(until isDone: () throws(Failure) -> Bool) throws(Failure) {
         var pause = Self.pauseMicroseconds
-        while !isDone() {
+        while try !isDone() {
             if isCancelled() { throw .cancelled }
             if pause > 10 * Self.pauseMicroseconds { onProgress(.waitingForReaders) }
             usleep(pause)

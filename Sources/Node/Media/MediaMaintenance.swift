@@ -271,7 +271,9 @@ final class MediaMaintenance: Sendable {
     private func compareAll(of partition: PartitionID) async -> [ChunkLocation]? {
         let store = chunkService.store
         // The disk must be listed before the leader is queried; see `ReplicaAudit`.
-        guard let files = try? await chunkService.onDisk({ store.files(in: partition) }) else { return nil }
+        guard let files = try? await chunkService.onDisk({ store.listFiles(in: partition) }) else {
+            return nil
+        }
         var audit = ReplicaAudit(files: files)
         var missing: [ChunkLocation] = []
         while true {

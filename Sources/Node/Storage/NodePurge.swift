@@ -206,8 +206,8 @@ struct NodePurge: Sendable {
                 running.log.rollOver { new in renewal.withLockedValue { $0 = (new != nil, new) } }
             }
             guard let first = segment.map(SegmentHeader.fileName) else { return ["no new segment"] }
-            return FileSystem.names(in: directory.walPath).filter { $0.hasSuffix(".wal") && $0 < first }
-                .sorted()
+            guard let names = FileSystem.listing(of: directory.walPath) else { return ["no listing"] }
+            return names.filter { $0.hasSuffix(".wal") && $0 < first }.sorted()
         }
         return left.isEmpty
             ? [] : ["the log cannot be rewritten; check that the disk works and has free space"]

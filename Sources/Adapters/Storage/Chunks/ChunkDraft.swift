@@ -58,6 +58,15 @@ package final class ChunkDraft: @unchecked Sendable {
         return bytes
     }
 
+    /// Fills the draft with the bytes of an intact chunk, and makes them durable.
+    func copy(_ chunk: ChunkHash, from source: String) throws(StorageFailure) {
+        guard let file = ChunkFile(source) else { throw FileSystem.failure("open", source) }
+        guard try file.readAll({ piece throws(StorageFailure) in try write(piece) }),
+            try finish().hash == chunk
+        else { throw StorageFailure(operation: "copy \(source)", reason: "the chunk is damaged") }
+        guard fdatasync(descriptor) == 0 else { throw FileSystem.failure("fdatasync", path) }
+    }
+
     /// Returns the chunk with its hash. Nothing may be written afterwards.
     package func finish() throws(StorageFailure) -> MediaChunk {
         var whole = SHA256()
@@ -74,12 +83,28 @@ package final class ChunkDraft: @unchecked Sendable {
 package final class ChunkFile: Sendable {
     private let descriptor: Int32
 
+    /// Sets `errno` if it fails.
     init?(_ path: String) {
-        descriptor = Glibc.open(path, O_RDONLY | O_CLOEXEC)
-        if descriptor < 0 { return nil }
+        let opened = Glibc.open(path, O_RDONLY | O_CLOEXEC)
+        if opened < 0 { return nil }
+        descriptor = opened
     }
 
     deinit { close(descriptor) }
+
+    /// Makes the bytes durable. Sets `errno` if it returns false.
+    func sync() -> Bool { fdatasync(descriptor) == 0 }
+
+    /// Passes all bytes to `take`, in pieces. Returns false on a disk error.
+    func readAll(_ take: ([UInt8]) throws(StorageFailure) -> Void) throws(StorageFailure) -> Bool {
+        var offset = 0
+        while let piece = read(at: offset, count: 128 << 10) {
+            if piece.isEmpty { return true }
+            try take(piece)
+            offset += piece.count
+        }
+        return false
+    }
 
     /// Returns at most `count` bytes, and fewer at the end of the chunk; `nil` on a disk error.
     package func read(at offset: Int, count: Int) -> [UInt8]? {

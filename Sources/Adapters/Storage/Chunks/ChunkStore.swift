@@ -10,7 +10,8 @@ import Vocabulary
 ///     drafts/NUMBER                        not complete; removed at the next start
 ///
 /// The name under `files` is a hard link to the one under `chunks`, so the file system counts the references.
-/// Removing a file therefore never deletes another file's chunk, even during concurrent calls.
+/// Removing a file therefore never deletes another file's chunk, even during concurrent calls. A file system
+/// limits the links to one file, ext4 to 65,000. At that limit, `chunks` gets a new copy, and earlier files keep theirs.
 ///
 /// Every call may block on the disk. A call that throws has made nothing durable and damaged nothing, so the
 /// caller can simply refuse its request.
@@ -66,9 +67,10 @@ package final class ChunkStore: Sendable {
 
     // MARK: Writing
 
-    package func draft() throws(StorageFailure) -> ChunkDraft {
-        let number = drafts.wrappingAdd(1, ordering: .relaxed).newValue
-        return try ChunkDraft(path: "\(directory)/drafts/\(number)")
+    package func draft() throws(StorageFailure) -> ChunkDraft { try ChunkDraft(path: nextDraftPath()) }
+
+    private func nextDraftPath() -> String {
+        "\(directory)/drafts/\(drafts.wrappingAdd(1, ordering: .relaxed).newValue)"
     }
 
     /// Stores a complete chunk under its hash, without making it durable: `hold` does that.
@@ -101,20 +103,23 @@ package final class ChunkStore: Sendable {
         }
         let source = path(of: chunk)
         guard verify(chunk, at: source) else { return false }
-        do {
-            guard try FileSystem.syncFile(source) else { return false }
-        } catch {
+        guard let file = ChunkFile(source) else {
+            if errno == ENOENT { return false }
+            throw FileSystem.failure("open", source)
+        }
+        guard file.sync() else {
             // Deletes the file: after a failed sync, a retry could succeed without writing the data (rule
             // H10).
-            unlink(source)
-            throw error
+            defer { unlink(source) }
+            throw FileSystem.failure("fdatasync", source)
         }
         let directory = try directory(of: media, in: partition)
         let name = "\(directory)/\(chunk)"
         if link(source, name) != 0 {
             if errno == ENOENT { return false }
-            guard errno == EEXIST else { throw FileSystem.failure("link", name) }
-            if !FileSystem.isSameFile(source, name) { try replace(name, by: source) }
+            guard errno == EEXIST || errno == EMLINK else { throw FileSystem.failure("link", name) }
+            if !FileSystem.isSameFile(source, name) { try replace(name, by: source, chunk) }
+            if !FileSystem.isSameFile(source, name) { try share(name, chunk) }
         }
         try FileSystem.sync(directory)
         return true
@@ -138,15 +143,28 @@ package final class ChunkStore: Sendable {
         return path
     }
 
-    /// Atomically replaces the damaged file `name` with a link to `source`.
-    private func replace(_ name: String, by source: String) throws(StorageFailure) {
-        let number = drafts.wrappingAdd(1, ordering: .relaxed).newValue
-        let other = "\(directory)/drafts/\(number)"
-        guard link(source, other) == 0 else { throw FileSystem.failure("link", other) }
-        guard rename(other, name) == 0 else {
-            unlink(other)
-            throw FileSystem.failure("rename", name)
+    /// Atomically makes `name` a link to `source`, or a copy if `source` has too many links.
+    private func replace(_ name: String, by source: String, _ chunk: ChunkHash) throws(StorageFailure) {
+        let other = nextDraftPath()
+        // `rename` leaves both names if they are the same file.
+        defer { unlink(other) }
+        var copy: ChunkDraft?
+        defer { withExtendedLifetime(copy) {} }
+        if link(source, other) != 0 {
+            guard errno == EMLINK else { throw FileSystem.failure("link", other) }
+            copy = try ChunkDraft(path: other)
+            try copy?.copy(chunk, from: source)
         }
+        guard rename(other, name) == 0 else { throw FileSystem.failure("rename", name) }
+    }
+
+    /// Makes a file's intact chunk the copy that later files link to.
+    private func share(_ held: String, _ chunk: ChunkHash) throws(StorageFailure) {
+        // Releasing the pin removes the copy if its file was removed meanwhile.
+        let pin = pin(chunk)
+        defer { withExtendedLifetime(pin) {} }
+        try replace(path(of: chunk), by: held, chunk)
+        markVerified(chunk)
     }
 
     // MARK: Reading
@@ -155,19 +173,21 @@ package final class ChunkStore: Sendable {
     package func open(
         _ chunk: ChunkHash, of media: MediaID, in partition: PartitionID
     ) -> ChunkFile? {
+        if verify(chunk, at: path(of: chunk)), let file = ChunkFile(path(of: chunk)) { return file }
+        // The shared copy is damaged, or was a later one that left with its last file.
         let held = "\(path(of: media, in: partition))/\(chunk)"
-        for path in [path(of: chunk), held] where verify(chunk, at: path) {
-            if let file = ChunkFile(path) { return file }
-        }
-        return nil
+        guard check(chunk, at: held) else { return nil }
+        try? share(held, chunk)
+        return ChunkFile(held)
     }
 
     /// Reads a file's chunk completely, and returns whether it is intact. Call this for each chunk from time
     /// to time, because disks lose data silently.
     package func scrub(_ chunk: ChunkHash, of media: MediaID, in partition: PartitionID) -> Bool {
         let held = "\(path(of: media, in: partition))/\(chunk)"
-        if FileSystem.isIntact(held, chunk) { return true }
-        unlink(held)
+        let condition = FileSystem.condition(of: held, chunk)
+        if condition == .intact { return true }
+        if condition != .unknown { unlink(held) }
         verified.withLock { $0.chunks[chunk] = nil }
         return false
     }
@@ -177,13 +197,16 @@ package final class ChunkStore: Sendable {
         if let at = verified.withLock({ $0.chunks[chunk] }), now - at < Self.verifiedMicroseconds {
             return access(path, R_OK) == 0
         }
-        guard access(path, R_OK) == 0 else { return false }
-        guard FileSystem.isIntact(path, chunk) else {
-            unlink(path)
-            return false
-        }
+        guard check(chunk, at: path) else { return false }
         markVerified(chunk)
         return true
+    }
+
+    /// Removes the file only if its bytes are wrong. An error may pass, and this may be the only copy.
+    private func check(_ chunk: ChunkHash, at path: String) -> Bool {
+        let condition = FileSystem.condition(of: path, chunk)
+        if condition == .damaged { unlink(path) }
+        return condition == .intact
     }
 
     private func markVerified(_ chunk: ChunkHash) {
@@ -200,8 +223,11 @@ package final class ChunkStore: Sendable {
         FileSystem.names(in: "\(directory)/files").compactMap { UInt32($0).map { PartitionID($0) } }.sorted()
     }
 
-    package func files(in partition: PartitionID) -> [MediaID] {
-        FileSystem.names(in: "\(directory)/files/\(partition)").compactMap { MediaID($0) }.sorted()
+    package func files(in partition: PartitionID) -> [MediaID] { listFiles(in: partition) ?? [] }
+
+    /// `nil` if the partition's directory cannot be read now.
+    package func listFiles(in partition: PartitionID) -> [MediaID]? {
+        FileSystem.listing(of: "\(directory)/files/\(partition)")?.compactMap { MediaID($0) }.sorted()
     }
 
     package func chunks(of media: MediaID, in partition: PartitionID) -> Set<ChunkHash> {
@@ -211,10 +237,14 @@ package final class ChunkStore: Sendable {
     // MARK: Removing
 
     /// Removes a file. Its chunks are removed unless other files contain them.
-    package func release(_ media: MediaID, in partition: PartitionID) {
+    ///
+    /// - Returns: false if a part of the file remains.
+    @discardableResult
+    package func release(_ media: MediaID, in partition: PartitionID) -> Bool {
         for chunk in chunks(of: media, in: partition) { release(chunk, of: media, in: partition) }
         durable.withLock { _ = $0.remove(media) }
-        rmdir(path(of: media, in: partition))
+        let path = path(of: media, in: partition)
+        return rmdir(path) == 0 || errno == ENOENT
     }
 
     /// How many calls of `hold` have begun. Pass it to `release(_:in:unlessHeldSince:)`.
@@ -224,8 +254,7 @@ package final class ChunkStore: Sendable {
     package func release(_ media: MediaID, in partition: PartitionID, unlessHeldSince count: UInt64) -> Bool {
         holds.withLock { holds in
             guard holds.last[media] ?? holds.forgotten <= count else { return false }
-            release(media, in: partition)
-            return true
+            return release(media, in: partition)
         }
     }
 

@@ -27,20 +27,6 @@ package enum FileSystem {
         guard fsync(descriptor) == 0 else { throw failure("fsync", directory) }
     }
 
-    /// Makes a file's bytes durable.
-    ///
-    /// - Returns: false when there is no such file.
-    static func syncFile(_ path: String) throws(StorageFailure) -> Bool {
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else {
-            if errno == ENOENT { return false }
-            throw failure("open", path)
-        }
-        defer { close(descriptor) }
-        guard fdatasync(descriptor) == 0 else { throw failure("fdatasync", path) }
-        return true
-    }
-
     private typealias SyncFileRange = @convention(c) (Int32, off_t, off_t, UInt32) -> Int32
 
     /// Linux's `sync_file_range`, looked up at run time because Swift does not import it.
@@ -54,18 +40,22 @@ package enum FileSystem {
         _ = syncFileRange?(descriptor, off_t(offset), off_t(count), withoutWaiting)
     }
 
-    /// The names in a directory; empty if it does not exist.
-    package static func names(in directory: String) -> [String] {
-        guard let stream = opendir(directory) else { return [] }
+    /// The names in a directory; empty if it does not exist or cannot be read.
+    package static func names(in directory: String) -> [String] { listing(of: directory) ?? [] }
+
+    /// The names in a directory; empty if it does not exist, and `nil` if it cannot be read now.
+    package static func listing(of directory: String) -> [String]? {
+        guard let stream = opendir(directory) else { return errno == ENOENT ? [] : nil }
         defer { closedir(stream) }
         var names: [String] = []
-        while let entry = readdir(stream) {
+        while true {
+            errno = 0
+            guard let entry = readdir(stream) else { return errno == 0 ? names : nil }
             let name = withUnsafeBytes(of: &entry.pointee.d_name) { bytes in
                 String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
             }
             if name != "." && name != ".." { names.append(name) }
         }
-        return names
     }
 
     static func linkCount(_ path: String) -> Int {
@@ -83,16 +73,25 @@ package enum FileSystem {
         return stat(one, &first) == 0 && stat(other, &second) == 0 && first.st_ino == second.st_ino
     }
 
-    /// Whether the bytes of a file match the hash in its name.
-    static func isIntact(_ path: String, _ chunk: ChunkHash) -> Bool {
-        guard let file = ChunkFile(path) else { return false }
-        var hash = SHA256()
-        var offset = 0
-        while let piece = file.read(at: offset, count: 128 << 10) {
-            if piece.isEmpty { return hash.finish() == chunk.bytes }
-            hash.update(piece)
-            offset += piece.count
-        }
-        return false
+    enum Condition {
+        /// The bytes match the hash in the file's name.
+        case intact
+        case damaged
+        /// The file is missing, or the disk has failed to read it.
+        case unreadable
+        /// The process has no descriptor or memory left, which says nothing about the file.
+        case unknown
     }
+
+    static func condition(of path: String, _ chunk: ChunkHash) -> Condition {
+        guard let file = ChunkFile(path) else {
+            let code = errno
+            return code == EMFILE || code == ENFILE || code == ENOMEM ? .unknown : .unreadable
+        }
+        var hash = SHA256()
+        guard (try? file.readAll { hash.update($0) }) == true else { return .unreadable }
+        return hash.finish() == chunk.bytes ? .intact : .damaged
+    }
+
+    static func isIntact(_ path: String, _ chunk: ChunkHash) -> Bool { condition(of: path, chunk) == .intact }
 }
