@@ -118,7 +118,7 @@ final class LinkRig: Sendable {
 
     let loop: any EventLoop
     /// A loopback address of this rig's own, so that no other test can listen on a port that this one has closed.
-    private let host: String
+    let host: String
     private let transports = NIOLockedValueBox<[PeerTransport]>([])
 
     private init(loop: any EventLoop) {

@@ -5,26 +5,29 @@ import Synchronization
 /// The admin port's access rules (rule H8).
 package struct AdminAccess: Sendable {
     /// The required bearer token; `nil` if none is required, which is allowed only on loopback.
-    package var token: String? { currentToken.text.withLock { $0 } }
-    /// Shared by all copies, so that a reload reaches the running server.
-    private let currentToken = Token()
+    package var token: String? { secrets.token.withLock { $0 } }
+    /// Shared by all copies, so that a change reaches the running server.
+    private let secrets = Secrets()
 
-    private final class Token: Sendable {
-        let text = Mutex<String?>(nil)
+    private final class Secrets: Sendable {
+        let token = Mutex<String?>(nil)
+        let cookie = Mutex<AdminCookie?>(nil)
     }
 
     /// A secret in a local file, which protects users' data if no token is configured.
-    package var cookie: AdminCookie?
+    package var cookie: AdminCookie? { secrets.cookie.withLock { $0 } }
     /// The allowed host names, besides IP addresses and `localhost`.
     package var hosts: Set<String>
 
     package init(token: String? = nil, cookie: AdminCookie? = nil, hosts: Set<String> = []) {
-        currentToken.text.withLock { $0 = token }
-        self.cookie = cookie
+        secrets.token.withLock { $0 = token }
+        secrets.cookie.withLock { $0 = cookie }
         self.hosts = Set(hosts.map { $0.lowercased() })
     }
 
-    package func replace(token: String) { currentToken.text.withLock { $0 = token } }
+    package func replace(token: String) { secrets.token.withLock { $0 = token } }
+
+    package func replace(cookie: AdminCookie?) { secrets.cookie.withLock { $0 = cookie } }
 
     /// Whether the `Host` header is allowed. This prevents DNS rebinding, in which another site points its
     /// own name at 127.0.0.1 after its page has loaded. An IP address cannot be rebound.

@@ -41,16 +41,49 @@ package final class AdminServer: Sendable {
         return try .tls(http, tlsConfiguration: security.serverConfiguration())
     }
 
-    /// Serves until its task is cancelled or its service group shuts down.
+    /// Serves until its task is cancelled. If an error closes the port, opens it again (rule B6).
     ///
-    /// - Parameter onListening: called once, when the port is bound.
-    /// - Throws: if the port cannot be bound.
-    package func run(onListening: @escaping @Sendable () -> Void = {}) async throws {
+    /// - Parameter onListening: called whenever the port has been bound.
+    /// - Throws: if the port cannot be bound the first time.
+    package func run(onListening: @escaping @Sendable (any Channel) -> Void = { _ in }) async throws {
+        let server = try server()
+        // A server whose port has closed stays in this group until its connections have ended.
+        try await withThrowingDiscardingTaskGroup { servers in
+            var (hasListened, failures) = (false, 0)
+            while true {
+                let (listeners, sink) = AsyncThrowingStream<any Channel, any Error>.makeStream()
+                servers.addTask { await self.serve(server, reportingTo: sink) }
+                do {
+                    for try await listener in listeners {
+                        (hasListened, failures) = (true, 0)
+                        LastingSocket.closeOnExec(listener)
+                        listener.closeFuture.whenComplete { _ in sink.finish() }
+                        onListening(listener)
+                    }
+                    if Task.isCancelled { return }
+                    logger.warning("an error has closed the admin port; opening it again")
+                } catch  where hasListened {
+                    failures += 1
+                    logger.warning(
+                        "cannot open the admin port again, and will keep trying",
+                        metadata: ["error": "\(error)"])
+                }
+                try await Task.sleep(
+                    for: .nanoseconds(LastingSocket.pause(afterFailures: failures).nanoseconds))
+            }
+        }
+    }
+
+    /// Runs one server. Reports its listening socket, and then its end.
+    private func serve(
+        _ server: HTTPServerBuilder,
+        reportingTo sink: AsyncThrowingStream<any Channel, any Error>.Continuation
+    ) async {
         let application = Application(
-            router: routes.router(), server: try server(),
+            router: routes.router(), server: server,
             configuration: ApplicationConfiguration(
                 address: .hostname(address.host, port: address.port), serverName: "martlet"),
-            onServerRunning: { _ in onListening() },
+            onServerRunning: { sink.yield($0) },
             eventLoopGroupProvider: .shared(group), logger: logger)
         var configuration = ServiceGroupConfiguration(services: [application], logger: logger)
         // An open connection must not delay the shutdown.
@@ -58,8 +91,9 @@ package final class AdminServer: Sendable {
         let services = ServiceGroup(configuration: configuration)
         // Turns cancellation into a graceful shutdown, because a cancelled server logs an error.
         let serving = Task { try await services.run() }
-        try await withTaskCancellationHandler {
-            try await serving.value
+        await withTaskCancellationHandler {
+            do { try await serving.value } catch { sink.finish(throwing: error) }
+            sink.finish()
         } onCancel: {
             Task { await services.triggerGracefulShutdown() }
         }

@@ -18,7 +18,8 @@ package final class GatewayServer: Sendable {
     private let rest: RestResponder
     private let group: any EventLoopGroup
     private let schedules: [ObjectIdentifier: LoopSchedule]
-    private let listener = NIOLockedValueBox<(any Channel)?>(nil)
+    private let listener = NIOLockedValueBox<LastingSocket?>(nil)
+    private let logger: Logger
 
     /// - Parameter clientURL: `advertise.client_url`, without a trailing slash.
     package init(
@@ -53,11 +54,25 @@ package final class GatewayServer: Sendable {
         var hubs: [ObjectIdentifier: LoopSchedule] = [:]
         for loop in group.makeIterator() { hubs[ObjectIdentifier(loop)] = LoopSchedule(loop: loop) }
         self.schedules = hubs
+        self.logger = logger
     }
 
     /// Starts to listen, and returns the port.
     package func start() async throws -> Int {
-        let bootstrap = ServerBootstrap(group: group)
+        let (host, port) = (configuration.host, configuration.port)
+        let channel = try await bootstrap().bind(host: host, port: port).get()
+        let socket = LastingSocket(channel) { [logger] in
+            logger.warning("\($0)", metadata: ["net.address": "\(host):\(port)"])
+        } bind: {
+            self.bootstrap().bind(to: $0)
+        }
+        listener.withLockedValue { $0 = socket }
+        return channel.localAddress?.port ?? port
+    }
+
+    private func bootstrap() -> ServerBootstrap {
+        ServerBootstrap(group: group)
+            .serverChannelInitializer(LastingSocket.pauseWhenExhausted)
             .serverChannelOption(.backlog, value: configuration.backlog)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .serverChannelOption(.maxMessagesPerRead, value: 64)
@@ -94,9 +109,6 @@ package final class GatewayServer: Sendable {
                             slot: place))
                 }
             }
-        let channel = try await bootstrap.bind(host: configuration.host, port: configuration.port).get()
-        listener.withLockedValue { $0 = channel }
-        return channel.localAddress?.port ?? configuration.port
     }
 
     /// How many connections and bytes clients use, with the limits.
@@ -163,11 +175,12 @@ package final class GatewayServer: Sendable {
 
     package func stop() async {
         services.drain.begin()
-        let channel = listener.withLockedValue { listener in
+        let socket = listener.withLockedValue { listener in
             defer { listener = nil }
             return listener
         }
-        try? await channel?.close().get()
+        socket?.close()
+        try? await socket?.channel.closeFuture.get()
         await closeAll(code: CloseCode.draining, reason: "the node stops")
         await services.accounts.stop()
     }

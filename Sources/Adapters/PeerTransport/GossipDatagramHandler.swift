@@ -33,7 +33,7 @@ final class GossipDatagramHandler: ChannelInboundHandler {
         receive(datagram, address)
     }
 
-    /// A refused datagram (ICMP) or a full buffer must not close the port.
+    /// Counts a refused datagram (ICMP) or a full buffer. After other errors, `LastingSocket` binds the port again.
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         counts.withLockedValue { $0.sendFailures += 1 }
     }

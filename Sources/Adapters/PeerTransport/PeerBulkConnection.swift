@@ -16,6 +16,9 @@ package final class PeerBulkConnection: Sendable {
         var waiting: [UInt64: PendingRequest] = [:]
         var unsent: [(id: UInt64, request: ControlRequest)] = []
         var lastUsed = NIODeadline.now()
+        var lastResponse = NIODeadline.distantPast
+        /// The connection's socket, even during the handshake.
+        var socket: (any Channel)?
     }
 
     private struct PendingRequest {
@@ -76,9 +79,14 @@ package final class PeerBulkConnection: Sendable {
     ) {
         let id = state.value.nextID
         state.value.nextID += 1
-        state.value.lastUsed = .now()
+        let began = NIODeadline.now()
+        state.value.lastUsed = began
         let deadline = loop.assumeIsolated().scheduleTask(in: timeout) {
             guard let query = self.state.value.waiting.removeValue(forKey: id) else { return }
+            // A connection whose other end has vanished never closes by itself, and would fail all later requests.
+            if self.state.value.lastResponse < began, let attempt = self.state.value.connection.attempt {
+                self.end(attempt, .timedOut(proven: nil))
+            }
             query.end(.failure(.timedOut(proven: nil)))
         }
         state.value.waiting[id] = PendingRequest(promise: promise, deadline: deadline)
@@ -99,6 +107,7 @@ package final class PeerBulkConnection: Sendable {
     private func dial(_ address: PeerAddress, attempt: UInt64) {
         state.value.connection = .dialling(attempt)
         transport.addressBook.addresses(of: address.host, on: loop).whenSuccess { known in
+            guard self.state.value.connection.attempt == attempt else { return }
             self.connect(to: address, known: known, attempt: attempt)
         }
     }
@@ -117,6 +126,10 @@ package final class PeerBulkConnection: Sendable {
             .whenComplete { result in
                 switch result {
                 case .success(let channel):
+                    guard self.state.value.connection.attempt == attempt else {
+                        return channel.close(promise: nil)
+                    }
+                    self.state.value.socket = channel
                     channel.closeFuture.assumeIsolated().whenComplete { _ in
                         self.end(attempt, .closed(proven: nil))
                     }
@@ -150,6 +163,7 @@ package final class PeerBulkConnection: Sendable {
         case .frames(let frames):
             for case .controlResponse(let id, let response) in frames {
                 state.value.lastUsed = .now()
+                state.value.lastResponse = .now()
                 state.value.waiting.removeValue(forKey: id)?.end(.success(response))
             }
         }
@@ -167,10 +181,12 @@ package final class PeerBulkConnection: Sendable {
     private func end(_ attempt: UInt64, _ failure: PeerCallFailure) {
         guard state.value.connection.attempt == attempt else { return }
         let waiting = state.value.waiting
-        if case .open(_, let channel, _) = state.value.connection { channel.close(promise: nil) }
+        let socket = state.value.socket
         state.value.connection = .closed
+        state.value.socket = nil
         state.value.waiting = [:]
         state.value.unsent = []
+        socket?.close(promise: nil)
         for query in waiting.values { query.end(.failure(failure)) }
     }
 }

@@ -47,7 +47,7 @@ package final class PeerTransport: Sendable {
         var activities: [NodeID: [LinkActivity]] = [:]
         /// For each node, the last process that was refused because of its identity. Shown to operators.
         var fenced: [NodeID: FencedStart] = [:]
-        var listener: (any Channel)?
+        var listener: LastingSocket?
         var accepted: [ObjectIdentifier: any Channel] = [:]
         var unauthenticated = UnauthenticatedSockets()
         var isStopped = false
@@ -118,7 +118,18 @@ package final class PeerTransport: Sendable {
 
     /// Opens the peer port (TCP).
     package func listen(host: String, port: Int) async throws {
-        let channel = try await ServerBootstrap(group: group)
+        let channel = try await bootstrap().bind(host: host, port: port).get()
+        let listener = LastingSocket(channel) { [logger] in
+            logger.warning("\($0)", metadata: ["net.address": "\(host):\(port)"])
+        } bind: {
+            self.bootstrap().bind(to: $0)
+        }
+        state.withLockedValue { $0.listener = listener }
+    }
+
+    private func bootstrap() -> ServerBootstrap {
+        ServerBootstrap(group: group)
+            .serverChannelInitializer(LastingSocket.pauseWhenExhausted)
             .serverChannelOption(.backlog, value: 256)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
@@ -133,8 +144,6 @@ package final class PeerTransport: Sendable {
                     try channel.pipeline.syncOperations.addHandler(PeerPortSelector(transport: self))
                 }
             }
-            .bind(host: host, port: port).get()
-        state.withLockedValue { $0.listener = channel }
     }
 
     /// Sets the handler for `martlet join`. It is called on the event loop with an empty pipeline, after the
@@ -157,7 +166,9 @@ package final class PeerTransport: Sendable {
     }
 
     /// The listening port, which the system may have chosen.
-    package var localPort: Int? { state.withLockedValue { $0.listener }?.localAddress?.port }
+    package var localPort: Int? { listeningChannel?.localAddress?.port }
+
+    var listeningChannel: (any Channel)? { state.withLockedValue { $0.listener }?.channel }
 
     private func track(_ channel: any Channel) {
         let key = ObjectIdentifier(channel)
@@ -254,14 +265,14 @@ package final class PeerTransport: Sendable {
             return (Array(state.links.values), state.listener, Array(state.accepted.values))
         }
         for link in links { link.stop() }
-        listener?.close(promise: nil)
+        listener?.close()
         for channel in accepted { channel.close(promise: nil) }
     }
 
     /// Stops, and returns when the port can be opened again.
     package func stopAndWait() async {
         stop()
-        try? await state.withLockedValue { $0.listener }?.closeFuture.get()
+        try? await listeningChannel?.closeFuture.get()
     }
 
     /// Admits only one of two processes with the same identity (rule M4). The older one is refused

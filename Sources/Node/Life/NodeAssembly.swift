@@ -101,20 +101,20 @@ final class NodeAssembly: Sendable {
 
     /// Starts everything, then runs until the task is cancelled.
     func run() async throws {
-        var access = adminAccess
-        // On a full disk, the cookie's key cannot be created. The node starts without it.
-        access.cookie = try? AdminCookie(directory: directory.path)
+        adminAccess.replace(cookie: try? AdminCookie(directory: directory.path))
         let server = AdminServer(
-            address: configuration.listen.admin, source: admin, access: access,
+            address: configuration.listen.admin, source: admin, access: adminAccess,
             security: security.admin, group: group, logger: quietLogger(label: "martlet.admin"))
         let renewal = CertificateRenewal(tls: configuration.tls, security: security, logger: logger)
         renewal.renewIfDue()
         try await withThrowingTaskGroup(of: Void.self) { tasks in
             if configuration.tls.peerAuthorityKey != nil { tasks.addTask { try await renewal.run() } }
             tasks.addTask {
+                async let cookie: Void = self.createMissingCookie()
                 try await ListeningSockets.open(self.configuration.listen.admin, key: "listen.admin") {
                     try await server.run()
                 }
+                try await cookie
             }
             tasks.addTask {
                 try await self.start()
@@ -130,6 +130,14 @@ final class NodeAssembly: Sendable {
             // The first task that ends also ends the node.
             try await tasks.next()
             tasks.cancelAll()
+        }
+    }
+
+    /// On a full disk, a node starts without its cookie. Local commands need it once there is room again.
+    private func createMissingCookie() async throws {
+        while adminAccess.cookie == nil {
+            try await Task.sleep(for: .seconds(2))
+            adminAccess.replace(cookie: try? AdminCookie(directory: directory.path))
         }
     }
 
@@ -320,6 +328,9 @@ final class NodeAssembly: Sendable {
         let compactor = Compactor(directory: directory, clock: clock, logger: logger)
         ports.onMemberRequest { [admin] query, respond in
             Task {
+                if let epoch = await EpochRequest.respond(to: query, on: admin.joined) {
+                    return respond(epoch)
+                }
                 let count = await RetentionCountRequest.respond(to: query, on: admin.joined)
                 respond(count ?? compactor.respond(to: query) ?? members.respond(to: query))
             }

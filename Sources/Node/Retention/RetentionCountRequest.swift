@@ -35,14 +35,7 @@ struct RetentionCountRequest: Codable, Sendable {
 
     func send(to member: NodeID, from running: RunningNode) async -> Figures {
         if member == running.node { return await count(on: running) }
-        guard let address = running.members.directory.entries[member].flatMap({ PeerAddress($0.address) }),
-            let bytes = try? JSONEncoder().encode(self)
-        else { return [:] }
-        let call = running.ports.transport.call(
-            .members(Array(bytes)), at: address, expecting: member, on: running.shards[0].loop,
-            timeout: Self.timeout)
-        guard case .members(let response)? = try? await call.get().response else { return [:] }
-        return (try? JSONDecoder().decode(Figures.self, from: Data(response))) ?? [:]
+        return await running.ask(member, self, timeout: Self.timeout)?.decoded(Figures.self) ?? [:]
     }
 
     func count(on running: RunningNode) async -> Figures {

@@ -78,7 +78,10 @@ package actor MembershipShell {
     /// Opens the UDP port and starts; throws if the port cannot be opened.
     package func start(host: String, port: Int, sealer: GossipSealer) async throws {
         precondition(socket == nil, "gossip was started twice")
-        socket = try await GossipSocket.bind(host: host, port: port, sealer: sealer, on: loop) {
+        let warn: @Sendable (String) -> Void = { [logger] in
+            logger.warning("\($0)", metadata: ["net.address": "\(host):\(port) (UDP)"])
+        }
+        socket = try await GossipSocket.bind(host: host, port: port, sealer: sealer, on: loop, warn: warn) {
             [weak self] datagram, address in
             self?.assumeIsolated { $0.receive(datagram, from: address) }
         }
