@@ -29,6 +29,8 @@ struct NodeBackup: BackupSource {
     func identity() -> BackupIdentity { BackupIdentity(nodeID: running.node.description) }
 
     func record(_ claim: BackupClaim) throws(AdminRefusal) -> BackupClaim {
+        // Run zero only asks for the last run.
+        if claim.run > 0 { logger.notice("backup started") }
         do { return try OwnedBackups.record(claim, in: running.configuration.dataDirectory) } catch {
             throw AdminRefusal.unavailable("cannot write to the data directory: \(error)")
         }
@@ -56,12 +58,12 @@ struct NodeBackup: BackupSource {
         let metadata = running.state.metadata
         guard let formation = metadata.formation else { throw .unavailable("the cluster is not ready yet") }
         let indexes = try await confirmedIndexes(metadata.partitionCount)
-        logger.notice("backup started")
+        let featureLevel = await featureLevel()
         return BackupOverview(
             cluster: formation.name, clusterID: formation.cluster.description,
             settings: ClusterSettings(
                 partitionCount: metadata.partitionCount, replicationFactor: metadata.replicationFactor,
-                featureLevel: metadata.featureLevel, accountKey: metadata.accountKey?.hexadecimal,
+                featureLevel: featureLevel, accountKey: metadata.accountKey?.hexadecimal,
                 rotatedAccountKeys: metadata.rotatedAccountKeys?.encoded()),
             partitions: metadata.partitions.enumerated().map { place, assignment in
                 let partition = PartitionID(UInt32(place))
@@ -77,6 +79,13 @@ struct NodeBackup: BackupSource {
             }, rehearsal: running.state.isRehearsal,
             displaced: running.media.files.owner?.ownership == .displaced,
             provenTime: running.ports.erasureHorizon.provenTime?.milliseconds)
+    }
+
+    /// A level that is not lower than that of any data so far. This node's metadata may lag behind a partition's
+    /// entries, and an earlier release must not restore entries that it cannot read.
+    private func featureLevel() async -> UInt32 {
+        guard running.state.featureLevel < FeatureLevel.supported else { return running.state.featureLevel }
+        return await running.confirmedMetadata()?.featureLevel ?? FeatureLevel.supported
     }
 
     /// Gets all confirmed indexes from the leaders concurrently. Retries partitions without a leader.

@@ -221,7 +221,9 @@ struct BackupRun {
     }
 
     private func finish(_ media: [BackupManifest.Media]) async throws -> Summary {
-        let settings = BackupPiece.pack(.settings, try overview.settings.content())
+        var current = overview.settings
+        current.featureLevel = await cluster.featureLevel()
+        let settings = BackupPiece.pack(.settings, try current.content())
         var manifest = BackupManifest(
             cluster: overview.cluster, clusterID: overview.clusterID, time: begun,
             version: SoftwareVersion.text,
@@ -250,24 +252,19 @@ struct BackupRun {
         of wanted: [BackupOverview.Partition]
     ) async throws -> Set<PartitionID> {
         var outdated: Set<PartitionID> = []
-        var requests: [String: ChangesRequest] = [:]
-        for partition in wanted {
-            guard let known = partitions[PartitionID(partition.partition)] else { continue }
-            guard let node = try cluster.sources(of: partition).first else { continue }
-            requests[node.id, default: ChangesRequest(partitions: [])].partitions.append(
-                ChangesRequest.Partition(
-                    partition: partition.partition, after: known.index, atLeast: partition.index))
-        }
-        let responses = try await withThrowingTaskGroup(of: (String, [BackupBlock]).self) { tasks in
-            for (id, request) in requests {
-                guard let node = nodes[id] else { continue }
-                tasks.addTask {
-                    var blocks: [BackupBlock] = []
-                    try await node.read("/backup/changes", request) { blocks.append($0) }
-                    return (id, blocks)
-                }
-            }
-            return try await tasks.reduce(into: []) { $0.append($1) }
+        let known = partitions.mapValues(\.index)
+        let responses = try await cluster.read(wanted.filter { known[PartitionID($0.partition)] != nil }) {
+            some, node in
+            let request = ChangesRequest(
+                partitions: some.map {
+                    ChangesRequest.Partition(
+                        partition: $0.partition, after: known[PartitionID($0.partition)] ?? 0,
+                        atLeast: $0.index)
+                })
+            var blocks: [BackupBlock] = []
+            try await node.read("/backup/changes", request) { blocks.append($0) }
+            guard blocks.count == some.count else { throw node.truncation }
+            return (node.id, blocks)
         }
         var new: [PartitionChanges] = []
         for (node, blocks) in responses {

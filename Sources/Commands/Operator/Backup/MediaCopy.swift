@@ -1,5 +1,6 @@
 import Backup
 import ObjectStorage
+import Synchronization
 import Vocabulary
 
 /// Copies the uploaded files into a backup, so that it stays restorable when they are deleted later.
@@ -8,6 +9,11 @@ struct MediaCopy: Sendable {
         var files: [BackupManifest.Media] = []
         /// Why a node could not read some files.
         var failure: String?
+    }
+
+    /// The chunks that failed requests have saved, so that the next node need not send them again.
+    private final class Interrupted: Sendable {
+        let requests = Mutex<[(partitions: Set<UInt32>, chunks: [String])]>([])
     }
 
     /// Bounds a request's size: it lists every chunk that the backup already has of these partitions.
@@ -42,30 +48,35 @@ struct MediaCopy: Sendable {
 
     private func copyPartitions(_ known: [BackupManifest.Media]) async throws -> [Outcome] {
         let earlier = Dictionary(grouping: known, by: \.partition)
-        let shares = try Dictionary(grouping: cluster.overview.partitions) {
-            try cluster.sources(of: $0)[0].id
-        }
-        return try await cluster.nodes.values.map(atOnce: cluster.nodes.count) { node in
-            var outcome = Outcome()
-            let partitions = shares[node.id] ?? []
-            for start in stride(from: 0, to: partitions.count, by: Self.partitionsPerRequest) {
-                let some = partitions[start...].prefix(Self.partitionsPerRequest).map(\.partition)
-                try await copy(some, known: some.flatMap { earlier[$0] ?? [] }, from: node, into: &outcome)
+        let interrupted = Interrupted()
+        return try await cluster.read(cluster.overview.partitions, countMax: Self.partitionsPerRequest) {
+            some, node in
+            let partitions = some.map(\.partition)
+            var chunks = Set(partitions.flatMap { earlier[$0] ?? [] }.flatMap(\.hashes))
+            for request in interrupted.requests.withLock({ $0 })
+            where !request.partitions.isDisjoint(with: partitions) {
+                chunks.formUnion(request.chunks)
             }
-            return outcome
+            var saved: [String] = []
+            do { return try await copy(partitions, known: chunks, from: node, saved: &saved) } catch {
+                interrupted.requests.withLock { [saved] in $0.append((Set(partitions), saved)) }
+                throw error
+            }
         }
     }
 
     private func copy(
-        _ partitions: [UInt32], known: [BackupManifest.Media], from node: BackupNode,
-        into outcome: inout Outcome
-    ) async throws {
-        let chunks = try await folder.intact(among: Set(known.flatMap(\.hashes)).sorted())
+        _ partitions: [UInt32], known: Set<String>, from node: BackupNode, saved: inout [String]
+    )
+        async throws -> Outcome
+    {
+        let chunks = try await folder.intact(among: known.sorted())
+        var outcome = Outcome()
         var unsettled = 0
         try await node.read("/backup/media", MediaRequest(known: chunks, partitions: partitions)) { block in
             switch block {
             case .piece(let bytes):
-                _ = try await folder.write(bytes)
+                saved.append(try await folder.write(bytes))
                 progress.add(bytes: bytes.count)
                 unsettled += bytes.count
                 guard unsettled > Self.settledBytes else { return }
@@ -76,5 +87,6 @@ struct MediaCopy: Sendable {
             default: break
             }
         }
+        return outcome
     }
 }

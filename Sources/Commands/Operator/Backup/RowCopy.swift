@@ -9,7 +9,6 @@ import Vocabulary
 /// Copies one partition's rows. If a node's key journal reaches back to the last run, unchanged history is not read.
 struct RowCopy: Sendable {
     private static let settledBytes = 64 << 20
-    private static let attempts = 5
     /// These keys are held in memory. With more of them, the partition is read whole.
     private static let replacedMax = 500_000
 
@@ -20,10 +19,12 @@ struct RowCopy: Sendable {
     }
 
     private let partition: BackupOverview.Partition
-    private let clusterID: String
+    private let cluster: BackupCluster
     private let folder: BackupFolder
-    /// The nodes to read from, except those whose replicas were found incomplete.
-    private var sources: [BackupNode]
+    /// The node to read from, unless it fails.
+    let firstNode: String
+    /// The nodes whose replicas were found incomplete.
+    private var incomplete: Set<String> = []
     private let skipsDamaged: Bool
     private let progress: CopyProgress
     private var known: [String]
@@ -40,21 +41,25 @@ struct RowCopy: Sendable {
         history: PartitionHistory?, progress: CopyProgress, skipsDamaged: Bool = false
     ) throws {
         self.skipsDamaged = skipsDamaged
-        let all = try cluster.sources(of: partition)
-        sources = all.filter { $0.id == history?.node } + all.filter { $0.id != history?.node }
+        firstNode = try cluster.sources(of: partition, preferring: history?.node)[0].id
         (self.partition, self.folder, self.known, self.progress) = (partition, folder, known, progress)
-        (clusterID, earlier) = (cluster.overview.clusterID, history)
+        (self.cluster, earlier) = (cluster, history)
     }
 
-    var firstNode: String { sources[0].id }
+    private var clusterID: String { cluster.overview.clusterID }
+
+    private func sources() throws -> [BackupNode] {
+        try cluster.sources(of: partition, preferring: firstNode, except: incomplete)
+    }
 
     mutating func run() async throws -> BackupManifest.Partition {
         known = try await folder.intact(among: known)
         if !Set(known).isSuperset(of: earlier?.pieces.map(\.hash) ?? []) { earlier = nil }
-        var attempt = 0
+        var failures = 0
         while true {
+            let node = try sources()[0]
             do {
-                let copy = try await read(from: sources[attempt % sources.count])
+                let copy = try await read(from: node)
                 try await folder.recordProgress(copy, of: clusterID)
                 progress.add(done: 1)
                 return copy
@@ -62,18 +67,11 @@ struct RowCopy: Sendable {
                 earlier = nil
                 known = try await folder.intact(among: known)
             } catch let replica as IncompleteReplica {
-                sources.remove(at: attempt % sources.count)
+                incomplete.insert(node.id)
                 StandardStream.error.write("warning: \(replica.description). Another replica is read.\n")
-            } catch  where error is BackupFailure || error is BucketFailure {
-                throw error
             } catch {
-                attempt += 1
-                guard attempt < Self.attempts else {
-                    throw CommandFailure(
-                        (error as? CommandFailure)?.exit ?? .unavailable,
-                        "cannot copy partition \(partition.partition): \(error)")
-                }
-                try await Task.sleep(for: .milliseconds(200 * attempt))
+                failures += 1
+                try await cluster.recover(from: error, of: node, reading: partition, failures: failures)
             }
         }
     }
@@ -139,7 +137,7 @@ struct RowCopy: Sendable {
     /// Throws for an incomplete replica, unless no other is left and `--skip-damaged` was passed.
     private func tolerate(_ gap: String, of node: BackupNode) async throws {
         let text = "the replica of partition \(partition.partition) on \(node.endpoint) is incomplete: \(gap)"
-        guard sources.count == 1 else { throw IncompleteReplica(description: text) }
+        guard try sources().count == 1 else { throw IncompleteReplica(description: text) }
         // Allowed only in a new backup, so that a damaged generation never displaces a complete one.
         guard skipsDamaged, try await folder.readManifest() == nil else {
             throw BackupFailure(
