@@ -22,8 +22,31 @@ struct Compact: AsyncParsableCommand {
     @OptionGroup var options: AdminOptions
 
     func run() async throws {
-        var view = try options.decode(
-            CompactionView.self, from: try await options.post("/cluster/compactions"))
+        let view = try await compact()
+        if options.json { try CommandJSON.show(view) } else { show(view) }
+        guard view.state != .done else { return }
+        _ = StandardStream.flushPrinted()
+        let missed = view.nodes.filter { $0.state != .done }.map(\.name).joined(separator: ", ")
+        throw CommandFailure(
+            .failed,
+            "erased data may remain on \(missed.printable). Remove the cause, and run the command again")
+    }
+
+    /// Only the node that leads a run knows it. If that node is lost, another one starts again.
+    private func compact() async throws -> CompactionView {
+        var failover = await AdminFailover(options)
+        while true {
+            let node = failover.options
+            let started = try node.decode(
+                CompactionView.self, from: try await node.post("/cluster/compactions"))
+            do { return try await follow(started, on: node) } catch let failure as CommandFailure {
+                try await failover.moveOn(after: failure)
+            }
+        }
+    }
+
+    private func follow(_ started: CompactionView, on options: AdminOptions) async throws -> CompactionView {
+        var view = started
         var shown: [Int: (activity: String, at: ContinuousClock.Instant)] = [:]
         while view.state == .running {
             for (place, node) in view.nodes.enumerated() where !options.json {
@@ -38,13 +61,7 @@ struct Compact: AsyncParsableCommand {
             view = try options.decode(
                 CompactionView.self, from: try await options.get("/cluster/compactions/\(view.id)"))
         }
-        if options.json { try CommandJSON.show(view) } else { show(view) }
-        guard view.state != .done else { return }
-        _ = StandardStream.flushPrinted()
-        let missed = view.nodes.filter { $0.state != .done }.map(\.name).joined(separator: ", ")
-        throw CommandFailure(
-            .failed,
-            "erased data may remain on \(missed.printable). Remove the cause, and run the command again")
+        return view
     }
 
     private func show(_ view: CompactionView) {

@@ -22,17 +22,22 @@ extension NodeAdmin: MediaSource {
         if toBucket { try running.media.files.owner?.refuseIfDisplaced() }
         return try await mappingErrors {
             try await running.media.files.identity.refuseIfWrong()
-            if toBucket, cursor ?? "0" == "0" {
-                let objections = try await running.media.files.agreement.objections()
-                guard objections.isEmpty else {
-                    throw AdminRefusal.refused(
-                        objections.joined(separator: "; ")
-                            + ". All nodes must be running with the same media.s3.bucket and media.s3.endpoint"
-                    )
-                }
+            let agreement = running.media.files.agreement
+            if toBucket, cursor ?? "0" == "0" { try Self.refuse(await agreement.objections()) }
+            let step = try await relocation.step(from: FileCursor(cursor))
+            // A member that has joined or restarted since the first step may be unable to read the moved files.
+            if toBucket, step.nextCursor == nil {
+                try Self.refuse(await agreement.objections(countsSilence: false))
             }
-            return try await relocation.step(from: FileCursor(cursor))
+            return step
         }
+    }
+
+    private static func refuse(_ objections: [String]) throws(AdminRefusal) {
+        guard !objections.isEmpty else { return }
+        throw .refused(
+            objections.joined(separator: "; ")
+                + ". All nodes must be running with the same media.s3.bucket and media.s3.endpoint")
     }
 
     func mediaView() async throws(AdminRefusal) -> MediaView {

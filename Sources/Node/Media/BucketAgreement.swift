@@ -62,14 +62,17 @@ final class BucketAgreement: Sendable {
     }
 
     /// Queries every member now. Returns a message for each one that does not confirm the bucket.
-    func objections() async throws -> [String] {
-        try await others.map(atOnce: 16) { await self.objection(of: $0) }.compactMap(\.self).sorted()
+    ///
+    /// - Parameter countsSilence: whether a member that does not respond objects.
+    func objections(countsSilence: Bool = true) async throws -> [String] {
+        try await others.map(atOnce: 16) { await self.objection(of: $0, countsSilence: countsSilence) }
+            .compactMap(\.self).sorted()
     }
 
-    private func objection(of member: ClusterMember) async -> String? {
+    private func objection(of member: ClusterMember, countsSilence: Bool = true) async -> String? {
         let epoch = transport.bootEpochs[member.node]
         guard let response = await chunkService.peers.send(.bucket, to: member.node)
-        else { return "\(member.name) does not respond" }
+        else { return countsSilence ? "\(member.name) does not respond" : nil }
         let before = responses.withLockedValue {
             $0.updateValue(CachedResponse(bootEpoch: epoch, response: response), forKey: member.node)
         }

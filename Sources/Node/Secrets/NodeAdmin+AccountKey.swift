@@ -74,8 +74,8 @@ extension NodeAdmin: AccountKeySource {
 
     private func view(of keys: AccountKeys, _ running: RunningNode) -> AccountKeyView {
         let alive = running.members.alive
-        let absent = running.state.metadata.present.filter {
-            $0.node != running.node && !alive.contains($0.node)
+        let absent = running.state.metadata.members.values.filter {
+            $0.state != .left && $0.node != running.node && !alive.contains($0.node)
         }
         return AccountKeyView(keys, unreachable: absent.map(\.name).sorted())
     }

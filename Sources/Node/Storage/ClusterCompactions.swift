@@ -3,6 +3,7 @@ import Consensus
 import Foundation
 import NIOConcurrencyHelpers
 import NodeCore
+import Operations
 import Vocabulary
 
 /// Coordinates the runs of `martlet compact` that were started on this node, step by step across all members.
@@ -16,7 +17,8 @@ final class ClusterCompactions: Sendable {
 
     func start(_ running: RunningNode) throws(AdminRefusal) -> CompactionView {
         if let problem = running.soleMemberDiskProblem { throw .unavailable(problem) }
-        let members = running.state.metadata.membersByNumber.filter { $0.state != .left }
+        let coverage = CompactionCoverage(running.state.metadata)
+        let members = coverage.members
         guard members.contains(where: { $0.node == running.node }) else {
             throw .unavailable(
                 running.disk.blockage
@@ -37,7 +39,7 @@ final class ClusterCompactions: Sendable {
             throw .unavailable(
                 "\(Self.runningMax) compactions are under way already; try again when they have ended")
         }
-        Task { await coordinate(view.id, members: members, running: running) }
+        Task { await coordinate(view.id, coverage, running: running) }
         return view
     }
 
@@ -48,19 +50,49 @@ final class ClusterCompactions: Sendable {
         return view
     }
 
-    private func coordinate(_ id: String, members: [ClusterMember], running: RunningNode) async {
-        var places = Array(members.indices)
-        for step in CompactionStepRequest.Step.allCases {
-            let request = CompactionStepRequest(compaction: id, step: step)
-            places = await withTaskGroup(of: Int?.self) { tasks in
-                for place in places {
-                    tasks.addTask {
-                        await self.runStep(request, on: members[place], at: place, running: running)
-                            ? place : nil
-                    }
+    /// One member's part in a run.
+    private struct Participant: Sendable {
+        var node: NodeID
+        /// Its index in the view.
+        var place: Int
+        /// Gossip may not have found a member that has just joined.
+        var isNew: Bool
+    }
+
+    /// Repeats the steps until no member or replica has arrived that they may have missed (rule B7).
+    private func coordinate(_ id: String, _ coverage: CompactionCoverage, running: RunningNode) async {
+        var coverage = coverage
+        var nodes = coverage.members.map(\.node)
+        var participants = coverage.members.enumerated().map {
+            Participant(node: $1.node, place: $0, isNew: $1.state == .joining)
+        }
+        func report(_ problem: String, of some: Set<NodeID>) {
+            update(id) { view in
+                for (place, node) in nodes.enumerated() where some.contains(node) {
+                    view.nodes[place].problems.append(problem)
                 }
-                return await tasks.reduce(into: []) { if let place = $1 { $0.append(place) } }
             }
+        }
+        while true {
+            participants = await runPass(coverage.pass, of: id, on: participants, running: running)
+            guard let metadata = await running.confirmedMetadata() else {
+                report(
+                    "it cannot confirm who the members are now; check that a majority of them is up",
+                    of: [running.node])
+                break
+            }
+            let verdict = coverage.passEnded(metadata)
+            for member in coverage.members where !nodes.contains(member.node) {
+                participants.append(Participant(node: member.node, place: nodes.count, isNew: true))
+                nodes.append(member.node)
+                update(id) { $0.nodes.append(CompactionView.Node(name: member.name)) }
+            }
+            if case .missed(let missed) = verdict {
+                report(
+                    "it was still receiving partitions; wait until 'martlet status' shows no moves",
+                    of: missed)
+            }
+            if verdict != .anotherPass { break }
         }
         update(id) { view in
             for place in view.nodes.indices {
@@ -71,12 +103,34 @@ final class ClusterCompactions: Sendable {
         }
     }
 
+    /// Returns the members that took part in every step.
+    private func runPass(_ pass: Int, of id: String, on members: [Participant], running: RunningNode) async
+        -> [Participant]
+    {
+        var members = members
+        // This pass finds an earlier one's problems again if they remain.
+        update(id) { view in for member in members { view.nodes[member.place].problems = [] } }
+        for step in CompactionStepRequest.Step.allCases {
+            let request = CompactionStepRequest(compaction: "\(id)/\(pass)", step: step)
+            members = await withTaskGroup(of: Participant?.self) { [members] tasks in
+                for member in members {
+                    tasks.addTask {
+                        await self.runStep(request, of: id, on: member, running: running) ? member : nil
+                    }
+                }
+                return await tasks.reduce(into: []) { if let member = $1 { $0.append(member) } }
+            }
+        }
+        return members
+    }
+
     /// Polls the member until it has finished the step. Returns false if it cannot take part.
     private func runStep(
-        _ request: CompactionStepRequest, on member: ClusterMember, at place: Int, running: RunningNode
+        _ request: CompactionStepRequest, of id: String, on member: Participant, running: RunningNode
     ) async -> Bool {
+        let place = member.place
         func giveUp(_ reason: String) -> Bool {
-            update(request.compaction) {
+            update(id) {
                 $0.nodes[place].activity = nil
                 $0.nodes[place].problems.append(reason)
             }
@@ -86,10 +140,10 @@ final class ClusterCompactions: Sendable {
         while true {
             if let status = await request.send(to: member.node, from: running) {
                 lastResponse = .now
-                update(request.compaction) { $0.nodes[place].add(status) }
+                update(id) { $0.nodes[place].add(status) }
                 if status.state != .running { return true }
             } else if .now > lastResponse + Self.responseTimeout
-                || !running.members.alive.contains(member.node)
+                || !member.isNew && !running.members.alive.contains(member.node)
             {
                 return giveUp("it does not respond; start it, or wipe its disk if it is lost for good")
             }
@@ -111,7 +165,7 @@ extension CompactionView.Node {
         guard step.state != .running else { return }
         (bytesBefore, bytesAfter) = (bytesBefore ?? step.bytesBefore, step.bytesAfter)
         problems += step.problems
-        notes += step.notes
+        notes += step.notes.filter { !notes.contains($0) }
     }
 }
 
