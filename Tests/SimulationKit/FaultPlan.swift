@@ -132,6 +132,8 @@ struct FaultPlan {
         hasYears = Self.seedsWithYears.contains(seed)
         if hasYears { kinds += [.retiredSeeds, .mistypedSettings, .replicationChanges] }
         if Self.seedsWithSharedClocks.contains(seed) { drawSharedClocks(seed: seed) }
+        // Like retention, timers are not combined with push or the deletion of accounts.
+        chat.hasTimers = chat.sizes != .usual && !chat.wakesDevices && !chat.erasesAccounts
         chat.usesLinks = true
         chat.annotates = seed.isMultiple(of: 3)
         chat.encrypts = random.chance(percent: 20)

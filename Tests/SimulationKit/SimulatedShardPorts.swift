@@ -65,7 +65,9 @@ final class SimulatedShardPorts: ShardPorts {
 
     func append(_ items: [LogItem], sequence: UInt64) {
         simulation.meter?.appended(items, on: id)
-        if simulation.plan.chat.hasRetention || simulation.plan.hasSharedClocks {
+        if simulation.plan.chat.hasRetention || simulation.plan.chat.hasTimers
+            || simulation.plan.hasSharedClocks
+        {
             for case .entries(_, _, let entries) in items { simulation.chat.checker.appended(entries) }
         }
         directives.append(.append(items, sequence: sequence))
@@ -86,8 +88,11 @@ final class SimulatedShardPorts: ShardPorts {
         return SimulatedCache(view(of: group, generation: generation), hits: hits)
     }
 
-    func prefetch(_ page: PageRead, of group: RaftGroupID, generation: UInt32, for read: DeferredRead) {
-        page.prefetch(from: view(of: group, generation: generation))
+    func prefetch(
+        _ page: PageRead, filter: ExpiryFilter, of group: RaftGroupID, generation: UInt32,
+        for read: DeferredRead
+    ) {
+        page.prefetch(from: view(of: group, generation: generation), filter: filter)
         directives.append(.prefetch(read))
     }
 

@@ -191,7 +191,7 @@ extension Simulation {
         var position = ConversationPosition.start
         while let user = sent.first?.sender {
             let query = CatchUpQuery(conversation: conversation, user: user, after: position, limit: 100)
-            let response = ChatReader(view).catchUp(query)
+            let response = ChatReader(view).hidingNothing.catchUp(query)
             guard case .success(let page) = response else { return "\(user) gets \(response)" }
             for message in page.messages {
                 let next = Seq(UInt64(gone + found.count) + 1)

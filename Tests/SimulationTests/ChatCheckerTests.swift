@@ -37,7 +37,8 @@ struct ChatCheckerTests {
         checker.updated(
             try object("{\(head),\"change\":\"edited\",\"content\":\"hi!\",\"user_id\":\"ann\"}"), to: viewer)
         #expect(checker.violations == [])
-        return checker.screenMismatch(of: viewer, expected: known, screen: checker.screens[0]?[conversation])
+        return checker.screenMismatch(
+            of: viewer, in: conversation, expected: known, screen: checker.screens[0]?[conversation])
     }
 
     private func object(_ text: String) throws -> JSONObject {

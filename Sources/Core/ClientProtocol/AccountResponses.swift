@@ -98,7 +98,7 @@ extension RestResponse {
         _ row: Partial<InboxRow>, _ settings: ConversationSettings?, _ details: ConversationDetails?
     ) -> [UInt8] {
         object(row) { json, row in
-            json.rowFields(row)
+            json.rowFields(row.withoutExpired(details))
             json.detailFields(details)
             if let settings { json.settingsFields(settings) }
         }

@@ -37,7 +37,7 @@ package enum RestResponse {
             json.beginArray()
             for row in page.rows {
                 json.beginObject()
-                json.rowFields(row)
+                json.rowFields(row.withoutExpired(details[row.conversation]))
                 json.detailFields(details[row.conversation])
                 json.endObject()
             }

@@ -158,6 +158,7 @@ public enum Mutant: String, CaseIterable, Sendable {
     case narrowingLeavesFiles = "NARROWING_LEAVES_FILES"
     case clockIsBelieved = "CLOCK_IS_BELIEVED"
     case earlyDatesKept = "EARLY_DATES_KEPT"
+    case expiredShown = "EXPIRED_SHOWN"
 
     #if MUTANTS
     /// The bug that is planted in this process. Only the simulator sets it, before its first run.

@@ -14,7 +14,7 @@ extension ShardHost {
     }
 
     /// The filter that hides expired messages from reads, on leaders and followers alike.
-    func expiryFilter(of group: RaftGroupID) -> ExpiryFilter? {
+    func expiryFilter(of group: RaftGroupID) -> ExpiryFilter {
         partitions.expiryFilter(at: replicas.moment(by: time(of: group, clocks: ports.clocks)))
     }
 

@@ -26,7 +26,10 @@ extension ShardHost {
         let cache = ports.cachedView(of: group, generation: hosted.generation)
         if !partitions.confirmed(token, page, from: cache, replicas.state(of: group), logs: &raft) {
             reads.deferredCount += 1
-            ports.prefetch(page, of: group, generation: hosted.generation, for: .confirmed(token))
+            ports.prefetch(
+                page, filter: partitions.expiryFilter(at: replicas.moment(in: group)), of: group,
+                generation: hosted.generation,
+                for: .confirmed(token))
         }
         return true
     }
@@ -50,7 +53,8 @@ extension ShardHost {
             return partitions.respond(to: caller, with: response)
         }
         reads.deferredCount += 1
-        ports.prefetch(page, of: group, generation: hosted.generation, for: .stale(caller, group, query))
+        ports.prefetch(
+            page, filter: filter, of: group, generation: hosted.generation, for: .stale(caller, group, query))
     }
 
     /// A read is deferred only once. If its rows have left the cache again, it waits for the disk here.
@@ -66,7 +70,7 @@ extension ShardHost {
 }
 
 extension ChatReader {
-    fileprivate func staleResponse(to query: HistoryQuery, filter: ExpiryFilter?) -> PeerResponse {
-        staleHistory(query, filter: filter).map { .result(.history($0)) } ?? .notLeader(hint: nil)
+    fileprivate func staleResponse(to query: HistoryQuery, filter: ExpiryFilter) -> PeerResponse {
+        hiding(filter).staleHistory(query).map { .result(.history($0)) } ?? .notLeader(hint: nil)
     }
 }

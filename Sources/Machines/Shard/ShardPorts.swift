@@ -29,7 +29,9 @@ package protocol ShardPorts: AnyObject {
     func view(of group: RaftGroupID, generation: UInt32) -> View
     func cachedView(of group: RaftGroupID, generation: UInt32) -> Cache
     /// Reads the page in the background. Reports `.prefetched`, even if the generation has been removed.
-    func prefetch(_ page: PageRead, of group: RaftGroupID, generation: UInt32, for read: DeferredRead)
+    func prefetch(
+        _ page: PageRead, filter: ExpiryFilter, of group: RaftGroupID, generation: UInt32,
+        for read: DeferredRead)
     /// The applied index and the digest, including writes that are not durable yet.
     func mark(of group: RaftGroupID, generation: UInt32) -> StateMark
     func persistedApplied(of group: RaftGroupID, generation: UInt32) -> LogIndex

@@ -333,7 +333,7 @@ final class NodeAssembly: Sendable {
             state: state, roster: roster, health: { ports.healthStatus })
         let readiness = Readiness(ports: ports, disk: disk, origins: origins, clock: clock)
         let responder = SurveyResponder(
-            ports: ports, shards: shards, indexer: searchIndexer(ports, shards, store, disk), clock: clock)
+            ports: ports, shards: shards, indexer: searchIndexer(ports, shards, store, disk))
         let clusterAccess = NodeClusterAccess(
             cluster: cluster, ports: ports, state: state, hosts: hosts, ready: { state.isFormed },
             origins: origins,

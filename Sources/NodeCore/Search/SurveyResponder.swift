@@ -24,19 +24,14 @@ package final class SurveyResponder: Sendable {
     private let shards: [ShardActor]
     /// `nil` without `search.enabled`.
     package let indexer: SearchIndexer?
-    private let clock: NodeClock
-    private var retentionMilliseconds: UInt64 { ports.state.deletionLimits?.retentionMilliseconds ?? 0 }
     /// Message searches can be slow, so they do not share threads with other queries.
     private let lookups = NIOThreadPool(numberOfThreads: 2)
     private let searches = NIOThreadPool(numberOfThreads: 2)
 
-    package init(
-        ports: NodePorts, shards: [ShardActor], indexer: SearchIndexer?, clock: NodeClock
-    ) {
+    package init(ports: NodePorts, shards: [ShardActor], indexer: SearchIndexer?) {
         self.ports = ports
         self.shards = shards
         self.indexer = indexer
-        self.clock = clock
         lookups.start()
         searches.start()
         indexer?.start()
@@ -64,7 +59,11 @@ package final class SurveyResponder: Sendable {
             }
         case .details(let ids, let user):
             return await read(readers(of: request.partitions), on: lookups) { readers in
-                .details(self.pairing(ids, with: readers).compactMap { $1.details(of: $0, for: user) })
+                let level = self.ports.state.featureLevel
+                return .details(
+                    self.pairing(ids, with: readers).compactMap {
+                        $1.details(of: $0, for: user, featureLevel: level)
+                    })
             }
         case .messages(let search, let ids):
             return await read(confirmedReaders(of: request.partitions), on: searches) { readers in
@@ -72,9 +71,7 @@ package final class SurveyResponder: Sendable {
             }
         case .annotated(let query):
             return await read(confirmedReaders(of: request.partitions), on: searches) { readers in
-                let finder = AnnotationFinder(
-                    query, now: self.clock.timestamp(), retentionMilliseconds: self.retentionMilliseconds)
-                return .messages(finder.find(in: Array(readers.values)))
+                .messages(AnnotationFinder(query).find(in: Array(readers.values)))
             }
         case .candidates(let query):
             let count = ports.partitionCount
@@ -124,10 +121,8 @@ package final class SurveyResponder: Sendable {
     private func find(_ search: MessageSearch, in conversations: [(ConversationID, ShardActor.Reader)])
         -> SearchHits
     {
-        let now = clock.timestamp()
         func find(_ index: (any MessageIndex)?) -> SearchHits {
-            MessageFinder(search, index: index, now: now, retentionMilliseconds: retentionMilliseconds)
-                .find(in: conversations)
+            MessageFinder(search, index: index).find(in: conversations)
         }
         return indexer?.folder.read(find) ?? find(nil)
     }
@@ -177,7 +172,8 @@ extension ShardActor {
             else {
                 return nil
             }
-            return (wanted.partition, host.replicas.reader(group))
+            let filter = host.partitions.expiryFilter(at: host.replicas.moment(in: group))
+            return (wanted.partition, host.replicas.reader(group).hiding(filter))
         }
     }
 }

@@ -20,6 +20,8 @@ extension NodeShardPorts {
                 case .message(let message) where message.change != nil: parts.metrics.sent.add()
                 case .forgotten(_, let messages): parts.metrics.erased.add("retention", messages)
                 case .messagesExpired(let changes): parts.metrics.erased.add("disappearing", changes.count)
+                case .erasedByAge(let step) where step.messages > 0:
+                    parts.metrics.erased.add(step.gone.isEmpty ? "disappearing" : "retention", step.messages)
                 default: break
                 }
             }

@@ -98,11 +98,14 @@ package final class NodeShardPorts: ShardPorts {
         RocksCachedView(view(of: group, generation: generation))
     }
 
-    package func prefetch(_ page: PageRead, of group: RaftGroupID, generation: UInt32, for read: DeferredRead)
-    {
+    package func prefetch(
+        _ page: PageRead, filter: ExpiryFilter, of group: RaftGroupID, generation: UInt32,
+        for read: DeferredRead
+    ) {
         parts.storage.prefetchPool.submit { [store, mailbox] state in
             guard case .active = state else { return }
-            page.prefetch(from: RocksFrozenView(store: store, group: group, generation: generation))
+            page.prefetch(
+                from: RocksFrozenView(store: store, group: group, generation: generation), filter: filter)
             mailbox.post(.work(.prefetched(read)))
         }
     }

@@ -8,7 +8,7 @@ import Vocabulary
 
 /// Runs the `ShardHost` of one event loop: gives it the time, its inputs and its turns. Executor: the loop.
 package actor ShardActor {
-    typealias Reader = ChatReader<RocksStateStore.View>
+    typealias Reader = ChatReader<UnexpiredView<RocksStateStore.View>>
 
     /// The loop reads its sockets only when no task is due, so the next task must be scheduled with a delay.
     private static let socketPollDelay = TimeAmount.microseconds(50)

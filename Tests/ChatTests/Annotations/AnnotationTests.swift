@@ -257,7 +257,8 @@ struct AnnotationTests {
                 user: user, kind: AnnotationKind(unchecked: star), conversation: id, limit: limit)
             var texts: [String] = []
             repeat {
-                let page = AnnotationFinder(query, now: Timestamp(now)).find(in: [store.reader, other.reader])
+                let filter = ExpiryFilter(Moment(tick: .zero, wall: Timestamp(now)), retentionMilliseconds: 0)
+                let page = AnnotationFinder(query).find(in: [store, other].map { $0.reader.hiding(filter) })
                 #expect(page.hits.count <= limit)
                 texts += page.hits.map(\.message.content)
                 query.before = page.resumeAt

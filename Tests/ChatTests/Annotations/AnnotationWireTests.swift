@@ -45,7 +45,7 @@ struct AnnotationWireTests {
         try add("survey question", SurveyQuery.annotated(query))
         for pin in [MessageChangeRequest.Change.unpin(in: annBob), .pin(in: annBob)] {
             try store.apply(changing(1, by: ann, pin))
-            let found = AnnotationFinder(query, now: Timestamp(9)).find(in: [store.reader])
+            let found = AnnotationFinder(query).find(in: [store.reader])
             #expect(found.hits.first?.message.annotations.count == 2)
             try add("survey finding", SurveyFinding.messages(found))
         }

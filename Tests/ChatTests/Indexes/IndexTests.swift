@@ -31,7 +31,7 @@ struct IndexTests {
             return .candidates(reader.candidates(for: query, in: partition, count: Self.count))
         case .positions(let query): return reader.positions(for: query)
         case .people(let query): return .result(partition, reader.respond(to: .find(query)))
-        case .annotated(let query): return .messages(AnnotationFinder(query, now: .zero).find(in: [reader]))
+        case .annotated(let query): return .messages(AnnotationFinder(query).find(in: [reader]))
         default: return .people([])
         }
     }

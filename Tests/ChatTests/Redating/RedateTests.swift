@@ -85,8 +85,9 @@ import Vocabulary
         cluster.advance(60_000)
         #expect(messages(cluster).isEmpty, "it is only hidden")
         cluster.now.trust = .agreed
-        #expect(messages(cluster).first?.content == "hello")
+        let first = MessageID(conversation: annBob, seq: Seq(1))
+        #expect(cluster.store(of: annBob).reader.message(first, for: ann)?.content == "hello")
         cluster.advance(2_000)
-        #expect(messages(cluster).first?.content != "hello")
+        #expect(cluster.store(of: annBob).reader.message(first, for: ann)?.content != "hello")
     }
 }

@@ -118,10 +118,13 @@ import Vocabulary
         #expect(sent?.seq == Seq(6) && sent?.duplicate == false)
         #expect(try page(proof: true).links.first?.previous == chain)
         // Retention later removes the new message too.
-        #expect(store.reader.beyondRetention(before: Timestamp(9_001), limit: 9).conversations == [annBob])
+        #expect(
+            store.pairs(in: Tables.allOldestMessages).map(\.key) == [
+                Tables.oldestMessage(Timestamp(9_000), annBob)
+            ])
         try store.apply(forget(before: 9_001))
         #expect(try page().messages.isEmpty)
-        #expect(store.reader.beyondRetention(before: Timestamp(1 << 40), limit: 9).conversations.isEmpty)
+        #expect(store.pairs(in: Tables.allOldestMessages).isEmpty)
     }
 
     @Test func smallStepsGiveTheSameStateAsOneLargeStep() throws {
@@ -190,14 +193,16 @@ import Vocabulary
 
     private func kept(_ cluster: TestCluster, of id: ConversationID = annBob) -> ClosedRange<UInt64>? {
         let query = HistoryQuery(conversation: id, user: ann, bound: nil, order: .ascending, limit: 1_000)
-        guard case .history(let page)? = cluster.call(.history(query)), let first = page.messages.first,
+        guard let page = try? cluster.store(of: id).reader.history(query).get(),
+            let first = page.messages.first,
             let last = page.messages.last
         else { return nil }
         return first.seq.raw...last.seq.raw
     }
 
-    @Test func theLeaderRemovesOldMessagesInSteps() {
+    @Test func theLeaderRemovesOldMessagesInStepsBeforeTheUpgradeIsComplete() {
         let cluster = cluster(keeping: 20_000)
+        cluster.now.featureLevel = FeatureLevel.boundedWork - 1
         for number in 1...100 { _ = cluster.send(ann, to: .user(bob), "\(number)") }
         cluster.advance(10_000)
         _ = cluster.send(ann, to: .user(bob), "later")

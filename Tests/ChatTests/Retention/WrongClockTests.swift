@@ -78,7 +78,7 @@ import Vocabulary
         #expect(stored == [""])
     }
 
-    @Test func catchUpIncludesMessagesHiddenByAnUnprovenClock() {
+    @Test func catchUpWithholdsWhatLooksExpiredAndHistoryShowsItAgain() {
         _ = cluster.connected(ann)
         send("1")
         jumpAhead(by: Self.year)
@@ -87,7 +87,9 @@ import Vocabulary
             Issue.record("no page")
             return
         }
-        #expect(page.messages.map(\.content) == ["hello"])
+        #expect(page.messages.isEmpty && page.gone == Seq(1)...Seq(1) && !page.hasMore)
+        jump(by: -Int64(Self.year), to: .proven)
+        #expect(shown == ["hello"])
     }
 
     @Test func futureTimestampIsCorrectedEvenInAnIdleChat() throws {

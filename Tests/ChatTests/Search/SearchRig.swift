@@ -93,11 +93,11 @@ final class SearchRig: IndexSource {
 
     func page(_ search: MessageSearch, isIndexed: Bool = true, readsMax: Int = 10_000) -> SearchHits {
         folder.read { index in
-            var finder = MessageFinder(
-                search, index: isIndexed ? index : nil, now: now, retentionMilliseconds: retentionMilliseconds
-            )
+            let filter = ExpiryFilter(
+                Moment(tick: .zero, wall: now), retentionMilliseconds: retentionMilliseconds)
+            var finder = MessageFinder(search, index: isIndexed ? index : nil)
             finder.readsMax = readsMax
-            return finder.find(in: conversations.map { ($0, store.reader) })
+            return finder.find(in: conversations.map { ($0, store.reader.hiding(filter)) })
         }
     }
 

@@ -10,7 +10,15 @@ struct CommandCodecTests {
     private var all: [Command] { earlier + attendance + [call, retentionKeepingCommits] }
 
     /// Commands that the stored-records test does not apply, so that its golden file stays the same.
-    private var later: [Command] { redateSteps + [.inboxBatch([], dropsIndexes: true)] }
+    private var later: [Command] { redateSteps + [.inboxBatch([], dropsIndexes: true)] + ageErasures }
+
+    private var ageErasures: [Command] {
+        let work: [AgeErasure.Work] = [
+            .retention([.init(conversation: club, before: Timestamp(9))]), .sweep([club]),
+            .timers(ExpiryCommand(at: Timestamp(9), places: [.init(conversation: club, seq: Seq(3))])),
+        ]
+        return work.map { .eraseByAge(AgeErasure($0, rowsMax: 1_024, bytesMax: 4_096)) }
+    }
 
     private var redateSteps: [Command] {
         let steps: [RedateCommand.Step] = [.open(.early), .postdate(since: Timestamp(4)), .close(.late)]

@@ -26,7 +26,7 @@ struct TableTests {
         .mlsDevices: 0xB9, .keyPackages: 0xBA, .archive: 0xBB, .archiveSizes: 0xBC, .signedOutDevices: 0xBD,
         .keyNotes: 0xC0, .keyNoteData: 0xC1,
         .annotations: 0xD0, .annotationSummaries: 0xD1, .ownAnnotations: 0xD2,
-        .calls: 0xD8, .pastCalls: 0xD9, .datesInDoubt: 0xDA,
+        .calls: 0xD8, .pastCalls: 0xD9, .datesInDoubt: 0xDA, .sweeps: 0xDB,
         .bots: 0xA4, .botRecording: 0xA5, .botBacklog: 0xA6,
         .peopleIndex: 0x26, .indexFeed: 0x27, .indexQueue: 0x28, .indexSources: 0x29, .annotationIndex: 0x2A,
         .restoreStage: 0x3E, .fileCleanups: 0x48, .pushTokens: 0x2B,
@@ -55,7 +55,7 @@ struct TableTests {
             }
             counts[owner?.0 ?? "\(table)", default: 0] += 1
         }
-        #expect(counts == ["ann": 44, "club": 36])
+        #expect(counts == ["ann": 44, "club": 37])
     }
 
     @Test func tableNameIsDerivedFromTheKey() {
@@ -167,6 +167,7 @@ struct TableTests {
         case .bots: Tables.bot(ann)
         case .botRecording: Tables.botRecording
         case .datesInDoubt: Tables.datesInDoubt(.late)
+        case .sweeps: Tables.sweep(club)
         case .botBacklog: Tables.eventBacklog(club, of: ann)
         case .encryptionLog, .proofs, .welcomes, .groupInfos: Tables.encryption(table, club)
         case .accountKeys, .mlsDevices, .keyPackages, .archive, .archiveSizes, .signedOutDevices, .keyNotes,

@@ -5,7 +5,7 @@ import Vocabulary
 @testable import Chat
 
 /// Chat state in a dictionary.
-final class TestStore: StateView, @unchecked Sendable {
+final class TestStore: ClientView, @unchecked Sendable {
     private(set) var content: [[UInt8]: [UInt8]] = [:]
 
     func value(of key: [UInt8]) -> [UInt8]? { content[key] }
@@ -39,6 +39,9 @@ final class TestStore: StateView, @unchecked Sendable {
         write(transaction.changes)
         return outcomes
     }
+
+    /// Tests of the state itself read it without the expiry filter.
+    var stored: TestStore { self }
 
     var reader: ChatReader<TestStore> { ChatReader(self) }
 }

@@ -85,7 +85,7 @@ final class SimulatedBots {
         guard let known = checker.ledger[id], known.stays[bot] != nil else { return nil }
         let last = max(received[bot]?[id] ?? .zero, known.gone)
         return known.messages.dropFirst(Int(last.raw)).first {
-            !$0.sender.isBotAccount && known.shows($0.seq, to: bot)
+            !$0.sender.isBotAccount && known.shows($0.seq, to: bot) && !checker.maySkipEvent($0.seq, of: id)
         }?.seq
     }
 

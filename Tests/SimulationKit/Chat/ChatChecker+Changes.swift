@@ -45,7 +45,8 @@ extension ChatChecker {
         switch refusal.code {
         case .unknown, .unavailable, .overloaded, .draining, .rateLimited, .storageFull: break
         case .notFound where !known.keeps(seq, for: request.actor): break
-        case .notFound where seq <= known.gone: break
+        case .notFound where seq <= known.gone || mayHide(seq, of: id): break
+        case .gone where mayHaveDisappeared(message): break
 
         case .notFound where ledger.isErased(request.actor): break
         case .notMember: refused("not_member", user: request.actor, in: id, floor: floor)
@@ -129,7 +130,9 @@ extension ChatChecker {
     }
 
     /// Returns how a device's displayed messages differ from the ledger at the end of a run.
-    func screenMismatch(of viewer: Viewer, expected known: ChatLedger.Conversation, screen: Screen?)
+    func screenMismatch(
+        of viewer: Viewer, in id: ConversationID, expected known: ChatLedger.Conversation, screen: Screen?
+    )
         -> String?
     {
         // A former member gets no further updates.
@@ -140,10 +143,13 @@ extension ChatChecker {
             guard let state = screen?.messages[seq], state.isShown else {
                 // A device that registered late gets no earlier messages.
                 if viewer.isLate { continue }
+                // The frame was checked when it arrived.
+                if screen?.gone.contains(seq) == true { continue }
                 let send = RefusedSend(user: viewer.user, id: stored.id)
                 if stored.device == viewer.device, refusedAgain.contains(send) { continue }
                 return "does not show \(seq)"
             }
+            if stored.lastChange > 0, mayHaveBeenWithheld(command: stored.lastChange, in: id) { continue }
             let isGone = stored.isGone(for: viewer.user)
             if state.isDeleted != isGone { return "shows \(isGone ? "the deleted" : "no more the") \(seq)" }
             if isGone { continue }

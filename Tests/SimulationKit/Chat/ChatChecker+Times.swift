@@ -4,8 +4,6 @@ import Vocabulary
 
 /// Checks rule H11: despite one wrong clock, messages have correct timestamps and are deleted on time.
 extension ChatChecker {
-    /// The largest difference between two correct clocks.
-    private static let skewMilliseconds: Int64 = 11_000
     /// The longest time from a leader's timestamp to the first apply, including elections.
     private static let delayMilliseconds: Int64 = 600_000
 
@@ -17,7 +15,7 @@ extension ChatChecker {
             // After downtime, compare with the send time: an entry may be applied long after it was appended.
             let appendedAt = times.downtime > 0 ? times.sentAt[message.conversation]?[message.seq] : nil
             let late = message.timestamp.milliseconds - (appendedAt ?? wall)
-            if late > Self.skewMilliseconds || late < -Self.delayMilliseconds {
+            if late > Self.clockSkewMilliseconds || late < -Self.delayMilliseconds {
                 fail("\(message.conversation) \(message.seq) is stamped \(late) ms after its time (H11)")
             }
         }
@@ -26,7 +24,7 @@ extension ChatChecker {
             let period = ledger.provisions.retentions[id] ?? retention
             if period == 0 { fail("\(id) has no retention period, and messages are deleted") }
             let early = command.before.milliseconds + Int64(period) - wall
-            if early > Self.skewMilliseconds { fail("messages are deleted \(early) ms early (H11)") }
+            if early > Self.clockSkewMilliseconds { fail("messages are deleted \(early) ms early (H11)") }
         }
     }
 
@@ -36,7 +34,7 @@ extension ChatChecker {
     ///   time.
     func overdueMessage(retention: UInt64, where isJudged: (ConversationID) -> Bool) -> String? {
         guard retention > 0, checksTimestamps else { return nil }
-        let oldest = wall - 2 * Int64(retention) - Self.skewMilliseconds
+        let oldest = wall - 2 * Int64(retention) - Self.clockSkewMilliseconds
         for (id, known) in ledger.conversations.sorted(by: { $0.key < $1.key }) {
             guard let message = known.message(known.gone.next) else { continue }
             if known.countedTime(of: message).milliseconds < oldest, isJudged(id) {

@@ -10,6 +10,12 @@ struct TimeLedger {
     /// Whether all clocks were wrong at some point. Dates may then be wrong too, until the end of the run.
     var hasWrongDates = false
     var clockWasAheadAt: UInt64?
+    /// The ledger's command count when a clock was last wrongly ahead.
+    var commandsWhenLastAhead = 0
+    var clockWasBehind = false
+    /// When a node last did not know the retention period yet.
+    var periodWasUnknownAt: UInt64?
+    var lastConnectionBeforeDowntime: UInt64 = 0
     /// The true time at which an entry first reached a log.
     var appendedAt: [[UInt8]: Int64] = [:]
     /// The true time at which each message first reached a log.
@@ -21,7 +27,7 @@ struct TimeLedger {
 /// Checks rule Y7: no message is erased before its true age reaches the longest configured period.
 extension ChatChecker {
     /// The largest difference between two correct clocks.
-    private static let skewMilliseconds: Int64 = 11_000
+    static let clockSkewMilliseconds: Int64 = 11_000
     /// A page may have been computed this long before it arrives.
     private static let pageMicroseconds: UInt64 = 10_000_000
 
@@ -50,7 +56,7 @@ extension ChatChecker {
                 .prefix { known.countedTime(of: $0) < command.before }
             for message in erased {
                 guard let age = times.sentAt[id]?[message.seq].map({ wall - $0 }),
-                    age + Self.skewMilliseconds < period(of: id)
+                    age + Self.clockSkewMilliseconds < period(of: id)
                 else { continue }
                 return fail(
                     "\(id) \(message.seq) is erased at an age of \(age) ms, not \(period(of: id)) (Y7)")
@@ -58,13 +64,25 @@ extension ChatChecker {
         }
     }
 
-    /// Whether history may omit a stored message: it has expired, or a clock was recently ahead.
+    /// Whether a read may omit a stored message: it has expired, or a clock was recently ahead.
     func mayHide(_ seq: Seq, of id: ConversationID) -> Bool {
         guard period(of: id) > 0, let known = ledger[id], let message = known.message(seq) else {
             return false
         }
-        if let last = times.clockWasAheadAt, now - last < Self.pageMicroseconds { return true }
-        return wall - known.countedTime(of: message).milliseconds + Self.skewMilliseconds > period(of: id)
+        return mayHavePassed(known.countedTime(of: message).milliseconds + period(of: id))
+    }
+
+    /// Whether the node that served a read may have taken this time for past.
+    func mayHavePassed(_ time: Int64) -> Bool {
+        wall + Self.clockSkewMilliseconds > time || isRecent(times.clockWasAheadAt) || !checksTimestamps
+    }
+
+    /// Whether a page that arrives now may have been computed at that virtual time.
+    func isRecent(_ time: UInt64?) -> Bool { time.map { now - $0 < Self.pageMicroseconds } ?? false }
+
+    func noteClockAhead(at time: UInt64) {
+        times.clockWasAheadAt = time
+        times.commandsWhenLastAhead = ledger.commands
     }
 
     /// Returns a conversation that is still listed with a date in the future.
@@ -78,7 +96,7 @@ extension ChatChecker {
         }.keys.filter(isJudged).min().map { "\($0) keeps a date in the future (Y7)" }
     }
 
-    private func period(of id: ConversationID) -> Int64 {
+    func period(of id: ConversationID) -> Int64 {
         Int64(ledger.provisions.retentions[id] ?? retention)
     }
 }

@@ -19,6 +19,8 @@ final class ChatChecker {
         /// The highest status received on any connection.
         var statuses: [StatusKey: UInt64] = [:]
         var messages: [UInt64: ShownState] = [:]
+        /// The seqs that `gone` frames have named.
+        var gone = RangeSet<UInt64>()
 
         mutating func enter(_ connection: UInt64) {
             guard self.connection != connection else { return }
@@ -45,6 +47,8 @@ final class ChatChecker {
     private(set) var violations: [String] = []
     var screens: [Int: [ConversationID: Screen]] = [:]
     private var acknowledgedHead: [ConversationID: Seq] = [:]
+    /// The last seq that a `gone` frame has named to any device of each user.
+    var toldGone: [UserID: [ConversationID: Seq]] = [:]
     var annotationsReceived = 0
     var callsReceived = 0
     var signalsReceived = 0
@@ -82,6 +86,7 @@ final class ChatChecker {
         for (command, outcome) in zip(commands, outcomes) {
             checkTrueAge(command)
             if let wrong = ledger.committed(command, outcome, at: entry.index) { fail(wrong) }
+            erased(command, outcome)
             if let wrong = registrations.committed(command, outcome) { fail(wrong) }
             if let wrong = bots.committed(outcome, in: entry.term) { fail(wrong) }
             pushTokens.committed(command, outcome, at: now)
@@ -195,8 +200,9 @@ final class ChatChecker {
         let marks = ledger[conversation]?.watermarks[user]
         let reached = (isRead ? marks?.read : marks?.delivered) ?? .zero
         let last = ledger[conversation]?.visible(to: user)?.upperBound ?? 0
-        // Receipts for messages that retention has deleted need not be stored.
-        if reached.raw < min(seq.raw, last), seq > ledger[conversation]?.gone ?? .zero {
+        // Receipts for messages that retention has deleted, or that were reported as gone, need not be stored.
+        let gone = max(ledger[conversation]?.gone ?? .zero, toldGone[user]?[conversation] ?? .zero)
+        if reached.raw < min(seq.raw, last), seq > gone {
             fail("\(user)'s receipt \(seq) in \(conversation) was acknowledged; the log has \(reached)")
         }
     }
@@ -209,13 +215,14 @@ final class ChatChecker {
         let seq = message.seq
         let name = "\(viewer.user)/\(viewer.device)"
         guard let known = ledger[id], let stored = known.message(Seq(seq)),
-            message.isSame(as: stored, for: viewer.user)
+            message.isSame(as: stored, for: viewer.user, mayHaveDisappeared: mayHaveDisappeared(stored))
         else {
             return fail("\(name) is shown something at \(seq) of \(id) that is not there: \(message)")
         }
         guard known.shows(Seq(seq), to: viewer.user) else {
             return fail("\(name) is shown \(seq) of \(id), of which it is no member then")
         }
+        if !message.isDeleted { checkNotExpired(stored.seq, of: id, on: connection) }
         checkOrder(
             from: seq, upTo: seq, of: id, known: known, to: viewer, on: connection,
             description: "shown \(seq)")
@@ -284,13 +291,15 @@ final class ChatChecker {
     /// membership, and reflects everything acknowledged before the request.
     func page(
         _ messages: [ShownMessage], of id: ConversationID, newest: Bool, floor: Seq, deletions: Int,
-        to viewer: Viewer
+        to viewer: Viewer, on connection: UInt64? = nil
     ) {
         guard let known = ledger[id] else { return fail("\(viewer.user) reads \(id), which does not exist") }
         for (place, message) in messages.enumerated() {
-            guard let stored = known.message(Seq(message.seq)), message.isSame(as: stored, for: viewer.user),
+            guard let stored = known.message(Seq(message.seq)),
+                message.isSame(as: stored, for: viewer.user, mayHaveDisappeared: mayHaveDisappeared(stored)),
                 known.shows(Seq(message.seq), to: viewer.user)
             else { return fail("\(viewer.user) reads \(message.seq) of \(id), which is not so") }
+            if !message.isDeleted { checkNotExpired(stored.seq, of: id, on: connection) }
             if !message.isDeleted, stored.fate.isDeleted,
                 acknowledgedDeletions.prefix(deletions).contains(where: { $0 == (id, stored.seq) })
             {
@@ -324,7 +333,7 @@ final class ChatChecker {
             if !viewer.isLate, let missing = missingStatus(of: viewer, in: id, known: known, screen: screen) {
                 return missing
             }
-            if let wrong = screenMismatch(of: viewer, expected: known, screen: screen) {
+            if let wrong = screenMismatch(of: viewer, in: id, expected: known, screen: screen) {
                 return "\(wrong) of \(id)"
             }
         }

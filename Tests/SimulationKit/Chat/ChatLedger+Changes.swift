@@ -66,6 +66,7 @@ extension ChatLedger {
         conversation.rev = event.rev
         let head = message.headAtFirstChange ?? conversation.head
         conversation.messages[Int(event.seq.raw) - 1].headAtFirstChange = head
+        conversation.messages[Int(event.seq.raw) - 1].lastChange = commands
         switch change {
         case .edit where message.sender != actor || message.fate.isDeleted: return "\(name) is taken"
         case .deleteForEveryone where message.sender != actor && !conversation.isGroup:

@@ -54,13 +54,13 @@ extension ChatLedger.Conversation {
 }
 
 extension ChatChecker {
-    /// Checks that a `gone` frame names deleted messages, and arrives in order and without a gap.
+    /// Checks that a `gone` frame names expired messages, and arrives in order and without a gap.
     func gone(_ object: JSONObject, to viewer: Viewer, on connection: UInt64) {
         let name = "\(viewer.user)/\(viewer.device)"
         guard let id = object.conversation, let first = object.number("from_seq"),
             let last = object.number("up_to_seq"), first > 0, first <= last
         else { return fail("\(name): a gone lacks fields: \(object)") }
-        guard let known = ledger[id], last <= known.gone.raw else {
+        guard let known = ledger[id], last <= known.gone.raw || mayHide(Seq(last), of: id) else {
             return fail("\(name) is told that \(first) to \(last) of \(id) are gone, which are there")
         }
         guard known.shows(Seq(first), to: viewer.user), known.shows(Seq(last), to: viewer.user) else {
@@ -69,5 +69,7 @@ extension ChatChecker {
         checkOrder(
             from: first, upTo: last, of: id, known: known, to: viewer, on: connection,
             description: "told that \(first) is gone")
+        screens[viewer.number]?[id]?.gone.insert(contentsOf: first..<last + 1)
+        toldGone[viewer.user, default: [:]][id] = max(toldGone[viewer.user]?[id] ?? .zero, Seq(last))
     }
 }

@@ -23,6 +23,10 @@ struct ChatLedger {
         var command = 0
         var extras = ""
         var isEncrypted = false
+        var lifetime: UInt64?
+        var expiresAt: Timestamp?
+        /// The ledger's command count when a user last changed it.
+        var lastChange = 0
         var fate = Fate()
         /// The conversation's last seq when the message was first changed.
         var headAtFirstChange: Seq?
@@ -173,6 +177,7 @@ struct ChatLedger {
             return nil
         case (.admin(let command), _): return suspensions.committed(command, outcome)
         case (.redate(let command), .redated(let changes)):
+            restartTimers(command)
             for change in changes {
                 guard let head = conversations[change.conversation]?.head else { continue }
                 conversations[change.conversation]?.redate(through: head, command)
@@ -257,7 +262,8 @@ struct ChatLedger {
                 seq: record.seq, ordinal: ordinal, sender: record.sender, device: record.senderDevice,
                 id: record.clientMessageID, content: record.content, isSystem: isSystem,
                 timestamp: record.timestamp, messageID: record.messageID, replyTo: record.replyTo,
-                command: commands, extras: record.extras, isEncrypted: record.type == .encrypted))
+                command: commands, extras: record.extras, isEncrypted: record.type == .encrypted,
+                lifetime: record.expiresInMilliseconds, expiresAt: record.amendments.expiresAt))
         conversations[id] = conversation
         return nil
     }

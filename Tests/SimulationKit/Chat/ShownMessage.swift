@@ -18,13 +18,13 @@ struct ShownMessage: Hashable {
     /// As JSON; empty if there are none.
     var extras = ""
 
-    func isSame(as stored: ChatLedger.Message, for user: UserID) -> Bool {
+    func isSame(as stored: ChatLedger.Message, for user: UserID, mayHaveDisappeared: Bool) -> Bool {
         if isSystem != stored.isSystem || messageID != stored.messageID.description { return false }
         if isSystem { return true }
         guard sender == stored.sender.text, id == stored.id.text else { return false }
         if isDeleted {
             return content.isEmpty && extras.isEmpty && annotations.isEmpty && replyTo == nil
-                && stored.isGone(for: user)
+                && (stored.isGone(for: user) || mayHaveDisappeared)
         }
         guard extras == stored.extras,
             annotations.allSatisfy({ $0.isShown(to: user) && stored.fate.annotations.log.contains($0) })

@@ -171,6 +171,8 @@ struct ChatPlan {
     /// The retention of the operator's group in milliseconds, at most `retention`; zero uses the cluster's.
     var groupRetention: UInt64 = 0
     var hasRetention: Bool { retention > 0 || groupRetention > 0 }
+    /// Every third message disappears after a few seconds.
+    var hasTimers = false
     /// One user erases their account.
     var erasesAccounts = false
     /// The erased user's imported messages stay in their groups.

@@ -28,6 +28,11 @@ extension Simulation {
 
     private func read(_ object: JSONObject, type: String, _ number: Int, on id: UInt64) {
         let viewer = chat.devices[number].viewer
+        if type == "annotation" || type == "update" && object.text("change") != "deleted",
+            let conversation = object.conversation, let seq = object.number("seq")
+        {
+            chat.checker.checkNotExpired(Seq(seq), of: conversation, on: id)
+        }
         switch type {
         case "welcome": chat.devices[number].isWelcome = true
         case "message", "group":
@@ -69,7 +74,7 @@ extension Simulation {
             chat.isWarm = chat.isWarm || chat.devices.allSatisfy { $0.wasSynced || $0.viewer.isLate }
         case "sent": sent(object, number, on: id)
         case "error": refused(object, number)
-        case "history": history(object, number)
+        case "history": history(object, number, on: id)
         case "ok":
             guard let ref = object.text("ref"),
                 let receipt = chat.devices[number].receipts.removeValue(forKey: ref)
@@ -163,7 +168,7 @@ extension Simulation {
         }
     }
 
-    private func history(_ object: JSONObject, _ number: Int) {
+    private func history(_ object: JSONObject, _ number: Int, on id: UInt64) {
         guard let ref = object.text("ref"),
             let asked = chat.devices[number].histories.removeValue(forKey: ref),
             case .array(let values)? = object["messages"]
@@ -178,7 +183,7 @@ extension Simulation {
         }
         chat.checker.page(
             messages, of: asked.conversation, newest: asked.before == nil, floor: asked.floor,
-            deletions: asked.deletions, to: chat.devices[number].viewer)
+            deletions: asked.deletions, to: chat.devices[number].viewer, on: id)
         if object.text("next_cursor") == nil, let last = messages.last {
             chat.checker.lastPage(
                 endsAt: last.seq, of: asked.conversation, for: chat.devices[number].viewer.user)

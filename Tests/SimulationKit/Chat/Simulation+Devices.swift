@@ -123,13 +123,15 @@ extension Simulation {
         let send = chat.devices[number].sends[place]
         let frame = Self.frame(
             send.id, send.recipient, send.content, replyTo: send.replyTo,
-            hasExtras: chat.plan.annotates && send.number.isMultiple(of: 2))
+            hasExtras: chat.plan.annotates && send.number.isMultiple(of: 2),
+            lifetime: chat.plan.hasTimers && send.number % 3 == 1 ? 1_000 + send.number * 1_700 % 15_000 : nil
+        )
         self.send(.text(frame), up: id)
     }
 
     private static func frame(
         _ id: ClientMessageID, _ recipient: Recipient, _ content: String, replyTo: MessageID? = nil,
-        hasExtras: Bool = false
+        hasExtras: Bool = false, lifetime: Int? = nil
     ) -> [UInt8] {
         var json = JSONWriter()
         json.beginObject()
@@ -151,6 +153,7 @@ extension Simulation {
         json.field("content", content)
         json.field("timestamp", 1)
         if let replyTo { json.field("reply_to", replyTo) }
+        if let lifetime { json.field("expires_in_ms", lifetime) }
         json.endObject()
         return json.bytes
     }

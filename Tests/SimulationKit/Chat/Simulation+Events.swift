@@ -76,7 +76,8 @@ extension Simulation {
             message.timestamp == event.timestamp
         else { return chat.checker.fail("event \(event.seq) of \(id) is not a committed message") }
         let last = chat.receiver.received[id] ?? .zero
-        if event.seq > max(last, known.gone).next {
+        if event.amendments.deletedAt == nil { chat.checker.checkNotExpired(event.seq, of: id, on: nil) }
+        if event.seq > max(last, known.gone).next, !chat.checker.maySkipEvent(event.seq.previous, of: id) {
             chat.checker.fail("event \(event.seq) of \(id) arrives after \(last)")
         }
         chat.receiver.received[id] = max(last, event.seq)
@@ -84,7 +85,7 @@ extension Simulation {
 
     private func check(_ update: UpdateEvent) {
         let id = update.conversation
-        if update.seq > chat.receiver.received[id] ?? .zero {
+        if update.seq > chat.receiver.received[id] ?? .zero, !chat.checker.maySkipEvent(update.seq, of: id) {
             chat.checker.fail("a change of \(update.seq) of \(id) arrives before the message")
         }
         let key = UpdateKey(update)
@@ -97,6 +98,9 @@ extension Simulation {
     private func missingChange(of id: ConversationID, _ known: ChatLedger.Conversation) -> String? {
         let updates = Dictionary(grouping: (chat.receiver.updates[id] ?? [:]).values, by: \.seq)
         for message in known.messages where message.seq > known.gone {
+            if message.lastChange > 0, chat.checker.mayHaveBeenWithheld(command: message.lastChange, in: id) {
+                continue
+            }
             var told = ChatLedger.Fate()
             for update in updates[message.seq] ?? [] {
                 switch update.change {
@@ -122,7 +126,9 @@ extension Simulation {
         guard chat.plan.sendsEvents else { return nil }
         for (id, known) in chat.checker.ledger.conversations.sorted(by: { $0.key < $1.key }) {
             let last = max(chat.receiver.received[id] ?? .zero, known.gone)
-            if last < known.head { return "the receiver has \(last) of the \(known.head) events of \(id)" }
+            if last < known.head, !chat.checker.maySkipEvent(known.head, of: id) {
+                return "the receiver has \(last) of the \(known.head) events of \(id)"
+            }
             if chat.plan.sendsChanges, let missing = missingChange(of: id, known) { return missing }
         }
         let busy = nodes.first { $0.isUp && $0.chat.shell?.partitions.eventBacklog.events ?? 0 > 0 }

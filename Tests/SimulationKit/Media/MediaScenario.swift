@@ -110,7 +110,9 @@ final class MediaWorld {
     }
 
     func ask(_ query: MediaQuery) -> MediaResponse? {
-        guard case .media(let response) = reader.respond(to: query, now: now) else { return nil }
+        guard case .media(let response) = reader.hidingNothing.respond(to: query, now: now) else {
+            return nil
+        }
         return response
     }
 

@@ -1,3 +1,4 @@
+import Chat
 import Consensus
 import Shard
 import Vocabulary
@@ -32,7 +33,7 @@ extension Simulation {
         sharedClocks.errors += 1
         chat.checker.times.hasWrongDates = true
         // A node may serve a history page before `noteClockAhead` next runs.
-        if days > 0 { chat.checker.times.clockWasAheadAt = now }
+        if days > 0 { chat.checker.noteClockAhead(at: now) } else { chat.checker.times.clockWasBehind = true }
         schedule(.clocksAreRight, after: .random(in: SharedClocks.errorMicroseconds, using: &random))
     }
 
@@ -45,6 +46,7 @@ extension Simulation {
         for node in nodes { node.storedTime?.savedAt = nil }
         sharedClocks.downtime = Int64.random(in: 7...400, using: &random) * Self.day
         chat.checker.times.downtime = sharedClocks.downtime
+        chat.checker.times.lastConnectionBeforeDowntime = chat.lastConnection
         if random.chance(percent: 60) { setAllClocksWrong() }
     }
 
@@ -62,15 +64,17 @@ extension Simulation {
         node.storedTime = (node.clocks.proof.record(at: tick), tick)
     }
 
-    /// Tells the checker that history may hide messages that have not really expired.
+    /// Tells the checker that reads may hide messages that have not really expired, or may not know the period.
     func noteClockAhead(of node: SimulatedNode) {
         let wall = wallClock(of: node)
         // Until the members agree on a time, a node uses the one that it learned at startup.
         let used = node.clocks.time(of: [node.id], wall: wall, now: tick).wall(at: tick)
         let times = [wall, used, node.clocks.settledTime(at: tick) ?? .zero]
         if times.contains(where: { $0.since(trueTime) > Self.day }) {
-            chat.checker.times.clockWasAheadAt = now
+            chat.checker.noteClockAhead(at: now)
         }
+        let filter = node.shard.partitions.expiryFilter(at: Moment(tick: tick, wall: wall))
+        if filter.retentionMilliseconds != plan.chat.retention { chat.checker.times.periodWasUnknownAt = now }
     }
 
     /// Drops a node's logs, as an explicit compaction does.

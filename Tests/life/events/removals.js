@@ -45,9 +45,10 @@ export const retention = {
     const group = life.groups[chat];
     await life.operator.request("PATCH", "/groups/" + group, { retention_ms: 1_000 });
     await life.until("retention", async () => {
-      const { messages } = await life.devices[id]
+      const page = await life.devices[id]
         .use((client) => client.request("GET", `/v1/conversations/${group}/messages`));
-      return messages.length > 0 && `${chat} still has messages`;
+      // History hides the messages before they are erased.
+      return page.gone_up_to_seq !== page.newest_seq && `${chat} still has messages`;
     });
     await life.operator.request("PATCH", "/groups/" + group, { retention_ms: null });
     // A real period is longer than the minute for which a sender relies on its last look at the log. A connection ends that too.

@@ -17,7 +17,7 @@ async def texts(user, conversation, node):
 async def await_retention(user, group, node):
     """The group has a period of its own. Once its newer message is gone, retention has looked at all older ones."""
     await user.send(group, "brief", node)
-    await eventually("the group's own retention works", lambda: texts(user, group, node), [])
+    await eventually("the group's own retention works", lambda: user.is_erased(group, node), True)
 
 
 async def devices_kept(user, node):

@@ -40,10 +40,25 @@ async def shows(user, chat, expected, node=1, query=""):
     await eventually(f"node {node} shows {expected}", lambda: texts(user, chat, node, query), expected)
 
 
-async def stored_texts(user):
-    """The texts that are not erased, for a user who has acknowledged none. Catch-up does not hide expired ones."""
-    frames = (await user.ok("GET", "/poll?device=witness&wait_ms=0"))["events"]
-    return [frame["content"] for frame in frames if frame["type"] == "message" and not frame.get("deleted")]
+async def witnessed_timers(servers, user):
+    """Sends messages that disappear after ten minutes, twenty minutes and a day, to a group without retention.
+
+    Returns a function that tells the last of them that is erased. Reads hide them sooner, but only erasure sends
+    an update.
+    """
+    group = (await user.ok("POST", "/groups", {"name": "Timers", "member_ids": []}))["group_id"]
+    await Operator(servers).ok("PATCH", "/groups/{}", group, body={"retention_ms": 0})
+    minutes = {}
+    async with user.connect(1, "witness") as witness:
+        for each in (10, 20, 24 * 60):
+            sent = await witness.sent(group, "timer", group=True, expires_in_ms=each * 60_000)
+            minutes[sent["message_id"]] = each
+
+    async def last_erased():
+        frames = (await user.ok("GET", "/poll?device=witness&wait_ms=0"))["events"]
+        return max((minutes.get(frame["message_id"], 0) for frame in frames if frame["type"] == "update"), default=0)
+
+    return last_erased
 
 
 async def erased(servers):
@@ -83,6 +98,7 @@ async def erases_only_the_next_brief_message(servers, clocks):
 async def test_all_clocks_years_ahead_hide_but_erase_nothing(servers, clocks):
     await servers.form(3)
     ann, bob, chat = await precious_chat(servers)
+    last_erased = await witnessed_timers(servers, ann)
     files = Files(servers)
 
     async def upload(is_sent):
@@ -96,22 +112,23 @@ async def test_all_clocks_years_ahead_hide_but_erase_nothing(servers, clocks):
     group = (await ann.ok("POST", "/groups", {"name": "Choir", "member_ids": []}))["group_id"]
     invite = (await ann.ok("POST", f"/groups/{group}/invites", {"expires_in_ms": DAY * 1_000}))["code"]
 
-    async def assert_hidden(then_kept):
+    async def assert_hidden(then_erased):
         await clock_warnings(servers, AHEAD, 3)
         for number in servers.numbers:
             await shows(bob, chat, [], number)
             await shows(bob, chat, [], number, "&stale_ok=1")
         assert await download(shared, bob) == 404
+        assert await bob.listed("last_message_preview", "unread_count") == [("", 0)]
         assert (await bob.call("POST", f"/invites/{invite}/join")).status in (404, 410)
         # The leader often changes at this jump, because each node first sees only its own clock move.
         clocks.skip(11 * 60)
-        await eventually("only what is really due is erased", lambda: stored_texts(bob), then_kept)
+        await eventually("only what is really due is erased", last_erased, then_erased)
 
     clocks.set_error(10 * YEAR)
-    await assert_hidden(then_kept=["brief", "fleeting", "precious", "{}"])
+    await assert_hidden(then_erased=10)
     await servers.kill(1, 2, 3)
     await servers.start(1, 2, 3)
-    await assert_hidden(then_kept=["fleeting", "precious", "{}"])
+    await assert_hidden(then_erased=20)
 
     # A new invite removes expired ones, and the round that releases a deleted message's file removes unused uploads.
     await ann.ok("POST", f"/groups/{group}/invites")
@@ -127,6 +144,35 @@ async def test_all_clocks_years_ahead_hide_but_erase_nothing(servers, clocks):
     await ann.send(bob, "{}", message_type="file", media=[unused])
     assert await download(unused, bob) == 200
     await bob.ok("POST", f"/invites/{invite}/join")
+
+
+@pytest.mark.guarantee("G15")
+async def test_after_downtime_no_path_shows_what_has_expired_meanwhile(servers, clocks):
+    await servers.form(1)
+    ann, bob = await new_users(servers, "ann", "bob")
+    group = (await ann.ok("POST", "/groups", {"name": "Brief", "member_ids": [bob.id]}))["group_id"]
+    await Operator(servers).ok("PATCH", "/groups/{}", group, body={"retention_ms": HOUR * 1_000})
+    await ann.send(bob, "lasting")
+    timed, old = await ann.send(bob, "fleeting", expires_in_ms=HOUR * 1_000), await ann.send(group, "fleeting")
+    chats = [timed["conversation_id"], group]
+    await eventually("both are previewed", lambda: bob.listed("last_message_preview"), [("fleeting",)] * 2)
+    for chat, sent in zip(chats, (timed, old), strict=True):
+        await bob.ok("PATCH", f"/conversations/{chat}", {"pinned": True})
+        await bob.ok("PUT", f"/messages/{sent['message_id']}/reaction", {"emoji": "👍"})
+    await servers.kill(1)
+    clocks.set_error(9 * HOUR)
+    await servers.start(1)
+    await clock_warnings(servers, AHEAD, 1)
+
+    async with bob.connect() as phone:
+        assert "lasting" in str(phone.frames) and "fleeting" not in str(phone.frames)
+    paths = ["/conversations", "/poll?device=tablet&wait_ms=0", f"/search?from={ann.id}"]
+    paths += [f"/conversations/{chat}{rest}" for chat in chats for rest in ("", "/messages", "/messages?stale_ok=1")]
+    for path in paths:
+        assert not re.search("fleeting|👍", str(await bob.ok("GET", path))), path
+    assert await bob.refused("PUT", f"/messages/{timed['message_id']}/reaction", {"emoji": "🎉"}) == (410, "gone")
+    assert await ann.refused("GET", f"/messages/{old['message_id']}/info") == (404, "not_found")
+    assert await erased(servers) == {}
 
 
 async def test_the_first_message_after_a_suspend_has_the_new_date(servers, clocks):

@@ -96,7 +96,8 @@ async def test_retention_frees_the_archived_keys_of_both_sdks(start_cluster, tmp
         before = await records()
 
         await retain("1s")
-        await js.until(f"ann.request('GET', '/v1/conversations/{group}/messages').then((p) => !p.messages.length)", 60)
+        page = f"ann.request('GET', '/v1/conversations/{group}/messages')"
+        await js.until(f"{page}.then((page) => page.gone_up_to_seq === page.newest_seq)", 60)
         await js.run("ann.close()")
         await retain("30d")
         await js.open("ann")

@@ -155,7 +155,8 @@ async def test_a_search_of_all_chats_learns_of_a_groups_retention(js, module_clu
     await Operator(module_cluster).ok("PATCH", "/groups/{}", group, body={"retention_ms": 1_000})
 
     async def is_deleted():
-        return await js.run("ann.history({ group_id: brief }).then((page) => !page.length)")
+        page = await js.run("ann.request('GET', `/v1/conversations/${brief}/messages`)")
+        return page.get("gone_up_to_seq") == page["newest_seq"]
 
     await poll("retention has deleted the message", 30, is_deleted)
     await finds(js, "bob", "note", [])

@@ -250,7 +250,8 @@ async def await_retention(life, server, partition):
         return (await cluster.admin(server.number, path))["leader"] == server.node_id
 
     async def is_empty():
-        return await leads() and not await cluster.history(server.number, group, "cat")
+        page = (await cluster.rest(server.number, "GET", f"/v1/conversations/{group}/messages", user="cat")).json
+        return await leads() and page.get("gone_up_to_seq", 0) == page.get("newest_seq")
 
     await poll(f"{server} leads partition {partition}", PATIENCE, leads)
     await server.command("group", "retention", group, "1d")

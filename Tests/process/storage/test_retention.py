@@ -1,5 +1,7 @@
 """Retention removes old messages from every replica, and tells the devices that never got them."""
 
+import time
+
 import pytest
 
 from administration import Operator
@@ -64,6 +66,23 @@ async def test_old_messages_go_and_only_devices_that_lack_them_are_told(module_c
             await tablet.acknowledge(group, head)
         await anns.receipt("delivered", bob.id, head)
         assert [frame["seq"] for frame in frames_with(anns, type="status", user_id=bob.id)] == [head]
+
+
+async def test_a_backlog_is_hidden_at_once_and_erased_in_steps(module_cluster):
+    ann, bob = await new_users(module_cluster, "ann", "bob")
+    group = await create_group(module_cluster, ann.token, "Records", [bob.id])
+    # Their bytes need several steps.
+    for _ in range(40):
+        last = await ann.send(group, "old " * 15_000)
+
+    async def is_old():
+        return time.time() * 1_000 > last["timestamp"] + 1_500
+
+    await eventually("the last message is old enough", is_old, True)
+    await keep_for(module_cluster, group, 1_000)
+    assert await bob.history(group) == []
+    assert await bob.listed("unread_count", "last_message_preview") == [(0, "")]
+    assert await assert_empty(bob, group, module_cluster.numbers) == last["seq"]
 
 
 async def test_retention_continues_under_a_new_leader_and_after_a_restart(module_cluster):

@@ -98,6 +98,11 @@ class User:
     async def history(self, conversation, node=1):
         return await self.cluster.history(node, conversation, self.id)
 
+    async def is_erased(self, conversation, node=1):
+        """Whether retention has erased every message. History hides them sooner."""
+        page = await self.ok("GET", f"/conversations/{conversation}/messages?limit=1", node=node)
+        return page.get("gone_up_to_seq") == page["newest_seq"]
+
     async def listed(self, *fields, node=1):
         """These fields of each row in the conversation list."""
         rows = (await self.ok("GET", "/conversations", node=node))["conversations"]

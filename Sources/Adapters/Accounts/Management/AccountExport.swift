@@ -35,7 +35,8 @@ struct AccountExport {
                     lines.end()
                     return (lines, nil)
                 }
-                lines.conversation(row)
+                let details = try await cluster.completeSurvey(.details(of: [row.conversation], for: user))
+                lines.conversation(row.withoutExpired(details[row.conversation]))
                 place = try await messages(
                     ExportCursor(conversation: row.conversation, after: .zero), into: &lines)
             }

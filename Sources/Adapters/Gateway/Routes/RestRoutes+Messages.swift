@@ -49,10 +49,8 @@ extension RestRoutes {
         let user = try await context.chargedUser(request)
         let query = ConversationsQuery(user: user, before: before, limit: limit)
         let page = try await context.cluster.request(.conversations(query))
-        // Fetches details only for conversations that may be encrypted: all groups, and direct conversations
-        // without a plaintext preview.
-        let detailed = page.rows.filter { $0.kind == .group || ["", "[encrypted]"].contains($0.preview) }
-        async let details = context.cluster.listedDetails(of: detailed.map(\.conversation), for: user)
+        // Only a conversation's own partition knows whether it is encrypted, and whether its preview has expired.
+        async let details = context.cluster.listedDetails(of: page.rows.map(\.conversation), for: user)
         let titled = await context.cluster.titled(page.rows).map {
             ConversationsPage(rows: $0, hasMore: page.hasMore)
         }

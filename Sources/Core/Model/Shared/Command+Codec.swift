@@ -62,6 +62,7 @@ extension Command: BinaryCodable {
         case .call(let command): writer.write(tag: 200, command)
         case .clear(let command): writer.write(tag: 220, command)
         case .retention(let command): writer.write(tag: command.keepsCommits ? 223 : 221, command)
+        case .eraseByAge(let step): writer.write(tag: 225, step)
         case .redate(let command):
             if let step = command.step {
                 writer.write(tag: 224, command, step)
@@ -142,6 +143,7 @@ extension Command: BinaryCodable {
             var command = try reader.read(RedateCommand.self)
             command.step = try reader.read(RedateCommand.Step.self)
             self = .redate(command)
+        case 225: self = try .eraseByAge(reader.read())
         case 230: self = try .media(reader.read())
         case 231:
             var send: SendCommand = try reader.read()

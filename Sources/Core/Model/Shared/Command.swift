@@ -35,6 +35,7 @@ package indirect enum Command: Hashable, Sendable {
     case eraseMember(EraseMemberCommand)
     case clear(ClearCommand)
     case retention(RetentionCommand)
+    case eraseByAge(AgeErasure)
     case redate(RedateCommand)
     case media(MediaCommand)
     case admin(AdminCommand)

@@ -128,6 +128,8 @@ extension SurveyFinding: BinaryCodable {
         case .result(let partition, let result): writer.write(tag: 0, partition, result)
         case .people(let people): writer.write(tag: 1, people)
         case .conversations(let conversations, let hasMore): writer.write(tag: 2, conversations, hasMore)
+        case .details(let details) where details.contains { $0.expired != .init() }:
+            writer.write(tag: 5, details, details.map(\.expired))
         case .details(let details): writer.write(tag: 3, details)
         case .messages(let hits): writer.write(tag: 4, hits)
         case .candidates(let lists): writer.write(tag: 240, lists)
@@ -142,6 +144,11 @@ extension SurveyFinding: BinaryCodable {
         case 2: self = try .conversations(reader.read(), hasMore: reader.read())
         case 3: self = try .details(reader.read())
         case 4: self = try .messages(reader.read())
+        case 5:
+            var details: [ConversationDetails] = try reader.read()
+            let expired: [ConversationDetails.Expired] = try reader.read()
+            for (index, each) in zip(details.indices, expired) { details[index].expired = each }
+            self = .details(details)
         case 240: self = try .candidates(reader.read())
         case 241: self = try .positions(reader.read(), hasMore: reader.read())
         case let tag: throw .unknown(field: "survey finding", value: UInt64(tag))

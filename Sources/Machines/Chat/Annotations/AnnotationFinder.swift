@@ -7,20 +7,10 @@ package struct AnnotationFinder {
     private static let filteredKeysMax = 1_000
 
     private let query: AnnotationQuery
-    private let now: Timestamp
-    private let retentionMilliseconds: UInt64
 
-    /// - Parameters:
-    ///   - now: messages that have expired or outlived their retention by this time are left out, even if
-    ///   they are still stored.
-    ///   - retentionMilliseconds: the default for conversations without their own period; zero means forever.
-    package init(_ query: AnnotationQuery, now: Timestamp, retentionMilliseconds: UInt64 = 0) {
-        self.query = query
-        self.now = now
-        self.retentionMilliseconds = retentionMilliseconds
-    }
+    package init(_ query: AnnotationQuery) { self.query = query }
 
-    package func find<View: StateView>(in readers: [ChatReader<View>]) -> SearchHits {
+    package func find<View: ClientView>(in readers: [ChatReader<View>]) -> SearchHits {
         let keysMax = max(query.limit + 1, query.conversation == nil ? 0 : Self.filteredKeysMax)
         let range = Tables.ownAnnotations(query.user, query.kind, before: query.before)
         var candidates: [(position: SearchPosition, reader: Int)] = []
@@ -48,7 +38,7 @@ package struct AnnotationFinder {
     }
 
     /// The message as history would show it; `nil` if the user can no longer read it.
-    private func message<View: StateView>(
+    private func message<View: ClientView>(
         at position: SearchPosition, _ reader: ChatReader<View>
     ) -> MessageRecord? {
         let (id, view) = (position.conversation, reader.view)
@@ -57,10 +47,7 @@ package struct AnnotationFinder {
             record.shows(record.messageID(position.seq), to: member),
             let stored = view.message(id, position.seq, hash60: record.hash60)
         else { return nil }
-        if let expiresAt = stored.amendments.expiresAt, expiresAt <= now { return nil }
-        let period: UInt64 = view.record(Tables.groupRetention(id)) ?? retentionMilliseconds
-        if period > 0, now.since(record.countedTime(of: stored)) > period { return nil }
         let message = reader.shown(stored, to: member, record)
-        return message.amendments.deletedAt == nil ? message : nil
+        return message.isBlank ? nil : message
     }
 }

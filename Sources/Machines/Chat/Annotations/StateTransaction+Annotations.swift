@@ -119,12 +119,14 @@ extension StateTransaction {
     }
 
     private mutating func forgetAnnotations(in range: KeyRange, of message: MessageRecord) {
-        for record in annotations(in: range) {
-            let (user, kind) = (record.annotation.user, record.annotation.content.kind)
-            remove(Tables.annotation(message.conversation, message.seq, user, kind))
-            setOwnAnnotation(Tables.ownAnnotation(user, kind, message.listPosition), exists: false)
-            remove(Tables.change(message.conversation, record.rev))
-        }
+        for record in annotations(in: range) { forget(record, of: message) }
+    }
+
+    mutating func forget(_ record: AnnotationRecord, of message: MessageRecord) {
+        let (user, kind) = (record.annotation.user, record.annotation.content.kind)
+        remove(Tables.annotation(message.conversation, message.seq, user, kind))
+        setOwnAnnotation(Tables.ownAnnotation(user, kind, message.listPosition), exists: false)
+        remove(Tables.change(message.conversation, record.rev))
     }
 }
 

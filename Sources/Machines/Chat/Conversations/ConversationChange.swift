@@ -12,6 +12,8 @@ package struct ConversationChange: Hashable, Sendable {
     package var head: Seq
     package var rev: Rev
     package var headOrdinal: Ordinal
+    /// Retention has removed the messages up to here, so no member has them unread.
+    var goneOrdinal: Ordinal
     /// The date of the last message. If the change wrote no message, this is zero and the preview is empty.
     package var lastAt: Timestamp
     package var preview: String
@@ -38,6 +40,8 @@ package struct ConversationChange: Hashable, Sendable {
         case sendersAfter(Seq)
         /// Like `sendersAfter`, in a large group, whose senders later get counts instead of receipts.
         case countedAfter(Seq)
+        /// Members whose preview or unread count may include a message that retention has removed.
+        case affectedByRetention
     }
 
     init(
@@ -54,6 +58,7 @@ package struct ConversationChange: Hashable, Sendable {
         head = conversation.head
         rev = conversation.rev
         headOrdinal = conversation.ordinal
+        goneOrdinal = conversation.goneOrdinal
         lastAt = message.map { conversation.countedTime(of: $0) } ?? .zero
         preview = message?.preview ?? ""
         if message != nil { previewRev = conversation.previewRev }

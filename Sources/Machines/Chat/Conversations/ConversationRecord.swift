@@ -116,6 +116,11 @@ extension ConversationRecord: BinaryCodable {
         if let keysGone { writer.write(tag: 181, keysGone) }
     }
 
+    static func kind(in bytes: [UInt8]) throws(DecodingFailure) -> ConversationKind {
+        var reader = ByteReader(bytes)
+        return try reader.read()
+    }
+
     /// Decodes only as far as `head`.
     static func head(in bytes: [UInt8]) throws(DecodingFailure) -> Seq {
         var reader = ByteReader(bytes)

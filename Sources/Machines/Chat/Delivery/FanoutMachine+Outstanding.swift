@@ -129,6 +129,8 @@ extension FanoutMachine {
         var dueAt: Tick = .zero
 
         mutating func add(_ target: FanoutItem.Target, _ change: ConversationChange) {
+            var target = target
+            if target.isMember { target.markOrdinal = max(target.markOrdinal, change.unreadFloor) }
             merge(target)
             note(change)
         }
@@ -141,7 +143,8 @@ extension FanoutMachine {
         mutating func add(_ members: [ConversationMember], _ change: ConversationChange) {
             for member in members {
                 var target = FanoutItem.Target(
-                    user: member.user, markOrdinal: .zero, read: .zero, isMember: true, head: change.head)
+                    user: member.user, markOrdinal: change.unreadFloor, read: .zero, isMember: true,
+                    head: change.head)
                 target.first = member.firstDelivered
                 target.earlierChanged = member.earlierSeqs(in: change)
                 target.cleared = member.cleared
@@ -293,6 +296,8 @@ extension ConversationMember {
 }
 
 extension ConversationChange {
+    fileprivate var unreadFloor: Ordinal { Mutant.plants(.goneStillUnread) ? .zero : goneOrdinal }
+
     /// Whether the member is in the change's audience. The roster may be newer than the change: members who
     /// joined later must not get it, and members who left later must. Leaving is itself a message, so a
     /// member who left at the head is excluded.
@@ -301,6 +306,7 @@ extension ConversationChange {
         switch audience {
         case .none, .countedAfter: return false
         case .everyone: return true
+        case .affectedByRetention: return previewRev > .zero || member.markOrdinal < goneOrdinal
         case .sendersAfter(let seq):
             return member.lastSent > seq && !statuses.contains { $0.user == member.user }
         }

@@ -11,7 +11,7 @@ extension ChatMachine {
         .keyFetches, .pushOutbox, .signIns, .indexFeed, .indexSources, .leaderships, .oldestMessages, .files,
         .fileBytes, .filesDue, .fileRevision, .renewals, .eventBacklog, .botBacklog, .groupInfos,
         .keyPackages,
-        .archiveSizes, .annotationSummaries, .calls, .pastCalls,
+        .archiveSizes, .annotationSummaries, .calls, .pastCalls, .sweeps,
     ].map(\.rawValue)
 
     /// The inbox table, whose old rows may contain previews of messages that another partition has deleted.

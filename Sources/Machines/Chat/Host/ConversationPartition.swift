@@ -13,7 +13,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
     private static var progressMilliseconds: UInt64 { 10_000 }
 
     private let home: Home
-    private let limits: Limits
+    let limits: Limits
     private let partitionCount: Int
     private(set) var conversations: [ConversationID: Home.Conversation] = [:]
     private(set) var groups: [ConversationID: Home.Group] = [:]
@@ -26,6 +26,8 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
     private var nextAging: Tick = .zero
     private var nextEviction: Tick = .zero
     var aging: AgingMachine
+    /// Deletions in large groups with a backlog of expired messages. They share one fan-out each second.
+    private var heldExpiries: [ConversationID: ConversationChange] = [:]
     /// Webhook and bot delivery, which `PartitionHost` drives.
     var events = EventReceivers()
 
@@ -34,7 +36,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
         self.partitionCount = partitionCount
         self.limits = limits
         fanout = FanoutMachine(partitionCount: partitionCount, directMax: limits.fanoutDirectMax)
-        aging = AgingMachine(retentionMilliseconds: limits.retentionMilliseconds)
+        aging = AgingMachine(retentionMilliseconds: limits.retentionMilliseconds, sizes: limits.sizes)
         typing = TypingMachine(partitionCount: partitionCount, limits: limits)
         calls = CallMachine(partitionCount: partitionCount, limits: limits)
     }
@@ -44,7 +46,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
     package var outstandingCount: Int { fanout.outstandingCount }
     var hasUnacknowledgedFanout: Bool { !fanout.isFullyAcknowledged }
 
-    func expiryFilter(at now: Moment) -> ExpiryFilter? {
+    func expiryFilter(at now: Moment) -> ExpiryFilter {
         ExpiryFilter(now, retentionMilliseconds: UInt64(aging.retention.milliseconds))
     }
 
@@ -60,9 +62,10 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
         to query: ConversationRequest.Read, of id: ConversationID, now: Moment, reader: ChatReader<View>
     ) -> OperationResponse {
         if case .history(let query) = query { events.loops.noteListener(query.user, in: id) }
+        let reader = reader.hiding(expiryFilter(at: now))
         return switch query {
         case .history(let query):
-            OperationResponse(reader.history(query, filter: expiryFilter(at: now))) { .history($0) }
+            OperationResponse(reader.history(query, sizes: limits.sizes)) { .history($0) }
         case .catchUp(let query):
             OperationResponse(reader.catchUp(query) { roster(of: id, now: now, reader: reader) }) {
                 .caughtUp($0)
@@ -83,11 +86,16 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
         switch request {
         case .send(let request):
             let botLoop = events.loops.refusal(of: request, in: id, now: now)
+            let expiredReply = request.replyTo.flatMap {
+                reader.hiding(expiryFilter(at: now))
+                    .refusalIfExpired($0, for: request.sender, acceptsTombstone: true)
+            }
+            let refusal = expiredReply == nil ? botLoop : .noSuchReply
             let correction =
                 conversations[id] == nil ? RedateMachine.correction(of: id, now: now, reader: reader) : []
             return correction
                 + self[conversation: id, now].send(
-                    token, request, refusalIfNew: botLoop, limits: limits, now: now, reader: reader)
+                    token, request, refusalIfNew: refusal, limits: limits, now: now, reader: reader)
         case .receipt(let request): return receipt(token, request, now: now, reader: reader)
         case .group(let request):
             return RedateMachine.correction(of: id, now: now, reader: reader)
@@ -132,6 +140,12 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
             }
             if let botLoop = events.loops.refusal(of: request, in: id, now: now) {
                 return [.respond(token, .refused(botLoop))]
+            }
+            let isRemoval = [.deleteForEveryone, .deleteForMe, .unpin(in: id)].contains(request.change)
+            if let refusal = reader.hiding(expiryFilter(at: now))
+                .refusalIfExpired(message, for: request.actor, acceptsTombstone: isRemoval)
+            {
+                return [.respond(token, .refused(refusal))]
             }
             return self[conversation: id, now].changeMessage(token, request, limits: limits, now: now)
         }
@@ -215,6 +229,18 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
             aging.retention.done()
             for change in changes { fanOut(change, now: now, reader: reader) }
             return []
+        case .erasedByAge(let outcome):
+            aging.applied(outcome, now: now)
+            for change in outcome.changes {
+                let isHeld =
+                    outcome.isFull && !change.updates.isEmpty && change.memberCount > limits.fanoutDirectMax
+                if !isHeld {
+                    fanOut(change, now: now, reader: reader)
+                } else if heldExpiries[change.conversation]?.merge(later: change) == nil {
+                    heldExpiries[change.conversation] = change
+                }
+            }
+            return []
         case .redated(let changes):
             aging.datesChanged()
             for change in changes { fanOut(change, now: now, reader: reader) }
@@ -246,6 +272,9 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
         _ change: ConversationChange?, now: Moment, reader: ChatReader<View>
     ) {
         guard let change else { return }
+        if !heldExpiries.isEmpty {
+            fanOut(heldExpiries.removeValue(forKey: change.conversation), now: now, reader: reader)
+        }
         events.committed(change, reader: reader)
         events.loops.committed(change, turnsMax: limits.botTurnsMax, now: now.tick)
         fanout.resumeIfNeeded(change.conversation, reader: reader)
@@ -265,6 +294,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
             conversations[request.conversation]?.ended(request)
         case .expireMessages: aging.expiry.done()
         case .retention: aging.retention.done()
+        case .eraseByAge(let step): aging.refused(step.work)
         case .redate: aging.review.refused()
         case .webhook, .encryption, .call: break
         case .receipts, .eraseMember, .clear, .changeGroup, .memberFlags, .fanoutProgress,
@@ -327,6 +357,10 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
         fanout.takeItems(now: now.tick, into: &resends)
         if now.tick >= nextAging {
             nextAging = now.tick + 1_000
+            for id in heldExpiries.keys.sorted() {
+                fanOut(heldExpiries.removeValue(forKey: id), now: now, reader: reader)
+            }
+            fanout.takeItems(now: now.tick, into: &resends)
             directives += aging.poll(now: now, reader: reader).map { .propose($0) }
         }
         if now.tick >= nextEviction {
@@ -342,10 +376,10 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
     }
 
     private func millisecondsUntilOtherWork(now: Moment) -> UInt64 {
-        guard fanout.isWaiting else { return 0 }
+        guard fanout.isWaiting, !aging.canContinue(now: now) else { return 0 }
         guard calls.isIdle else { return CallMachine.stepMilliseconds }
         // Resends, fan-out marks and idle actors are checked about once a second.
-        guard fanout.isIdle, conversations.isEmpty, groups.isEmpty else { return 1_000 }
+        guard fanout.isIdle, conversations.isEmpty, groups.isEmpty, heldExpiries.isEmpty else { return 1_000 }
         return max(1_000, aging.millisecondsUntilDue(now: now))
     }
 

@@ -23,10 +23,11 @@ package enum PageRead: Hashable, Sendable {
     }
 
     /// Reads the page's rows, so that the store caches them. The view must not change meanwhile.
-    package func prefetch(from view: some StateView) {
+    package func prefetch(from view: some StateView, filter: ExpiryFilter) {
+        let reader = ChatReader(view).hiding(filter)
         switch self {
-        case .history(let query): _ = ChatReader(view).history(query)
-        case .catchUp(let query): _ = ChatReader(view).catchUp(query)
+        case .history(let query): _ = reader.history(query)
+        case .catchUp(let query): _ = reader.catchUp(query)
         }
     }
 
@@ -49,11 +50,12 @@ extension ConversationPartition {
     mutating func cachedResponse<Cache: CachedStateView, View: StateView>(
         to page: PageRead, from cache: Cache, now: Moment, reader: ChatReader<View>
     ) -> OperationResponse? {
-        page.attempt(on: cache) { (cached: ChatReader<Cache>) -> OperationResponse in
+        page.attempt(on: cache) { (stored: ChatReader<Cache>) -> OperationResponse in
+            let cached = stored.hiding(expiryFilter(at: now))
             switch page {
             case .history(let query):
                 events.loops.noteListener(query.user, in: query.conversation)
-                return OperationResponse(cached.history(query, filter: expiryFilter(at: now))) {
+                return OperationResponse(cached.history(query, sizes: limits.sizes)) {
                     .history($0)
                 }
             case .catchUp(let query):

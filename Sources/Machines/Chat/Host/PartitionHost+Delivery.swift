@@ -224,6 +224,7 @@ extension PartitionHost {
             now: state.now, reader: state.reader, isQuiet: isQuiet)
         guard let due else { return }
         perform(due.directives, group: group, now: state.now, logs: &logs)
+        continueErasing(in: group, state, logs: &logs)
         if ledPartitions[group]?.value.machines.isBookkeepingDue(now: state.now.tick) == true {
             writeBookkeeping(of: group, now: state.now, isForced: false, logs: &logs)
         }

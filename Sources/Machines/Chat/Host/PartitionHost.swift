@@ -20,7 +20,7 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
     }
 
     private let node: NodeID
-    private var limits: Limits
+    private(set) var limits: Limits
     private let pushRules: PushMachine.Rules
     private let home: Home
     /// The cluster's partition count, set when the first leadership starts.
@@ -40,6 +40,7 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
     /// Scheduled polls. An entry is ignored unless the partition's `nextPoll` is due as well.
     var polls = DueQueue<RaftGroupID>()
     var leases = LeaseTable()
+    var agingAllowance = AgingAllowance()
     var out = PartitionDirectives()
     /// Refuses new messages while this node's disk is nearly full.
     package var isDiskLow = false
@@ -72,7 +73,7 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
         pollSoon(group, now: now)
     }
 
-    package func expiryFilter(at now: Moment) -> ExpiryFilter? {
+    package func expiryFilter(at now: Moment) -> ExpiryFilter {
         ExpiryFilter(now, retentionMilliseconds: limits.retentionMilliseconds)
     }
 
@@ -276,9 +277,18 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
             switch directive {
             case .propose(let command, let tokens):
                 propose(command, for: tokens, group: group, now: now, logs: &logs)
+            case .respond(let token, .opened(var opened)):
+                let filter = expiryFilter(at: now)
+                for index in opened.settings.indices { filter.hidePreview(ofPushed: &opened.settings[index]) }
+                respond(toToken: token, with: .opened(opened), group: group)
             case .respond(let token, let result): respond(toToken: token, with: result, group: group)
             case .share(let token, let earlier): ledPartitions[group]?.value.share(token, with: earlier)
-            case .push(let node, let push): out.pushes.add(push, for: node)
+            case .push(let node, var push):
+                if case .settings(var row) = push.event {
+                    expiryFilter(at: now).hidePreview(ofPushed: &row)
+                    push.event = .settings(row)
+                }
+                out.pushes.add(push, for: node)
             case .acknowledge(let ack): out.acks.append((self.group(of: ack.conversation), ack))
             case .queryMembers(let query): out.queries.append((self.group(of: query.conversation), query))
             case .typing(let items): out.typing += items

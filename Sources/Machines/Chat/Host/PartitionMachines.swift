@@ -69,7 +69,7 @@ package struct PartitionMachines<Home: MachineHome>: Sendable {
         case .conversation(let id, .write(let request)):
             conversations.handle(token, request, of: id, now: now, reader: reader)
         case .message(_, .read(.info(let query))):
-            [.respond(token, OperationResponse(reader.info(query)) { .messageInfo($0) })]
+            [.respond(token, OperationResponse(unexpired(reader, now).info(query)) { .messageInfo($0) })]
         case .message(let id, .write(let request)):
             conversations.handle(token, request, of: id, now: now, reader: reader)
         case .user(let id, _) where id.hook != nil: [.respond(token, .refused(.botIsNoUser))]
@@ -94,9 +94,20 @@ package struct PartitionMachines<Home: MachineHome>: Sendable {
         case .media(_, let request):
             media.handle(
                 token, request, now: now, filter: conversations.expiryFilter(at: now), reader: reader)
+        case .admin(.write(.report(let report), let audit)):
+            unexpired(reader, now).refusalIfExpired(
+                report.message, for: report.reporter, acceptsTombstone: false
+            )
+            .map { [.respond(token, .refused($0))] }
+                ?? users.handle(token, AdminRequest.write(.report(report), audit), now: now, reader: reader)
         case .admin(let request): users.handle(token, request, now: now, reader: reader)
         case .encryption(let request): handle(token, encryption: request, now: now, reader: reader)
         }
+    }
+
+    private func unexpired<View>(_ reader: ChatReader<View>, _ now: Moment) -> ChatReader<UnexpiredView<View>>
+    {
+        reader.hiding(conversations.expiryFilter(at: now))
     }
 
     private mutating func handle<View: StateView>(
@@ -191,7 +202,7 @@ extension ChatDirective {
             true
         case .receipts, .fanoutProgress, .ensureUsers, .registerDevice, .inboxBatch, .deviceAcks, .pushed,
             .countUnread, .lastSeen, .attendance, .expireMessages, .account, .privacy, .memberFlags, .clear,
-            .webhook, .retention, .redate, .media, .index, .restore:
+            .webhook, .retention, .eraseByAge, .redate, .media, .index, .restore:
             false
         }
     }

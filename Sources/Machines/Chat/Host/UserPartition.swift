@@ -225,7 +225,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
         case .unreadCounted(let user, let hasMore): return hasMore ? push.countUnread(of: user, now: now) : []
         case .message, .receipts, .group, .fanoutProgressed, .lastSeen, .messageChanged, .messagesExpired,
             .disappearingSet, .memberFlags, .memberErased, .cleared, .webhook, .forgotten, .redated, .media,
-            .call, .index, .restore:
+            .erasedByAge, .call, .index, .restore:
             return []
         }
     }
@@ -261,7 +261,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
         case .admin(let command): if let command = command.accountCommand { names.refused(command) }
         case .media, .sendMessage, .receipts, .changeGroup, .changeMessage, .setDisappearing,
             .memberFlags,
-            .eraseMember, .clear, .webhook, .encryption, .expireMessages, .retention, .redate,
+            .eraseMember, .clear, .webhook, .encryption, .expireMessages, .retention, .eraseByAge, .redate,
             .fanoutProgress, .countUnread, .call, .index, .restore:
             break
         }

@@ -6,7 +6,7 @@ extension UserPartition {
         _ query: ConversationsQuery, of user: UserID, filter: ExpiryFilter?, reader: ChatReader<View>
     ) -> OperationResponse {
         var page = reader.conversations(query, pending: inbox.rows(of: user))
-        filter?.apply(to: &page)
+        for index in page.rows.indices { filter?.hidePreview(of: &page.rows[index]) }
         return .conversations(page)
     }
 }

@@ -7,16 +7,14 @@ extension ChatReader {
     private static var filesMax: Int { 512 }
     private static var tasksMax: Int { 64 }
 
-    package func respond(to query: MediaQuery, now: Timestamp, filter: ExpiryFilter? = nil)
-        -> OperationResponse
-    {
+    package func respond(to query: MediaQuery, now: Timestamp) -> OperationResponse where View: ClientView {
         switch query {
         case .find(let media, let chunk, let limit):
             guard let file = view.file(media) else { return .refused(.mediaUnknown) }
             let chunks = view.chunks(of: media, from: chunk, limit: min(limit, Self.chunksMax))
             return .media(.file(file, chunks: chunks))
         case .isShown(let media, let owner, let message, let viewer):
-            return .media(.isThere(shows(media, in: message, by: owner, to: viewer, filter)))
+            return .media(.isThere(shows(media, in: message, by: owner, to: viewer)))
         case .inventory(let after): return .media(.inventory(inventory(after: after)))
         case .pendingWork: return .media(.pendingWork(pendingTasks(at: now)))
         case .imports(let user, let after): return .media(imports(of: user, after: after))
@@ -39,15 +37,14 @@ extension ChatReader {
     }
 
     private func shows(
-        _ media: MediaID, in message: MediaMessage, by sender: UserID, to viewer: UserID,
-        _ filter: ExpiryFilter?
-    ) -> Bool {
+        _ media: MediaID, in message: MediaMessage, by sender: UserID, to viewer: UserID
+    ) -> Bool where View: ClientView {
         if view.groupProfile(message.conversation)?.picture?.media == media {
             return member(viewer, of: message.conversation)?.isMember == true
         }
         guard let (stored, record) = self.message(message, by: sender),
             let member = view.member(viewer, of: message.conversation, record),
-            record.shows(stored.messageID, to: member), filter?.hides(stored, record, self) != true
+            record.shows(stored.messageID, to: member)
         else { return false }
         return shown(stored, to: member, record).media.contains(media)
     }

@@ -6,12 +6,12 @@ package struct MediaMachine: Sendable {
     package init() {}
 
     package func handle<View: StateView>(
-        _ token: UInt64, _ request: FileRequest, now: Moment, filter: ExpiryFilter? = nil,
+        _ token: UInt64, _ request: FileRequest, now: Moment, filter: ExpiryFilter,
         reader: ChatReader<View>
     ) -> [ChatDirective] {
         switch request {
         case .read(let query):
-            return [.respond(token, reader.respond(to: query, now: now.wall, filter: filter))]
+            return [.respond(token, reader.hiding(filter).respond(to: query, now: now.wall))]
         case .write(.expire):
             let expired = now.horizon.provenTime.map(reader.expiredFiles) ?? []
             return expired.isEmpty ? [.respond(token, .ok)] : propose(token, .expire(expired), now)

@@ -2,7 +2,7 @@ import Codec
 import Model
 import Vocabulary
 
-extension ChatReader {
+extension ChatReader where View: ClientView {
     /// Returns the message changes after the query's rev, within its limit and the budget, and the rev up to
     /// which they are complete.
     func updates(
@@ -45,9 +45,11 @@ extension ChatReader {
         var event = UpdateEvent(
             conversation: id, messageID: record.messageID(change.seq), seq: change.seq, user: change.user,
             change: .reaction(nil), timestamp: .zero, rev: rev)
+        guard change.seq > record.gone, let message = view.message(id, change.seq, hash60: record.hash60),
+            !message.isBlank || [.deleted, .expired, .hidden].contains(change.kind)
+        else { return nil }
         switch change.kind {
         case .edited, .deleted, .expired:
-            guard let message = view.message(id, change.seq, hash60: record.hash60) else { return nil }
             let amendments = message.amendments
             event.timestamp = amendments.deletedAt ?? amendments.editedAt ?? message.timestamp
             if change.hasMentions { event.mentions = message.mentions }
@@ -58,9 +60,7 @@ extension ChatReader {
                 default: .deleted(.everyone)
                 }
         case .pinned:
-            guard let pin = view.message(id, change.seq, hash60: record.hash60)?.amendments.pin else {
-                return nil
-            }
+            guard let pin = message.amendments.pin else { return nil }
             event.timestamp = pin.at
             event.change = .pinned(pin.isPinned)
         case .annotation:
@@ -102,20 +102,6 @@ extension ChatReader {
         return message
     }
 
-    /// Adds the message's author to each reaction, because the members' partitions cannot look it up.
-    func namingAuthors(_ change: ConversationChange) -> ConversationChange {
-        var change = change
-        for (place, update) in change.updates.enumerated() {
-            guard case .reaction(_?) = update.change, let record = view.conversation(update.conversation)
-            else {
-                continue
-            }
-            change.updates[place].author =
-                view.message(update.conversation, update.seq, hash60: record.hash60)?.sender
-        }
-        return change
-    }
-
     func settings(of id: ConversationID, for user: UserID) -> Result<ConversationSettings, Refusal> {
         guard let record = view.conversation(id) else { return .failure(.noSuchConversation) }
         guard let member = view.member(user, of: id, record), member.isMember else {
@@ -123,6 +109,7 @@ extension ChatReader {
         }
         let pins = record.pins.filter {
             record.shows(record.messageID($0), to: member) && view.messageMark(id, $0, user)?.hiddenAt == nil
+                && view.message(id, $0, hash60: record.hash60)?.isBlank != true
         }
         return .success(
             ConversationSettings(
@@ -141,6 +128,22 @@ extension ChatReader {
             }
         }
         return reactions
+    }
+}
+
+extension ChatReader {
+    /// Adds the message's author to each reaction, because the members' partitions cannot look it up.
+    func namingAuthors(_ change: ConversationChange) -> ConversationChange {
+        var change = change
+        for (place, update) in change.updates.enumerated() {
+            guard case .reaction(_?) = update.change, let record = view.conversation(update.conversation)
+            else {
+                continue
+            }
+            change.updates[place].author =
+                view.message(update.conversation, update.seq, hash60: record.hash60)?.sender
+        }
+        return change
     }
 }
 

@@ -2,9 +2,32 @@ import Codec
 import Model
 import Vocabulary
 
-extension ChatReader {
+extension Sizes {
+    var historyPageBytes: Int { size(PageBudget.historyBytes, tiny: 1_000...5_000) }
+    /// How many messages history reads at a time to get past withheld ones.
+    fileprivate var withheldPerRead: Int { size(256) }
+}
+
+extension ChatReader where View: ClientView {
     /// One page of the messages that the user may see.
-    package func history(_ query: HistoryQuery, hiding hidden: RangeSet<Seq>? = nil) -> Result<
+    package func history(_ query: HistoryQuery, sizes: Sizes = .usual) -> Result<HistoryPage, Refusal> {
+        var withheld = RangeSet<Seq>()
+        var result = history(query, without: withheld, sizes)
+        var ahead = query
+        (ahead.limit, ahead.proof) = (sizes.withheldPerRead, false)
+        // After this many rounds, withheld messages stay in the page without content, so that paging can go on.
+        for _ in 0..<4 {
+            guard case .success(let page) = result, page.messages.contains(where: \.isWithheld) else { break }
+            let further = (try? history(ahead, without: withheld, sizes).get().messages) ?? []
+            for message in page.messages + further where message.isWithheld {
+                withheld.insert(contentsOf: message.seq..<message.seq.next)
+            }
+            result = history(query, without: withheld, sizes)
+        }
+        return result
+    }
+
+    private func history(_ query: HistoryQuery, without withheld: RangeSet<Seq>, _ sizes: Sizes) -> Result<
         HistoryPage, Refusal
     > {
         guard let record = view.conversation(query.conversation) else { return .failure(.noSuchConversation) }
@@ -14,7 +37,7 @@ extension ChatReader {
         let newest = member.lastVisible(head: record.head)
         let readable = member.readable(head: record.head)
         var visible = readable.after(record.gone)
-        if let hidden { visible.subtract(hidden) }
+        if !withheld.isEmpty { visible.subtract(withheld) }
         var seqs = visible
         if let around = query.around {
             guard let middle = around.seq(in: record) else { return .failure(.noSuchMessage) }
@@ -22,7 +45,7 @@ extension ChatReader {
         } else if let bound = query.bound {
             seqs = query.order == .descending ? visible.before(bound) : visible.after(bound)
         }
-        var budget = PageBudget(PageBudget.historyBytes)
+        var budget = PageBudget(sizes.historyPageBytes)
         let messages: [MessageRecord]
         if let middle = query.around?.seq(in: record), seqs.contains(middle) {
             messages = self.messages(around: middle, query, record, member, in: seqs, &budget)
@@ -34,7 +57,9 @@ extension ChatReader {
         var page = HistoryPage(
             messages: messages, hasMore: seqs.seqCount > messages.count, newest: newest,
             links: query.proof ? view.chainLinks(of: messages, in: query.conversation) : [])
-        page.gone = readable.before(record.gone.next).lastSeq ?? .zero
+        // Clients delete their keys of these messages, so this counts only erased ones.
+        let erased = record.gone > .zero ? view.stored.conversation(query.conversation)?.gone ?? .zero : .zero
+        page.gone = readable.before(erased.next).lastSeq ?? .zero
         if query.around != nil, let range = messages.range {
             let isOlder = !visible.before(range.lowerBound).isEmpty
             let isNewer = !visible.after(range.upperBound.previous).isEmpty
@@ -48,11 +73,11 @@ extension ChatReader {
 
     /// Reads a page from this replica, which may be a follower. Returns `nil` if the replica is behind the
     /// query or does not know the member; the leader must serve it then.
-    package func staleHistory(_ query: HistoryQuery, filter: ExpiryFilter? = nil) -> HistoryPage? {
+    package func staleHistory(_ query: HistoryQuery) -> HistoryPage? {
         guard let record = view.conversation(query.conversation),
             record.head >= max(query.minSeq, query.bound ?? .zero, query.around?.seq(in: record) ?? .zero)
         else { return nil }
-        return try? history(query, filter: filter).get()
+        return try? history(query).get()
     }
 
     /// The messages after the device's position that lie within its user's periods of membership. The last
@@ -74,7 +99,7 @@ extension ChatReader {
             reverse: false, to: member, &budget)
         let reached = messages.last?.seq ?? max(query.after.seq, newest)
         var page = CatchUpPage(
-            messages: messages, statuses: [],
+            messages: messages.filter { !$0.isWithheld }, statuses: [],
             position: ConversationPosition(seq: reached, rev: query.after.rev), hasMore: true)
         page.form = record.rev
         if let first = wanted.firstSeq, first <= record.gone {
@@ -152,7 +177,9 @@ extension ChatReader {
         }
         return shown
     }
+}
 
+extension ChatReader {
     func messages(
         _ id: ConversationID, _ record: ConversationRecord, in range: Range<Seq>, limit: Int, bytesMax: Int,
         reverse: Bool
@@ -169,12 +196,7 @@ extension ChatReader {
         let pairs = view.pairs(
             from: Tables.message(id, range.lowerBound), to: Tables.message(id, range.upperBound),
             limit: limit, bytesMax: bytesMax, reverse: reverse)
-        return pairs.map { pair in
-            view.decoded(pair) { (bytes) throws(DecodingFailure) in
-                guard let seq = Tables.seq(atEndOf: pair.key) else { throw .truncated }
-                return try StoredMessage.decode(bytes, conversation: id, hash60: record.hash60, seq: seq)
-            }
-        }
+        return pairs.map { view.message($0, of: id, hash60: record.hash60) }
     }
 }
 

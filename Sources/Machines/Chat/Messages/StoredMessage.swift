@@ -20,6 +20,23 @@ enum StoredMessage {
         return writer.bytes
     }
 
+    /// Decodes only what decides whether the message has expired, without copying its text.
+    static func dates(
+        in bytes: [UInt8]
+    ) throws(DecodingFailure) -> (isGroup: Bool, sentAt: Timestamp, expiresAt: Timestamp?) {
+        var reader = ByteReader(bytes)
+        _ = try (reader.read(Ordinal.self), reader.read(UserID.self), reader.read(DeviceID?.self))
+        let isGroup = if case .group = try reader.read(Recipient.self) { true } else { false }
+        _ = try reader.read(ClientMessageID.self)
+        let stored: StoredType = try reader.read()
+        _ = try reader.slice()
+        if stored.hasExtras { _ = try reader.slice() }
+        let sentAt: Timestamp = try reader.read()
+        _ = try (reader.read(Timestamp?.self), reader.read(MessageID?.self), reader.read([UserID].self))
+        _ = try reader.read(UInt64?.self)
+        return (isGroup, sentAt, try reader.read(Amendments.self).expiresAt)
+    }
+
     static func decode(
         _ bytes: [UInt8], conversation: ConversationID, hash60: UInt64, seq: Seq
     ) throws(DecodingFailure) -> MessageRecord {
@@ -76,6 +93,14 @@ extension StateView {
             decoded(StatePair(key: key, value: value)) { (bytes) throws(DecodingFailure) in
                 try StoredMessage.decode(bytes, conversation: id, hash60: hash60, seq: seq)
             }
+        }
+    }
+
+    /// Decodes a row of the messages table.
+    func message(_ pair: StatePair, of id: ConversationID, hash60: UInt64) -> MessageRecord {
+        decoded(pair) { (bytes) throws(DecodingFailure) in
+            guard let seq = Tables.seq(atEndOf: pair.key) else { throw .truncated }
+            return try StoredMessage.decode(bytes, conversation: id, hash60: hash60, seq: seq)
         }
     }
 

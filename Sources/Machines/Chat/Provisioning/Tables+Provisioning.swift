@@ -25,7 +25,7 @@ extension StateView {
     /// The groups with a retention period of their own, in the order of their IDs.
     func groupRetentions() -> [(group: ConversationID, milliseconds: Int64)] {
         var periods: [(group: ConversationID, milliseconds: Int64)] = []
-        for pair in pairs(in: KeyRange(prefix: [Tables.Table.groupRetentions.rawValue])) {
+        for pair in pairs(in: Tables.allGroupRetentions) {
             guard let group = Tables.conversation(atEndOf: pair.key) else { continue }
             let milliseconds: UInt64 = decoded(pair)
             periods.append((group: group, milliseconds: Int64(clamping: milliseconds)))

@@ -2,7 +2,7 @@ import Codec
 import Model
 import Vocabulary
 
-extension ChatReader {
+extension ChatReader where View: ClientView {
     /// When each member received and read a message. Only its sender or group members may see this.
     package func info(_ query: InfoQuery) -> Result<MessageInfo, Refusal> {
         guard let message = message(query.message, for: query.user),

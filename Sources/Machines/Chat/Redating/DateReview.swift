@@ -13,13 +13,15 @@ struct DateReview: Sendable {
         var next: [UInt8]?
     }
 
-    private static let batchMax = 256
     /// A `.late` record (dates may be too late) is rewritten once the clock has advanced this far past it.
     private static let leadStepMilliseconds: UInt64 = 3_600_000
 
+    private let batchMax: Int
     private var scan: Scan?
     /// False once the state is known to have no `datesInDoubt` record.
     private var mayHaveDoubts = true
+
+    init(sizes: Sizes) { batchMax = sizes.dateReviewRows }
 
     /// Whether `poll` may have work.
     func isDue(_ now: Moment) -> Bool { mayHaveDoubts && (scan != nil || now.canDetectFutureDates) }
@@ -79,13 +81,13 @@ struct DateReview: Sendable {
         }
         var command = RedateCommand(at: at, step: .postdate(since: since))
         if key.starts(with: Tables.allConversations.lower) {
-            let page = reader.conversations(from: key, limit: Self.batchMax) { $0.lastTimestamp >= since }
+            let page = reader.conversations(from: key, limit: batchMax) { $0.lastTimestamp >= since }
             command.conversations = page.found
             // Skip messages that have expired even by the proven time; they need no correction.
             let proven = now.horizon.provenTime ?? since
             scan?.next = page.next ?? Tables.expiry(min(proven, at), ConversationID(high: 0, low: 0), .zero)
         } else {
-            let page = reader.expiries(from: key, limit: Self.batchMax) { _, message in
+            let page = reader.expiries(from: key, limit: batchMax) { _, message in
                 message.timestamp >= since && message.timestamp < at
             }
             command.expiries = page.places
@@ -103,8 +105,12 @@ struct DateReview: Sendable {
             scan = Scan(doubt: .late, at: now.wall, next: wasWrong ? Tables.allConversations.lower : nil)
         }
         guard let key = scan?.next else { return RedateCommand(at: now.wall, step: .close(.late)) }
-        let page = reader.conversations(from: key, limit: Self.batchMax) { $0.isAhead(of: now.wall) }
+        let page = reader.conversations(from: key, limit: batchMax) { $0.isAhead(of: now.wall) }
         scan?.next = page.next
         return page.found.isEmpty ? nil : RedateCommand(at: now.wall, conversations: page.found)
     }
+}
+
+extension Sizes {
+    fileprivate var dateReviewRows: Int { size(256, tiny: 4...16) }
 }

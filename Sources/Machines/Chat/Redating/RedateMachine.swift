@@ -4,15 +4,15 @@ import Vocabulary
 /// Runs on a partition's leader, finds messages dated in the future, and proposes their correction (rule
 /// H11). New ones are rare, because leaders compare clocks.
 package struct RedateMachine: Sendable {
-    private static let batchMax = 16
     /// The pause between two passes.
     private static let restMilliseconds: UInt64 = 600_000
 
+    private let batchMax: Int
     private var nextScan: Tick = .zero
     /// The key at which the scan of disappearing messages resumes.
     private var cursor: [UInt8]?
 
-    package init() {}
+    package init(sizes: Sizes) { batchMax = sizes.redateRows }
 
     func millisecondsUntilDue(now: Moment) -> UInt64 { nextScan > now.tick ? nextScan.since(now.tick) : 0 }
 
@@ -20,10 +20,10 @@ package struct RedateMachine: Sendable {
     package mutating func poll<View: StateView>(now: Moment, reader: ChatReader<View>) -> Command? {
         guard now.canDetectFutureDates, now.tick >= nextScan else { return nil }
         let latest = now.wall.advanced(by: ChatRules.clockToleranceMilliseconds)
-        let conversations = reader.conversationsBegun(after: latest, limit: Self.batchMax)
-        let (expiries, next) = reader.misdatedExpiries(from: cursor, at: now.wall, limit: Self.batchMax)
+        let conversations = reader.conversationsBegun(after: latest, limit: batchMax)
+        let (expiries, next) = reader.misdatedExpiries(from: cursor, at: now.wall, limit: batchMax)
         cursor = next
-        if next == nil && conversations.count < Self.batchMax { nextScan = now.tick + Self.restMilliseconds }
+        if next == nil && conversations.count < batchMax { nextScan = now.tick + Self.restMilliseconds }
         if conversations.isEmpty && expiries.isEmpty { return nil }
         return .redate(RedateCommand(at: now.wall, conversations: conversations, expiries: expiries))
     }
@@ -45,4 +45,8 @@ package struct RedateMachine: Sendable {
         }
         return [.propose(.redate(RedateCommand(at: now.wall, conversations: [id])))]
     }
+}
+
+extension Sizes {
+    fileprivate var redateRows: Int { size(16) }
 }

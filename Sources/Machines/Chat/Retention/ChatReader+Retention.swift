@@ -2,21 +2,6 @@ import Model
 import Vocabulary
 
 extension ChatReader {
-    /// Up to `limit` conversations with a message from before `before`, and the time of the oldest message in
-    /// the others.
-    func beyondRetention(
-        before: Timestamp, limit: Int, except others: Set<ConversationID> = []
-    ) -> (conversations: [ConversationID], next: Timestamp?) {
-        var conversations: [ConversationID] = []
-        for pair in view.pairs(in: Tables.allOldestMessages, limit: limit + others.count) {
-            guard let oldest = Tables.oldestMessage(of: pair.key), !others.contains(oldest.conversation)
-            else { continue }
-            if oldest.at >= before || conversations.count == limit { return (conversations, oldest.at) }
-            conversations.append(oldest.conversation)
-        }
-        return (conversations, nil)
-    }
-
     func oldestTime(in id: ConversationID) -> Timestamp? {
         guard let record = view.conversation(id),
             let oldest = view.message(id, record.gone.next, hash60: record.hash60)

@@ -21,7 +21,7 @@ extension ChatReader {
     package func retentionForecast(of id: ConversationID, before cutoff: Timestamp) -> RetentionForecast {
         var forecast = RetentionForecast()
         guard let record = view.conversation(id) else { return forecast }
-        forecast.messages = lastMessage(in: id, record, before: cutoff).distance(after: record.gone)
+        forecast.messages = lastMessage(in: id, record, before: cutoff)?.seq.distance(after: record.gone) ?? 0
         forecast.conversations = forecast.messages > 0 ? 1 : 0
         return forecast
     }
@@ -48,25 +48,32 @@ extension ChatReader {
 
     /// Whether the partition still has messages that are old enough to be erased.
     package func hasMessagesToErase(_ horizon: ErasureHorizon, retentionMilliseconds: UInt64) -> Bool {
-        var (expiry, retention) = (ExpiryMachine(), RetentionMachine(milliseconds: retentionMilliseconds))
-        return expiry.poll(horizon, reader: self) != nil || retention.poll(horizon, reader: self) != nil
-    }
-
-    func retentionMilliseconds(of id: ConversationID, default period: UInt64) -> Int64 {
-        Int64(clamping: view.record(Tables.groupRetention(id)) ?? period)
-    }
-
-    /// The last message sent before `cutoff`, or `record.gone`. A binary search, since `countedTime` never
-    /// decreases.
-    func lastMessage(in id: ConversationID, _ record: ConversationRecord, before cutoff: Timestamp) -> Seq {
-        var (low, high) = (record.gone.raw, record.head.raw)
-        // Start the binary search at the oldest message, because usually even that one is after the cutoff.
-        var probe = low + 1
-        while low < high {
-            let message = view.message(id, Seq(probe), hash60: record.hash60)
-            if let message, record.countedTime(of: message) < cutoff { low = probe } else { high = probe - 1 }
-            probe = (low + high + 1) / 2
+        guard let now = horizon.provenTime else { return false }
+        if !expired(at: now, limit: 1).places.isEmpty { return true }
+        var retention = RetentionMachine(milliseconds: retentionMilliseconds, sizes: .usual)
+        retention.beginIfDue(horizon)
+        while retention.canContinue {
+            if retention.step(at: now, sweeps: false, reader: self) != nil { return true }
         }
-        return Seq(low)
+        return false
+    }
+
+    /// The last stored message that was sent before `cutoff`. `countedTime` never decreases, and usually few
+    /// messages are that old. So the search takes growing strides from the oldest one, and then halves them.
+    func lastMessage(in id: ConversationID, _ record: ConversationRecord, before cutoff: Timestamp)
+        -> MessageRecord?
+    {
+        var (low, high) = (record.gone.raw, record.head.raw)
+        var found: MessageRecord?
+        while low < high {
+            let probe = min(low + (low - record.gone.raw) + 1, (low + high + 1) / 2)
+            let message = view.message(id, Seq(probe), hash60: record.hash60)
+            if let message, record.countedTime(of: message) < cutoff {
+                (low, found) = (probe, message)
+            } else {
+                high = probe - 1
+            }
+        }
+        return found
     }
 }

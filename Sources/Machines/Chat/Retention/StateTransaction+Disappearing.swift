@@ -58,19 +58,20 @@ extension StateTransaction {
 
     /// Deletes messages that have expired. Those that are deleted already are skipped.
     mutating func apply(_ command: ExpiryCommand) -> [ConversationChange] {
-        var changes: [ConversationChange] = []
-        for expired in command.places {
-            guard let record = conversation(expired.conversation),
-                let message = message(expired.conversation, expired.seq, hash60: record.hash60),
-                let expiresAt = message.amendments.expiresAt, expiresAt <= command.at
-            else { continue }
-            let sender = ConversationMember(
-                user: message.sender, role: .member, joinedSeq: message.seq, joinedEpoch: 0,
-                markOrdinal: .zero)
-            var place = ChangeTarget(
-                id: expired.conversation, record: record, member: sender, message: message)
-            if let change = delete(&place, .expired, at: command.at).change { changes.append(change) }
+        command.places.compactMap { place in
+            guard var target = target(expired: place, at: command.at) else { return nil }
+            return delete(&target, .expired, at: command.at).change
         }
-        return changes
+    }
+
+    /// `nil` unless the message is stored and has expired at `now`.
+    func target(expired place: ExpiryCommand.Place, at now: Timestamp) -> ChangeTarget? {
+        guard let record = conversation(place.conversation),
+            let message = message(place.conversation, place.seq, hash60: record.hash60),
+            let expiresAt = message.amendments.expiresAt, expiresAt <= now
+        else { return nil }
+        let sender = ConversationMember(
+            user: message.sender, role: .member, joinedSeq: message.seq, joinedEpoch: 0, markOrdinal: .zero)
+        return ChangeTarget(id: place.conversation, record: record, member: sender, message: message)
     }
 }

@@ -5,6 +5,8 @@ import Vocabulary
 /// The operator's retention. Removes the oldest messages of a conversation and everything that belongs to them. Their
 /// seqs are never used again. The value of the hash chain at the last removed message is kept, because the next
 /// message continues it.
+///
+/// Leaders propose a `RetentionCommand` only below `FeatureLevel.boundedWork`, and an `AgeErasure` from then on.
 extension StateTransaction {
     mutating func apply(_ command: RetentionCommand) -> CommandOutcome {
         var count = 0
@@ -16,19 +18,27 @@ extension StateTransaction {
         of id: ConversationID, _ command: RetentionCommand, count: inout Int
     ) -> ConversationChange? {
         guard var record = conversation(id) else { return nil }
-        let earlier = record.gone
         let (old, next) = oldest(of: id, record, command)
-        guard let first = old.first, let last = old.last else { return nil }
+        if old.isEmpty { return nil }
         count += old.count
-        for message in old { forget(message) }
-        for seq in max(earlier.raw, 1)..<last.seq.raw { remove(Tables.chain(id, Seq(seq))) }
-        remove(Tables.oldestMessage(record.countedTime(of: first), id))
-        if let next { set(Tables.oldestMessage(next, id), []) }
-        record.forget(upTo: last)
-        forgetEncryptionEntries(of: id, &record, keepsCommits: command.keepsCommits)
+        for message in old { forget(message, marks: marks(of: id, message.seq)) }
+        advanceGone(of: id, &record, over: old, next: next)
+        var budget = AgingBudget.unlimited
+        forgetEncryptionEntries(of: id, &record, keepsCommits: command.keepsCommits, &budget)
         let change = inboxChange(for: id, record: &record)
         put(id, record)
         return change
+    }
+
+    /// Records that the oldest messages were removed. `next` is when the first remaining one was sent.
+    mutating func advanceGone(
+        of id: ConversationID, _ record: inout ConversationRecord, over old: [MessageRecord], next: Timestamp?
+    ) {
+        guard let first = old.first, let last = old.last else { return }
+        for seq in max(record.gone.raw, 1)..<last.seq.raw { remove(Tables.chain(id, Seq(seq))) }
+        remove(Tables.oldestMessage(record.countedTime(of: first), id))
+        if let next { set(Tables.oldestMessage(next, id), []) }
+        record.forget(upTo: last)
     }
 
     /// The messages to remove, and when the next one was sent.
@@ -39,10 +49,7 @@ extension StateTransaction {
         let range = KeyRange(
             lower: Tables.message(id, record.gone.next), upper: Tables.message(id, record.head.next))
         for pair in pairs(in: range, limit: max(command.step, 1) + 1) {
-            let message = decoded(pair) { (bytes) throws(DecodingFailure) in
-                guard let seq = Tables.seq(atEndOf: pair.key) else { throw .truncated }
-                return try StoredMessage.decode(bytes, conversation: id, hash60: record.hash60, seq: seq)
-            }
+            let message = message(pair, of: id, hash60: record.hash60)
             // Counted times never decrease within a conversation, so stop at the first message that is too
             // recent.
             let sentAt = record.countedTime(of: message)
@@ -52,19 +59,23 @@ extension StateTransaction {
         return (old, nil)
     }
 
-    private mutating func forget(_ message: MessageRecord) {
+    mutating func forget(_ message: MessageRecord, marks: [(user: UserID, mark: MessageMark)]) {
         let id = message.conversation
         forgetAmendments(of: message)
         forgetAnnotations(of: message)
         release(message.media)
-        for (user, mark) in marks(of: id, message.seq) {
-            if mark.reactionRev > .zero { remove(Tables.change(id, mark.reactionRev)) }
-            if mark.hiddenRev > .zero { remove(Tables.change(id, mark.hiddenRev)) }
+        for (user, mark) in marks {
+            forgetChanges(of: mark, in: id)
             remove(Tables.messageMark(id, message.seq, user))
         }
         if let expiresAt = message.amendments.expiresAt { remove(Tables.expiry(expiresAt, id, message.seq)) }
         remove(Tables.dedup(id, message.sender, message.clientMessageID))
         remove(Tables.message(id, message.seq))
+    }
+
+    mutating func forgetChanges(of mark: MessageMark, in id: ConversationID) {
+        if mark.reactionRev > .zero { remove(Tables.change(id, mark.reactionRev)) }
+        if mark.hiddenRev > .zero { remove(Tables.change(id, mark.hiddenRev)) }
     }
 
     /// Updates the members' inbox rows: removed messages no longer count as unread, their receipt times are

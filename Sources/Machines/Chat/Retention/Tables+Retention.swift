@@ -2,8 +2,14 @@ import Codec
 import Model
 import Vocabulary
 
-/// Keys of two indexes by time: conversations' oldest messages, and disappearing messages' expiries.
+/// Keys of the pending sweeps, and of two indexes by time: conversations' oldest messages, and disappearing
+/// messages' expiries.
 extension Tables {
+    static func sweep(_ conversation: ConversationID) -> [UInt8] { key(.sweeps, conversation) }
+
+    static let allSweeps = KeyRange(prefix: [Table.sweeps.rawValue])
+    static let allGroupRetentions = KeyRange(prefix: [Table.groupRetentions.rawValue])
+
     static func oldestMessage(_ at: Timestamp, _ conversation: ConversationID) -> [UInt8] {
         var writer = ByteWriter(capacity: 25)
         writer.u8(Table.oldestMessages.rawValue)

@@ -10,17 +10,6 @@ extension ChatReader {
         listed(user, before: nil, limit: limit)
     }
 
-    /// `nil` unless the user is a member.
-    package func details(of id: ConversationID, for user: UserID) -> ConversationDetails? {
-        guard let record = view.conversation(id), view.member(user, of: id, record)?.isMember == true else {
-            return nil
-        }
-        let picture = record.kind == .group ? view.groupProfile(id)?.picture?.media : nil
-        return ConversationDetails(
-            conversation: id, picture: picture, isBlocked: record.isBlocked,
-            isEncrypted: record.encryption != nil)
-    }
-
     /// A page of the partition's conversations, in the order of their IDs.
     package func conversationIDs(after id: ConversationID?, limit: Int) -> [ConversationID] {
         var range = KeyRange(prefix: [Tables.Table.conversations.rawValue])
@@ -61,6 +50,28 @@ extension ChatReader {
             }
         }
         return (edited, deleted)
+    }
+}
+
+extension ChatReader where View: ClientView {
+    /// `nil` unless the user is a member.
+    ///
+    /// - Parameter featureLevel: nodes below `FeatureLevel.boundedWork` cannot decode what has expired.
+    package func details(
+        of id: ConversationID, for user: UserID, featureLevel: UInt32 = FeatureLevel.supported
+    ) -> ConversationDetails? {
+        guard let record = view.conversation(id), view.member(user, of: id, record)?.isMember == true else {
+            return nil
+        }
+        let picture = record.kind == .group ? view.groupProfile(id)?.picture?.media : nil
+        var details = ConversationDetails(
+            conversation: id, picture: picture, isBlocked: record.isBlocked,
+            isEncrypted: record.encryption != nil)
+        guard featureLevel >= FeatureLevel.boundedWork else { return details }
+        let isHeadBlank = view.message(id, record.head, hash60: record.hash60)?.isBlank == true
+        details.expired.previewsThrough = isHeadBlank ? record.head : record.gone
+        details.expired.ordinal = record.goneOrdinal
+        return details
     }
 }
 

@@ -4,13 +4,11 @@ import Vocabulary
 /// Steps through the messages of one conversation that a member may read and that may match a search, newest first.
 ///
 /// It uses the index where that is current, and reads every message elsewhere.
-struct ConversationScan<View: StateView> {
+struct ConversationScan<View: ClientView> {
     private static var messagesPerReadMax: Int { 256 }
 
     /// All remaining messages are before this position.
     private(set) var position: SearchPosition
-    /// A group's own retention period; zero means forever.
-    let ownRetentionMilliseconds: UInt64?
 
     private let id: ConversationID
     private let reader: ChatReader<View>
@@ -39,7 +37,6 @@ struct ConversationScan<View: StateView> {
         // The server cannot read messages from after encryption was turned on.
         if let since = record.encryption?.since { remaining = remaining.before(since) }
         if remaining.isEmpty { return nil }
-        ownRetentionMilliseconds = record.kind == .group ? reader.view.record(Tables.groupRetention(id)) : nil
         let end = SearchPosition(time: record.lastTimestamp, conversation: id, seq: record.head.next)
         position = min(end, search.before ?? end)
     }

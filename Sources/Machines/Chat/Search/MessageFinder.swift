@@ -16,26 +16,17 @@ package struct MessageFinder {
 
     private let search: MessageSearch
     private let index: (any MessageIndex)?
-    private let now: Timestamp
-    private let retentionMilliseconds: UInt64
     /// After reading this many messages, the search stops and says where to resume. The limit is high because
     /// each resume costs a binary search per conversation, and a first search has no index yet.
     package var readsMax = 50_000
 
-    /// - Parameters:
-    ///   - now: messages that have expired or outlived their retention by this time are left out, even if
-    ///   they are still stored.
-    ///   - retentionMilliseconds: the default for conversations without their own period; zero means forever.
-    package init(
-        _ search: MessageSearch, index: (any MessageIndex)?, now: Timestamp, retentionMilliseconds: UInt64 = 0
-    ) {
-        self.retentionMilliseconds = retentionMilliseconds
+    package init(_ search: MessageSearch, index: (any MessageIndex)?) {
         self.search = search
         self.index = index
-        self.now = now
     }
 
-    package func find<View: StateView>(in conversations: [(ConversationID, ChatReader<View>)]) -> SearchHits {
+    package func find<View: ClientView>(in conversations: [(ConversationID, ChatReader<View>)]) -> SearchHits
+    {
         let pattern = SearchPattern(search)
         if pattern.matchesNothing { return SearchHits() }
         let termGroups = pattern.termGroups
@@ -49,8 +40,6 @@ package struct MessageFinder {
         while let turn = queue.popMax() {
             let (newest, position) = (turn.scan, turn.position)
             if let after = search.after, position.time <= after { break }
-            let period = scans[newest].ownRetentionMilliseconds ?? retentionMilliseconds
-            if period > 0, now.since(position.time) > period { continue }
             if let message = matches[newest].take() {
                 guard result.hits.count < search.limit, budget.reserve(message.responseBytes) else {
                     result.resumeAt = result.hits.last?.position
@@ -63,8 +52,7 @@ package struct MessageFinder {
             } else {
                 reads += 1
                 guard let message = scans[newest].next(termGroups: termGroups, index: index) else { continue }
-                let hasExpired = message.amendments.expiresAt.map { $0 <= now } ?? false
-                if !hasExpired, pattern.matches(message) { matches[newest] = message }
+                if pattern.matches(message) { matches[newest] = message }
             }
             queue.insert(ScanHead(position: scans[newest].position, scan: newest))
         }

@@ -73,6 +73,7 @@ package struct ChatMachine: Sendable {
         case .clear(let command): return .cleared(state.apply(command))
         case .webhook(let command): return .webhook(state.apply(command))
         case .retention(let command): return state.apply(command)
+        case .eraseByAge(let step): return .erasedByAge(state.apply(step))
         case .redate(let command): return .redated(state.apply(command))
         case .media(let command): return .media(state.apply(command))
         case .call(let command): return .call(state.apply(command))

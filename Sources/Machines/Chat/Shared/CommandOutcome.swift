@@ -29,6 +29,7 @@ package indirect enum CommandOutcome: Hashable, Sendable {
     case encryption(EncryptionOutcome)
     /// Conversations that the operator's retention has changed for their members.
     case forgotten([ConversationChange], messages: Int)
+    case erasedByAge(AgeErasureOutcome)
     /// Conversations whose timestamps from a wrong clock were corrected.
     case redated([ConversationChange])
     case media(MediaOutcome)

@@ -208,5 +208,7 @@ extension Tables {
         case pastCalls = 0xD9
         /// `RedateCommand.Doubt` (1) -> a date that was written without a proven clock
         case datesInDoubt = 0xDA
+        /// conversation (16) -> the key in `receiptTimes` at which the sweep after retention continues, if begun
+        case sweeps = 0xDB
     }
 }

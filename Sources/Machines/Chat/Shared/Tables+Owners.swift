@@ -24,7 +24,7 @@ extension Tables {
             .groupOrigins,
             .groupRetentions, .voidSends, .reportParties, .hooks, .eventBacklog, .encryptionLog, .proofs,
             .welcomes,
-            .groupInfos, .annotations, .annotationSummaries, .calls, .pastCalls:
+            .groupInfos, .annotations, .annotationSummaries, .calls, .pastCalls, .sweeps:
             return conversationOwner(rest)
         case .expiries, .oldestMessages: return conversationOwner(rest.dropFirst(8))
         case .ownAnnotations: return conversationOwner(rest.suffix(24))

@@ -11,8 +11,6 @@ struct EventBatch {
 
 /// Reads the backlogs of outgoing events. `bot` is the receiver, and `nil` stands for the backend.
 extension ChatReader {
-    private static var batchBytesMax: Int { 64 << 10 }
-
     /// Conversations with pending events, in the order of their IDs.
     func eventBacklog(after conversation: ConversationID?, of bot: UserID?, limit: Int) -> [ConversationID] {
         view.pairs(in: Tables.eventBacklog(after: conversation, of: bot), limit: limit).compactMap {
@@ -27,6 +25,10 @@ extension ChatReader {
         }
         return bots
     }
+}
+
+extension ChatReader where View: ClientView {
+    private static var batchBytesMax: Int { 64 << 10 }
 
     /// The messages after `position`, and once these are complete the changes, so that a change never precedes its
     /// message. Both are read as they are now: a message that was deleted meanwhile is a tombstone, one that retention
@@ -43,7 +45,7 @@ extension ChatReader {
         while let seq = seqs.after(max(batch.end.seq, record.gone)).firstSeq {
             guard examined < limit, bytes < Self.batchBytesMax else { return batch }
             (batch.end.seq, examined) = (seq, examined + 1)
-            guard let message = view.message(id, seq, hash60: record.hash60),
+            guard let message = view.message(id, seq, hash60: record.hash60), !message.isWithheld,
                 message.sender != bot || message.type == .system
             else { continue }
             // A bot that has left must not see later edits.

@@ -120,7 +120,7 @@ struct EventMachine: Sendable {
 
     // MARK: Delivery
 
-    mutating func takeJobs<View: StateView>(
+    mutating func takeJobs<View: ClientView>(
         now moment: Moment, loops: inout BotLoops, reader: ChatReader<View>
     ) -> [Batch] {
         let now = moment.tick

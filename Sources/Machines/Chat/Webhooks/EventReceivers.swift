@@ -35,7 +35,7 @@ struct EventReceivers: Sendable {
         if !machine.isIdle { bots[receiver] = machine }
     }
 
-    mutating func takeJobs<View: StateView>(
+    mutating func takeJobs<View: ClientView>(
         of machine: inout EventMachine, now: Moment, reader: ChatReader<View>
     ) -> [EventMachine.Batch] {
         machine.takeJobs(now: now, loops: &loops, reader: reader)

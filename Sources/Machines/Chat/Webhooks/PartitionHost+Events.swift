@@ -58,8 +58,9 @@ extension PartitionHost {
             var events = ledPartitions[group]?.value.machines.conversations.events.take(receiver)
         else { return }
         let now = state.now.tick
+        let reader = state.reader.hiding(expiryFilter(at: state.now))
         let jobs = ledPartitions[group]?.value.machines.conversations.events.takeJobs(
-            of: &events, now: state.now, reader: state.reader)
+            of: &events, now: state.now, reader: reader)
         for (conversation, batch, maySkip) in jobs ?? [] {
             out.eventJobs.append(
                 EventJob(
