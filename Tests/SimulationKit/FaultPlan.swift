@@ -127,6 +127,7 @@ struct FaultPlan {
         var random = SeededGenerator(seed: seed &* 31)
         hasLivenessPhase = true
         if seed % 5 < 2 { chat.sizes = .tiny(seed: seed) }
+        if chat.sizes != .usual { chat.fallbacks = SeededGenerator(seed: seed &* 127) }
         hasColdReads = Self.seedsWithColdReads.contains(seed)
         if Self.seedsWithIndexes.contains(seed) { drawZones(seed: seed) }
         hasYears = Self.seedsWithYears.contains(seed)

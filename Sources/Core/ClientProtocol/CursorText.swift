@@ -12,16 +12,22 @@ package enum CursorText {
         case blocks = 0xA4
         case export = 0xAD
         case search = 0xAA
+        case unfinishedSync = 0xBE
     }
 
     package static let badCursor = Refusal(
         .badCursor, "the cursor is invalid; pass it exactly as the server returned it",
         details: [.init("field", .text("cursor"))])
 
-    package static func text(_ cursor: SyncCursor) -> String { seal(.sync, cursor) }
+    package static func text(_ cursor: SyncCursor) -> String {
+        guard let start = cursor.start else { return seal(.sync, cursor) }
+        return seal(.unfinishedSync, UnfinishedCursor(cursor: cursor, start: start))
+    }
 
     package static func syncCursor(_ text: String) throws(Refusal) -> SyncCursor {
-        try open(text, .sync)
+        if let cursor: SyncCursor = try? open(text, .sync) { return cursor }
+        let read: UnfinishedCursor = try open(text, .unfinishedSync)
+        return SyncCursor(version: read.cursor.version, marks: read.cursor.marks, start: read.start)
     }
 
     /// The cursor for the next page of history. It holds a seq, so it stays valid after a failover.
@@ -88,5 +94,17 @@ package enum CursorText {
         var hash: UInt32 = 2_166_136_261
         for byte in bytes { hash = (hash ^ UInt32(byte)) &* 16_777_619 }
         return UInt16(truncatingIfNeeded: hash ^ hash >> 16)
+    }
+}
+
+private struct UnfinishedCursor {
+    var cursor: SyncCursor
+    var start: SyncCursor.Start
+}
+
+extension UnfinishedCursor: BinaryCodable {
+    func write(into writer: inout ByteWriter) { writer.write(cursor, start) }
+    init(from reader: inout ByteReader) throws(DecodingFailure) {
+        try self.init(cursor: reader.read(), start: reader.read())
     }
 }

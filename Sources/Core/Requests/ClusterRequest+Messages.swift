@@ -18,6 +18,15 @@ extension ClusterRequest {
         .init(.messageInfo(query)) { if case .messageInfo(let info) = $0 { info } else { nil } }
     }
 
+    /// The conversation of a message that the user may see.
+    package static func conversation(of message: MessageID, for user: UserID)
+        -> ClusterRequest<ConversationID>
+    {
+        .init(.message(message, .read(.conversation(by: user)))) {
+            if case .conversationID(let id) = $0 { id } else { nil }
+        }
+    }
+
     package static func report(_ report: NewReport) -> ClusterRequest<ReportID> {
         .init(.admin(.write(.report(report), nil))) {
             if case .admin(.reported(let id)) = $0 { id } else { nil }

@@ -119,6 +119,7 @@ public enum Mutant: String, CaseIterable, Sendable {
     case catchUpRepeats = "CATCH_UP_REPEATS"
     case cursorAhead = "CURSOR_AHEAD"
     case versionAhead = "VERSION_AHEAD"
+    case versionWaitsForAllChats = "VERSION_WAITS_FOR_ALL_CHATS"
     case requestIDReused = "REQUEST_ID_REUSED"
     // Bugs in the hosts.
     case sendsSwapped = "SENDS_SWAPPED"

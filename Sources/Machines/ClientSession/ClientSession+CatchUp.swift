@@ -2,7 +2,21 @@ import ClientProtocol
 import Model
 import Vocabulary
 
+/// Catches up in the order of inbox versions, so that the cursor can advance after each conversation (rule B1).
 extension ClientSession {
+    enum CatchUpStep: Sendable {
+        case page(ConversationID)
+        indirect case settings(InboxRow)
+    }
+
+    /// A conversation that the device may be behind in.
+    struct Gap: Sendable {
+        /// The missing changes follow this inbox version.
+        var since: InboxVersion
+        /// Whether a page has been requested.
+        var isStarted = false
+    }
+
     /// Handles the leader's response to the registration. The session now gets pushes, and the response lists
     /// the conversations to catch up on.
     mutating func opened(_ result: OperationResponse, now: Tick, out: inout [SessionDirective]) {
@@ -12,8 +26,15 @@ extension ClientSession {
         let isFirst = !wasOpened
         wasOpened = true
         discard(opened.kept, out: &out)
-        for row in opened.settings where isFirst && version == .zero || row.settings.version > version {
-            settings(row, frame: ServerFrame.conversation(row), out: &out)
+        if let restore = opened.restore {
+            start = SyncCursor.Start(
+                version: start?.version ?? version,
+                isResumed: start.map { $0.isResumed(after: restore) } ?? isResumed, restore: restore)
+        }
+        let known = start?.version ?? version
+        let rows = opened.settings.filter { isFirst && known == .zero || $0.settings.version > known }
+        if !opened.isOrdered {
+            for row in rows { settings(row, frame: ServerFrame.conversation(row), out: &out) }
         }
         // The previous leader may have failed before it pushed `privacyChanged`.
         subscribeAgain(out: &out)
@@ -24,32 +45,62 @@ extension ClientSession {
         listed = opened.hasMore ? opened.version : nil
         switch registration {
         case .openingAgain: register(isRenewal: true, out: &out)
-        case _ where opened.hasMore: register(isRenewal: true, out: &out)
-        default: registration = .open
+        case _ where !opened.hasMore: registration = .open
+        case _ where opened.isOrdered: registration = .listing
+        default: register(isRenewal: true, out: &out)
         }
-        nextVersion = max(nextVersion, opened.version)
-        for missed in opened.missed { note(missed, isFirst: !isSynced) }
-        catchUpAfterEarlyPushes()
+        queue(opened, settings: opened.isOrdered ? rows[...] : [])
+        if opened.isOrdered || !opened.hasMore { version = max(version, opened.version) }
+        if !opened.hasMore {
+            catchUpAfterEarlyPushes()
+            openingCursor = nil
+        }
         refetchOwnMessages()
-        if !opened.hasMore { openingCursor = nil }
         isCursorDirty = true
         startCatchUps(out: &out)
         progressed(now: now, out: &out)
     }
 
-    private mutating func note(_ missed: SessionOpened.Missed, isFirst: Bool) {
+    /// Queues the missed conversations and settings by version. A row's settings precede its messages.
+    private mutating func queue(_ opened: SessionOpened, settings: ArraySlice<InboxRow>) {
+        var settings = settings
+        for missed in opened.missed {
+            while let row = settings.first, row.version.previous <= missed.since {
+                catchUpQueue.append(.settings(settings.removeFirst()))
+            }
+            note(missed, since: opened.isOrdered ? missed.since : version)
+        }
+        catchUpQueue += settings.map { .settings($0) }
+    }
+
+    private mutating func note(_ missed: SessionOpened.Missed, since: InboxVersion) {
         let conversation = missed.conversation
-        var feed = feeds[conversation] ?? ConversationFeed(position: missed.position, acked: missed.position)
+        var feed =
+            feeds[conversation]
+            ?? ConversationFeed(position: missed.position, acked: missed.position, bounds: rules.feedBounds)
         feed.setInitialPosition(missed.position)
         feed.raise(to: missed.head)
+        feed.rowVersion = max(feed.rowVersion, since.next)
         feeds[conversation] = feed
         guard feed.isBehind else { return }
-        if isFirst { unsynced.insert(conversation) }
+        if !isSynced { unsynced.insert(conversation) }
+        openGap(in: conversation, since: since)
         queueCatchUp(conversation)
     }
 
-    /// Catches up on conversations that got pushes before the registration's response, because earlier pushes
-    /// may have been lost.
+    private mutating func openGap(in conversation: ConversationID, since: InboxVersion) {
+        var gap = gaps[conversation] ?? Gap(since: since)
+        gap.since = min(gap.since, since)
+        gaps[conversation] = gap
+    }
+
+    private mutating func closeGap(in conversation: ConversationID) {
+        unsynced.remove(conversation)
+        if let gap = gaps.removeValue(forKey: conversation), gap.since < version { isCursorDirty = true }
+    }
+
+    /// Catches up on conversations that got pushes before the registration's last response, because earlier
+    /// pushes may have been lost.
     private mutating func catchUpAfterEarlyPushes() {
         let behind = feeds.filter { $0.value.isPositioned && $0.value.isBehind }
         for conversation in behind.keys.sorted() {
@@ -74,20 +125,34 @@ extension ClientSession {
         guard restoreState?.hasDiscarded != false, feeds[conversation]?.isCatchingUp == false else { return }
         feeds[conversation]?.isCatchingUp = true
         feeds[conversation]?.begin()
-        catchUpQueue.append(conversation)
+        openGap(in: conversation, since: version)
+        catchUpQueue.append(.page(conversation))
     }
 
     /// Requests pages while the socket is writable, up to `catchUpsMax` at a time.
     mutating func startCatchUps(out: inout [SessionDirective]) {
         guard unwritableSince == nil, !isClosed else { return }
         while catchUpsRunning < rules.catchUpsMax, !catchUpQueue.isEmpty {
-            let conversation = catchUpQueue.removeFirst()
-            guard let feed = feeds[conversation] else { continue }
-            catchUpsRunning += 1
-            let query = CatchUpQuery(
-                conversation: conversation, user: identity.user, after: feed.written, limit: rules.pageLimit)
-            perform(.catchUp(query), .catchUp(conversation), out: &out)
+            switch catchUpQueue.removeFirst() {
+            case .page(let conversation): requestPage(of: conversation, out: &out)
+            case .settings(let row):
+                // Settings wait for a free request too. The row's first page then starts in the same step,
+                // and the cursor passes both.
+                settings(row, frame: ServerFrame.conversation(row), out: &out)
+                framesSinceCursor += 1
+                isCursorDirty = true
+            }
         }
+        if case .listing = registration, catchUpQueue.isEmpty { register(isRenewal: true, out: &out) }
+    }
+
+    private mutating func requestPage(of conversation: ConversationID, out: inout [SessionDirective]) {
+        guard let feed = feeds[conversation] else { return closeGap(in: conversation) }
+        gaps[conversation]?.isStarted = true
+        catchUpsRunning += 1
+        let query = CatchUpQuery(
+            conversation: conversation, user: identity.user, after: feed.written, limit: rules.pageLimit)
+        perform(.catchUp(query), .catchUp(conversation), out: &out)
     }
 
     /// Handles the response to the request for one page.
@@ -96,7 +161,9 @@ extension ClientSession {
     ) {
         catchUpsRunning -= 1
         if case .caughtUp(let page) = result {
+            let before = out.count
             write(page, of: conversation, now: now, out: &out)
+            framesSinceCursor += out.count - before
         } else if Self.isTransient(Self.refusal(result).code) {
             feeds[conversation]?.isCatchingUp = false
             retryLater(conversation, at: now + rules.retryMilliseconds)
@@ -104,7 +171,7 @@ extension ClientSession {
             // The user is no longer a member, so the catch-up ends here.
             feeds[conversation]?.isCatchingUp = false
             feeds[conversation]?.abandonCatchUp()
-            unsynced.remove(conversation)
+            closeGap(in: conversation)
         }
         startCatchUps(out: &out)
         progressed(now: now, out: &out)
@@ -142,10 +209,10 @@ extension ClientSession {
         feeds[conversation] = feed
         if !wantsMore {
             acknowledgeKnownChanges(in: conversation, out: &out)
-            unsynced.remove(conversation)
+            closeGap(in: conversation)
         } else if feed.emptyPages == 0 {
             feeds[conversation]?.isCatchingUp = true
-            catchUpQueue.insert(conversation, at: 0)
+            catchUpQueue.insert(.page(conversation), at: 0)
         } else {
             retryLater(conversation, at: now + rules.mergeMilliseconds << UInt64(feed.emptyPages))
         }
@@ -170,6 +237,7 @@ extension ClientSession {
     }
 
     mutating func retryLater(_ conversation: ConversationID, at: Tick) {
+        openGap(in: conversation, since: version)
         guard !retries.contains(where: { $0.conversation == conversation }) else { return }
         retries.append((at, conversation))
     }
@@ -183,52 +251,33 @@ extension ClientSession {
             if feeds[retry.conversation]?.isBehind == true || unsynced.contains(retry.conversation) {
                 queueCatchUp(retry.conversation)
             }
+            if feeds[retry.conversation]?.isCatchingUp != true { closeGap(in: retry.conversation) }
         }
         startCatchUps(out: &out)
+        if !due.isEmpty { progressed(now: now, out: &out) }
     }
 
-    /// Advances the cursor's version and sends `sync_done` when no gap is left. Call this after anything that
-    /// may have closed one.
+    /// Advances the version, and sends `sync_done` when the first catch-up is complete. Call this after
+    /// anything that may have closed a gap.
     mutating func progressed(now: Tick, out: inout [SessionDirective]) {
-        if Mutant.plants(.versionAhead) { version = nextVersion }
-        guard case .open = registration, unsynced.isEmpty else { return }
-        if catchUpsRunning == 0, catchUpQueue.isEmpty, retries.isEmpty {
-            isResyncing = false
-            if version != nextVersion {
-                version = nextVersion
-                isCursorDirty = true
-            }
+        guard case .open = registration else { return writeCatchUpCursor(out: &out) }
+        if version < nextVersion {
+            version = nextVersion
+            isCursorDirty = true
         }
+        guard unsynced.isEmpty, queuedSettingsVersion == nil else { return writeCatchUpCursor(out: &out) }
+        start = nil
+        if gaps.isEmpty { isResyncing = false }
         guard !isSynced else { return }
         isSynced = true
         isCursorDirty = false
         cursorDue = now + rules.cursorMilliseconds
-        out.append(.write(ServerFrame.syncDone(cursor: CursorText.text(cursor))))
+        out.append(.write(ServerFrame.syncDone(cursor: cursorText)))
     }
 
-    /// The device's position: everything that was written to it, even if it has not acknowledged it yet.
-    var cursor: SyncCursor {
-        var marks = feeds.filter(\.value.needsMark).map {
-            SyncCursor.Mark(conversation: $0.key, position: $0.value.written)
-        }
-        if Mutant.plants(.cursorAhead) {
-            marks = feeds.map { SyncCursor.Mark(conversation: $0.key, position: $0.value.target) }
-        }
-        // If the cursor omits a conversation, the device may get its messages twice, but misses none.
-        marks.sort {
-            $0.position.seq == $1.position.seq
-                ? $0.conversation < $1.conversation
-                : $0.position.seq > $1.position.seq
-        }
-        return SyncCursor(version: version, marks: Array(marks.prefix(rules.cursorMarksMax)))
-    }
-
-    mutating func writeCursor(now: Tick, out: inout [SessionDirective]) {
-        guard isCursorDirty, cursorDue <= now, isSynced, unwritableSince == nil, !isClosed else { return }
-        let cursor = cursor
-        isCursorDirty = false
-        // Large cursors are written less often, to keep them below about 5 KB/s.
-        cursorDue = now + max(rules.cursorMilliseconds, UInt64(cursor.marks.count) * 5)
-        out.append(.write(ServerFrame.cursor(CursorText.text(cursor))))
+    /// The version of the first row whose settings are queued.
+    var queuedSettingsVersion: InboxVersion? {
+        for case .settings(let row) in catchUpQueue { return row.version }
+        return nil
     }
 }

@@ -14,7 +14,8 @@ extension ClientSession {
                 noteAck(mark.conversation)
             }
             flushAcks(out: &out)
-            confirm(min(cursor.version, version), out: &out)
+            // The version of an unfinished catch-up is true only together with the rest of its cursor.
+            if cursor.start == nil { confirm(min(cursor.version, cursorVersion), out: &out) }
         }
         if let ref { out.append(.write(ServerFrame.ok(ref: ref))) }
     }

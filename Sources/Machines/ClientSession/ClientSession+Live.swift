@@ -47,7 +47,8 @@ extension ClientSession {
 
     private mutating func positionFeed(_ conversation: ConversationID, at position: ConversationPosition) {
         if feeds[conversation] == nil {
-            feeds[conversation] = ConversationFeed(position: position, acked: position)
+            feeds[conversation] = ConversationFeed(
+                position: position, acked: position, bounds: rules.feedBounds)
         } else {
             feeds[conversation]?.setInitialPosition(position)
         }
@@ -76,8 +77,11 @@ extension ClientSession {
         learn(record.messageID, seq: record.seq, in: conversation)
         clearIfRecreated(record.messageID, in: conversation, out: &out)
         if !isOwn { out.append(.write(frame)) }
-        feeds[conversation]?.advance(to: record.seq, rev: rev, isOwn: isOwn, isComplete: hasAll)
-        feeds[conversation]?.markNotFresh(through: record.seq)
+        if let place = feeds.index(forKey: conversation) {
+            feeds.values[place].advance(to: record.seq, rev: rev, isOwn: isOwn, isComplete: hasAll)
+            feeds.values[place].markNotFresh(through: record.seq)
+            feeds.values[place].rowVersion = version.next
+        }
         isCursorDirty = true
         if isOwn { noteOwnAck(conversation, now: now) }
     }
@@ -100,6 +104,7 @@ extension ClientSession {
         // Pushes can be repeated or reordered, so this one may be older than the client's state.
         if isNews(&feeds.values[place]) { out.append(.write(frame)) }
         feeds.values[place].passRev(rev)
+        feeds.values[place].rowVersion = version.next
         isCursorDirty = true
     }
 
@@ -108,7 +113,8 @@ extension ClientSession {
         _ conversation: ConversationID, head: ConversationPosition, out: inout [SessionDirective]
     ) {
         feeds[conversation]?.raise(to: head)
-        guard feeds[conversation]?.isBehind == true else { return }
+        // While the leader lists the changed rows, the conversation waits for its turn in a later part.
+        guard feeds[conversation]?.isBehind == true, listed == nil else { return }
         if unwritableSince != nil, !isResyncing {
             isResyncing = true
             out.append(.write(ServerFrame.resync))
@@ -134,5 +140,5 @@ extension ClientSession {
     }
 
     /// Extracts the seq from an ID: the 48 bits between the UUID variant and the 14-bit restore number.
-    static func seq(of message: MessageID) -> Seq { Seq((message.raw.low << 2) >> 16) }
+    package static func seq(of message: MessageID) -> Seq { Seq((message.raw.low << 2) >> 16) }
 }

@@ -32,7 +32,9 @@ extension ClientSession {
             if let sent = restoreState?.sent[id], sent > kept.through { lost[id] = sent }
             guard let feed = feeds[id], feed.written.seq > kept.through || lost[id] != nil else { continue }
             let position = ConversationPosition(seq: kept.through, rev: feed.written.rev)
-            feeds[id] = feed.isPositioned ? ConversationFeed(position: position, acked: .start) : nil
+            feeds[id] =
+                feed.isPositioned
+                ? ConversationFeed(position: position, acked: .start, bounds: rules.feedBounds) : nil
         }
         restoreState?.sent = lost
     }

@@ -48,7 +48,7 @@ extension ClientSession {
     /// Records the device's own message, which need not be written to it and counts as acknowledged.
     private mutating func ownSend(_ sent: SendResponse, now: Tick) {
         learn(sent.messageID, seq: sent.seq, in: sent.conversation)
-        var feed = feeds[sent.conversation] ?? ConversationFeed()
+        var feed = feeds[sent.conversation] ?? ConversationFeed(bounds: rules.feedBounds)
         let acked = feed.acked
         if feed.sent(sent.seq) {
             isCursorDirty = true
@@ -82,7 +82,7 @@ extension ClientSession {
     }
 
     /// Whether the same operation may succeed later.
-    static func isTransient(_ code: RefusalCode) -> Bool {
+    package static func isTransient(_ code: RefusalCode) -> Bool {
         switch code {
         case .unavailable, .overloaded, .draining, .unknown, .rateLimited, .storageFull: true
         default: false

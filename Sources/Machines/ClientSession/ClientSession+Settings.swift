@@ -17,5 +17,6 @@ extension ClientSession {
         guard !heldSettings.isEmpty else { return }
         for (_, frame) in heldSettings.sorted(by: { $0.key < $1.key }) { out.append(.write(frame)) }
         heldSettings = [:]
+        isCursorDirty = true
     }
 }

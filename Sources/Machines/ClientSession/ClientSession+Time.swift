@@ -67,6 +67,7 @@ extension ClientSession {
             unwritableSince = nil
             releaseSettings(out: &out)
             startCatchUps(out: &out)
+            progressed(now: now, out: &out)
             resumeReading(now: now, out: &out)
         } else {
             unwritableSince = unwritableSince ?? now

@@ -29,6 +29,8 @@ package struct ClientSession: Sendable {
         case opening
         /// The session must register again, but a registration is still in progress.
         case openingAgain
+        /// More changed rows follow. They are requested once the session has begun with those that it knows.
+        case listing
         case open
         /// The registration was refused and is tried again later.
         case retrying(at: Tick)
@@ -42,7 +44,9 @@ package struct ClientSession: Sendable {
     var feeds: [ConversationID: ConversationFeed] = [:]
     /// Maps the placement hashes of message IDs to conversations, so that a receipt by ID needs no lookup.
     var conversations: [UInt64: ConversationID] = [:]
-    var catchUpQueue: [ConversationID] = []
+    var catchUpQueue: [CatchUpStep] = []
+    /// The conversations that are queued, being read, or waiting for a retry.
+    var gaps: [ConversationID: Gap] = [:]
     var catchUpsRunning = 0
     /// Conversations to read again, and when.
     var retries: [(at: Tick, conversation: ConversationID)] = []
@@ -51,8 +55,16 @@ package struct ClientSession: Sendable {
     var wasOpened = false
     var unsynced: Set<ConversationID> = []
     var isSynced = false
+    /// Every change up to this inbox version has been written, or waits in `gaps`, `catchUpQueue` or
+    /// `heldSettings`.
     var version = InboxVersion.zero
-    /// The inbox version that the device has once it has caught up with all conversations.
+    /// The version of the cursor that opened the session.
+    let openingVersion: InboxVersion
+    /// Set while the session catches up in the order of inbox versions.
+    var start: SyncCursor.Start?
+    /// The frames that the first catch-up has written since its last cursor.
+    var framesSinceCursor = 0
+    /// The latest inbox version that was pushed. It counts once the session has all pushes.
     var nextVersion = InboxVersion.zero
     /// The inbox version up to which the device has confirmed everything.
     var confirmedVersion = InboxVersion.zero
@@ -113,7 +125,9 @@ package struct ClientSession: Sendable {
         self.rules = rules
         openingCursor = cursor
         isResumed = cursor?.hasPosition == true
-        restoreState = cursor.map { RestoreState(restoreNumber: RestoreNumber(of: $0.version)) }
+        openingVersion = cursor?.version ?? .zero
+        start = cursor?.start
+        restoreState = cursor.map { RestoreState(restoreNumber: $0.restore) }
         lastActivityAt = now
         sendBucket = TokenBucket(burst: rules.limits.sendBurst, now: now)
         typingBucket = TokenBucket(burst: rules.typingBurst, now: now)
@@ -142,16 +156,21 @@ package struct ClientSession: Sendable {
         out.append(.write(ServerFrame.welcome(welcome)))
         for mark in openingCursor?.marks ?? [] {
             // The server does not store unacknowledged positions, so every later cursor must repeat them.
-            feeds[mark.conversation] = ConversationFeed(position: mark.position, acked: .start)
+            feeds[mark.conversation] = ConversationFeed(
+                position: mark.position, acked: .start, bounds: rules.feedBounds)
         }
-        version = openingCursor?.version ?? .zero
+        version = openingVersion
         nextVersion = version
         register(isRenewal: false, out: &out)
     }
 
     func openSession(isRenewal: Bool) -> OpenSession {
-        var cursor = isRenewal && isSynced ? cursor : openingCursor
-        if let listed { cursor = SyncCursor(version: listed, marks: cursor?.marks ?? []) }
+        var cursor = openingCursor
+        if let listed {
+            cursor = SyncCursor(version: listed, marks: cursor?.marks ?? [], start: start)
+        } else if wasOpened {
+            cursor = SyncCursor(version: version, marks: self.cursor.marks, start: start)
+        }
         return OpenSession(
             user: identity.user, device: identity.device, session: identity.session,
             cursor: cursor, isRenewal: isRenewal,
@@ -167,7 +186,7 @@ package struct ClientSession: Sendable {
     package mutating func renew(out: inout [SessionDirective]) {
         if Mutant.plants(.renewalForgotten) { return }
         switch registration {
-        case .open: register(isRenewal: true, out: &out)
+        case .open, .listing: register(isRenewal: true, out: &out)
         case .retrying: register(isRenewal: wasOpened, out: &out)
         case .opening: registration = .openingAgain
         case .none, .openingAgain, .closed: break

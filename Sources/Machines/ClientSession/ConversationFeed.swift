@@ -16,6 +16,8 @@ struct ConversationFeed: Hashable, Sendable {
     var isCatchingUp = false
     /// Consecutive pages that made no progress although the feed is behind.
     var emptyPages: UInt8 = 0
+    /// The lowest version that the conversation's inbox row has or will get; zero if that is unknown.
+    var rowVersion = InboxVersion.zero
     /// The highest receipts submitted so far. Lower or equal ones are not submitted again.
     var delivered = Seq.zero
     var read = Seq.zero
@@ -49,11 +51,23 @@ struct ConversationFeed: Hashable, Sendable {
     private var freshAfter = Seq(.max)
     private var freshRev: Rev?
 
-    private static let aheadMax = 64
-    private static let ownMax = 16
-    private static let updatesMax = 128
+    private let bounds: Bounds
 
-    init(position: ConversationPosition, acked: ConversationPosition) {
+    /// The most entries in `ahead`, `own` and `updates`.
+    struct Bounds: Hashable, Sendable {
+        let ahead: UInt8
+        let own: UInt8
+        let updates: UInt8
+
+        init(_ sizes: Sizes) {
+            ahead = UInt8(sizes.size(64, name: "feedAhead"))
+            own = UInt8(sizes.size(16, name: "feedOwn"))
+            updates = UInt8(sizes.size(128, name: "feedUpdates"))
+        }
+    }
+
+    init(position: ConversationPosition, acked: ConversationPosition, bounds: Bounds) {
+        self.bounds = bounds
         written = position
         self.acked = acked
         target = position
@@ -64,8 +78,8 @@ struct ConversationFeed: Hashable, Sendable {
     }
 
     /// Creates a feed without a position, when only a message from this device is known.
-    init() {
-        self.init(position: .start, acked: .start)
+    init(bounds: Bounds) {
+        self.init(position: .start, acked: .start, bounds: bounds)
         isPositioned = false
     }
 
@@ -105,7 +119,7 @@ struct ConversationFeed: Hashable, Sendable {
         guard event.rev > initialRev, event.rev > updates[key] ?? .zero else { return false }
         updates[key] = event.rev
         newsRev = max(newsRev, event.rev)
-        if updates.count > Self.updatesMax, let oldest = updates.min(by: { $0.value < $1.value }) {
+        if updates.count > bounds.updates, let oldest = updates.min(by: { $0.value < $1.value }) {
             updates[oldest.key] = nil
         }
         return true
@@ -224,7 +238,7 @@ struct ConversationFeed: Hashable, Sendable {
         guard !ahead.contains(seq) else { return }
         ahead.append(seq)
         ahead.sort()
-        if ahead.count > Self.aheadMax { ahead.removeFirst() }
+        if ahead.count > bounds.ahead { ahead.removeFirst() }
     }
 
     private mutating func absorbOwn() {
@@ -247,7 +261,7 @@ struct ConversationFeed: Hashable, Sendable {
             own[own.count - 1] = last.lowerBound...seq.raw
         } else if seq > acked.seq {
             own.append(seq.raw...seq.raw)
-            if own.count > Self.ownMax { own.removeFirst() }
+            if own.count > bounds.own { own.removeFirst() }
         }
     }
 

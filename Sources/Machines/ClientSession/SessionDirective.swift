@@ -71,8 +71,9 @@ package final class SessionRules: Sendable {
     /// `nil` if calls are turned off.
     package let calls: CallRelay?
     /// Messages in one page of catch-up. `catchUpsMax` conversations catch up at the same time.
-    package let pageLimit = 64
-    package let catchUpsMax = 4
+    package let pageLimit: Int
+    package let catchUpsMax: Int
+    let feedBounds: ConversationFeed.Bounds
     /// Receipts and acknowledgements of one session are collected for this long.
     package let mergeMilliseconds: UInt64 = 100
     /// The time between two batches of `delivered` receipts, rounded down to `beatMilliseconds`.
@@ -85,13 +86,11 @@ package final class SessionRules: Sendable {
     /// False if the push grace period is so short that a held acknowledgement could cause a notification.
     package let mayHoldAcks: Bool
     /// Acknowledgements that are not urgent are sent when this many wait.
-    package let waitingAcksMax = 64
+    package let waitingAcksMax: Int
     /// The shortest time between two cursors, and the delay for acknowledging a device's own sends.
     package let cursorMilliseconds: UInt64 = 1_000
     /// How long a due cursor waits to share a socket write with a message or a `sent` frame.
     package let cursorWaitMilliseconds: UInt64 = 300
-    /// The most conversations in a cursor. Two cursors and the token must fit into `Limits.headerBytesMax`.
-    package let cursorMarksMax = 160
     /// The shortest time between two writes of presence changes.
     package let presenceMilliseconds: UInt64 = 1_000
     /// Token bucket of typing notices: burst, and per second. Further ones are dropped.
@@ -112,6 +111,14 @@ package final class SessionRules: Sendable {
     ) {
         self.limits = limits
         self.calls = calls
+        pageLimit = limits.sizes.catchUpMessages
+        catchUpsMax = limits.sizes.concurrentCatchUps
+        feedBounds = ConversationFeed.Bounds(limits.sizes)
+        waitingAcksMax = limits.sizes.waitingAcks
         mayHoldAcks = pushGraceMilliseconds >= 2 * deliveredMilliseconds
     }
+}
+
+extension Sizes {
+    fileprivate var waitingAcks: Int { size(64) }
 }

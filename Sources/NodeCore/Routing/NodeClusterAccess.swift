@@ -46,6 +46,7 @@ package final class NodeClusterAccess: ClusterAccess {
     package var deletionLimits: DeletionLimits? { state.deletionLimits }
     var knowsItsCluster: Bool { state.knowsItsCluster }
     package var isReady: Bool { ready() }
+    package var featureLevel: UInt32 { state.featureLevel }
     package var isDraining: Bool { state.service != .serving }
     package var clientOrigins: [String] { origins.all }
     package var otherOrigins: [String] { origins.others }

@@ -45,6 +45,8 @@ final class ChatChecker {
     private(set) var violations: [String] = []
     var screens: [Int: [ConversationID: Screen]] = [:]
     private var acknowledgedHead: [ConversationID: Seq] = [:]
+    /// How often each user's inbox rows were committed.
+    var inboxCommits: [UserID: Int] = [:]
     var annotationsReceived = 0
     var callsReceived = 0
     var signalsReceived = 0
@@ -88,6 +90,7 @@ final class ChatChecker {
             if case .message(let sent) = outcome, let message = sent.change?.message {
                 storedAt[message.messageID] = now
             }
+            if case .inbox(let rows) = outcome { for row in rows { inboxCommits[row.user, default: 0] += 1 } }
             noteTrueTime(of: outcome, in: bytes)
             checkTimes(command, outcome)
             if case .privacy(let privacy) = outcome, case .success = privacy.result {

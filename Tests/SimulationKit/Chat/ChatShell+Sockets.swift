@@ -38,11 +38,17 @@ struct Socket {
     var isReading = true
     /// Frames that arrived while reading was paused.
     var unread: [[UInt8]] = []
+    var transport = DeviceTransport.webSocket
+    /// The events of a long poll, and when it responds at the latest.
+    var poll: (batch: PollBatch, deadline: Tick)?
 }
 
 extension ChatShell {
     /// Accepts a device's connection. Its session opens once the user is stored.
-    func connect(_ connection: UInt64, user: UserID, device: DeviceID, cursor: SyncCursor?) {
+    func connect(
+        _ connection: UInt64, user: UserID, device: DeviceID, cursor: SyncCursor?,
+        transport: DeviceTransport = .webSocket
+    ) {
         lastSocket += 1
         let number = bootEpoch << 32 | lastSocket
         let identity = SessionIdentity(
@@ -51,6 +57,7 @@ extension ChatShell {
         sockets[number] = Socket(
             connection: connection,
             machine: ClientSession(identity: identity, cursor: cursor, rules: rules, now: now.tick))
+        sockets[number]?.transport = transport
         perform(.user(user, .write(.ensure)), .opening(number))
     }
 
@@ -103,6 +110,12 @@ extension ChatShell {
     private func carryOut(_ directive: SessionDirective, of number: UInt64) {
         guard let socket = sockets[number] else { return }
         switch directive {
+        case .write(let text) where socket.poll != nil:
+            sockets[number]?.poll?.batch.add(text)
+            if sockets[number]?.poll?.batch.isFull == true {
+                writabilityChanged(false, on: socket.connection)
+            }
+        case .refuse where socket.poll != nil: break
         case .write(let text): toDevices.append((socket.connection, .text(text)))
         case .refuse(let refused): toDevices.append((socket.connection, .text(refused.frame)))
         case .perform(let operation, let token): perform(operation, .session(number, token))
@@ -117,6 +130,19 @@ extension ChatShell {
         case .close(let code, _):
             toDevices.append((socket.connection, .close(code)))
             detach(number)
+        }
+    }
+
+    /// Ends the long polls that are due. Call this at the end of a turn, as a node does.
+    func respondToPolls() {
+        let due = sockets.filter { _, socket in
+            socket.poll.map { $0.batch.isDue || $0.deadline <= now.tick } ?? false
+        }
+        for (number, socket) in due.sorted(by: { $0.key < $1.key }) {
+            guard var batch = socket.poll?.batch else { continue }
+            let response = batch.takeResponse(cursor: socket.machine.cursorText)
+            toDevices.append((socket.connection, .text(response)))
+            disconnected(socket.connection)
         }
     }
 
@@ -191,7 +217,14 @@ extension ChatShell {
         let identity = socket.machine.identity
         clients.attach(
             AttachedSession(user: identity.user, device: identity.device, key: identity.session), view: self)
-        step(number) { $0.opened(now: now.tick, serverTime: now.wall, out: &$1) }
+        if socket.transport == .poll {
+            // The device polls with `wait_ms=0`.
+            var batch = PollBatch(sizes: rules.limits.sizes)
+            batch.timedOut()
+            sockets[number]?.poll = (batch, now.tick + PollBatch.catchUpMillisecondsMax)
+        }
+        let takesFrames = socket.transport == .webSocket
+        step(number) { $0.opened(now: now.tick, serverTime: now.wall, takesFrames: takesFrames, out: &$1) }
     }
 
     func tickServing() {

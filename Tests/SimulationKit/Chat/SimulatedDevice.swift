@@ -68,6 +68,7 @@ struct DeviceConnection {
     var isCut = false
     var lastUp: UInt64 = 0
     var lastDown: UInt64 = 0
+    var transport = DeviceTransport.webSocket
 }
 
 /// One device's connection and pending requests.
@@ -116,6 +117,8 @@ struct SimulatedDevice {
     var account = SimulatedAccount()
     var voice = SimulatedCalls()
     var isGone = false
+    /// Set while the device catches up by long polling or with event streams.
+    var fallback: FallbackCatchUp?
 
     var isIdle: Bool { sends.isEmpty && calls.isEmpty && receipts.isEmpty }
 
@@ -195,6 +198,8 @@ struct ChatPlan {
     var directMax = 100
     var missedRowsMax = 4
     var sizes = Sizes.usual
+    /// Randomness for catching up without a WebSocket; `nil` in runs that use only those.
+    var fallbacks: SeededGenerator?
 
     var limits: Limits {
         var limits = Limits()

@@ -65,6 +65,7 @@ final class ChatSide {
     var moderator: SimulatedOperator?
     /// `nil` in runs without an operator who imports people and sets up a group.
     var provisioner: SimulatedProvisioner?
+    var fallbacks: SeededGenerator?
     var signUps: SimulatedSignUps?
     var bots: SimulatedBots?
     var sharedPhones: SimulatedSharedPhones?
@@ -75,6 +76,7 @@ final class ChatSide {
         self.plan = plan
         presence = plan.presence
         accounts = plan.accounts
+        fallbacks = plan.fallbacks
         provisioner = plan.provisioning.map { SimulatedProvisioner(plan: plan, random: $0) }
         self.random = random
         for (number, device) in plan.devices.enumerated() {
@@ -173,7 +175,7 @@ extension Simulation {
     /// Sends the output of leaders and sessions at the end of a turn. Returns true if there may be more.
     func flushChat(_ node: SimulatedNode) -> Bool {
         guard node.isUp, let shell = node.chat.shell else { return false }
-        step(node) { _ in }
+        step(node) { $0.respondToPolls() }
         let isBusy = shell.settle()
         let frames = shell.frames
         shell.frames.removeAll(keepingCapacity: true)

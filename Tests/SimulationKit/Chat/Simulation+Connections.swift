@@ -5,7 +5,8 @@ import Vocabulary
 
 /// The connections between devices and nodes. They deliver in order until they are cut.
 extension Simulation {
-    func connect(_ number: Int, toHost host: Int) {
+    /// - Parameter resumes: the device passes its cursor for certain.
+    func connect(_ number: Int, toHost host: Int, resumes: Bool = false) {
         guard let target = hosts[host], let node = serving(target) else {
             chat.devices[number].reconnectAt = now + 200_000
             return
@@ -13,9 +14,10 @@ extension Simulation {
         chat.lastConnection += 1
         let id = chat.lastConnection
         chat.connections[id] = DeviceConnection(device: number, node: target, boot: node.boots)
+        chat.connections[id]?.transport = chat.devices[number].fallback?.transport ?? .webSocket
         chat.devices[number].connection = id
         chat.devices[number].lastReceivedAt = now
-        let withCursor = chat.devices[number].random.chance(percent: 70)
+        let withCursor = resumes || chat.devices[number].random.chance(percent: 70)
         let cursor = withCursor ? chat.devices[number].cursor : nil
         let delay = UInt64.random(in: 500...5_000, using: &chat.random)
         chat.connections[id]?.lastUp = now + delay
@@ -43,7 +45,11 @@ extension Simulation {
         }
         let viewer = chat.devices[connection.device].viewer
         onNode(connection.node, .chat(.connect(id, cursor: text)), boot: connection.boot) { node in
-            step(node) { $0.connect(id, user: viewer.user, device: viewer.device, cursor: cursor) }
+            step(node) {
+                $0.connect(
+                    id, user: viewer.user, device: viewer.device, cursor: cursor,
+                    transport: connection.transport)
+            }
         }
     }
 
@@ -82,6 +88,7 @@ extension Simulation {
             in: 10_000...(isLong ? 8_000_000 : 1_500_000), using: &chat.devices[number].random)
         note("device \(number) has lost \(id)")
         chat.devices[number].disconnected(at: now, pause: pause)
+        chooseTransport(number)
     }
 
     /// Closes the device's end of the connection. The node can take seconds to notice.

@@ -17,6 +17,8 @@ extension Simulation {
             note("device \(number) is closed with \(code)")
             chat.connections[id]?.isCut = true
             deviceLost(id)
+        case .text(let text) where connection.transport != .webSocket:
+            receiveWithoutSocket(text, device: number, on: id)
         case .text(let text):
             guard case .object(let object)? = try? JSONReader.parse(text),
                 case .string(let type)? = object["type"]
@@ -26,7 +28,7 @@ extension Simulation {
         }
     }
 
-    private func read(_ object: JSONObject, type: String, _ number: Int, on id: UInt64) {
+    func read(_ object: JSONObject, type: String, _ number: Int, on id: UInt64) {
         let viewer = chat.devices[number].viewer
         switch type {
         case "welcome": chat.devices[number].isWelcome = true

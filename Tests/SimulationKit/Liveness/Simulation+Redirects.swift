@@ -62,6 +62,8 @@ extension Simulation {
     func keepChatting(_ number: Int) {
         let device = chat.devices[number]
         guard let id = device.connection else {
+            // Only a WebSocket is told to leave a faulty node.
+            chat.devices[number].fallback = nil
             if device.nextHosts.isEmpty {
                 chat.devices[number].nextHosts = hosts.keys.sorted().shuffled(using: &chat.random)
             }

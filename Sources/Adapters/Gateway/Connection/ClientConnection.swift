@@ -127,13 +127,13 @@ actor ClientConnection {
     }
 
     /// Handles the timeout of a long poll. If the client has not caught up yet, the response waits for that,
-    /// but no longer than `catchUpMax`.
+    /// but only for a few seconds.
     func pollTimedOut() {
-        guard case .poll(let collector) = outlet, !collector.isSynced, !collector.hasTimedOut else {
-            return respondToPoll()
-        }
-        collector.hasTimedOut = true
-        collector.timer = schedule.loop.assumeIsolated().scheduleTask(in: PollCollector.catchUpMax) {
+        guard case .poll(let collector) = outlet else { return }
+        collector.batch.timedOut()
+        if collector.batch.isDue { return respondToPoll() }
+        let wait = TimeAmount.milliseconds(Int64(PollBatch.catchUpMillisecondsMax))
+        collector.timer = schedule.loop.assumeIsolated().scheduleTask(in: wait) {
             self.assumeIsolated { $0.respondToPoll() }
         }
     }
@@ -340,9 +340,9 @@ actor ClientConnection {
         case .events:
             withOutbound(capacity: payload.count + 64) { $0.writeEvent(payload) }
         case .poll(let collector):
-            collector.add(payload)
+            collector.batch.add(payload)
             // Applies backpressure. The next poll rereads the events that do not fit into this response.
-            if collector.isFull { writabilityChanged(false) }
+            if collector.batch.isFull { writabilityChanged(false) }
             queueFlush()
         }
     }
@@ -366,7 +366,7 @@ actor ClientConnection {
     func flush() {
         isFlushQueued = false
         if case .poll(let collector) = outlet {
-            if collector.isDue { respondToPoll() }
+            if collector.batch.isDue { respondToPoll() }
             return
         }
         guard let buffer = outbound else { return }

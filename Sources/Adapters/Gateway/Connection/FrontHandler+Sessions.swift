@@ -31,7 +31,8 @@ extension FrontHandler {
                 front.swapHandlers(admission, for: request, context: context.value)
             // After a refused upgrade the HTTP decoder cannot be reused, so the connection closes.
             case (.failure(let refusal), _):
-                front.writeResponse(.refusal(refusal), staysOpen: false, context: context.value)
+                front.writeResponse(
+                    request.response(refusing: refusal), staysOpen: false, context: context.value)
             }
         }
     }
@@ -49,7 +50,7 @@ extension FrontHandler {
             return writeResponse(.refusal(error), staysOpen: false, context: context)
         }
         let bound = NIOLoopBound((self, context), eventLoop: schedule.loop)
-        let collector = PollCollector { result in
+        let collector = PollCollector(sizes: services.limits.sizes) { result in
             let (front, context) = bound.value
             guard case .polling = front.state else { return }
             front.state = .responding
@@ -120,8 +121,5 @@ extension FrontHandler {
         context.pipeline.syncOperations.removeHandler(context: context, promise: nil)
     }
 
-    private static let eventStreamHeaders = HTTPHeaders([
-        ("content-type", "text/event-stream"), ("cache-control", "no-store"), ("x-accel-buffering", "no"),
-        GatewayResponse.anyOrigin,
-    ])
+    private static let eventStreamHeaders = HTTPHeaders(SessionRequest.eventStreamHeaders)
 }

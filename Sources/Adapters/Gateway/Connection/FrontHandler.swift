@@ -175,8 +175,11 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
         var intake = IncomingRequest(head: head, target: target, began: GatewayClock.tick)
         if slot.isProxy, !services.connectionLimiter.reassign(slot, forwardedFor: head.forwardedFor) {
             services.metrics.connectionRejected(.address)
-            return refuse(
-                Refusal(.overloaded, "too many connections", retryAfterMilliseconds: 1_000), context: context)
+            let refusal = Refusal(.overloaded, "too many connections", retryAfterMilliseconds: 1_000)
+            state = .responding
+            return writeResponse(
+                SessionRequest(head)?.response(refusing: refusal) ?? .refusal(refusal), staysOpen: false,
+                isEarly: true, context: context)
         }
         if head.contentLength ?? 0 > Self.discardMax, MediaRoute(head) == nil {
             return refuse(

@@ -3,6 +3,7 @@ import ClientSession
 import Model
 import NIOCore
 import NIOHTTP1
+import Vocabulary
 
 /// The transport that carries a session's frames to its client. All three carry the same events.
 enum SessionOutlet: Sendable {
@@ -19,47 +20,26 @@ enum SessionOutlet: Sendable {
     }
 }
 
-/// Collects the events for one long poll. It is `Sendable` because it is used only on its event loop.
+/// Holds the events and the timer of one long poll. It is `Sendable` because it is used only on its event loop.
 final class PollCollector: @unchecked Sendable {
-    private(set) var events: [[UInt8]] = []
-    private var bytes = 0
-    private(set) var isSynced = false
+    var batch: PollBatch
     /// Why the session could not be opened, or why it ended.
     var refusal: Refusal?
     private let completion: @Sendable (Result<[UInt8], Refusal>) -> Void
     private var hasResponded = false
     var timer: Scheduled<Void>?
-    /// The poll has timed out, and responds as soon as the client has caught up.
-    var hasTimedOut = false
-    static let catchUpMax = TimeAmount.seconds(5)
 
-    /// The limits of one response. Further events follow with the next poll.
-    private static let eventsMax = 512
-    private static let bytesMax = 480_000
-
-    init(completion: @escaping @Sendable (Result<[UInt8], Refusal>) -> Void) { self.completion = completion }
-
-    var isFull: Bool { events.count >= Self.eventsMax || bytes >= Self.bytesMax }
-    /// Whether to respond now. Unless the response is full, the client must have caught up first.
-    var isDue: Bool { isFull || isSynced && (hasTimedOut || !events.isEmpty) }
-
-    func add(_ frame: [UInt8]) {
-        switch StreamFrame(frame) {
-        case .welcome: break
-        case .cursor(_, let isSynced): self.isSynced = self.isSynced || isSynced
-        case .event:
-            events.append(frame)
-            bytes += frame.count
-        }
+    init(sizes: Sizes, completion: @escaping @Sendable (Result<[UInt8], Refusal>) -> Void) {
+        batch = PollBatch(sizes: sizes)
+        self.completion = completion
     }
 
     func respond(cursor: String) {
         guard !hasResponded else { return }
         hasResponded = true
         timer?.cancel()
-        if events.isEmpty, let refusal { return completion(.failure(refusal)) }
-        completion(.success(RestResponse.poll(events: events, cursor: cursor)))
-        events = []
+        if batch.events.isEmpty, let refusal { return completion(.failure(refusal)) }
+        completion(.success(batch.takeResponse(cursor: cursor)))
     }
 }
 

@@ -1,6 +1,9 @@
 import ClientProtocol
+import ClientSession
+import GatewayCore
 import HummingbirdCore
 import Model
+import NIOCore
 import NIOHTTP1
 import Vocabulary
 
@@ -34,6 +37,23 @@ struct SessionRequest: Sendable {
         guard let kind = Kind(path: uri.path) else { return nil }
         self.kind = kind
         self.head = head
+    }
+
+    static let eventStreamHeaders = [
+        ("content-type", "text/event-stream"), ("cache-control", "no-store"), ("x-accel-buffering", "no"),
+        GatewayResponse.anyOrigin,
+    ]
+
+    /// An `EventSource` gives up for good at any status except 200 (WHATWG HTML, 9.2.3). So a temporary refusal
+    /// is an empty stream that says when to reconnect (rule B6).
+    func response(refusing refusal: Refusal) -> GatewayResponse {
+        guard kind == .events, ClientSession.isTransient(refusal.code) else { return .refusal(refusal) }
+        let wait = max(refusal.retryAfterMilliseconds ?? 0, 1_000)
+        var response = GatewayResponse(
+            status: 200, headers: Self.eventStreamHeaders,
+            body: ByteBuffer(string: "retry: \(wait)\n: \(refusal.code.word)\n\n"))
+        response.refusalCode = refusal.code
+        return response
     }
 
     /// Whether the client has asked for `devices_changed` frames.
@@ -88,14 +108,19 @@ struct SessionRequest: Sendable {
         return wait
     }
 
-    /// The device that connects: the one that the token is bound to, or else the one that the request names.
+    /// The device that connects.
     func device(pinned: DeviceID?) throws(Refusal) -> DeviceID {
-        guard let text = uri.queryParameters["device"] else {
-            guard let pinned else {
-                throw Refusal(.missingField, "device is missing", details: [.init("field", .text("device"))])
-            }
-            return pinned
+        guard let device = try uri.device(pinned: pinned) else {
+            throw Refusal(.missingField, "device is missing", details: [.init("field", .text("device"))])
         }
+        return device
+    }
+}
+
+extension URI {
+    /// The device that the token is bound to, or else the one that `?device=` names.
+    func device(pinned: DeviceID?) throws(Refusal) -> DeviceID? {
+        guard let text = queryParameters["device"] else { return pinned }
         guard let device = DeviceID(String(text)) else {
             throw Refusal(
                 .invalidRequest, "device must be 1 to 64 of A-Z a-z 0-9 . _ @ -",

@@ -80,6 +80,12 @@ struct UpgradeGate: Sendable {
                 boundSince: caller.device == nil ? nil : caller.issued,
                 wantsDeviceEvents: request.wantsDeviceEvents)
             cursor = try request.cursor()
+            // Another node may have learned of the level first. Until this one has, a peer may be too old.
+            if cursor?.start != nil, services.cluster.featureLevel < FeatureLevel.boundedWork {
+                throw Refusal(
+                    .unavailable, "this node does not support the cursor yet; try again",
+                    retryAfterMilliseconds: 1_000)
+            }
             wait = try request.waitMilliseconds()
             if !caller.isServer,
                 let refusal = services.shared.buckets.refusalOfSession(

@@ -81,6 +81,8 @@ paths:
     post:
       operationId: acknowledgeMessage
       summary: Marks all messages up to this one as delivered or read. Idempotent; the position never moves backward.
+      parameters:
+        - {name: device, in: query, description: "The device that has stored these messages, and need not get them again. By default, the token's device.", schema: {$ref: '#/components/schemas/DeviceID'}}
       requestBody: {required: true, content: {application/json: {schema: {type: object, required: [status], properties: {status: {type: string, enum: [delivered, read]}, timestamp: {$ref: '#/components/schemas/Time'}, sender_id: {$ref: '#/components/schemas/UserID'}}}}}}
       responses:
         '200': {description: Done, content: {application/json: {schema: {type: object, required: [message_id, status], properties: {message_id: {$ref: '#/components/schemas/ID'}, status: {type: string, enum: [delivered, read]}}}}}}
@@ -977,7 +979,7 @@ paths:
         - {$ref: '#/components/parameters/DeviceEvents'}
         - {name: Last-Event-ID, in: header, schema: {type: string}}
       responses:
-        '200': {description: An event stream, content: {text/event-stream: {schema: {type: string}}}}
+        '200': {description: 'An event stream. After a temporary refusal, it has only a retry field and ends.', content: {text/event-stream: {schema: {type: string}}}}
         default: {$ref: '#/components/responses/Refusal'}
   /v1/poll:
     get:

@@ -1,4 +1,5 @@
 import ClientProtocol
+import ClientSession
 import GatewayCore
 import HTTPTypes
 import Hummingbird
@@ -10,7 +11,7 @@ import Vocabulary
 extension RestRoutes {
     func addMessages(to router: Router<RestContext>) {
         router.post("/v1/messages") { request, context in try await send(request, context) }
-        router.post("/v1/messages/:id/status") { _, context in try await acknowledge(context) }
+        router.post("/v1/messages/:id/status") { request, context in try await acknowledge(request, context) }
         router.get("/v1/conversations") { request, context in try await conversations(request, context) }
         router.get("/v1/conversations/:id/messages") { request, context in try await history(request, context)
         }
@@ -31,15 +32,24 @@ extension RestRoutes {
     }
 
     /// Receipts only move forward. Repeated and older ones change nothing.
-    private func acknowledge(_ context: RestContext) async throws(Refusal) -> Response {
+    private func acknowledge(_ request: Request, _ context: RestContext) async throws(Refusal) -> Response {
         let message: MessageID = try context.identity("id")
         let fields = try context.fields()
         let status = try fields.receiptStatus()
         _ = try fields.optionalInteger(.timestamp)
         let user = try await context.actor(try fields.optionalUser(.senderID))
         try context.admit(user)
-        let request = ReceiptRequest(user: user, status: status, target: .message(message))
-        try await context.cluster.perform(.receipt(request))
+        let device = try request.uri.device(pinned: user == context.caller.user ? context.caller.device : nil)
+        let receipt = ReceiptRequest(user: user, status: status, target: .message(message))
+        try await context.cluster.perform(.receipt(receipt))
+        // As on a WebSocket, the receipt also advances the device's position.
+        if let device, context.cluster.services.cluster.featureLevel >= FeatureLevel.boundedWork,
+            let conversation = try await context.cluster.find(.conversation(of: message, for: user))
+        {
+            let position = ConversationPosition(seq: ClientSession.seq(of: message), rev: .zero)
+            let ack = DeviceAck(user: user, device: device, conversation: conversation, position: position)
+            try await context.cluster.perform(.user(user, .write(.deviceAcks([ack]))))
+        }
         return Response.json(.ok, RestResponse.status(message, status))
     }
 

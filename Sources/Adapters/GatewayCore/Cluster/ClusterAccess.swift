@@ -26,6 +26,9 @@ package protocol ClusterAccess: AnyObject, Sendable {
     /// Whether every partition that this node leads is ready. Until then, clients get 503 `unavailable`.
     var isReady: Bool { get }
 
+    /// The cluster's feature level, as far as this node knows it.
+    var featureLevel: UInt32 { get }
+
     /// True while the node goes out of service. New upgrades then get 503 `draining`.
     var isDraining: Bool { get }
 
@@ -73,6 +76,7 @@ package protocol ClusterAccess: AnyObject, Sendable {
 }
 
 extension ClusterAccess {
+    package var featureLevel: UInt32 { FeatureLevel.supported }
 
     package var clusterName: String? { nil }
 

@@ -23,13 +23,37 @@ package struct SyncCursor: Hashable, Sendable {
             self.position = position
         }
     }
+
+    /// The beginning of a catch-up that has not finished. Rows after the cursor's version can hold older
+    /// changes that the device is missing.
+    package struct Start: Hashable, Sendable {
+        /// The device has the settings of all conversations up to this version.
+        package var version: InboxVersion
+        /// Whether the catch-up began at a cursor's position instead of the device's stored one.
+        package var isResumed: Bool
+        /// The device has been told what it must discard because of this restore.
+        package var restore: RestoreNumber
+        package init(version: InboxVersion, isResumed: Bool, restore: RestoreNumber) {
+            self.version = version
+            self.isResumed = isResumed
+            self.restore = restore
+        }
+
+        /// `isResumed` for a cluster with this restore number. A catch-up that a restore has interrupted
+        /// resumes at its own cursor.
+        package func isResumed(after latest: RestoreNumber) -> Bool { isResumed || restore < latest }
+    }
+
     /// Except for `marks`, the device is up to date with the inbox rows up to this version.
     package var version: InboxVersion
     /// The device's positions in specific conversations. All others use the position stored on the server.
     package var marks: [Mark]
-    package init(version: InboxVersion, marks: [Mark]) {
+    /// Set only during a catch-up, and only from `FeatureLevel.boundedWork`.
+    package var start: Start?
+    package init(version: InboxVersion, marks: [Mark], start: Start? = nil) {
         self.version = version
         self.marks = marks
+        self.start = start
     }
 }
 
@@ -69,8 +93,13 @@ package struct SessionOpened: Hashable, Sendable {
         package var position: ConversationPosition
         /// The conversation's last position, as far as the inbox knows it.
         package var head: ConversationPosition
-        package init(conversation: ConversationID, position: ConversationPosition, head: ConversationPosition)
-        {
+        /// The missed changes follow this version of the inbox. Set only if the response `isOrdered`.
+        package var since: InboxVersion
+        package init(
+            conversation: ConversationID, position: ConversationPosition, head: ConversationPosition,
+            since: InboxVersion = .zero
+        ) {
+            self.since = since
             self.conversation = conversation
             self.position = position
             self.head = head
@@ -78,8 +107,12 @@ package struct SessionOpened: Hashable, Sendable {
     }
     /// `missed` is complete up to this version of the user's inbox.
     package var version: InboxVersion
-    /// Oldest activity first.
+    /// In the order of `since`, and then oldest activity first.
     package var missed: [Missed]
+    /// The cluster's restore number; `nil` before `FeatureLevel.boundedWork`.
+    package var restore: RestoreNumber?
+    /// Whether `missed` has versions, so that a cursor can advance after each conversation.
+    package var isOrdered: Bool { restore != nil }
     /// Rows whose settings may be new to the device.
     package var settings: [InboxRow]
     /// If the device's cursor predates a restore: the last seq that each conversation has kept.
@@ -127,10 +160,18 @@ extension SessionKey: BinaryCodable {
     }
 }
 
+/// Omits `start`, which `Operation` and `CursorText` encode if it is set.
 extension SyncCursor: BinaryCodable {
     package func write(into writer: inout ByteWriter) { writer.write(version, marks) }
     package init(from reader: inout ByteReader) throws(DecodingFailure) {
         try self.init(version: reader.read(), marks: reader.read())
+    }
+}
+
+extension SyncCursor.Start: BinaryCodable {
+    package func write(into writer: inout ByteWriter) { writer.write(version, isResumed, restore) }
+    package init(from reader: inout ByteReader) throws(DecodingFailure) {
+        try self.init(version: reader.read(), isResumed: reader.read(), restore: reader.read())
     }
 }
 
@@ -154,7 +195,7 @@ extension OpenSession: BinaryCodable {
     }
 }
 
-/// Omits `hasMore` and `kept`, which `OperationResponse` encodes if they are set.
+/// Omits `hasMore`, `kept`, `restore` and each `since`, which `OperationResponse` encodes if they are set.
 extension SessionOpened: BinaryCodable {
     package func write(into writer: inout ByteWriter) { writer.write(version, missed, settings) }
     package init(from reader: inout ByteReader) throws(DecodingFailure) {
@@ -186,5 +227,10 @@ extension SessionRefresh: BinaryCodable {
 
 extension SyncCursor {
     /// False if the cursor has only a restore number. The device then resumes from its stored positions.
-    package var hasPosition: Bool { !marks.isEmpty || version != RestoreNumber(of: version).floor() }
+    package var hasPosition: Bool {
+        !marks.isEmpty || start != nil || version != RestoreNumber(of: version).floor()
+    }
+
+    /// The latest restore that the device knows of.
+    package var restore: RestoreNumber { max(RestoreNumber(of: version), start?.restore ?? .none) }
 }

@@ -35,6 +35,8 @@ package enum MessageRequest: Hashable, Sendable {
 
     package enum Read: Hashable, Sendable {
         case info(InfoQuery)
+        /// The conversation of a message that the user may see. Needs `FeatureLevel.boundedWork`.
+        case conversation(by: UserID)
     }
 
     package enum Write: Hashable, Sendable {

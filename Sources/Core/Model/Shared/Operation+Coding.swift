@@ -13,7 +13,10 @@ extension Operation {
         case .conversation(_, .write(.group(let request))): writer.write(tag: 5, request)
         case .user(let user, .write(.ensure)): writer.write(tag: 10, user)
         case .batch(_, .read(.usersExist(let users))): writer.write(tag: 11, users)
-        case .user(_, .read(.openSession(let request))): writer.write(tag: 12, request)
+        case .user(_, .read(.openSession(let request))):
+            guard let start = request.cursor?.start else { return writer.write(tag: 12, request) }
+            writer.write(tag: 213, request, start)
+        case .message(let message, .read(.conversation(let user))): writer.write(tag: 214, message, user)
         case .user(let user, .write(.closeSession(let session))): writer.write(tag: 13, user, session)
         case .batch(_, .write(.refreshSessions(let sessions))): writer.write(tag: 14, sessions)
         case .user(_, .write(.deviceAcks(let acks))): writer.write(tag: 15, acks)
@@ -87,6 +90,12 @@ extension Operation {
         case 10: self = try .user(reader.read(), .write(.ensure))
         case 11: self = try .batch(partition, .read(.usersExist(reader.read())))
         case 12: self = try .openSession(reader.read())
+        case 213:
+            var request: OpenSession = try reader.read()
+            let start: SyncCursor.Start = try reader.read()
+            request.cursor?.start = start
+            self = .openSession(request)
+        case 214: self = try .message(reader.read(), .read(.conversation(by: reader.read())))
         case 13: self = try .user(reader.read(), .write(.closeSession(reader.read())))
         case 14: self = try .batch(partition, .write(.refreshSessions(reader.read())))
         case 15:
@@ -142,6 +151,11 @@ extension OperationResponse: BinaryCodable {
         case .caughtUp(let page): writer.write(tag: 4, page)
         case .group(let result): writer.write(tag: 5, result)
         case .usersExist(let flags): writer.write(tag: 6, flags)
+        case .conversationID(let id): writer.write(tag: 214, id)
+        case .opened(let opened) where opened.isOrdered:
+            writer.write(tag: 213, opened, opened.hasMore, opened.kept)
+            writer.write(opened.restore ?? .none)
+            for missed in opened.missed { writer.write(missed.since) }
         // A separate tag keeps the usual encoding unchanged, since `kept` is set only after a restore from
         // backup.
         case .opened(let opened) where !opened.kept.isEmpty:
@@ -185,6 +199,14 @@ extension OperationResponse: BinaryCodable {
         case 5: self = try .group(reader.read())
         case 6: self = try .usersExist(reader.read())
         case 7: self = try .opened(reader.read())
+        case 213:
+            var opened: SessionOpened = try reader.read()
+            opened.hasMore = try reader.read()
+            opened.kept = try reader.read()
+            opened.restore = try reader.read(RestoreNumber.self)
+            for place in opened.missed.indices { opened.missed[place].since = try reader.read() }
+            self = .opened(opened)
+        case 214: self = try .conversationID(reader.read())
         case 8: self = try .unknownSessions(reader.read())
         case 9: self = try .conversations(reader.read())
         case 10: self = try .presence(reader.read())

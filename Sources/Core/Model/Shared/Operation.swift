@@ -27,6 +27,7 @@ package indirect enum OperationResponse: Hashable, Sendable {
     case group(GroupChangeResponse)
     case usersExist([Bool])
     case opened(SessionOpened)
+    case conversationID(ConversationID)
     case unknownSessions([SessionKey])
     case conversations(ConversationsPage)
     case presence([PresenceState])

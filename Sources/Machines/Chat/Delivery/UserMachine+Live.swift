@@ -33,6 +33,7 @@ extension UserMachine {
         positions: Positions
     ) -> [LivePush] {
         guard sessionCount > 0 else { return [] }
+        positionDiscardingSessions(in: item.conversation, row: before, positions: positions)
         var known =
             live.removeValue(forKey: item.conversation)
             ?? LiveConversation(position: before()?.position ?? .start)

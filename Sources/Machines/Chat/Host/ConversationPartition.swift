@@ -64,7 +64,9 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
         case .history(let query):
             OperationResponse(reader.history(query, filter: expiryFilter(at: now))) { .history($0) }
         case .catchUp(let query):
-            OperationResponse(reader.catchUp(query) { roster(of: id, now: now, reader: reader) }) {
+            OperationResponse(
+                reader.catchUp(query, sizes: limits.sizes) { roster(of: id, now: now, reader: reader) }
+            ) {
                 .caughtUp($0)
             }
         case .group(let query): OperationResponse(reader.group(query)) { .groupQueryResponse($0) }

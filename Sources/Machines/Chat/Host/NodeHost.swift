@@ -68,6 +68,7 @@ package struct NodeHost: Sendable {
     var scatterGathers: [UInt64: ScatterGather] = [:]
     var lastScatterGatherID: UInt64 = 0
     var sessions = AttachedSessions()
+    let sessionsPerTurnMax: Int
     var watches = PresenceWatches()
     var out: [NodeDirective] = []
 
@@ -78,6 +79,7 @@ package struct NodeHost: Sendable {
         self.index = UInt64(index)
         self.bootEpoch = bootEpoch
         renewalMilliseconds = limits.leaseRenewalMilliseconds
+        sessionsPerTurnMax = limits.sizes.sessionsPerTurn
         router = OperationRouter(limits: limits, bootEpoch: bootEpoch)
     }
 

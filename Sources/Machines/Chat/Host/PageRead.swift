@@ -57,7 +57,7 @@ extension ConversationPartition {
                     .history($0)
                 }
             case .catchUp(let query):
-                let result = cached.catchUp(query) {
+                let result = cached.catchUp(query, sizes: limits.sizes) {
                     roster(of: query.conversation, now: now, reader: reader)
                 }
                 return OperationResponse(result) { .caughtUp($0) }

@@ -70,6 +70,13 @@ package struct PartitionMachines<Home: MachineHome>: Sendable {
             conversations.handle(token, request, of: id, now: now, reader: reader)
         case .message(_, .read(.info(let query))):
             [.respond(token, OperationResponse(reader.info(query)) { .messageInfo($0) })]
+        case .message(let id, .read(.conversation(let user))):
+            [
+                .respond(
+                    token,
+                    reader.message(id, for: user).map { .conversationID($0.conversation) }
+                        ?? .refused(.noSuchMessage))
+            ]
         case .message(let id, .write(let request)):
             conversations.handle(token, request, of: id, now: now, reader: reader)
         case .user(let id, _) where id.hook != nil: [.respond(token, .refused(.botIsNoUser))]

@@ -10,6 +10,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
     var users: [UserID: Home.User] = [:]
     var rounds = UserRounds()
     var inbox: InboxMerger
+    var delayedOpens: [DelayedOpen] = []
     var leased = LeasedSets()
     var acks = AckMerger()
     var attendance: AttendanceMachine
@@ -60,7 +61,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
     /// Milliseconds until `tick` has work, if no event arrives.
     func millisecondsUntilDue(now: Tick) -> UInt64 {
         guard privacy.isQuiet, erasure.isQuiet, autoJoins.isQuiet, names.isDone else { return 0 }
-        guard updates.isIdle else { return 0 }
+        guard updates.isIdle, delayedOpens.isEmpty else { return 0 }
         let writes = min(
             inbox.millisecondsUntilDue(now: now),
             acks.hasPositions ? positionsWrite.millisecondsUntilDue(now: now) : .max)
@@ -105,7 +106,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
             let directives = users[user]?.closeSession(session, now: now) ?? []
             // The device may reconnect without a cursor, and must not get acknowledged messages again.
             if acks.hasAdvanced(user) { positionsWrite.hurry(by: now.tick + Self.closingMilliseconds) }
-            return [.respond(token, .ok)] + absorbBookkeeping(directives)
+            return [.respond(token, .ok)] + cancelOpens(of: session) + absorbBookkeeping(directives)
         case .deviceAcks(let batch):
             for ack in batch { acks.acknowledge(ack) }
             return [.respond(token, .ok)]
@@ -202,7 +203,8 @@ package struct UserPartition<Home: MachineHome>: Sendable {
                     row.pushes.map { PushKey(user: row.user, conversation: $0) }, now: now.tick,
                     reader: reader)
             }
-            return pushes.merged + inbox.committed().map { .acknowledge($0) }
+            let acknowledgements = inbox.committed().map { ChatDirective.acknowledge($0) }
+            return pushes.merged + acknowledgements + openDelayed(now: now, reader: reader)
         case .deviceAcks:
             acks.committed()
             return []
@@ -274,7 +276,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
     package mutating func tick<View: StateView>(
         now: Moment, reader: ChatReader<View>, isQuiet: (QuietHours, Timestamp) -> Bool
     ) -> [ChatDirective] {
-        var directives: [ChatDirective] = []
+        var directives = openDelayed(now: now, reader: reader)
         if board.isDue(now.tick) {
             directives += board.tick(now: now.tick, states: states(now: now, reader: reader), reader: reader)
         }

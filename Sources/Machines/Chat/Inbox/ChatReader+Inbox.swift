@@ -26,15 +26,16 @@ extension ChatReader {
             rows: Array(rows.prefix(query.limit)), hasMore: rows.count > query.limit)
     }
 
-    /// Finds the conversations in which a device is behind. `pending` rows are merged into the committed
-    /// ones.
+    /// Finds the conversations in which a device is behind. A long list comes in parts, and the last part
+    /// includes the `pending` rows.
     ///
     /// - Parameters:
     ///   - limit: the most changed rows to read (rule H12).
+    ///   - isOrdered: whether the result may name the version of each row.
     ///   - position: returns the device's position, preferring its cursor's marks.
     package func missed(
-        _ open: OpenSession, pending: [InboxRow], limit: Int = .max,
-        position: (ConversationID) -> ConversationPosition
+        _ open: OpenSession, pending: [InboxRow], limit: Int = .max, isOrdered: Bool = false,
+        position: (InboxRow) -> ConversationPosition
     ) -> MissedRows {
         guard let user = view.user(open.user) else { return MissedRows() }
         let stored = user.device(open.device)?.version ?? .zero
@@ -43,29 +44,45 @@ extension ChatReader {
         let version = last ?? user.inboxVersion
         var result = MissedRows(
             deviceVersion: stored, version: version, coveredVersion: version, hasMore: last != nil)
-        let changed = Set(candidates.map(\.conversation))
+        if isOrdered { result.restore = RestoreNumber(of: user.inboxVersion) }
         // When a long list is fetched in parts, the cursor is ahead of the device and could hide older
         // settings that it is missing. So send all settings; the session skips those that the device has.
-        let known = open.isRenewal && limit < .max ? .zero : after
+        let known = open.cursor?.start?.version ?? (open.isRenewal && limit < .max ? .zero : after)
         result.settings = candidates.filter { $0.settings.version > known }
         if Mutant.plants(.settingsNotShown) { result.settings = [] }
-        for mark in open.cursor?.marks ?? [] where !changed.contains(mark.conversation) {
-            if let row = view.inboxRow(open.user, mark.conversation) { candidates.append(row) }
+        var committed: [ConversationID: ConversationPosition] = [:]
+        for row in candidates { committed[row.conversation] = row.position }
+        let marked = open.cursor?.marks.map(\.conversation) ?? []
+        for id in marked where committed[id] == nil {
+            // A later row waits for its own part.
+            guard let row = view.inboxRow(open.user, id), row.version <= after else { continue }
+            candidates.append(row)
+            committed[id] = row.position
         }
-        candidates = candidates.merging(pending) { view.inboxRow(open.user, $0) }
-        for row in candidates {
-            let current = position(row.conversation)
-            if current.covers(row.position) { continue }
-            if row.version > .zero {
+        let pending = result.hasMore ? [] : pending
+        // The session must know which of its marks still stand for uncommitted changes.
+        let stillMarked = isOrdered ? Set(pending.map(\.conversation)).intersection(marked) : []
+        for row in candidates.merging(pending, committed: { view.inboxRow(open.user, $0) }) {
+            let current = position(row)
+            if current.covers(row.position) {
+                guard stillMarked.contains(row.conversation) else { continue }
+            } else if row.version > .zero {
                 result.coveredVersion = min(result.coveredVersion, row.version.previous)
             }
-            result.rows.append(MissedRows.Row(row: row, position: current))
+            let missesCommitted = committed[row.conversation].map { !current.covers($0) } ?? false
+            let since = missesCommitted ? row.version.previous : version
+            result.rows.append(MissedRows.Row(row: row, position: current, since: isOrdered ? since : .zero))
         }
         result.rows.sort {
-            ($0.row.lastAt, $0.row.conversation) < ($1.row.lastAt, $1.row.conversation)
+            ($0.since, $0.row.lastAt, $0.row.conversation) < ($1.since, $1.row.lastAt, $1.row.conversation)
         }
-        result.shownVersion = result.coveredVersion
+        let complete = result.coveredVersion
+        result.shownVersion = complete
         for row in result.settings {
+            // These settings wait behind the messages of an earlier row, which can take long.
+            if isOrdered, row.version > complete {
+                result.shownVersion = min(result.shownVersion, row.settings.version.previous)
+            }
             result.coveredVersion = min(result.coveredVersion, row.settings.version.previous)
         }
         return result
@@ -83,11 +100,12 @@ extension ChatReader {
     }
 }
 
-/// The inbox rows in which a device is behind, oldest activity first.
+/// The inbox rows in which a device is behind, in the order of `SessionOpened.missed`.
 package struct MissedRows: Hashable, Sendable {
     package struct Row: Hashable, Sendable {
         package var row: InboxRow
         package var position: ConversationPosition
+        package var since: InboxVersion
     }
     /// The version that is stored for the device.
     package var deviceVersion: InboxVersion = .zero
@@ -95,22 +113,27 @@ package struct MissedRows: Hashable, Sendable {
     package var version: InboxVersion = .zero
     /// The device is up to date with all rows up to this version.
     package var coveredVersion: InboxVersion = .zero
-    /// The value of `coveredVersion` once the device has received `settings`.
+    /// The value of `coveredVersion` once the device has received the `settings` that precede all `rows`.
     package var shownVersion: InboxVersion = .zero
     package var rows: [Row] = []
     /// Rows whose settings the device may not have.
     package var settings: [InboxRow] = []
     /// More rows changed after `version`.
     package var hasMore = false
+    /// `SessionOpened.restore`.
+    package var restore: RestoreNumber?
 
     package var opened: SessionOpened {
-        SessionOpened(
+        var opened = SessionOpened(
             version: version,
             missed: rows.map {
                 SessionOpened.Missed(
-                    conversation: $0.row.conversation, position: $0.position, head: $0.row.position)
+                    conversation: $0.row.conversation, position: $0.position, head: $0.row.position,
+                    since: $0.since)
             },
             settings: settings, hasMore: hasMore)
+        opened.restore = restore
+        return opened
     }
 }
 

@@ -79,6 +79,12 @@ package struct InboxMerger: Sendable {
         if item.messages.first?.seq == Seq(1) { nextBatchAt = .zero }
     }
 
+    /// Makes the waiting rows due at once.
+    mutating func hurry() { (heldSince, nextBatchAt) = (nil, .zero) }
+
+    /// How many rows of one user are not committed yet.
+    func count(of user: UserID) -> Int { byUser[user]?.count ?? 0 }
+
     /// The rows of one user that are not committed yet, ordered by conversation.
     package func rows(of user: UserID) -> [InboxRow] {
         guard let conversations = byUser[user] else { return [] }

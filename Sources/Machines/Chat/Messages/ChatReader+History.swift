@@ -60,7 +60,7 @@ extension ChatReader {
     ///
     /// - Parameter roster: a large group's members. Called only if the page needs receipt counts.
     package func catchUp(
-        _ query: CatchUpQuery, roster: () -> GroupRoster? = { nil }
+        _ query: CatchUpQuery, sizes: Sizes = .usual, roster: () -> GroupRoster? = { nil }
     ) -> Result<CatchUpPage, Refusal> {
         guard let record = view.conversation(query.conversation) else { return .failure(.noSuchConversation) }
         guard let member = view.member(query.user, of: query.conversation, record) else {
@@ -68,7 +68,7 @@ extension ChatReader {
         }
         let newest = member.lastVisible(head: record.head)
         let wanted = member.deliverable(head: record.head).after(query.after.seq)
-        var budget = PageBudget(PageBudget.catchUpBytes)
+        var budget = PageBudget(sizes.catchUpBytes)
         let messages = messages(
             query.conversation, record, in: wanted.after(record.gone), limit: query.limit,
             reverse: false, to: member, &budget)

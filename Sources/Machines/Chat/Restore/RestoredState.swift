@@ -36,11 +36,20 @@ extension ConversationRecord {
 }
 
 extension ChatReader {
+    /// The restore number at which the device's catch-up began, if a later restore made it discard messages.
+    func restoreBeforeDiscarding(_ request: OpenSession) -> RestoreNumber? {
+        guard let cursor = request.cursor, let user = view.user(request.user) else { return nil }
+        let latest = RestoreNumber(of: user.inboxVersion)
+        let life = RestoreNumber(of: cursor.start?.version ?? cursor.version)
+        let isResumed = cursor.start?.isResumed(after: latest) ?? cursor.hasPosition
+        return isResumed && life < latest ? life : nil
+    }
+
     /// For a device whose cursor predates the latest restore: the seq up to which each conversation survived.
     /// Covers the conversations in the user's inbox and those in the cursor.
     func kept(of request: OpenSession) -> [SessionOpened.Kept] {
         guard let cursor = request.cursor, let user = view.user(request.user) else { return [] }
-        let life = RestoreNumber(of: cursor.version)
+        let life = cursor.restore
         guard life < RestoreNumber(of: user.inboxVersion) else { return [] }
         var kept: [ConversationID: Seq] = [:]
         for mark in cursor.marks { kept[mark.conversation] = .zero }
@@ -51,5 +60,14 @@ extension ChatReader {
         return kept.sorted { $0.key < $1.key }.map {
             SessionOpened.Kept(conversation: $0.key, through: $0.value)
         }
+    }
+}
+
+extension ConversationPosition {
+    /// A device's stored position, after it has discarded what the restores since `life` did not keep. The
+    /// device may have acknowledged newer messages before, and must get those again.
+    func discarding(since life: RestoreNumber?, in row: InboxRow?) -> ConversationPosition {
+        guard let life else { return self }
+        return ConversationPosition(seq: min(seq, row?.restores.kept(since: life) ?? .zero), rev: rev)
     }
 }

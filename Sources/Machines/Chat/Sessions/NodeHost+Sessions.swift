@@ -93,8 +93,6 @@ struct AttachedSessions: Sendable {
 /// watches with the leaders of the watched users. Leases keep both alive, so they are resent only
 /// when a leader may have lost them.
 extension NodeHost {
-    /// The most sessions to renew or refresh, or watches to resend, in one turn.
-    private static let sessionsPerTurnMax = 128
     /// The overhead of one request, counted in sessions.
     private static let requestCost = 2
 
@@ -178,7 +176,7 @@ extension NodeHost {
 
     /// Sends the next portion of renewals, refreshes and watches, in that order. `tick` does this too.
     package mutating func drainBacklog(now: Tick, view: some HostView) {
-        var left = Self.sessionsPerTurnMax
+        var left = sessionsPerTurnMax
         while left > 0, let part = sessions.nextToRenew(left) {
             left -= part.sessions.count + Self.requestCost
             for number in part.sessions where sessions[number] != nil { out.append(.renew(session: number)) }

@@ -32,3 +32,8 @@ struct SessionBacklog: Sendable {
         return (group, rest.prefix(count))
     }
 }
+
+extension Sizes {
+    /// The most sessions to renew or refresh, or watches to resend, in one turn.
+    var sessionsPerTurn: Int { size(128) }
+}

@@ -31,6 +31,8 @@ package struct UserMachine: ActiveUser {
         var covered: InboxVersion?
         /// More missed rows follow, perhaps with older settings, so do not store `shown` or `covered` yet.
         var isListing: Bool
+        /// The device has discarded the messages that the restores since this one did not keep.
+        var discardedSince: RestoreNumber?
 
         /// The directive that adds this session to its node's lease checksum, or removes it.
         var toggled: ChatDirective {
@@ -142,8 +144,14 @@ package struct UserMachine: ActiveUser {
             guard let seq = marks[kept.conversation]?.seq else { continue }
             marks[kept.conversation]?.seq = min(seq, kept.through)
         }
-        let missed = reader.missed(request, pending: pending, limit: limits.missedRowsMax) { id in
-            marks[id] ?? positions(request.device, id)
+        let earlier = sessions.first { $0.key == request.session }
+        let discardedSince = earlier?.discardedSince ?? reader.restoreBeforeDiscarding(request)
+        let missed = reader.missed(
+            request, pending: pending, limit: min(limits.missedRowsMax, limits.sizes.listedRows),
+            isOrdered: now.featureLevel >= FeatureLevel.boundedWork || request.cursor?.start != nil
+        ) { row in
+            marks[row.conversation]
+                ?? positions(request.device, row.conversation).discarding(since: discardedSince, in: row)
         }
         for row in missed.rows { marks[row.row.conversation] = row.position }
         var opened = missed.opened
@@ -152,17 +160,17 @@ package struct UserMachine: ActiveUser {
         let wasOnline = isOnline
         // A long list of missed rows comes in parts. A part advances the device's versions only if it follows
         // the previous part without a gap.
-        let earlier = sessions.first { $0.key == request.session }
         func continues(_ version: InboxVersion?) -> Bool {
             request.cursor.map { $0.marks.isEmpty && $0.version == version } ?? true
         }
         let session = Session(
             key: request.session, device: request.device, foreground: request.foreground,
             refreshedAt: now.tick, isFresh: !request.isRenewal, positions: marks, openedAt: now.tick,
-            shown: continues(earlier?.shown) ? missed.shownVersion : earlier?.shown,
+            shown: continues(earlier?.shown)
+                ? missed.shownVersion : earlier?.shown.map { min($0, missed.coveredVersion) },
             covered: request.cursor?.hasPosition == false || continues(earlier?.covered)
                 ? missed.coveredVersion : earlier?.covered.map { min($0, missed.coveredVersion) },
-            isListing: missed.hasMore)
+            isListing: missed.hasMore, discardedSince: discardedSince)
         directives += admit(session)
         // Version zero records only that the device was used.
         var covered = InboxVersion.zero
@@ -208,7 +216,7 @@ package struct UserMachine: ActiveUser {
             + drop(now: now) { $0.key == session }
     }
 
-    private static let sessionEnded = Refusal(.unavailable, "the session has ended")
+    static let sessionEnded = Refusal(.unavailable, "the session has ended")
 
     /// Keeps a session alive. Returns false if it is not known here.
     package mutating func refreshSession(_ refresh: SessionRefresh, now: Moment) -> (
@@ -285,6 +293,19 @@ package struct UserMachine: ActiveUser {
     /// Whether the user is online, or else since when it is offline.
     package func presence(lastSeen committed: Timestamp?) -> PresenceState {
         PresenceState(user: user, online: isOnline, lastSeen: lastSeen ?? committed)
+    }
+
+    /// Caches the positions of devices that have discarded messages after a restore, because those depend on
+    /// the conversation's row.
+    mutating func positionDiscardingSessions(
+        in conversation: ConversationID, row: () -> InboxRow?, positions: Positions
+    ) {
+        for index in sessions.indices {
+            guard let life = sessions[index].discardedSince, sessions[index].positions[conversation] == nil
+            else { continue }
+            let stored = positions(sessions[index].device, conversation)
+            sessions[index].positions[conversation] = stored.discarding(since: life, in: row())
+        }
     }
 
     /// The position of a session's device when the session was opened, cached on first use.

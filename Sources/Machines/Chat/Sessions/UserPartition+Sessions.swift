@@ -4,7 +4,54 @@ import Vocabulary
 
 /// The sessions of this partition's users: opening them, keeping them alive, and computing the users' presence.
 extension UserPartition {
+    /// A request to open a session that waits for the commit of its user's inbox rows.
+    struct DelayedOpen: Sendable {
+        var token: UInt64
+        var request: OpenSession
+        var deadline: Tick
+    }
+
+    private static var openDelayMillisecondsMax: UInt64 { 1_000 }
+
+    /// A cursor needs a mark for each uncommitted row, or the device gets the row's messages again with every
+    /// poll. So more rows than that are committed first (rule B1).
     mutating func open<View: StateView>(
+        _ token: UInt64, request: OpenSession, now: Moment, reader: ChatReader<View>
+    ) -> [ChatDirective] {
+        guard hasManyUncommittedRows(request.user) else {
+            return openNow(token, request: request, now: now, reader: reader)
+        }
+        inbox.hurry()
+        delayedOpens.append(
+            DelayedOpen(token: token, request: request, deadline: now.tick + Self.openDelayMillisecondsMax))
+        return []
+    }
+
+    private func hasManyUncommittedRows(_ user: UserID) -> Bool {
+        inbox.count(of: user) > limits.sizes.recentMarks
+    }
+
+    /// Opens the sessions that need not wait any longer. Call this after every commit of inbox rows.
+    mutating func openDelayed<View: StateView>(now: Moment, reader: ChatReader<View>) -> [ChatDirective] {
+        var directives: [ChatDirective] = []
+        for delayed in exchange(&delayedOpens, with: []) {
+            if now.tick < delayed.deadline, hasManyUncommittedRows(delayed.request.user) {
+                delayedOpens.append(delayed)
+            } else {
+                directives += openNow(delayed.token, request: delayed.request, now: now, reader: reader)
+            }
+        }
+        return directives
+    }
+
+    /// Refuses the delayed requests of a session that has ended.
+    mutating func cancelOpens(of session: SessionKey) -> [ChatDirective] {
+        let ended = delayedOpens.filter { $0.request.session == session }
+        delayedOpens.removeAll { $0.request.session == session }
+        return ended.map { .respond($0.token, .refused(UserMachine.sessionEnded)) }
+    }
+
+    private mutating func openNow<View: StateView>(
         _ token: UInt64, request: OpenSession, now: Moment, reader: ChatReader<View>
     ) -> [ChatDirective] {
         let user = request.user

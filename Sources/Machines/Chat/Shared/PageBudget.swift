@@ -7,8 +7,6 @@ import Vocabulary
 struct PageBudget: Sendable {
     /// Keeps a page of history, with the JSON around it, below the 1,000,000 bytes of a frame.
     static let historyBytes = 980_000
-    /// For a page of catch-up. Smaller, because a long poll can exceed its own limit by one such page.
-    static let catchUpBytes = 480_000
 
     private(set) var left: Int
     private var isUnused = true
