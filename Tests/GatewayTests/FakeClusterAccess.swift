@@ -80,6 +80,7 @@ final class FakeClusterAccess: ClusterAccess {
                             user: UserID(unchecked: "bob"), deliveredAt: Timestamp(5), readAt: nil,
                             leftAt: nil)
                     ]))
+        case .message(_, .read(.conversation)): return .conversationID(ConversationID(high: 0, low: 1))
         case .user(_, .read(.openSession)):
             return .opened(SessionOpened(version: InboxVersion(1), missed: []))
         case .user(_, .read(.conversations)):

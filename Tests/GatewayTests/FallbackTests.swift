@@ -163,6 +163,45 @@ import Vocabulary
         }
     }
 
+    @Test func anEventStreamIsToldToRetryAfterATemporaryRefusal() async throws {
+        try await GatewayRig.run { rig in
+            let token = try await rig.token()
+            func expect(_ path: String, token: String, status: Int, body: String) async throws {
+                try await RawClient.connect(rig.port) { client in
+                    let response = try await client.request("GET", path + "?device=d", token: token)
+                    #expect(response.status == status && response.body.hasPrefix(body))
+                }
+            }
+            try await expect("/v1/events", token: "invalid", status: 401, body: "{")
+            rig.cluster.state.withLockedValue { $0.isReady = false }
+            try await expect("/v1/events", token: token, status: 200, body: "retry: 1000\n: unavailable\n\n")
+            try await expect("/v1/poll", token: token, status: 503, body: "{")
+            rig.cluster.state.withLockedValue { $0.isDraining = true }
+            try await expect("/v1/events", token: token, status: 200, body: "retry: 1000\n: draining\n\n")
+        }
+    }
+
+    @Test func aReceiptAdvancesTheDeviceThatItOrItsTokenNames() async throws {
+        try await GatewayRig.run { rig in
+            let (free, bound) = (try await rig.token(), try await rig.token(device: "phone"))
+            let path = "/v1/messages/\(MessageID(high: 0x8000, low: 1 << 63 | 7 << 14))/status"
+            for (query, token, status) in [
+                ("", free, 200), ("?device=laptop", free, 200), ("", bound, 200),
+                ("?device=laptop", bound, 403), ("?device=!", free, 400),
+            ] {
+                try await RawClient.connect(rig.port) { client in
+                    let response = try await client.request(
+                        "POST", path + query, token: token, body: #"{"status":"delivered"}"#)
+                    #expect(response.status == status)
+                }
+            }
+            var acks: [DeviceAck] = []
+            for case .user(_, .write(.deviceAcks(let batch))) in rig.cluster.operations { acks += batch }
+            #expect(acks.map(\.device.text) == ["laptop", "phone"])
+            #expect(acks.allSatisfy { $0.position.seq == Seq(7) })
+        }
+    }
+
     @Test func preflightAllowsAnyOrigin() async throws {
         try await GatewayRig.run { rig in
             try await RawClient.connect(rig.port) { client in

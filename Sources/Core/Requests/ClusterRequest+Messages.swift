@@ -19,7 +19,7 @@ extension ClusterRequest {
     }
 
     /// The conversation of a message that the user may see.
-    package static func conversation(of message: MessageID, for user: UserID)
+    package static func conversationID(of message: MessageID, for user: UserID)
         -> ClusterRequest<ConversationID>
     {
         .init(.message(message, .read(.conversation(by: user)))) {

@@ -631,6 +631,14 @@ export namespace API {
     report_id: ID;
   };
 
+  export type AcknowledgeMessageQuery = {
+    /**
+     * The device that has stored these messages, and need not get them again. By default, the token's
+     * device.
+     */
+    device?: DeviceID;
+  };
+
   export type AcknowledgeMessageRequest = {
     status: "delivered" | "read";
     timestamp?: Time;
@@ -1853,6 +1861,7 @@ export namespace API {
      * backward.
      */
     "POST /v1/messages/{id}/status": {
+      query: AcknowledgeMessageQuery;
       request: AcknowledgeMessageRequest;
       response: AcknowledgeMessageResponse;
     };

@@ -44,7 +44,7 @@ extension RestRoutes {
         try await context.cluster.perform(.receipt(receipt))
         // As on a WebSocket, the receipt also advances the device's position.
         if let device, context.cluster.services.cluster.featureLevel >= FeatureLevel.boundedWork,
-            let conversation = try await context.cluster.find(.conversation(of: message, for: user))
+            let conversation = try await context.cluster.find(.conversationID(of: message, for: user))
         {
             let position = ConversationPosition(seq: ClientSession.seq(of: message), rev: .zero)
             let ack = DeviceAck(user: user, device: device, conversation: conversation, position: position)
