@@ -25,7 +25,7 @@ package enum CursorText {
     }
 
     package static func syncCursor(_ text: String) throws(Refusal) -> SyncCursor {
-        if let cursor: SyncCursor = try? open(text, .sync) { return cursor }
+        if let cursor = try? (open(text, .sync) as SyncCursor) { return cursor }
         let read: UnfinishedCursor = try open(text, .unfinishedSync)
         return SyncCursor(version: read.cursor.version, marks: read.cursor.marks, start: read.start)
     }

@@ -84,14 +84,15 @@ extension ClientSession {
         feeds[conversation] = feed
         guard feed.isBehind else { return }
         if !isSynced { unsynced.insert(conversation) }
-        openGap(in: conversation, since: since)
-        queueCatchUp(conversation)
-    }
-
-    private mutating func openGap(in conversation: ConversationID, since: InboxVersion) {
         var gap = gaps[conversation] ?? Gap(since: since)
         gap.since = min(gap.since, since)
         gaps[conversation] = gap
+        queueCatchUp(conversation)
+    }
+
+    /// Opens a gap for changes that no listing has named, and which therefore follow the session's version.
+    private mutating func openGap(in conversation: ConversationID) {
+        if gaps[conversation] == nil { gaps[conversation] = Gap(since: version) }
     }
 
     private mutating func closeGap(in conversation: ConversationID) {
@@ -125,7 +126,7 @@ extension ClientSession {
         guard restoreState?.hasDiscarded != false, feeds[conversation]?.isCatchingUp == false else { return }
         feeds[conversation]?.isCatchingUp = true
         feeds[conversation]?.begin()
-        openGap(in: conversation, since: version)
+        openGap(in: conversation)
         catchUpQueue.append(.page(conversation))
     }
 
@@ -237,7 +238,7 @@ extension ClientSession {
     }
 
     mutating func retryLater(_ conversation: ConversationID, at: Tick) {
-        openGap(in: conversation, since: version)
+        openGap(in: conversation)
         guard !retries.contains(where: { $0.conversation == conversation }) else { return }
         retries.append((at, conversation))
     }

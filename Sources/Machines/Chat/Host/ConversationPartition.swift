@@ -13,7 +13,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
     private static var progressMilliseconds: UInt64 { 10_000 }
 
     private let home: Home
-    private let limits: Limits
+    let limits: Limits
     private let partitionCount: Int
     private(set) var conversations: [ConversationID: Home.Conversation] = [:]
     private(set) var groups: [ConversationID: Home.Group] = [:]
