@@ -138,7 +138,7 @@ extension ChatShell {
         let due = sockets.filter { _, socket in
             socket.poll.map { $0.batch.isDue || $0.deadline <= now.tick } ?? false
         }
-        for (number, socket) in due.sorted(by: { $0.key < $1.key }) {
+        for (_, socket) in due.sorted(by: { $0.key < $1.key }) {
             guard var batch = socket.poll?.batch else { continue }
             let response = batch.takeResponse(cursor: socket.machine.cursorText)
             toDevices.append((socket.connection, .text(response)))
