@@ -87,9 +87,9 @@ struct SessionRig {
     }
 
     @discardableResult
-    mutating func send(_ id: String) -> [String] {
+    mutating func send(_ id: String, to user: String = "bob", follows: Bool = false) -> [String] {
         frame(
-            #"{"type":"send","ref":"\#(id)","client_message_id":"\#(id)","recipient_id":"bob","recipient_type":"user","message_type":"text","content":"x","timestamp":1}"#
+            #"{"type":"send","ref":"\#(id)","client_message_id":"\#(id)","recipient_id":"\#(user)","recipient_type":"user","message_type":"text","content":"x","timestamp":1,"follows":\#(follows)}"#
         )
     }
 

@@ -54,8 +54,8 @@ import Vocabulary
         for number in 1...60 { #expect(rig.send("m\(number)").first == "? send m\(number)") }
         #expect(rig.send("m61") == ["error rate_limited m61"])
         rig.now = rig.now + 50
-        #expect(rig.send("m62") == ["? send m62"])
-        #expect(rig.send("m63") == ["error rate_limited m63"])
+        #expect(rig.send("m61") == ["? send m61"])
+        #expect(rig.send("m62") == ["error rate_limited m62"])
         // Frames other than sends have a separate rate limit.
         #expect(rig.frame(#"{"type":"ping"}"#) == ["pong"])
     }

@@ -23,6 +23,17 @@ import Testing
         #expect(ledger.count == 1)
     }
 
+    @Test func everySendExceptARecipientsOldestFollows() {
+        var ledger = SendLedger()
+        for (ref, user) in [(1, "bob"), (2, "cat"), (3, "bob")] as [(UInt64, String)] {
+            ledger.add(ref, frame: frame(#"{"n":\#(ref)}"#), to: .user(user), deadline: .max)
+        }
+        #expect(texts(ledger.due(now: 0)) == [#"{"n":1}"#, #"{"n":2}"#, #"{"n":3,"follows":true}"#])
+        _ = ledger.received(sent: 1)
+        ledger.disconnected()
+        #expect(texts(ledger.due(now: 0)) == [#"{"n":2}"#, #"{"n":3}"#])
+    }
+
     @Test func writesEverythingUnansweredAgainAfterALostConnection() {
         var ledger = SendLedger()
         for ref in 1...3 { ledger.add(UInt64(ref), frame: frame("m\(ref)"), deadline: 100) }

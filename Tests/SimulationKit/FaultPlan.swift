@@ -19,6 +19,7 @@ package enum FaultKind: String, CaseIterable, Sendable {
     case livenessPhases = "liveness_phases", lastingFaults = "lasting_faults", lostCores = "lost_cores",
         redirects
     case slowCPUs = "slow_cpus", overloadRefusals = "overload_refusals", tablePieces = "table_pieces"
+    case rateRefusals = "rate_refusals"
     case resumedSnapshots = "resumed_snapshots", backlogPages = "backlog_pages", undoneMoves = "undone_moves"
     case coldReads = "cold_reads"
     case retiredSeeds = "retired_seeds", lingeringNodes = "lingering_nodes", mistypedSettings =
@@ -127,6 +128,7 @@ struct FaultPlan {
         var random = SeededGenerator(seed: seed &* 31)
         hasLivenessPhase = true
         if seed % 5 < 2 { chat.sizes = .tiny(seed: seed) }
+        if seed % 5 < 2 { chat.rates = SendRates(seed: seed) }
         hasColdReads = Self.seedsWithColdReads.contains(seed)
         if Self.seedsWithIndexes.contains(seed) { drawZones(seed: seed) }
         hasYears = Self.seedsWithYears.contains(seed)

@@ -8,11 +8,11 @@ import { test } from "./virtual-time.js";
 const OVERLOADED = { code: "overloaded", message: "too busy", retry_after_ms: 500 };
 
 /** A sender whose frames and requests end up in `written`. */
-function rig() {
+function rig(encryption = {}) {
   /** @type {{ id: string, at: number, resolve?: (sent: object) => void, reject?: (error: object) => void }[]} */
   const written = [];
   const write = (/** @type {{ client_message_id: string }} */ frame, more = {}) =>
-    written.push({ id: frame.client_message_id, at: performance.now(), ...more });
+    written.push({ id: frame.client_message_id, at: performance.now(), follows: frame.follows, ...more });
   const row = {
     conversation_id: directConversation("ann", "bob"),
     peer_id: "bob",
@@ -28,7 +28,7 @@ function rig() {
     connection: { isOpen: true, isRunning: true, send: (text) => write(JSON.parse(text)) },
     places,
     request: (_method, _path, body) => new Promise((resolve, reject) => write(body, { resolve, reject })),
-    encryption: { isEncrypted: () => false, isPlain: () => true, settled: () => false },
+    encryption: { isEncrypted: () => false, isPlain: () => true, settled: () => false, ...encryption },
     due: (entries) => entries,
     onSettled: (entry) => (sender.remove(entry), sender.flush()),
   });
@@ -62,6 +62,37 @@ test("only the oldest refused send is retried, with a pause that grows, varies a
   assert.ok(new Set(pauses).size > 30);
   confirm("a"), confirm("b");
   assert.deepEqual(written.map(({ id }) => id), [..."abcd"]);
+});
+
+test("every send except a conversation's oldest says that it follows another", async (pass) => {
+  const { sender, written, send, confirm } = rig();
+  send("a"), send("b"), send("other", { user_id: "cat" }), send("c");
+  for (const client_message_id of "abc") {
+    sender.receive({ type: "error", client_message_id, code: "rate_limited", retry_after_ms: 20 });
+  }
+  await pass(100);
+  confirm("a");
+  assert.equal(written.map(({ id, follows }) => follows ? "+" + id : id).join(" "), "a +b other +c a b +c");
+});
+
+test("a message of a new epoch waits for the responses to those of the old one", async (pass) => {
+  let epoch = 1;
+  const { sender, ids, send, confirm } = rig({
+    isPlain: () => false,
+    seal: ({ client_message_id }) => ({ client_message_id, content: JSON.stringify({ epoch, message: Math.random() }) }),
+    settled: (_item, { code }) => code === "stale_epoch",
+  });
+  send("a"), send("b");
+  await pass(0);
+  epoch = 2, send("c");
+  await pass(0);
+  assert.equal(ids(), "a b");
+  confirm("a");
+  sender.receive({ type: "error", client_message_id: "b", code: "stale_epoch" });
+  await pass(1_000);
+  confirm("b");
+  await pass(0);
+  assert.equal(ids(), "a b b c");
 });
 
 test("a refusal does not hold up another conversation", async (pass) => {

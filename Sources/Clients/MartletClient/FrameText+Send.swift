@@ -31,4 +31,13 @@ extension FrameText {
         out.writeStaticString("}")
         return out
     }
+
+    /// Marks a `send` that must not overtake the unanswered ones before it (guarantee G5).
+    static func following(_ frame: ByteBuffer) -> ByteBuffer {
+        guard frame.readableBytesView.last == UInt8(ascii: "}") else { return frame }
+        var out = frame
+        out.moveWriterIndex(to: out.writerIndex - 1)
+        out.writeStaticString(#","follows":true}"#)
+        return out
+    }
 }

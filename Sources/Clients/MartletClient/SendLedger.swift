@@ -4,7 +4,8 @@ import NIOCore
 ///
 /// A send is retried with the same frame after a lost connection, an `unknown` or a transient refusal, until
 /// it gets `sent` or a final refusal. The cluster deduplicates it (guarantee G4). Sends to one recipient are
-/// written in call order, even when retried. The caller supplies the time, in nanoseconds.
+/// written in call order, even when retried, and all except the oldest have `follows`.
+/// The caller supplies the time, in nanoseconds.
 package struct SendLedger: Sendable {
     /// Names one send on the wire (`ref`) and in this ledger.
     package typealias Ref = UInt64
@@ -69,15 +70,17 @@ package struct SendLedger: Sendable {
         }
         guard inFlight < window, inFlight < entries.count else { return [] }
         var frames: [ByteBuffer] = []
+        var waiting: Set<Recipient?> = []
         for ref in order {
             guard inFlight < window else { break }
             guard var entry = entries[ref], room[entry.recipient] != 0 else { continue }
             room[entry.recipient]? -= 1
+            let follows = !waiting.insert(entry.recipient).inserted
             guard !entry.isInFlight else { continue }
             entry.isInFlight = true
             entries[ref] = entry
             inFlight += 1
-            frames.append(entry.frame)
+            frames.append(follows ? FrameText.following(entry.frame) : entry.frame)
         }
         return frames
     }

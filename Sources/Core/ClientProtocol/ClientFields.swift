@@ -14,7 +14,7 @@ package enum ClientField: UInt8, CaseIterable, Sendable {
     case description, settings, role, code, usesMax
     case recipientDevices
     case media
-    case forwarded, caption, extras
+    case forwarded, follows, caption, extras
     case callID, sessionID, toSession, video, hello, move, n, ack, box
 
     package var name: StaticString {
@@ -52,6 +52,7 @@ package enum ClientField: UInt8, CaseIterable, Sendable {
         case .recipientDevices: "recipient_devices"
         case .media: "media"
         case .forwarded: "forwarded"
+        case .follows: "follows"
         case .caption: "caption"
         case .extras: "extras"
         case .callID: "call_id"

@@ -19,6 +19,8 @@ package struct SendBody: Hashable, Sendable {
     package var media: [MediaID]
     package var isForwarded: Bool
     package var extras: String
+    /// The client has an earlier send to this conversation without a final response, which this one must not overtake.
+    package var follows: Bool
 
     package init(_ fields: ClientFields, limits: Limits) throws(Refusal) {
         sender = try fields.optionalUser(.senderID)
@@ -38,6 +40,7 @@ package struct SendBody: Hashable, Sendable {
         recipientDevices = try Self.recipientDevices(fields, recipient: recipient, limits: limits)
         media = try Self.media(fields, max: limits.mediaPerMessageMax)
         isForwarded = fields[.forwarded] == .bool(true)
+        follows = fields[.follows] == .bool(true)
         extras = try Self.extras(fields, type: type)
     }
 

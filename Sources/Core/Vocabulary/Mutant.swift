@@ -140,6 +140,7 @@ public enum Mutant: String, CaseIterable, Sendable {
     case turnUnbounded = "TURN_UNBOUNDED"
     case overloadKeepsStream = "OVERLOAD_KEEPS_STREAM"
     case refusedSendOvertaken = "REFUSED_SEND_OVERTAKEN"
+    case rateLimitOvertaken = "RATE_LIMIT_OVERTAKEN"
     // Bugs in the handling of lasting faults (rules V1 to V8).
     case noHealing = "NO_HEALING"
     case linksFromGossip = "LINKS_FROM_GOSSIP"

@@ -21,7 +21,7 @@ extension ClientSession {
             handle(try ReceivedFrame.parse(text, limits: rules.limits), cost: cost, now: now, out: &out)
         } catch {
             if admits(
-                isSend: false, cost: cost, now: now, ref: error.ref, id: error.clientMessageID, out: &out)
+                cost: cost, now: now, ref: error.ref, id: error.clientMessageID, out: &out)
             {
                 out.append(.refuse(error))
             }
@@ -43,7 +43,7 @@ extension ClientSession {
         let ref = received.ref
         if case .send(let body) = received.frame { return send(body, ref: ref, now: now, out: &out) }
         let cost = cost + received.frame.extraCost
-        guard admits(isSend: false, cost: cost, now: now, ref: ref, out: &out) else { return }
+        guard admits(cost: cost, now: now, ref: ref, out: &out) else { return }
         switch received.frame {
         case .send: break
         case .ping: out.append(.write(ServerFrame.pong(ref: ref)))
@@ -66,39 +66,18 @@ extension ClientSession {
         updateForeground(now: now, out: &out)
     }
 
-    private mutating func send(_ body: SendBody, ref: String?, now: Tick, out: inout [SessionDirective]) {
-        let id = body.clientMessageID
-        let sender = body.sender ?? identity.user
-        let isOwn = sender == identity.user
-        guard isOwn || identity.isServer else {
-            let refusal = Refusal(.senderMismatch, "sender_id is not the user of this connection")
-            return out.append(.refuse(RefusedFrame(refusal: refusal, ref: ref, clientMessageID: id.text)))
-        }
-        guard admits(isSend: true, now: now, ref: ref, id: id.text, out: &out) else { return }
-        var request = body.request(
-            sender: sender, device: isOwn ? identity.device : nil, isUnlimited: identity.isServer)
-        request.pipeline = identity.session.number
-        perform(.send(request), .send(ref: ref, id, isOwn: isOwn), out: &out)
-        updateReading(out: &out)
-    }
-
-    /// Applies the rate limit. Refuses with 429, and disconnects a client that keeps exceeding it.
+    /// Applies the rate limit of frames other than sends. Refuses with 429, and disconnects a client that keeps
+    /// exceeding it.
     private mutating func admits(
-        isSend: Bool, cost: Int = 1, now: Tick, ref: String?, id: String? = nil,
-        out: inout [SessionDirective]
+        cost: Int, now: Tick, ref: String?, id: String? = nil, out: inout [SessionDirective]
     ) -> Bool {
         if identity.isServer { return true }
         let limits = rules.limits
-        let retryAfter =
-            isSend
-            ? sendBucket.takeOrRetryDelay(
-                burst: limits.sendBurst, perSecond: limits.sendRatePerSecond, now: now)
-            : frameBucket.takeOrRetryDelay(
-                cost, burst: limits.frameBurst, perSecond: limits.frameRatePerSecond, now: now)
+        let retryAfter = frameBucket.takeOrRetryDelay(
+            cost, burst: limits.frameBurst, perSecond: limits.frameRatePerSecond, now: now)
         guard let retryAfter else { return true }
         guard toleratesRefusal(cost: cost, now: now, out: &out) else { return false }
-        let refusal = Self.rateLimited(
-            retryAfter: retryAfter, perSecond: isSend ? limits.sendRatePerSecond : limits.frameRatePerSecond)
+        let refusal = Self.rateLimited(retryAfter: retryAfter, perSecond: limits.frameRatePerSecond)
         out.append(.refuse(RefusedFrame(refusal: refusal, ref: ref, clientMessageID: id)))
         return false
     }

@@ -12,9 +12,10 @@ extension ClientSession {
         guard !isClosed else { return }
         switch what {
         case .open: opened(result, now: now, out: &out)
-        case .send(let ref, let id, let isOwn):
+        case .send(let ref, let id, let isOwn, let place):
             respondToSend(result, ref: ref, id: id, isOwn: isOwn, now: now, out: &out)
             writeCursor(now: now, out: &out)
+            keepOrder(after: result, to: id, at: place, now: now, out: &out)
             resumeReading(now: now, out: &out)
         case .history(let ref):
             respondToHistory(result, ref: ref, out: &out)
@@ -82,10 +83,5 @@ extension ClientSession {
     }
 
     /// Whether the same operation may succeed later.
-    static func isTransient(_ code: RefusalCode) -> Bool {
-        switch code {
-        case .unavailable, .overloaded, .draining, .unknown, .rateLimited, .storageFull: true
-        default: false
-        }
-    }
+    static func isTransient(_ code: RefusalCode) -> Bool { code.isTemporary }
 }

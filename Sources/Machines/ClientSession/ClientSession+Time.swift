@@ -7,6 +7,7 @@ extension ClientSession {
         if isForeground { first = min(first, lastActivityAt + rules.limits.presenceMilliseconds) }
         if let flushDue { first = min(first, flushDue) }
         if isSynced, isCursorDirty { first = min(first, cursorAloneAt) }
+        if let retryQueuesDue { first = min(first, retryQueuesDue) }
         if let presenceDue { first = min(first, presenceDue) }
         if let presenceRetryAt { first = min(first, presenceRetryAt) }
         if let unwritableSince { first = min(first, unwritableSince + rules.slowMilliseconds) }
@@ -27,6 +28,8 @@ extension ClientSession {
         if now.since(lastActivityAt) >= rules.limits.silenceMilliseconds {
             return close(code: CloseCode.goingAway, reason: "no heartbeat", now: now, out: &out)
         }
+        if let due = retryQueuesDue, due <= now { expireParkedSends(now: now, out: &out) }
+        guard !isClosed else { return }
         updateForeground(now: now, out: &out)
         if case .retrying(let at) = registration, at <= now { register(isRenewal: wasOpened, out: &out) }
         retryCatchUps(now: now, out: &out)

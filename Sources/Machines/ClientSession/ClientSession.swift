@@ -14,7 +14,7 @@ package struct ClientSession: Sendable {
     /// The kind of a request in flight, which determines how its response is handled.
     enum Pending: Sendable {
         case open
-        case send(ref: String?, ClientMessageID, isOwn: Bool)
+        case send(ref: String?, ClientMessageID, isOwn: Bool, ClientSend.Place)
         case history(ref: String?)
         case receipt(ref: String?, Receipt?)
         case catchUp(ConversationID)
@@ -85,9 +85,14 @@ package struct ClientSession: Sendable {
 
     var calls = SessionCalls()
 
+    var sendCount: UInt64 = 0
+    /// The conversations in which a refused send has not been repeated yet.
+    var retryQueues: [ConversationID: RetryQueue] = [:]
+    var retryQueuesDue: Tick?
+
     /// Set once the session has stopped reading in order to close.
     var pendingClose: PendingClose?
-    /// The total `Pending.weight` of the requests in flight.
+    /// The total `Pending.weight` of the requests in flight, and of the parked sends.
     var inFlight = 0
     /// Frames that arrived before the socket stopped reading.
     var held = HeldFrames()

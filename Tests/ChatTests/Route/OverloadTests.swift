@@ -17,6 +17,8 @@ struct OverloadTests {
     /// The attempts without a response.
     private var attempts: [(request: UInt64, name: String)] = []
     private var refused: [String] = []
+    /// The refusals other than `overloaded`.
+    private var failed: [String] = []
 
     private mutating func step(_ body: (inout OperationRouter, inout [NodeDirective]) -> Void) {
         var out: [NodeDirective] = []
@@ -26,14 +28,16 @@ struct OverloadTests {
             case .send(let request, _, _, _, _): attempts.append((request, names[request & 0xFF] ?? ""))
             case .complete(let id, .refused(let refusal)) where refusal.code == .overloaded:
                 refused.append(names[id] ?? "")
+            case .complete(let id, .refused(let refusal)): failed.append("\(names[id] ?? "") \(refusal.code)")
             default: break
             }
         }
     }
 
-    private mutating func send(_ name: String, session: UInt64? = 1) {
+    private mutating func send(_ name: String, session: UInt64? = 1, follows: Bool = false) {
         var send = request(ann, to: .user(bob), name)
-        send.pipeline = session
+        (send.pipeline, send.followsAnother) = (session, follows)
+        router.brokenPipelines.started(.send(send))
         let (id, now) = (UInt64(names.count + 1), now)
         names[id] = name
         step { $0.perform(id, .send(send), group: RaftGroupID(1), now: now, view: View(), out: &$1) }
@@ -58,7 +62,7 @@ struct OverloadTests {
     private mutating func refuseFirst() {
         send("a")
         advance(OperationRouter.overloadMilliseconds)
-        send("b")
+        send("b", follows: true)
         send("other", session: 2)
         respond(.overloaded)
         #expect(exchange(&refused, with: []) == ["a", "b"])
@@ -91,26 +95,61 @@ struct OverloadTests {
         #expect(times == [2_050, 6_100])
     }
 
-    @Test mutating func ruleG5_refusedSendsAreAcceptedOnlyInTheirOrder() {
+    @Test mutating func ruleG5_sendsThatFollowARefusedOneAreRefusedUntilTheSessionStartsAgain() {
         refuseFirst()
-        for name in ["c", "b"] { send(name) }
-        advance(RefusedSends.parkingMilliseconds)
-        #expect(exchange(&refused, with: []) == ["b", "c"])
-        for name in ["c", "d", "a"] { send(name) }
-        #expect(attempts.map(\.name) == ["a"])
-        for name in ["b", "e"] { send(name) }
-        #expect(attempts.map(\.name) == ["a", "b", "c", "d", "e"])
+        send("c", follows: true)
+        #expect(exchange(&refused, with: []) == ["c"])
+        send("over REST", session: nil)
+        send("a")
+        send("b", follows: true)
+        #expect(attempts.map(\.name) == ["over REST", "a", "b"])
+        #expect(attempts.map { OperationRouter.followsAnother($0.request) } == [false, false, true])
         #expect(refused == [])
     }
 
-    @Test mutating func ruleG5_aRetryThatIsRefusedAgainKeepsItsPlace() {
-        refuseFirst()
+    @Test mutating func ruleG5_aSendBehindARefusedOneIsNotSentAgain() {
         send("a")
-        advance(OperationRouter.overloadMilliseconds)
-        respond(.overloaded)
-        for name in ["b", "a"] { send(name) }
-        #expect(refused == ["a"])
-        #expect(attempts.map(\.name) == ["a", "b"])
+        send("b", follows: true)
+        send("other", session: 2)
+        attempts.removeLast(2)
+        respond(.result(.refused(Refusal(.rateLimited, "slow down"))))
+        advance(2_050)
+        #expect(failed == ["a rateLimited", "b unknown"])
+        #expect(attempts.map(\.name) == ["other"])
+    }
+
+    @Test mutating func ruleG5_aSendThatWaitsForALeaderDoesNotOvertakeOneThatTimedOut() {
+        send("a")
+        respond(.notLeader(hint: nil))
+        now = now + (Limits().sendHoldMilliseconds - 50)
+        send("b", follows: true)
+        respond(.notLeader(hint: nil))
+        advance(50)
+        #expect(failed == ["a unavailable", "b unavailable"] && attempts.isEmpty)
+    }
+
+    @Test func ruleG5_theLeaderRefusesOnlyTheSendsThatFollowARefusedOne() {
+        let cluster = TestCluster(partitions: 1)
+        var position: UInt64 = 0
+        func isProposed(_ id: String, from sender: UserID = ann, follows: Bool) -> Bool {
+            let before = cluster.logs.proposals.count
+            cluster.host.admit(
+                .send(request(sender, to: .user(bob), id)), group: cluster.group(0),
+                from: Caller(node: cluster.node, request: position | (follows ? 1 << 47 : 0)),
+                at: StreamPosition(stream: 1, position: position), logs: &cluster.logs
+            ) { [now = cluster.now, store = cluster.partitions[0].store] _ in
+                PartitionState(now: now, reader: store.reader)
+            }
+            position += 1
+            return cluster.logs.proposals.count > before
+        }
+        cluster.host.isDiskLow = true
+        #expect(!isProposed("a", follows: false))
+        cluster.host.isDiskLow = false
+        #expect(!isProposed("b", follows: true))
+        #expect(isProposed("other", from: cat, follows: true))
+        #expect(isProposed("a", follows: false))
+        #expect(isProposed("b", follows: true))
     }
 
     @Test func afterOneOverdueRequestTheLeaderRefusesLaterOnesInItsStream() {
@@ -134,23 +173,11 @@ struct OverloadTests {
         send("a")
         respond(.overloaded)
         advance(1_000)
-        send("b")
+        send("b", follows: true)
         advance(Limits().sendHoldMilliseconds - 1_000)
         attempts = []
-        for name in ["c", "a", "b"] { send(name) }
-        #expect(attempts.map(\.name) == ["a", "b", "c"])
-    }
-
-    @Test mutating func abandonedRetryDoesNotBlockLaterSendsForever() {
-        refuseFirst()
-        send("over REST", session: nil)
-        respond(.result(.ok))
-        advance(RefusedSends.retryTimeoutMilliseconds - 300)
-        send("c")
-        #expect(attempts.isEmpty)
-        advance(100)
-        send("d")
-        #expect(refused == [])
-        #expect(attempts.map(\.name) == ["c", "d"])
+        send("c", follows: true)
+        advance(4_000)
+        #expect(attempts.isEmpty && refused.contains("c"))
     }
 }

@@ -105,7 +105,11 @@ extension ChatShell {
         switch directive {
         case .write(let text): toDevices.append((socket.connection, .text(text)))
         case .refuse(let refused): toDevices.append((socket.connection, .text(refused.frame)))
-        case .perform(let operation, let token): perform(operation, .session(number, token))
+        case .perform(let operation, let token):
+            guard let refusal = gatewayRefusal(of: operation, token, on: socket) else {
+                return perform(operation, .session(number, token))
+            }
+            step(number) { $0.finished(token, .refused(refusal), now: now.tick, out: &$1) }
         case .performAndForget(.user(_, .write(.closeSession))) where losesCloses && number.isMultiple(of: 2):
             break
         case .performAndForget(let operation): perform(operation, .nobody)

@@ -28,6 +28,8 @@ final class ChatShell {
     var sockets: [UInt64: Socket] = [:]
     var lastSocket: UInt64 = 0
     let rules: SessionRules
+    /// The rate limit that a user's devices share on this node.
+    var sendBuckets: [UserID: TokenBucket] = [:]
 
     var pushes: [UInt64: RunningPush] = [:]
     var lastPush: UInt64 = 0

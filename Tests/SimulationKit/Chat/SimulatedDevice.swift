@@ -18,8 +18,8 @@ struct SimulatedSend {
     var writtenAt: UInt64 = 0
     /// When the second-to-last attempt was written to the socket.
     var earlierWrittenAt: UInt64?
-    /// Whether the send must be stored in the order in which it was sent (G5). True if its only refusals were
-    /// `overloaded`, and each retry came in time.
+    /// Whether the send must be stored in the order in which it was sent (G5). Without `follows`, that is
+    /// true only if its only refusals were `overloaded`, and each retry came in time.
     var keepsPlace = true
     /// The earliest time for the next attempt.
     var retryAt: UInt64?
@@ -195,6 +195,8 @@ struct ChatPlan {
     var directMax = 100
     var missedRowsMax = 4
     var sizes = Sizes.usual
+    /// `nil` in runs with the usual rate limits, which devices do not reach.
+    var rates: SendRates?
 
     var limits: Limits {
         var limits = Limits()
@@ -204,6 +206,7 @@ struct ChatPlan {
         limits.retentionMilliseconds = retention
         limits.botTurnsMax = BotLedger.turnsMax
         limits.sizes = sizes
+        rates?.apply(to: &limits)
         return limits
     }
 

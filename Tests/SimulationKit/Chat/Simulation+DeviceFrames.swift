@@ -95,9 +95,10 @@ extension Simulation {
         chat.checker.acknowledged(
             send, by: chat.devices[number].viewer, seq: Seq(seq), in: conversation)
         chat.checker.noteSent(send, seq: seq, by: chat.devices[number].viewer)
-        guard send.connection == id, send.keepsPlace, isRepeatedInTime(send),
-            send.attempts == 1 || chat.devices[number].gaveUpOn != id
-        else { return }
+        let keepsPlace =
+            send.keepsPlace && isRepeatedInTime(send)
+            && (send.attempts == 1 || chat.devices[number].gaveUpOn != id)
+        guard send.connection == id, keepsPlace || usesFollows(number) else { return }
         chat.devices[number].stored.append((send.id, send.recipient))
         if chat.devices[number].stored.count > 8 { chat.devices[number].stored.removeFirst() }
         let user = chat.devices[number].viewer.user
@@ -151,6 +152,7 @@ extension Simulation {
                 chat.checker.refused(send, code, user: chat.devices[number].viewer.user)
             }
             if code == "overloaded" { count(.overloadRefusals) }
+            if code == "rate_limited" { count(.rateRefusals) }
             if code != "overloaded" || !isRepeatedInTime(send) {
                 chat.devices[number].sends[place].keepsPlace = false
             }

@@ -72,6 +72,7 @@ extension Simulation {
         case 0..<50:
             let count = draw(number, percent: 25) ? 3 : 1
             for _ in 0..<count { beginSend(number, on: id) }
+            continueBurst(number, on: id)
         case 50..<75: acknowledge(number, on: id)
         case 75..<83: readHistory(number, on: id)
         case 83..<87: list(number, on: id)
@@ -123,13 +124,14 @@ extension Simulation {
         let send = chat.devices[number].sends[place]
         let frame = Self.frame(
             send.id, send.recipient, send.content, replyTo: send.replyTo,
-            hasExtras: chat.plan.annotates && send.number.isMultiple(of: 2))
+            hasExtras: chat.plan.annotates && send.number.isMultiple(of: 2),
+            follows: follows(chat.devices[number].sends[..<place], to: send.recipient, by: number))
         self.send(.text(frame), up: id)
     }
 
     private static func frame(
         _ id: ClientMessageID, _ recipient: Recipient, _ content: String, replyTo: MessageID? = nil,
-        hasExtras: Bool = false
+        hasExtras: Bool = false, follows: Bool = false
     ) -> [UInt8] {
         var json = JSONWriter()
         json.beginObject()
@@ -151,6 +153,7 @@ extension Simulation {
         json.field("content", content)
         json.field("timestamp", 1)
         if let replyTo { json.field("reply_to", replyTo) }
+        if follows { json.field("follows", true) }
         json.endObject()
         return json.bytes
     }
@@ -161,6 +164,7 @@ extension Simulation {
             let send = chat.devices[number].sends[place]
             if send.lastConnection != id || send.retryAt.map({ $0 <= now }) ?? false {
                 write(place, of: number, on: id)
+                repeatLaterSends(after: place, of: number)
             } else if send.retryAt == nil, now - send.writtenAt > Self.silence {
                 return hangUp(number)
             }
@@ -174,7 +178,8 @@ extension Simulation {
             !chat.plan.hasRetention
         else { return }
         chat.devices[number].mismatches.insert(stored.id.text)
-        send(.text(Self.frame(stored.id, stored.recipient, "something else")), up: id)
+        let follows = follows(chat.devices[number].sends[...], to: stored.recipient, by: number)
+        send(.text(Self.frame(stored.id, stored.recipient, "something else", follows: follows)), up: id)
     }
 
     // MARK: Receipts

@@ -291,7 +291,9 @@ actor ClientConnection {
             return dispatch(operation, token)
         }
         if !machine.identity.isServer {
-            if let refusal = services.shared.buckets.refusalOfSend(request.sender, now: GatewayClock.tick) {
+            if let refusal = machine.refusalOfOvertaking(token)
+                ?? services.shared.buckets.refusalOfSend(request.sender, now: GatewayClock.tick)
+            {
                 return operationFinished(token, result: .refused(refusal))
             }
             return dispatch(operation, token)
@@ -315,7 +317,7 @@ actor ClientConnection {
     private func senderChecked(_ number: UInt64, in conversation: ConversationID, refusal: Refusal?) {
         sends.markChecked(number, in: conversation, refusal: refusal)
         while let send = sends.takeNext(in: conversation) {
-            if let refusal = send.refusal {
+            if let refusal = send.refusal ?? machine.refusalOfOvertaking(send.token) {
                 operationFinished(send.token, result: .refused(refusal))
             } else {
                 dispatch(send.operation, send.token)

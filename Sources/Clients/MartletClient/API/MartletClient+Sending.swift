@@ -10,8 +10,7 @@ extension MartletClient {
     /// media IDs of uploads, it is a message of type `file`, and `text` is its metadata as JSON.
     ///
     /// With ``Options/authentication``, a ``Options/store`` or ``Options/checksEncryption``, this is the same as
-    /// ``send(_:to:)``. Otherwise the message bypasses the outbox: the client gives it up at the deadline, and a failure
-    /// can reorder concurrent sends.
+    /// ``send(_:to:)``. Otherwise the message bypasses the outbox: the client gives it up at the deadline.
     ///
     /// Throws ``ClientError``: `refused` (nothing was written), `outcomeUnknown`, `closed`, `invalid`.
     @discardableResult

@@ -24,6 +24,8 @@ package struct SendRequest: Hashable, Sendable {
     package var isUnlimited = false
     /// The session, if it pipelines sends that must stay in order (guarantee G5). Known only on its node.
     package var pipeline: UInt64?
+    /// Whether that session has an earlier send to this conversation in flight. Known only on its node.
+    package var followsAnother = false
 
     package init(
         sender: UserID, device: DeviceID?, clientMessageID: ClientMessageID, recipient: Recipient,

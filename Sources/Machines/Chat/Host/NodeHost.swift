@@ -104,6 +104,7 @@ package struct NodeHost: Sendable {
     ) {
         switch operation {
         case .conversation(_, .write(.send(let request))):
+            router.brokenPipelines.started(operation)
             acceptSend(request, operationID: operationID, now: now, view: view)
         case .conversation(_, .write(.group(let request))):
             changeGroup(request, operationID: operationID, now: now, view: view)
@@ -166,16 +167,14 @@ package struct NodeHost: Sendable {
         _ request: SendRequest, operationID: UInt64, with result: OperationResponse, now: Tick
     ) {
         out.append(.complete(operationID, result))
-        guard case .refused(let refusal) = result, refusal.code == .overloaded, request.pipeline != nil else {
-            return
-        }
-        // Earlier sends may still wait for their recipient's lookup. They stay ahead in the retry order.
-        var earlier: [SendRequest] = []
-        if case .user(let user) = request.recipient { earlier = recipients[user]?.sends.map(\.request) ?? [] }
-        for other in earlier + [request] where other.pipeline == request.pipeline {
-            if let send = RefusedSends.Send(.send(other)) {
-                router.refusedSends.refusedBeforeAdmission(send, now: now)
-            }
+        guard case .refused(let refusal) = result else { return }
+        router.brokenPipelines.refused(.send(request), with: refusal, now: now)
+    }
+
+    private mutating func expireBrokenPipelines(now: Tick) {
+        router.brokenPipelines.expire(now: now) { [waitingForFiles, recipients] recipient in
+            if case .user(let user) = recipient, recipients[user] != nil { return true }
+            return waitingForFiles[recipient] != nil
         }
     }
 
@@ -292,7 +291,8 @@ package struct NodeHost: Sendable {
 
     /// Runs timeouts and renewals. Call it every 50 ms, or every second while the host is idle.
     package mutating func tick(now: Tick, view: some HostView) {
-        if router.needsTicks { withRouter(now: now, view: view) { $0.tick(now: now, view: view, out: &$1) } }
+        if !router.isIdle { withRouter(now: now, view: view) { $0.tick(now: now, view: view, out: &$1) } }
+        if !router.brokenPipelines.isEmpty { expireBrokenPipelines(now: now) }
         expireRecipientLookups(now: now, view: view)
         expireScatterGathers(now: now, view: view)
         tickSessions(now: now, view: view)

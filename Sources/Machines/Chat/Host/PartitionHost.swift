@@ -135,12 +135,24 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
             reads[lastRead] = WaitingRead(group: group, caller: caller, operation: operation)
             return
         }
-        if isDiskLow, case .conversation(_, .write(.send(let request))) = operation,
-            !state.reader.hasStored(request)
-        {
-            return respond(to: caller, with: .result(.refused(Self.diskLow)))
+        guard case .conversation(let id, .write(.send(let request))) = operation else {
+            return execute(operation, group: group, caller: caller, state: state, logs: &logs)
         }
-        execute(operation, group: group, caller: caller, state: state, logs: &logs)
+        let source = source(of: caller, group: group)
+        let overtaking = gate.refusal(
+            of: request, in: id, from: source, followsAnother: OperationRouter.followsAnother(caller.request))
+        let responseCount = out.responses.count
+        if let refusal = isDiskLow ? Self.diskLow : overtaking, !state.reader.hasStored(request) {
+            respond(to: caller, with: .result(.refused(refusal)))
+        } else {
+            execute(operation, group: group, caller: caller, state: state, logs: &logs)
+        }
+        // A send gets a temporary refusal at once, or never.
+        if out.responses.count > responseCount, case .result(.refused(let refusal))? = out.responses.last?.1,
+            refusal.code.isTemporary
+        {
+            gate.refused(request, in: id, from: source, with: refusal)
+        }
     }
 
     /// Completes a read that waited for `PartitionLogs.confirm`. If `isLeader`, the state must include

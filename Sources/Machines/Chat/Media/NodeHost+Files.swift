@@ -101,9 +101,6 @@ extension OperationResponse {
     /// Whether repeating the send would fail again.
     fileprivate var isDefiniteRefusal: Bool {
         guard case .refused(let refusal) = self else { return false }
-        switch refusal.code {
-        case .unknown, .unavailable, .overloaded, .draining, .rateLimited, .storageFull: return false
-        default: return true
-        }
+        return !refusal.code.isTemporary
     }
 }

@@ -22,6 +22,10 @@ package struct OperationRouter: Sendable {
         /// The operation may have been proposed, so its outcome may be unknown.
         var isInDoubt = false
         var attempts: UInt64 = 0
+        /// The refusal of an earlier send of its pipeline. It is not sent again, or it would overtake that one.
+        var cancelledBy: Refusal?
+
+        var mayBeApplied: Bool { (isInDoubt || sentAt != nil) && operation.changesState }
     }
 
     private struct GroupQueue: Sendable {
@@ -57,7 +61,7 @@ package struct OperationRouter: Sendable {
     private let holdMilliseconds: UInt64
     private var pending: [UInt64: Pending] = [:]
     private var queues: [RaftGroupID: GroupQueue] = [:]
-    var refusedSends = RefusedSends()
+    var brokenPipelines = BrokenPipelines()
 
     private var lastStream: UInt64
     private var lastOrder: UInt64 = 0
@@ -79,41 +83,28 @@ package struct OperationRouter: Sendable {
 
     private static let attemptShift: UInt64 = 40
     private static let attemptMask: UInt64 = 0xFF << attemptShift
+    /// The attempt's highest bit carries `SendRequest.followsAnother`. A leader only returns a request's ID unless it
+    /// knows this bit, so nodes of different releases work together.
+    private static let followsBit: UInt64 = 0x80 << attemptShift
+
+    package static func followsAnother(_ request: UInt64) -> Bool { request & followsBit != 0 }
 
     private static func attempt(_ number: UInt64, of id: UInt64) -> UInt64 {
-        id | (number << attemptShift & attemptMask)
+        id | (number << attemptShift & attemptMask & ~followsBit)
     }
 
-    package var isIdle: Bool { pending.isEmpty && !refusedSends.hasParked }
-    var needsTicks: Bool { !pending.isEmpty || !refusedSends.isEmpty }
+    package var isIdle: Bool { pending.isEmpty }
 
     /// Queues an operation under an unused ID, and sends it if its group has a reachable leader.
     package mutating func perform(
         _ id: UInt64, _ operation: Operation, group: RaftGroupID, now: Tick, view: some RouteView,
         out: inout [NodeDirective]
     ) {
-        let arrival = RefusedSends.Arrival(operationID: id, operation: operation, group: group, since: now)
-        guard !refusedSends.isEmpty, let send = RefusedSends.Send(operation) else {
-            return enqueue(arrival, now: now, view: view, out: &out)
+        if let refusal = brokenPipelines.refusal(of: operation) {
+            return out.append(.complete(id, .refused(refusal)))
         }
-        apply(refusedSends.decide(on: arrival, send: send, now: now), now: now, view: view, out: &out)
-    }
-
-    private mutating func apply(
-        _ verdicts: RefusedSends.Verdicts, now: Tick, view: some RouteView, out: inout [NodeDirective]
-    ) {
-        for arrival in verdicts.admitted { enqueue(arrival, now: now, view: view, out: &out) }
-        for (id, place) in verdicts.refused {
-            out.append(.complete(id, .refused(Self.overloadRefusal(sendsAhead: place))))
-        }
-    }
-
-    private mutating func enqueue(
-        _ arrival: RefusedSends.Arrival, now: Tick, view: some RouteView, out: inout [NodeDirective]
-    ) {
-        let (id, group) = (arrival.operationID, arrival.group)
         lastOrder += 1
-        pending[id] = Pending(operation: arrival.operation, group: group, since: now, order: lastOrder)
+        pending[id] = Pending(operation: operation, group: group, since: now, order: lastOrder)
         if queues[group] == nil, let leader = view.leader(of: group), view.isReachable(leader) {
             // The usual case: no other operation of this group is in flight.
             lastStream += 1
@@ -145,18 +136,19 @@ package struct OperationRouter: Sendable {
     ) {
         let id = request & ~Self.attemptMask
         guard let entry = pending[id] else { return }
-        let isOfLast = request == Self.attempt(max(entry.attempts, 1) - 1, of: id)
+        let isOfLast = request & ~Self.followsBit == Self.attempt(max(entry.attempts, 1) - 1, of: id)
         switch response {
         case .result(.refused) where !isOfLast, .notLeader where !isOfLast, .interrupted where !isOfLast,
             .overloaded where !isOfLast:
             pending[id]?.isInDoubt = true
         case .result(let result):
             if entry.attempts > 1 { queues[entry.group]?.recovered() }
-            complete(id, result, out: &out)
+            complete(id, result, now: now, out: &out)
         case .overloaded: handleOverload(of: id, at: node, now: now, out: &out)
         case .notLeader: handleDecline(of: id, by: node, isInDoubt: false, now: now)
         case .interrupted: handleDecline(of: id, by: node, isInDoubt: true, now: now)
         }
+        if entry.cancelledBy != nil, pending[id]?.sentAt == nil { completeCancelled(id, now: now, out: &out) }
     }
 
     /// Resets the backoff and sends the group's pending operations to the announced leader.
@@ -193,7 +185,7 @@ package struct OperationRouter: Sendable {
     private func isHeld(_ group: RaftGroupID) -> Bool { queues[group].map { $0.target == nil } ?? false }
 
     private mutating func complete(
-        _ id: UInt64, _ result: OperationResponse, out: inout [NodeDirective]
+        _ id: UInt64, _ result: OperationResponse, now: Tick, out: inout [NodeDirective]
     ) {
         guard let entry = pending.removeValue(forKey: id) else { return }
         if let queue = queues.index(forKey: entry.group),
@@ -206,6 +198,30 @@ package struct OperationRouter: Sendable {
             }
         }
         out.append(.complete(id, result))
+        if case .refused(let refusal) = result, refusal.code.isTemporary, entry.cancelledBy == nil {
+            cancelSends(behind: entry, with: refusal, now: now, out: &out)
+        }
+    }
+
+    /// Keeps the later sends of a pipeline from overtaking a refused one (guarantee G5). Those that the leader has
+    /// already got wait for its response, which `StreamGate` keeps in order.
+    private mutating func cancelSends(
+        behind refused: Pending, with refusal: Refusal, now: Tick, out: inout [NodeDirective]
+    ) {
+        guard let pipeline = Pipeline(refused.operation) else { return }
+        brokenPipelines.refused(refused.operation, with: refusal, now: now)
+        for id in queues[refused.group]?.ids ?? [] {
+            guard let entry = pending[id], entry.order > refused.order, Pipeline(entry.operation) == pipeline
+            else { continue }
+            pending[id]?.cancelledBy = refusal
+            if entry.sentAt == nil { completeCancelled(id, now: now, out: &out) }
+        }
+    }
+
+    private mutating func completeCancelled(_ id: UInt64, now: Tick, out: inout [NodeDirective]) {
+        guard let entry = pending[id], let cause = entry.cancelledBy else { return }
+        let unknown = cause.isOverload ? Refusal.unknownUnderOverload : Self.unknown
+        complete(id, .refused(entry.mayBeApplied ? unknown : cause.forLaterSend), now: now, out: &out)
     }
 
     /// Handles a response that the node is not the leader, or lost its leadership during the operation.
@@ -235,23 +251,10 @@ package struct OperationRouter: Sendable {
         if now.since(entry.since) >= Self.overloadMilliseconds { refuseForOverload(id, now: now, out: &out) }
     }
 
-    /// Refuses an operation as overloaded, and also its pipeline's later sends, to keep their order.
     private mutating func refuseForOverload(_ id: UInt64, now: Tick, out: inout [NodeDirective]) {
-        guard let entry = pending[id], let queue = queues[entry.group] else { return }
-        var refused = [id]
-        if let pipeline = RefusedSends.Send(entry.operation)?.pipeline {
-            let sends = queue.ids.drop { $0 != id }.compactMap { id in
-                pending[id].flatMap { RefusedSends.Send($0.operation) }.map { (number: id, send: $0) }
-            }.filter { $0.send.pipeline == pipeline }
-            refused = sends.map(\.number)
-            refusedSends.refusedAfterAdmission(sends.map(\.send.id), of: pipeline, now: now)
-        }
-        // If this attempt is still unanswered, it and the later sends may have been stored.
-        let isUnanswered = entry.sentAt != nil
-        for id in refused {
-            let isUnknown = pending[id].map { ($0.isInDoubt || isUnanswered) && $0.operation.changesState }
-            complete(id, .refused(isUnknown == true ? Self.unknown : Self.overloaded), out: &out)
-        }
+        guard let entry = pending[id] else { return }
+        complete(
+            id, .refused(entry.mayBeApplied ? .unknownUnderOverload : Self.overloaded), now: now, out: &out)
     }
 
     /// Sends all of a group's operations to its leader, in order, including those in flight to another node.
@@ -293,8 +296,9 @@ package struct OperationRouter: Sendable {
         guard var entry = pending[id] else { return }
         if entry.sentAt != nil { entry.isInDoubt = true }
         pending[id] = entry
+        if entry.cancelledBy != nil { return completeCancelled(id, now: now, out: &out) }
         if entry.isInDoubt && !entry.operation.isRepeatable {
-            return complete(id, .refused(Self.unknown), out: &out)
+            return complete(id, .refused(Self.unknown), now: now, out: &out)
         }
         send(id, to: node, now: now, out: &out)
     }
@@ -309,7 +313,10 @@ package struct OperationRouter: Sendable {
         pending.values[index].sentAt = now
         pending.values[index].attempts += 1
         queues.values[queue].nextPosition.position += 1
-        let request = Self.attempt(entry.attempts, of: id)
+        var request = Self.attempt(entry.attempts, of: id)
+        if case .conversation(_, .write(.send(let send))) = entry.operation, send.followsAnother {
+            request |= Self.followsBit
+        }
         out.append(
             .send(
                 attempt: request, streamPosition: place, partition: partition, operation: entry.operation,
@@ -318,7 +325,6 @@ package struct OperationRouter: Sendable {
 
     /// Runs timeouts and retries.
     package mutating func tick(now: Tick, view: some RouteView, out: inout [NodeDirective]) {
-        if !refusedSends.isEmpty { apply(refusedSends.tick(now: now), now: now, view: view, out: &out) }
         for group in queues.keys.sorted() {
             let isStranded = isHeld(group) && !view.servesClients
             for id in queues[group]?.ids ?? [] {
@@ -329,7 +335,7 @@ package struct OperationRouter: Sendable {
                 if queues[group]?.isOverloaded == true {
                     refuseForOverload(id, now: now, out: &out)
                 } else {
-                    complete(id, .refused(Self.timeoutRefusal(entry)), out: &out)
+                    complete(id, .refused(Self.timeoutRefusal(entry)), now: now, out: &out)
                 }
             }
             guard let queue = queues[group] else { continue }
@@ -357,17 +363,9 @@ package struct OperationRouter: Sendable {
     private static let overloaded = Refusal(
         .overloaded, "The partition is overloaded; retry later.", retryAfterMilliseconds: 500)
 
-    /// The retry delay grows with the position in the queue, so that retries arrive roughly in order.
-    private static func overloadRefusal(sendsAhead place: Int) -> Refusal {
-        Refusal(
-            .overloaded,
-            "An earlier send to this conversation was refused as overloaded; retry the refused sends in their order.",
-            retryAfterMilliseconds: 500 + 10 * numericCast(place))
-    }
-
     private static func timeoutRefusal(_ entry: Pending) -> Refusal {
         if Mutant.plants(.timeoutRefuses) { return Refusal(.unavailable, "Too late.") }
-        if (entry.isInDoubt || entry.sentAt != nil) && entry.operation.changesState { return unknown }
+        if entry.mayBeApplied { return unknown }
         return Refusal(
             .unavailable, "The partition has no leader; retry later.", retryAfterMilliseconds: 1_000)
     }

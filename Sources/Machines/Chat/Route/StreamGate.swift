@@ -1,3 +1,4 @@
+import Model
 import PeerFrames
 import Vocabulary
 
@@ -6,6 +7,9 @@ import Vocabulary
 /// A node may decline a request because it does not lead, and lead a moment later. Requests that were sent after the
 /// declined one must then not be accepted, or they would overtake it (guarantee G5). So a stream with a declined
 /// request is closed, and the router sends everything again, in order, as a new stream.
+///
+/// A send that meets a group's rate limit or a full disk leaves the stream open, because other chats share it. Only
+/// the sends that follow it are refused.
 package struct StreamGate: Sendable {
     /// One router of a node, sending to one group.
     package struct Source: Hashable, Sendable {
@@ -32,7 +36,21 @@ package struct StreamGate: Sendable {
         var isOverloaded = false
     }
 
+    /// The closest that a leader knows to a pipeline. A backend's connection sends for many users.
+    private struct Sender: Hashable, Sendable {
+        var conversation: ConversationID
+        var user: UserID?
+        var device: DeviceID?
+
+        init(_ request: SendRequest, in conversation: ConversationID) {
+            self.conversation = conversation
+            if !request.isUnlimited { (user, device) = (request.sender, request.device) }
+        }
+    }
+
     private var streams: [Source: Stream] = [:]
+    /// The temporary refusals of sends in each source's current stream.
+    private var refusals: [Source: [Sender: Refusal]] = [:]
 
     package init() {}
 
@@ -50,9 +68,29 @@ package struct StreamGate: Sendable {
             streams[source] = stream
             return false
         }
+        if stream.next == 0, !refusals.isEmpty { refusals[source] = nil }
         stream.next += 1
         streams[source] = stream
         return true
+    }
+
+    /// Records that an admitted send got a temporary refusal.
+    mutating func refused(
+        _ request: SendRequest, in conversation: ConversationID, from source: Source, with refusal: Refusal
+    ) {
+        if refusal.code == .rateLimited, Mutant.plants(.rateLimitOvertaken) { return }
+        refusals[source, default: [:]][Sender(request, in: conversation)] = refusal
+    }
+
+    /// The refusal for an admitted send that would overtake a refused one. A send that follows no other shows that its
+    /// session has seen all earlier refusals.
+    mutating func refusal(
+        of request: SendRequest, in conversation: ConversationID, from source: Source, followsAnother: Bool
+    ) -> Refusal? {
+        guard !refusals.isEmpty else { return nil }
+        let sender = Sender(request, in: conversation)
+        if !followsAnother { refusals[source]?[sender] = nil }
+        return refusals[source]?[sender]?.forLaterSend
     }
 
     /// Closes the stream after an admitted request was refused as overloaded.

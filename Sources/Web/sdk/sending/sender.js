@@ -45,6 +45,12 @@ const sendFrame = ({ sender: _sender, text: _text, files: _files, poll: _poll, .
   type: "send",
 });
 
+/**
+ * The epoch, members and devices for which a message is encrypted. Its envelope starts with the first two.
+ * @param {Json} sealed
+ */
+const readersOf = (sealed) => sealed ? sealed.content.split('"message"', 1) + sealed.recipient_devices : "";
+
 export class Sender {
   #connection;
   #places;
@@ -179,7 +185,8 @@ export class Sender {
     if (!this.#connection.isOpen) return;
     for (const lane of this.#lanes.values()) {
       if (lane.pausedUntil > now()) continue;
-      for (const entry of this.#due(lane.entries).slice(0, lane.window)) {
+      const due = this.#due(lane.entries).slice(0, lane.window);
+      for (const [at, entry] of due.entries()) {
         const { item } = entry, id = item.client_message_id;
         // An HTTP request can overtake other sends and be overtaken, so it goes alone.
         if (entry !== lane.entries[0] && (this.#needsHTTP.has(entry) || this.#needsHTTP.has(lane.entries[0]))) break;
@@ -195,8 +202,11 @@ export class Sender {
           this.#seal(lane, entry);
           break;
         }
+        // The server would accept this message, and refuse those that were encrypted before a change.
+        const readers = readersOf(this.#sealed.get(entry));
+        if (due.slice(0, at).some((earlier) => readersOf(this.#sealed.get(earlier)) !== readers)) break;
         if (!this.#takeToken()) return;
-        const text = toJSON(this.#frame(entry));
+        const text = toJSON({ ...this.#frame(entry), follows: at > 0 || undefined });
         // Making a blob is slow, and no UTF-16 unit takes more than three bytes.
         if (3 * text.length > FRAME_BYTES_MAX && new Blob([text]).size > FRAME_BYTES_MAX) {
           const error = { client_message_id: id, code: "frame_too_large", message: "the message is too large" };
@@ -244,7 +254,7 @@ export class Sender {
     }).catch(console.error);
   }
 
-  /** With an empty bucket, messages go one at a time, so that a rate limit error cannot reorder them. */
+  /** With an empty bucket, messages go one at a time, so that the server refuses few of them. */
   #takeToken() {
     const bucket = this.#bucket;
     bucket.tokens = Math.min(BURST, bucket.tokens + (now() - bucket.filledAt) * SENDS_PER_MS);
