@@ -67,10 +67,11 @@ test("only the oldest refused send is retried, with a pause that grows, varies a
 test("every send except a conversation's oldest says that it follows another", async (pass) => {
   const { sender, written, send, confirm } = rig();
   send("a"), send("b"), send("other", { user_id: "cat" }), send("c");
+  confirm("other");
   for (const client_message_id of "abc") {
     sender.receive({ type: "error", client_message_id, code: "rate_limited", retry_after_ms: 20 });
   }
-  await pass(100);
+  await pass(1_000);
   confirm("a");
   assert.equal(written.map(({ id, follows }) => follows ? "+" + id : id).join(" "), "a +b other +c a b +c");
 });

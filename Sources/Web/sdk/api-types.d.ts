@@ -2622,6 +2622,8 @@ export namespace API {
     media?: ID[];
     expires_in_ms?: number;
     forwarded?: boolean;
+    /** An earlier send to this conversation has no final response yet, and this one must not overtake it. */
+    follows?: boolean;
     extras?: Extras;
     recipient_devices?: string[];
     sender_id?: UserID;

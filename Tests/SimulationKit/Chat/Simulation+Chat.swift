@@ -61,6 +61,8 @@ final class ChatSide {
     var presence: SeededGenerator?
     /// Randomness for account actions; `nil` in runs without them.
     var accounts: SeededGenerator?
+    /// Randomness for bursts of sends; `nil` in runs with the usual rate limits.
+    var bursts: SeededGenerator?
     /// `nil` in runs without suspensions.
     var moderator: SimulatedOperator?
     /// `nil` in runs without an operator who imports people and sets up a group.
@@ -75,6 +77,7 @@ final class ChatSide {
         self.plan = plan
         presence = plan.presence
         accounts = plan.accounts
+        bursts = plan.rates?.random
         provisioner = plan.provisioning.map { SimulatedProvisioner(plan: plan, random: $0) }
         self.random = random
         for (number, device) in plan.devices.enumerated() {

@@ -5,7 +5,7 @@ import Vocabulary
 /// Rate limits that are low enough for the devices to meet them.
 struct SendRates {
     private let burst, perSecond, groupBurst, groupPerSecond: Int
-    var random: SeededGenerator
+    let random: SeededGenerator
 
     init(seed: UInt64) {
         var random = SeededGenerator(seed: seed &* 53)
@@ -33,12 +33,12 @@ extension Simulation {
 
     /// Sometimes adds sends to the latest recipient, spaced as on a slow line, so that a limit recovers between two.
     func continueBurst(_ number: Int, on id: UInt64) {
-        guard let recipient = chat.devices[number].sends.last?.recipient, var rates = chat.plan.rates else {
+        guard let recipient = chat.devices[number].sends.last?.recipient, var random = chat.bursts else {
             return
         }
-        let count = rates.random.chance(percent: 20) ? 3 : 0
-        let pause = UInt64.random(in: 1...60, using: &rates.random)
-        chat.plan.rates = rates
+        let count = random.chance(percent: 20) ? 3 : 0
+        let pause = UInt64.random(in: 1...60, using: &random)
+        chat.bursts = random
         for step in 0..<count {
             after(milliseconds: UInt64(step + 1) * pause) { [unowned self] in
                 let device = chat.devices[number]
