@@ -80,7 +80,10 @@ test("a message of a new epoch waits for the responses to those of the old one",
   let epoch = 1;
   const { sender, ids, send, confirm } = rig({
     isPlain: () => false,
-    seal: ({ client_message_id }) => ({ client_message_id, content: JSON.stringify({ epoch, message: Math.random() }) }),
+    seal: ({ client_message_id }) => ({
+      client_message_id,
+      content: JSON.stringify({ epoch, message: Math.random() }),
+    }),
     settled: (_item, { code }) => code === "stale_epoch",
   });
   send("a"), send("b");

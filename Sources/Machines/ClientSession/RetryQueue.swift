@@ -111,8 +111,12 @@ struct RetryQueue: Sendable {
         } else if cause.isOverload || now >= abandonedAt {
             parked.mayPass = abandonedAt <= parked.due
             parked.due = min(parked.due, max(abandonedAt, now))
-        } else if now >= quietAt || (known == nil && isRepeating) {
+        } else if now >= quietAt {
             parked.mayPass = true
+        } else if known == nil, isRepeating {
+            // The repeats are probably on their way. Refusing this send would keep the queue from ever emptying.
+            parked.mayPass = true
+            if deadline != nil { expectPause(from: parked.due) }
         } else if deadline != nil {
             isPipelining = true
         } else {
@@ -121,9 +125,7 @@ struct RetryQueue: Sendable {
         }
         entries[place].parked = parked
         guard isPipelining else { return [] }
-        // More may be on their way. The client is asked for a pause that is long enough to be noticed.
-        retryAt = max(retryAt, now + Self.quietMilliseconds)
-        quietAt = max(quietAt, retryAt)
+        expectPause(from: now)
         return takeParked(dueBy: Tick(.max), now: now)
     }
 
@@ -157,6 +159,12 @@ struct RetryQueue: Sendable {
     /// Whether a new send shows that the client will not repeat the refused ones.
     private func hasGivenUp(now: Tick) -> Bool {
         now >= abandonedAt || (now >= quietAt && !isRepeating && !cause.isOverload)
+    }
+
+    /// The client pipelines, so more sends may be on their way. Only a pause after its refusals shows their end.
+    private mutating func expectPause(from refusal: Tick) {
+        retryAt = max(retryAt, refusal + Self.quietMilliseconds)
+        quietAt = max(quietAt, retryAt)
     }
 
     private mutating func postpone(now: Tick) {
