@@ -61,7 +61,8 @@ struct SendOrderTests {
             }
         }
         for _ in 0..<150 where stored.count < all.count {
-            for id in all.filter({ !stored.contains($0) }).prefix(60) {
+            // A batch takes less than the ten seconds within which the client must repeat a send.
+            for id in all.filter({ !stored.contains($0) }).prefix(gap < 100 ? 60 : 40) {
                 rig.send(id)
                 respond(&rig)
                 rig.pass(gap)
