@@ -178,8 +178,8 @@ extension Simulation {
             !chat.plan.hasRetention
         else { return }
         chat.devices[number].mismatches.insert(stored.id.text)
-        let follows = follows(chat.devices[number].sends[...], to: stored.recipient, by: number)
-        send(.text(Self.frame(stored.id, stored.recipient, "something else", follows: follows)), up: id)
+        let isLater = follows(chat.devices[number].sends[...], to: stored.recipient, by: number)
+        send(.text(Self.frame(stored.id, stored.recipient, "something else", follows: isLater)), up: id)
     }
 
     // MARK: Receipts

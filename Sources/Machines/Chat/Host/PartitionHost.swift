@@ -138,9 +138,9 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
         guard case .conversation(let id, .write(.send(let request))) = operation else {
             return execute(operation, group: group, caller: caller, state: state, logs: &logs)
         }
-        let source = source(of: caller, group: group)
+        let origin = source(of: caller, group: group)
         let overtaking = gate.refusal(
-            of: request, in: id, from: source, followsAnother: OperationRouter.followsAnother(caller.request))
+            of: request, in: id, from: origin, followsAnother: OperationRouter.followsAnother(caller.request))
         let responseCount = out.responses.count
         if let refusal = isDiskLow ? Self.diskLow : overtaking, !state.reader.hasStored(request) {
             respond(to: caller, with: .result(.refused(refusal)))
@@ -151,7 +151,7 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
         if out.responses.count > responseCount, case .result(.refused(let refusal))? = out.responses.last?.1,
             refusal.code.isTemporary
         {
-            gate.refused(request, in: id, from: source, with: refusal)
+            gate.refused(request, in: id, from: origin, with: refusal)
         }
     }
 
